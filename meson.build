@@ -17,7 +17,9 @@ add_project_arguments(
         '-Wshadow', '-Wconversion', '-Wold-style-cast', '-Wcast-align', '-Wformat=2', '-Wundef',
         '-Wno-missing-field-initializers',
         # g++ 12 sees overlaps in std::string concatenation that are not there
-        '-Wno-restrict', '-fno-omit-frame-pointer'),
+        '-Wno-restrict', '-fno-omit-frame-pointer',
+        # The libraries are position-independent. Without this flag, g++ inlines none of their exported functions.
+        '-fno-semantic-interposition'),
     language: 'cpp')
 if get_option('march') != ''
     add_project_arguments('-march=' + get_option('march'), language: 'cpp')
