@@ -53,6 +53,25 @@ class AlignedBytes {
     std::unique_ptr<std::byte, Deleter> bytes_;
 };
 
+/// A ring's slots, value-initialised, beginning on a cache line.  threads: immutable after construction.
+template <class Slot>
+class AlignedSlots {
+  public:
+    explicit AlignedSlots(std::size_t count) : bytes_(count * sizeof(Slot)), count_(count) {
+        static_assert(alignof(Slot) <= kWriterSpacingBytes);
+        std::uninitialized_value_construct_n(data(), count);
+    }
+    ~AlignedSlots() { std::destroy_n(data(), count_); }
+    AlignedSlots(const AlignedSlots&) = delete;
+    AlignedSlots& operator=(const AlignedSlots&) = delete;
+
+    [[nodiscard]] Slot* data() const { return static_cast<Slot*>(static_cast<void*>(bytes_.data())); }
+
+  private:
+    AlignedBytes bytes_;
+    std::size_t count_;
+};
+
 /// A ring's size is our own choice, never input: a wrong one is a bug.
 [[nodiscard]] inline std::size_t checked_capacity(std::size_t capacity, std::size_t least) {
     FULMAR_ASSERT(base::is_power_of_two(capacity), "a ring's capacity is a power of two");

@@ -1,4 +1,5 @@
-/// A bounded queue of small values between exactly one producer and one consumer thread of a process.
+/// A bounded queue of fixed-size records between exactly one producer and one consumer thread of a process.
+/// Records are copied in and out, or written and read where they lie.
 ///
 /// Progress: wait-free on both sides.
 /// Capacity: a power of two, all of it usable; a full ring refuses, it never overwrites.
@@ -11,7 +12,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <type_traits>
 
@@ -26,7 +26,7 @@ class SpscPointerRing {
 
   public:
     explicit SpscPointerRing(std::size_t capacity)
-        : capacity_(checked_capacity(capacity, 1)), slots_(std::make_unique<T[]>(capacity)) {}
+        : capacity_(checked_capacity(capacity, 1)), slots_(capacity) {}
 
     SpscPointerRing(const SpscPointerRing&) = delete;
     SpscPointerRing& operator=(const SpscPointerRing&) = delete;
@@ -36,19 +36,25 @@ class SpscPointerRing {
 
     /// Pushes a prefix and returns its length; all of it becomes visible at once.  threads: producer.
     std::size_t push_burst(std::span<const T> values) {
-        const std::size_t count = std::min(values.size(), room_for(values.size()));
+        return push_in_place(values.size(), [next = values.data()](T& slot) mutable { slot = *next++; });
+    }
+
+    /// Calls fill(T&) for up to `wanted` free slots, publishes them at once, and returns how many.
+    /// threads: producer.
+    template <class Fill>
+    std::size_t push_in_place(std::size_t wanted, Fill fill) {
+        const std::size_t count = std::min(wanted, room_for(wanted));
         if (count == 0) {
             return 0;
         }
-        for (std::size_t i = 0; i < count; ++i) {
-            T& slot = slots_[(next_tail_ + i) & (capacity_ - 1)];
-            // NOLINTNEXTLINE(bugprone-sizeof-expression): the slot holds the pointer
-            Access::on_write(&slot, sizeof(T));
-            slot = values[i];
-        }
-        next_tail_ += count;
-        // SYNC(spsc_pointer.tail): release; publishes the slots to pop_burst.
-        tail_.store(next_tail_, std::memory_order_release);
+        const std::uint64_t tail = next_tail_;
+        visit(tail, count, [&fill](T& slot) {
+            Access::on_write(&slot, kSlotBytes);
+            fill(slot);
+        });
+        next_tail_ = tail + count;
+        // SYNC(spsc_pointer.tail): release; publishes the slots to pop_in_place.
+        tail_.store(tail + count, std::memory_order_release);
         return count;
     }
 
@@ -57,19 +63,26 @@ class SpscPointerRing {
 
     /// Pops up to out.size() values, oldest first; returns how many.  threads: consumer.
     std::size_t pop_burst(std::span<T> out) {
-        const std::size_t count = std::min(out.size(), available_for(out.size()));
+        return pop_in_place(out.size(), [next = out.data()](const T& slot) mutable { *next++ = slot; });
+    }
+
+    /// Calls take(const T&) for up to `wanted` records, oldest first, frees their slots, and returns how
+    /// many.
+    /// threads: consumer.
+    template <class Take>
+    std::size_t pop_in_place(std::size_t wanted, Take take) {
+        const std::uint64_t head = next_head_;
+        const std::size_t count = std::min(wanted, available_for(wanted));
         if (count == 0) {
             return 0;
         }
-        for (std::size_t i = 0; i < count; ++i) {
-            const T& slot = slots_[(next_head_ + i) & (capacity_ - 1)];
-            // NOLINTNEXTLINE(bugprone-sizeof-expression): the slot holds the pointer
-            Access::on_read(&slot, sizeof(T));
-            out[i] = slot;
-        }
-        next_head_ += count;
-        // SYNC(spsc_pointer.head): release; our reads are over before push_burst reuses the slots.
-        head_.store(next_head_, std::memory_order_release);
+        visit(head, count, [&take](const T& slot) {
+            Access::on_read(&slot, kSlotBytes);
+            take(slot);
+        });
+        next_head_ = head + count;
+        // SYNC(spsc_pointer.head): release; our reads are over before push_in_place reuses the slots.
+        head_.store(head + count, std::memory_order_release);
         return count;
     }
 
@@ -85,11 +98,23 @@ class SpscPointerRing {
 
   private:
     using Access = Memory<Atom>;
+    // NOLINTNEXTLINE(bugprone-sizeof-expression): a slot may hold a pointer
+    static constexpr std::size_t kSlotBytes = sizeof(T);
+
+    /// Visits the slots in at most two straight runs, which a compiler can vectorise.
+    template <class Visit>
+    void visit(std::uint64_t position, std::size_t count, Visit visit_one) const {
+        T* const slots = slots_.data();
+        const std::size_t first = position & (capacity_ - 1);
+        const std::size_t before_end = std::min(count, capacity_ - first);
+        std::for_each_n(slots + first, before_end, visit_one);
+        std::for_each_n(slots, count - before_end, visit_one);
+    }
 
     std::size_t room_for(std::size_t wanted) {
         std::size_t room = capacity_ - (next_tail_ - head_cache_);
         if (room < wanted) {
-            // SYNC(spsc_pointer.head): acquire; pairs with pop_burst.
+            // SYNC(spsc_pointer.head): acquire; pairs with pop_in_place.
             head_cache_ = head_.load(std::memory_order_acquire);
             room = capacity_ - (next_tail_ - head_cache_);
         }
@@ -99,7 +124,7 @@ class SpscPointerRing {
     std::size_t available_for(std::size_t wanted) {
         std::size_t available = tail_cache_ - next_head_;
         if (available < wanted) {
-            // SYNC(spsc_pointer.tail): acquire; pairs with push_burst.
+            // SYNC(spsc_pointer.tail): acquire; pairs with push_in_place.
             tail_cache_ = tail_.load(std::memory_order_acquire);
             available = tail_cache_ - next_head_;
         }
@@ -107,7 +132,7 @@ class SpscPointerRing {
     }
 
     const std::size_t capacity_;
-    const std::unique_ptr<T[]> slots_;
+    const AlignedSlots<T> slots_;
 
     // The producer's own: its tail and the last head it saw.
     alignas(kWriterSpacingBytes) std::uint64_t next_tail_ = 0;

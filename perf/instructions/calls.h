@@ -16,5 +16,7 @@ namespace fulmar::instructions {
 /// Messages of a gateway into a sequencer's order, and an application's answers, which count as well. The
 /// first of the followers runs the application, and the others only follow.
 [[nodiscard]] std::int64_t sequence(int followers);
+/// Records through the rings between threads.
+std::int64_t pass_rings();
 
 }  // namespace fulmar::instructions

@@ -27,6 +27,8 @@ STREAMS = {
     'shared': {'offer': 'offer, shared'},
     'idle-0': {'total': 'duty cycle of two drivers'},
     'idle-1000': {'total': 'duty cycle of two drivers, 1000 idle streams'},
+    'rings': {'spsc_bytes': 'ring, SPSC, any length', 'mpsc_bytes': 'ring, MPSC, any length',
+              'spsc_fixed': 'ring, SPSC, fixed size', 'mpsc_fixed': 'ring, MPSC, fixed size'},
     'cluster': {'total': 'cluster command', 'leader': 'cluster command, leader'},
     'sequencer': {'total': 'sequenced message', 'leader': 'sequenced message, leader'},
     'sequencer-16': {'leader': 'sequenced message, leader, 16 followers'},
@@ -40,6 +42,8 @@ def callgrind(look_at: str, command: list[str]) -> tuple[int, dict[str, int]]:
         out = f'{scratch}/out'
         # Meson has the C library fill what it allocates, which would be counted.
         plain = {name: value for name, value in os.environ.items() if name != 'MALLOC_PERTURB_'}
+        # callgrind counts the one instruction of a long copy once for each byte, so the library is to use its loop.
+        plain['GLIBC_TUNABLES'] = ':'.join(f'glibc.cpu.x86_rep_{name}_threshold={1 << 30}' for name in ('movsb', 'stosb'))
         run = subprocess.run(['valgrind', '--tool=callgrind', f'--callgrind-out-file={out}',
                               f'--toggle-collect={look_at}', *command], env=plain,
                              capture_output=True, text=True, check=False)

@@ -20,13 +20,15 @@ int main(int argc, char** argv) {
         messages = send_stream(what == "exclusive");
     } else if (what == "idle-0" || what == "idle-100" || what == "idle-1000") {
         messages = idle(std::stoi(argv[1] + std::string_view("idle-").size()));
+    } else if (what == "rings") {
+        messages = pass_rings();
     } else if (what == "cluster") {
         messages = command_cluster();
     } else if (what == "sequencer" || what == "sequencer-16") {
         messages = sequence(what == "sequencer" ? 1 : 16);
     } else {
         std::fputs(
-            "usage: hot_paths build|exclusive|shared|idle-0|idle-100|idle-1000|cluster|sequencer|sequencer-16\n",
+            "usage: hot_paths build|exclusive|shared|idle-0|idle-100|idle-1000|rings|cluster|sequencer|sequencer-16\n",
             stderr);
         return 2;
     }

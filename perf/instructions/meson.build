@@ -1,5 +1,5 @@
 # How many instructions a message takes on each hot path, by callgrind, against baseline.json.
-hot_paths_exe = executable('hot_paths', 'cluster_calls.cc', 'idle_calls.cc', 'main.cc', 'sequencer_calls.cc', 'stream_calls.cc',
+hot_paths_exe = executable('hot_paths', 'cluster_calls.cc', 'idle_calls.cc', 'main.cc', 'ring_calls.cc', 'sequencer_calls.cc', 'stream_calls.cc',
     cpp_args: ['-DFULMAR_COMPILER="' + cxx.get_id() + ' ' + cxx.version() + '"',
         '-DFULMAR_OPTIONS="-O' + get_option('optimization') + ' unity ' + get_option('unity') + '"'],
     include_directories: [lib_inc, root_inc],

@@ -1,4 +1,4 @@
-// Byte rings between two or three pinned threads: one-way throughput and round trip at 8 to 256 bytes,
+// Rings between two or three pinned threads: one-way throughput and round trip at 8 to 256 bytes,
 // beside the packaged peers. Each body is filled by the sender and read whole by the receiver.
 //   one_way/<ring>/<bytes>/<burst>    burst: messages published together
 //   round_trip/<ring>/<bytes>
@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "ring_peers.h"
+#include "ring_peers_unpackaged.h"
 
 namespace fulmar::bench {
 namespace {
@@ -24,20 +25,25 @@ namespace {
 constexpr std::uint64_t kMessages = 1 << 20;
 constexpr std::uint64_t kRoundTrips = 1 << 15;
 
+/// The first call reads the process's cores. A later thread could not, since it inherits its parent's one
+/// core.
 void pin(unsigned index) {
-    cpu_set_t usable;
-    CPU_ZERO(&usable);
-    sched_getaffinity(0, sizeof usable, &usable);
-    unsigned seen = 0;
-    for (int cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
-        if (CPU_ISSET(cpu, &usable) && seen++ == index % std::thread::hardware_concurrency()) {
-            cpu_set_t one;
-            CPU_ZERO(&one);
-            CPU_SET(cpu, &one);
-            pthread_setaffinity_np(pthread_self(), sizeof one, &one);
-            return;
+    static const std::vector<int> cpus = [] {
+        cpu_set_t usable;
+        CPU_ZERO(&usable);
+        sched_getaffinity(0, sizeof usable, &usable);
+        std::vector<int> found;
+        for (int cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
+            if (CPU_ISSET(cpu, &usable)) {
+                found.push_back(cpu);
+            }
         }
-    }
+        return found;
+    }();
+    cpu_set_t one;
+    CPU_ZERO(&one);
+    CPU_SET(cpus.at(index % cpus.size()), &one);
+    pthread_setaffinity_np(pthread_self(), sizeof one, &one);
 }
 
 /// Spins, and gives way now and then, as threads may outnumber cores.
@@ -203,6 +209,7 @@ void add(const std::string& name, bool bursts, unsigned producers_max = 1) {
 
 void add_all() {
     add<FulmarSpsc>("spsc/fulmar", true);
+    add<FulmarSpscFixed>("spsc/fulmar_fixed", true);
     add<RteSpsc>("spsc/rte_ring", true);
     add<RteZeroCopy>("spsc/rte_ring_zc", true);
     add<RteZeroCopyFixed>("spsc/rte_ring_zc_fixed", true);
@@ -211,15 +218,23 @@ void add_all() {
     add<BoostSpscFixed>("spsc/boost_fixed", true);
 #endif
 #ifdef FULMAR_PEER_READERWRITERQUEUE
-    add<ReaderWriterSpsc>("spsc/readerwriterqueue", false);
+    add<ReaderWriterSpsc>("spsc/readerwriterqueue_fixed", false);
+#endif
+#ifdef FULMAR_PEER_RIGTORP
+    add<RigtorpSpsc>("spsc/rigtorp_fixed", false);
+#endif
+#ifdef FULMAR_PEER_ATOMIC_QUEUE
+    add<AtomicQueueSpsc>("spsc/atomic_queue_fixed", false);
+    add<AtomicQueueMpsc>("mpsc/atomic_queue_fixed", false, 2);
 #endif
     add<FulmarMpsc>("mpsc/fulmar", true, 2);
-    add<RteMpsc>("mpsc/rte_ring", true, 2);
+    add<FulmarMpscFixed>("mpsc/fulmar_fixed", true, 2);
+    add<RteMpsc>("mpsc/rte_ring_fixed", true, 2);
 #ifdef FULMAR_PEER_BOOST
-    add<BoostMpsc>("mpsc/boost", false, 2);
+    add<BoostMpsc>("mpsc/boost_fixed", false, 2);
 #endif
 #ifdef FULMAR_PEER_CONCURRENTQUEUE
-    add<ConcurrentMpsc>("mpsc/concurrentqueue", true, 2);
+    add<ConcurrentMpsc>("mpsc/concurrentqueue_fixed", true, 2);
 #endif
 }
 

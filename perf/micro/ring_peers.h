@@ -2,8 +2,8 @@
 /// them together, receive() hands over what there is. Each uses the best its interface offers: in place where
 /// it can, bursts where it has them. All have kRingBytes of memory for their messages.
 ///
-/// Ours carry a length and a type with each message. A peer's slots, which have one size for all, hold a
-/// length and a type too, so that the same content crosses; the peers named "fixed" carry bodies alone.
+/// Our byte rings carry a length and a type with each message, and so do the slots of the single-producer
+/// peers that stand beside them. The rings named "fixed" carry bodies alone.
 /// threads: as the ring behind it.
 #pragma once
 
@@ -29,7 +29,9 @@
 #endif
 
 #include "ring/mpsc_byte_ring.h"
+#include "ring/mpsc_pointer_ring.h"
 #include "ring/spsc_byte_ring.h"
+#include "ring/spsc_pointer_ring.h"
 
 namespace fulmar::bench {
 
@@ -122,6 +124,28 @@ class FulmarMpsc {
     ring::MpscByteRing ring_{kRingBytes};
 };
 
+/// Our rings of fixed-size records.
+template <class Ring, class Slot>
+class FulmarFixed {
+  public:
+    template <class Fill>
+    std::size_t send(std::size_t count, Fill&& fill) {
+        return ring_.push_in_place(count, [&](Slot& slot) { fill_slot(slot, fill); });
+    }
+    template <class Take>
+    std::size_t receive(Take&& take) {
+        return ring_.pop_in_place(kSlots / 4, [&](const Slot& slot) { take_slot(slot, take); });
+    }
+
+  private:
+    static constexpr std::size_t kSlots = kRingBytes / sizeof(Slot);
+    Ring ring_{kSlots};
+};
+template <std::size_t kBytes>
+using FulmarSpscFixed = FulmarFixed<ring::SpscPointerRing<FixedItem<kBytes>>, FixedItem<kBytes>>;
+template <std::size_t kBytes>
+using FulmarMpscFixed = FulmarFixed<ring::MpscPointerRing<FixedItem<kBytes>>, FixedItem<kBytes>>;
+
 /// An rte_ring over memory of its own, so that no EAL is needed.
 template <class Slot>
 class RteMemory {
@@ -170,7 +194,7 @@ class RteCopy {
 template <std::size_t kBytes>
 using RteSpsc = RteCopy<Item<kBytes>, RING_F_SP_ENQ | RING_F_SC_DEQ>;
 template <std::size_t kBytes>
-using RteMpsc = RteCopy<Item<kBytes>, RING_F_SC_DEQ>;
+using RteMpsc = RteCopy<FixedItem<kBytes>, RING_F_SC_DEQ>;
 
 /// The peek interface: filled and read in place.
 template <class Slot>
@@ -260,7 +284,7 @@ class BoostMpscOf {
 };
 
 template <std::size_t kBytes>
-using BoostMpsc = BoostMpscOf<Item<kBytes>>;
+using BoostMpsc = BoostMpscOf<FixedItem<kBytes>>;
 #endif
 
 #ifdef FULMAR_PEER_READERWRITERQUEUE
@@ -295,7 +319,7 @@ class ReaderWriterSpscOf {
 };
 
 template <std::size_t kBytes>
-using ReaderWriterSpsc = ReaderWriterSpscOf<Item<kBytes>>;
+using ReaderWriterSpsc = ReaderWriterSpscOf<FixedItem<kBytes>>;
 #endif
 
 #ifdef FULMAR_PEER_CONCURRENTQUEUE
@@ -327,7 +351,7 @@ class ConcurrentMpscOf {
 };
 
 template <std::size_t kBytes>
-using ConcurrentMpsc = ConcurrentMpscOf<Item<kBytes>>;
+using ConcurrentMpsc = ConcurrentMpscOf<FixedItem<kBytes>>;
 #endif
 
 }  // namespace fulmar::bench

@@ -148,6 +148,23 @@ void mpsc_pointer(Program& program) {
     });
 }
 
+/// Bursts that the consumer takes in parts, and slots that one producer reuses by the head that another
+/// learned.
+void mpsc_pointer_bursts(Program& program) {
+    auto s = std::make_shared<State<MpscPointer>>(2);
+    program.thread([s] {
+        const std::array<std::uint64_t, 2> values{0, 1};
+        s->ledger.pushed[0] += s->ring.push_burst(values);
+        push_some(*s, 0, 1);
+    });
+    program.thread([s] { push_some(*s, 1, 2); });
+    program.thread([s] { pop_some(*s, 3); });
+    program.finally([s] {
+        pop_some(*s, 4);
+        s->ledger.check_complete();
+    });
+}
+
 void spsc_byte(Program& program) {
     auto s = std::make_shared<State<SpscByte>>(64);
     program.thread([s] { write_some(*s, 0, 4); });
@@ -229,9 +246,10 @@ TEST_CASE("model spsc_pointer_ring: every release and acquire is needed") {
 
 TEST_CASE("model mpsc_pointer_ring: every schedule") {
     expect_pass(explore(bounds(3, 1), mpsc_pointer));
+    expect_pass(explore(bounds(3, 1), mpsc_pointer_bursts));
 }
 TEST_CASE("model mpsc_pointer_ring: every release and acquire is needed") {
-    CHECK(sites_not_needed(bounds(2, 1), "mpsc_pointer_ring.h", mpsc_pointer) == Survivors{});
+    CHECK(sites_not_needed(bounds(2, 1), "mpsc_pointer_ring.h", mpsc_pointer_bursts) == Survivors{});
 }
 
 TEST_CASE("model spsc_byte_ring: every schedule") {
