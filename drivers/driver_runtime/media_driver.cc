@@ -68,6 +68,7 @@ class RunningDriver final : public MediaDriver {
         }
         return core_->poll_inline(now, !has_resource_thread_);
     }
+    int flush() override { return adopted_ && core_ != nullptr ? core_->flush_inline() : poll(); }
     int poll() override { return poll(clock_.now()); }
     [[nodiscard]] const std::string& dir() const override { return dir_; }
     [[nodiscard]] const std::vector<std::string>& description() const override { return description_; }

@@ -279,7 +279,10 @@ Status RunningNode::reopen_member() {
 
 int RunningNode::poll() {
     const Instant now = clock_.now();
-    const int work = driver_->poll(now) + member_->poll(now);
+    int work = driver_->poll(now);
+    if (const int done = member_->poll(now); done > 0) {
+        work += done + driver_->flush();
+    }
     if (member_->is_to_reopen()) {
         if (const Status opened = reopen_member(); !opened) {
             error_ = opened.error();

@@ -144,7 +144,9 @@ std::size_t DpdkQueue::receive(Instant now, std::span<port::RxPacket> out) {
     if (received != 0) {
         delivered += take_burst(now, std::span(buffers).first(received), out.data());
     }
-    run_stack(now);
+    if (stack_.is_due(now)) [[unlikely]] {
+        run_stack(now);
+    }
     return delivered;
 }
 

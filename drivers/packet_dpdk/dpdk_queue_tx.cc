@@ -38,6 +38,7 @@ std::size_t DpdkQueue::send(Instant now, std::span<const port::TxPacket> packets
     if (waiting_count_ != 0 || !link_up_ ||
         !pmd_glue::take_buffers(pool_, std::span(buffers).first(wanted))) {
         count(stats_.tx_rejected, packets.size());
+        packets.front().binding->is_unreachable = !link_up_;
         return 0;
     }
     std::size_t ready = 0;

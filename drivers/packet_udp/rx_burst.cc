@@ -1,6 +1,7 @@
 #include "drivers/packet_udp/rx_burst.h"
 
 #include <algorithm>
+#include <cerrno>
 
 #include "base/bytes.h"
 
@@ -63,6 +64,9 @@ bool RxBurst::read(UdpBinding& binding, std::size_t packets_wanted) {
         ::recvmmsg(binding.fd(), &headers_[end_], static_cast<unsigned>(most), MSG_DONTWAIT, nullptr);
     // Nothing came, or an ICMP answer to something we sent (ECONNREFUSED and its kin), which reading clears:
     // a peer that is not there yet is no error of this socket.
+    if (received < 0 && errno == ECONNREFUSED) {
+        binding.is_unreachable = true;
+    }
     for (int i = 0; i < received; ++i) {
         add(binding, end_);
     }

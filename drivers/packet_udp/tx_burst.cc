@@ -125,6 +125,7 @@ TxBurst::Sent TxBurst::send(std::span<const port::TxPacket> packets) {
             // An earlier packet was answered by "port unreachable"; the report stands in for this one's
             // turn and is gone now.
             retried = errno == ECONNREFUSED;
+            binding.is_unreachable = binding.is_unreachable || retried;
             continue;
         }
         if (messages_[next].packets > 1 && cannot_cut(errno)) {

@@ -29,6 +29,7 @@ class UdpQueue final : public port::PacketQueue {
     [[nodiscard]] std::size_t receive(Instant now, std::span<port::RxPacket> out) override;
     void release(std::span<const port::RxPacket> packets) override;
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override;
+    [[nodiscard]] bool is_costly_to_poll() const override { return true; }
     [[nodiscard]] const port::QueueStats& stats() const override { return stats_; }
 
     /// Packets the kernel refused for good (no route, too long for the path, filtered): taken and lost.

@@ -21,6 +21,9 @@ constexpr int kCloseCyclesMax = 100'000;
 /// cannot.
 constexpr Duration kConductorInterval = microseconds(2);
 constexpr Duration kConductorIntervalBusy = microseconds(10);
+/// Fewer packets than this use up no publisher's window, so the conductor can wait longer between them.
+constexpr int kPacketsFew = 16;
+constexpr Duration kConductorIntervalFew = microseconds(50);
 
 }  // namespace
 
@@ -210,8 +213,17 @@ int DriverCore::poll_network(Instant now) {
 
 int DriverCore::poll_inline(Instant now, bool with_resource) {
     int work = poll_network(now);
-    if (now - conductor_polled_ >= (work == 0 ? kConductorInterval : kConductorIntervalBusy)) {
+    if (work > 0) {
+        network_work_ += work;
+        network_worked_ = now;
+    }
+    const bool is_trickle = network_work_ < kPacketsFew && now - network_worked_ < kConductorIntervalFew;
+    const Duration interval = is_trickle  ? kConductorIntervalFew
+                              : work == 0 ? kConductorInterval
+                                          : kConductorIntervalBusy;
+    if (now - conductor_polled_ >= interval) {
         conductor_polled_ = now;
+        network_work_ = 0;
         work += poll_conductor(now) + (with_resource ? poll_resource(now) : 0);
     }
     return work;

@@ -65,6 +65,12 @@ class DriverCore {
     /// Everything on the caller's thread, what latency depends on first. `with_resource`: false where another
     /// thread calls poll_resource.
     int poll_inline(Instant now, bool with_resource = true);
+    /// Sends what was offered since poll_inline, and does nothing else.
+    int flush_inline() {
+        const int sent = sender_->flush();
+        network_work_ += sent;
+        return sent;
+    }
 
     /// True when a port has one queue for both directions: then only poll_network and poll_inline serve it.
     [[nodiscard]] bool needs_one_network_thread() const { return needs_one_network_thread_; }
@@ -102,7 +108,10 @@ class DriverCore {
     observe::History history_;
     LossBridge losses_;
 
-    Instant conductor_polled_;  ///< by poll_inline
+    // poll_inline decides by these when the conductor runs.
+    Instant conductor_polled_;
+    Instant network_worked_;
+    std::int64_t network_work_ = 0;  ///< since the conductor ran
 
     SenderQueue to_sender_{kAgentQueueCapacity};
     ReceiverQueue to_receiver_{kAgentQueueCapacity};

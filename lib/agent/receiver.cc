@@ -36,7 +36,16 @@ Receiver::Receiver(ReceiverContext context) : context_(std::move(context)), rece
 int Receiver::poll(Instant now) {
     check_for_stall(now);
     int work = drain_commands(now);
-    work += poll_queues(now);
+    const int received = poll_queues(now);
+    work += received;
+    // An application that polls the driver itself gets a single packet first. The rest waits for one cycle.
+    is_postponed_ = received == 1 && !is_postponed_;
+    if (is_postponed_) {
+        return work;
+    }
+    if (bytes_received_ != 0) {
+        context_.system[SystemCounter::kBytesReceived].increment_shared(std::exchange(bytes_received_, 0));
+    }
     work += transmit(now);
     if (now >= next_pending_check_) {
         expire_pending(now);
@@ -45,7 +54,7 @@ int Receiver::poll(Instant now) {
 }
 
 /// One burst from the queue does not hold a packet of every stream, and a full queue lost some.
-void Receiver::check_for_stall(Instant now) {
+inline void Receiver::check_for_stall(Instant now) {
     const Duration silence = now - last_poll_;
     if (started_ && silence > context_.stall_threshold) {
         images_.for_each([silence](transport::Image& image) { image.on_receiver_stall(silence); });
@@ -54,7 +63,7 @@ void Receiver::check_for_stall(Instant now) {
     last_poll_ = now;
 }
 
-int Receiver::drain_commands(Instant now) {
+inline int Receiver::drain_commands(Instant now) {
     std::size_t count = 0;
     while (count < kReceiverCommandsPerPoll && context_.commands->try_pop(command_)) {
         execute(now, command_);
@@ -67,9 +76,8 @@ int Receiver::poll_queues(Instant now) {
     int work = 0;
     for (port::PacketQueue* queue : context_.queues) {
         const std::size_t count = queue->receive(now, received_);
-        std::int64_t bytes = 0;
         for (std::size_t i = 0; i < count; ++i) {
-            bytes += received_[i].length;
+            bytes_received_ += received_[i].length;
             Transport& transport = Transport::of(*received_[i].binding);
             if (transport.kind == EndpointKind::kReceive) {
                 on_datagram(now, static_cast<ReceiveTransport&>(transport), received_[i]);
@@ -79,7 +87,6 @@ int Receiver::poll_queues(Instant now) {
         }
         if (count > 0) {
             queue->release({received_.data(), count});
-            context_.system[SystemCounter::kBytesReceived].increment_shared(bytes);
             work += static_cast<int>(count);
         }
     }
@@ -92,11 +99,13 @@ int Receiver::transmit(Instant now) {
         images_.wake(*due);
     }
     for (transport::Image* image : images_.active()) {
-        work += transmit(now, *image);
-        if (image->has_just_received(now)) {
+        if (now < image->turn.quiet_until) {
             continue;
         }
-        if (const Instant next = image->next_turn(now); next > now) {
+        work += transmit(now, *image);
+        if (image->has_just_received(now)) {
+            image->end_turn(now);
+        } else if (const Instant next = image->next_turn(now); next > now) {
             at_rest_.emplace_back(image, next);
         }
     }

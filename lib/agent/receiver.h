@@ -81,7 +81,9 @@ class Receiver {
     transport::TransmitBatch batch_;
     std::vector<port::RxPacket> received_;
     Instant next_pending_check_;
-    std::size_t controls_ = 0;  ///< transports that ask for setups by themselves
+    std::size_t controls_ = 0;         ///< transports that ask for setups by themselves
+    std::int64_t bytes_received_ = 0;  ///< not added to the shared counter yet
+    bool is_postponed_ = false;        ///< the last cycle ended before it served the images
     bool started_ = false;
     Instant last_poll_;
 };

@@ -19,6 +19,9 @@ constexpr Duration kDestinationCheckInterval = milliseconds(100);
 constexpr std::size_t kLogsPerLook = 64;
 /// After this time every CPU sees a tail that was moved before its producer could see that the log rests.
 constexpr Duration kSecondLook = microseconds(20);
+/// Sockets are asked for status messages this often. They are asked without a pause while bursts go out,
+/// or while a publication waits for its window.
+constexpr Duration kCostlyLookInterval = microseconds(100);
 }  // namespace
 
 Sender::Sender(SenderContext context)
@@ -29,9 +32,7 @@ Sender::Sender(SenderContext context)
 int Sender::poll(Instant now) {
     check_for_stall(now);
     int work = drain_commands(now);
-    claims_.answer_bell(
-        [this](transport::NetworkPublication& publication) { publications_.wake(publication); });
-    const int sent = transmit(now);
+    const int sent = flush();
     work += sent;
     // What receivers say is rare beside the data, and looking for it costs a system call on sockets.
     if (sent == 0 || ++cycles_sent_ >= context_.status_poll_ratio) {
@@ -42,6 +43,12 @@ int Sender::poll(Instant now) {
         check_destinations(now);
     }
     return work;
+}
+
+int Sender::flush() {
+    claims_.answer_bell(
+        [this](transport::NetworkPublication& publication) { publications_.wake(publication); });
+    return transmit(last_poll_);
 }
 
 /// Finds resting publications whose producers write again but ring no bell, as stock clients do.
@@ -57,7 +64,7 @@ int Sender::look_for_claims(Instant now) {
 }
 
 /// Status messages wait in the queue, behind the check of who has been silent.
-void Sender::check_for_stall(Instant now) {
+inline void Sender::check_for_stall(Instant now) {
     const Duration silence = now - last_poll_;
     if (started_ && silence > context_.stall_threshold) {
         publications_.for_each(
@@ -70,7 +77,7 @@ void Sender::check_for_stall(Instant now) {
     last_poll_ = now;
 }
 
-int Sender::drain_commands(Instant now) {
+inline int Sender::drain_commands(Instant now) {
     std::size_t count = 0;
     while (count < kSenderCommandsPerPoll && context_.commands->try_pop(command_)) {
         execute(now, command_);
@@ -137,12 +144,16 @@ int Sender::transmit(Instant now) {
     int work = 0;
     for (std::size_t n = 0, i = round_robin_; n < count; ++n, i = i + 1 < count ? i + 1 : 0) {
         transport::NetworkPublication& publication = *publications_.active()[i];
+        if (publication.is_quiet(now)) {
+            continue;
+        }
         work += transmit(now, publication);
         const Instant next = publication.has_just_sent() ? now : publication.next_turn(now);
         if (next > now) {
             at_rest_.emplace_back(&publication, next);
         } else {
             publication.show_resting(false);
+            publication.end_turn(now);
         }
     }
     for (const auto& [publication, next] : at_rest_) {
@@ -156,6 +167,9 @@ int Sender::transmit(Instant now) {
 int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
     batch_.clear();
     publication.poll_transmit(now, batch_);
+    if (batch_.size() > 1 || publication.is_flow_limited()) {
+        next_costly_look_ = now;
+    }
     if (batch_.empty()) {
         return 0;
     }
@@ -167,6 +181,9 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
                                   ? endpoint.transport.queue->send(now, batch_.packets())
                                   : send_to_all(now, endpoint, batch_.packets());
     publication.on_transmitted(now, batch_, taken);
+    if (endpoint.transport.binding->is_unreachable && !endpoint.has_group()) [[unlikely]] {
+        publication.on_unreachable();
+    }
     if (taken < batch_.size()) {
         context_.system[SystemCounter::kShortSends].increment_shared();
     }
@@ -174,7 +191,7 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
     for (std::size_t p = 0; p < taken; ++p) {
         bytes += batch_.packets()[p].length;
     }
-    context_.system[SystemCounter::kBytesSent].increment_shared(bytes);
+    context_.system[SystemCounter::kBytesSent].increment_relaxed(bytes);
     return static_cast<int>(taken);
 }
 
@@ -194,8 +211,15 @@ void Sender::check_destinations(Instant now) {
 }
 
 int Sender::poll_queues(Instant now) {
+    const bool looks_at_all = now >= next_costly_look_;
+    if (looks_at_all) {
+        next_costly_look_ = now + kCostlyLookInterval;
+    }
     int work = 0;
     for (port::PacketQueue* queue : context_.queues) {
+        if (!looks_at_all && queue->is_costly_to_poll()) {
+            continue;
+        }
         const std::size_t count = queue->receive(now, received_);
         std::int64_t bytes = 0;
         for (std::size_t i = 0; i < count; ++i) {
@@ -206,6 +230,7 @@ int Sender::poll_queues(Instant now) {
             queue->release({received_.data(), count});
             context_.system[SystemCounter::kBytesReceived].increment_shared(bytes);
             work += static_cast<int>(count);
+            next_costly_look_ = now;
         }
     }
     return work;
@@ -228,6 +253,7 @@ void Sender::on_datagram(Instant now, SendChannelEndpoint& endpoint, const port:
     switch (wire::read_frame_header(packet.bytes).type) {
         case wire::FrameType::kStatusMessage: {
             endpoint.transport.on_heard(now);
+            packet.binding->is_unreachable = false;
             const wire::StatusMessage message = wire::read_status_message(packet.bytes);
             context_.system[SystemCounter::kStatusMessagesReceived].increment_relaxed();
             auto* publication = find(message.session_id, message.stream_id);

@@ -40,6 +40,8 @@ class Sender {
 
     /// One duty cycle; returns work done.
     int poll(Instant now);
+    /// The part of a duty cycle that sends, at the time of the last poll. Returns how many packets left.
+    int flush();
 
     /// A datagram for one of our endpoints; also called by the receiver when both share a queue (and thread).
     void on_datagram(Instant now, SendChannelEndpoint& endpoint, const port::RxPacket& packet);
@@ -77,6 +79,7 @@ class Sender {
     std::vector<SendChannelEndpoint*> multi_destination_;  ///< endpoints
     std::size_t round_robin_ = 0;
     std::int32_t cycles_sent_ = 0;  ///< since the queues were looked at
+    Instant next_costly_look_;
     std::size_t destination_turn_ = 0;
     Instant next_destination_check_;
     bool started_ = false;

@@ -94,12 +94,15 @@ std::size_t Sender::send_copies(
     const std::size_t first = destination_turn_++ % destinations.size();
     const std::size_t total = packets.size() * destinations.size();
     std::size_t sent = 0;
+    std::size_t packet = 0;
+    std::size_t destination = first;
     while (sent < total) {
         copies_.clear();
         for (std::size_t next = sent; next < total && copies_.size() < port::kBurstMax; ++next) {
-            copies_.push_back(packets[next / destinations.size()]);
-            copies_.back().binding = transport.binding.get();
-            copies_.back().destination = destinations[(first + next) % destinations.size()].address;
+            copies_.push_back({packets[packet].bytes, packets[packet].length, transport.binding.get(),
+                destinations[destination].address});
+            destination = destination + 1 < destinations.size() ? destination + 1 : 0;
+            packet += destination == first ? 1 : 0;
         }
         const std::size_t taken = transport.queue->send(now, copies_);
         sent += taken;

@@ -71,6 +71,10 @@ class PublicationBase {
     }
     // SYNC(publication.connected): acquire, in LogBuffer; pairs with the driver's release.
     [[nodiscard]] bool is_connected() const { return !is_closed() && init_.log.is_connected(); }
+    /// Whether the only destination's host has refused a packet, or the link to it is down, and no receiver
+    /// was heard since. This is a hint that comes long before is_connected() changes. Aeron's drivers never
+    /// give it.
+    [[nodiscard]] bool is_unreachable() const { return !is_closed() && init_.log.is_unreachable(); }
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_acquire); }
 
     /// Counter whose value is the channel's status; kNullCounterId for IPC.

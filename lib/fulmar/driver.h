@@ -60,6 +60,9 @@ class MediaDriver {
     virtual int poll(Instant now) = 0;
     /// The same, reading the clock.
     virtual int poll() = 0;
+    /// Sends what was offered since the last poll, inline only. A message then leaves without waiting for the
+    /// next poll. It reads no clock. Returns work done.
+    virtual int flush() { return poll(); }
 
     [[nodiscard]] virtual const std::string& dir() const = 0;
     /// Start-up lines: threading and why, ports, modes.

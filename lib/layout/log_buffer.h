@@ -62,6 +62,7 @@ inline constexpr std::size_t kUntetheredLingerTimeoutNs = 500;  // unaligned i64
 inline constexpr std::size_t kMarksEnd = 4032;
 inline constexpr std::size_t kRingsBell = 4033;
 inline constexpr std::size_t kIsResting = 4034;
+inline constexpr std::size_t kIsUnreachable = 4035;
 }  // namespace log_field
 
 enum class LogType : std::uint8_t { kConcurrentPublication = 0, kExclusivePublication = 1, kImage = 2 };
@@ -225,6 +226,15 @@ class LogBuffer {
     [[nodiscard]] bool is_resting() const {
         // SYNC(log.resting): acquire; pairs with set_resting().
         return base::load_acquire<std::uint8_t>(metadata_, log_field::kIsResting) != 0;
+    }
+    /// The sender has learned that its destination cannot be reached.
+    void set_unreachable(bool unreachable) const {
+        // SYNC(log.unreachable): release; pairs with is_unreachable().
+        base::store_release<std::uint8_t>(metadata_, log_field::kIsUnreachable, unreachable ? 1 : 0);
+    }
+    [[nodiscard]] bool is_unreachable() const {
+        // SYNC(log.unreachable): acquire; pairs with set_unreachable().
+        return base::load_acquire<std::uint8_t>(metadata_, log_field::kIsUnreachable) != 0;
     }
     [[nodiscard]] LogMetadata read_metadata() const;
 

@@ -146,6 +146,11 @@ class IpStack {
     /// Frames the stack wants to send, from the front; also runs its timers. Call once per poll.
     /// They need no offload. Valid until consume().
     [[nodiscard]] std::span<const OutputFrame> pending(Instant now);
+    /// Whether pending() has a frame or a timer that is due. This costs a poll less than calling it.
+    [[nodiscard]] bool is_due(Instant now) const {
+        return now >= neighbours_.next_due() || now >= igmp_.next_due() || parked_count_ != 0 ||
+               !output_.empty();
+    }
     void consume(std::size_t count) { output_.consume(count); }
     /// Tells the network where we are: at start, and when the link comes up.
     void announce();

@@ -203,7 +203,7 @@ IpStack::Parked& IpStack::pick_parking(std::uint32_t next_hop) {
 
 /// Turns parked datagrams whose neighbour has answered into frames, oldest first, as far as there is room.
 void IpStack::release_parked(Instant now) {
-    if (parked_count_ == 0 || parked_version_ == neighbours_.version()) {
+    if (parked_version_ == neighbours_.version()) {
         return;
     }
     for (;;) {
@@ -270,7 +270,9 @@ std::span<const OutputFrame> IpStack::pending(Instant now) {
     neighbours_.poll(
         now, [this](const NeighbourQuestion& question) { return ask(question); },
         [this](std::uint32_t ip) { drop_parked(ip); });
-    release_parked(now);
+    if (parked_count_ != 0) {
+        release_parked(now);
+    }
     if (now >= igmp_.next_due()) [[unlikely]] {
         send_igmp(now);
     }

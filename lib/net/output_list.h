@@ -22,6 +22,7 @@ class OutputList {
           memory_(std::make_unique<std::byte[]>(capacity * frame_max)),
           frames_(capacity) {}
 
+    [[nodiscard]] bool empty() const { return count_ == 0; }
     [[nodiscard]] std::size_t room() const { return frames_.size() - count_; }
 
     /// The place for a frame of `length` bytes at the end of the line; null if it is full or the frame is

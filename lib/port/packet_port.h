@@ -46,6 +46,9 @@ class Binding {
     virtual void move_remote(const Endpoint& remote) { (void)remote; }
 
     void* cookie = nullptr;
+    /// The port sets this when the only peer's host has refused a packet, or when the link is down. The agent
+    /// clears it when it hears the peer. threads: its queue's.
+    bool is_unreachable = false;
 };
 
 struct BindRequest {
@@ -114,6 +117,9 @@ class PacketQueue {
         (void)remote;
         return true;
     }
+
+    /// Whether receive() makes a system call even when nothing has come, and does no other work.
+    [[nodiscard]] virtual bool is_costly_to_poll() const { return false; }
 
     [[nodiscard]] virtual const QueueStats& stats() const = 0;
 };

@@ -58,30 +58,36 @@ ExclusiveAppender::ExclusiveAppender(const layout::LogBuffer& log, StreamIds ids
 
 std::int64_t ExclusiveAppender::append(
     std::int64_t limit, Buffers message, std::int32_t message_length, std::int64_t reserved_value) {
+    if (message_length < 0 || message_length > payload_max_ || message_length > log_.term_length() >> 3)
+        [[unlikely]] {
+        return append_fragments(limit, message, message_length, reserved_value);
+    }
+    return append_frame(limit, message_length, reserved_value, [message](std::byte* to) {
+        for (const std::span<const std::byte> piece : message) {
+            detail::copy_payload(to, piece.data(), piece.size());
+            to += piece.size();
+        }
+    });
+}
+
+[[gnu::noinline]] std::int64_t ExclusiveAppender::append_fragments(
+    std::int64_t limit, Buffers message, std::int32_t message_length, std::int64_t reserved_value) {
     if (message_length < 0 || message_length > message_length_max(log_.term_length())) {
         return kAppendError;
     }
-    const bool fits_one = message_length <= payload_max_;
     std::int32_t frame_offset = 0;
     const std::int64_t position = take(limit, framed_length(message_length, payload_max_), frame_offset);
     if (position < 0) {
         return position;
     }
-    const detail::FrameSpec spec{.ids = ids_,
-        .term_id = term_id_,
-        .term_offset = frame_offset,
-        .frame_length = message_length + wire::kDataHeaderLength,
-        .reserved_value = reserved_value};
+    for (std::int32_t next = frame_offset + log_.mtu(); next < term_offset_; next += log_.mtu()) {
+        stop_readers_at(next);
+    }
+    const detail::FrameSpec spec{
+        .ids = ids_, .term_id = term_id_, .term_offset = frame_offset, .reserved_value = reserved_value};
     detail::Gather payload(message);
     NoKillPoint nobody;
-    if (fits_one) {
-        detail::write_frame(term_ + frame_offset, spec, payload, nobody);
-    } else {
-        for (std::int32_t next = frame_offset + log_.mtu(); next < term_offset_; next += log_.mtu()) {
-            stop_readers_at(next);
-        }
-        detail::write_fragments(term_, spec, payload, message_length, payload_max_, nobody);
-    }
+    detail::write_fragments(term_, spec, payload, message_length, payload_max_, nobody);
     return position;
 }
 

@@ -99,6 +99,7 @@ class ExclusiveAppender {
 
     std::int64_t append(
         std::int64_t limit, std::span<const std::byte> message, std::int64_t reserved_value = 0);
+    /// message_length must be the sum of the pieces.
     std::int64_t append(
         std::int64_t limit, Buffers message, std::int32_t message_length, std::int64_t reserved_value);
     std::int64_t claim(std::int64_t limit, std::int32_t payload_length, ClaimedFrame& out);
@@ -112,6 +113,12 @@ class ExclusiveAppender {
     [[nodiscard]] std::int64_t position() const { return term_begin_position_ + term_offset_; }
 
   private:
+    /// Appends one frame, whose payload of `length` bytes is written by fill(std::byte*).
+    template <class Fill>
+    std::int64_t append_frame(
+        std::int64_t limit, std::int32_t length, std::int64_t reserved_value, Fill&& fill);
+    std::int64_t append_fragments(
+        std::int64_t limit, Buffers message, std::int32_t message_length, std::int64_t reserved_value);
     /// Whether these are frames of this stream from where it stands to inside its term.
     [[nodiscard]] bool continues(std::span<const std::byte> block) const;
     /// Readers come no further, as nothing is there yet.  offset: in its term, or the term's end

@@ -280,6 +280,7 @@ inline std::int64_t ExclusiveAppender::take(
         return trip(required);
     }
     stop_readers_at(resulting_offset);
+    detail::prefetch_ahead(term_ + resulting_offset);
     // SYNC(term.tail): release; pairs with tail_acquire in LogBuffer::producer_position. Before the frame,
     // so that the driver never takes bytes for free which are being written.
     log_.tail_release(partition_, layout::RawTail::pack(term_id_, resulting_offset));
@@ -297,7 +298,14 @@ inline std::int64_t ExclusiveAppender::append(
         }
         return append(limit, Buffers(&message, 1), static_cast<std::int32_t>(length), reserved_value);
     }
-    const auto frame_length = static_cast<std::int32_t>(length) + wire::kDataHeaderLength;
+    return append_frame(limit, static_cast<std::int32_t>(length), reserved_value,
+        [message](std::byte* to) { detail::copy_payload(to, message.data(), message.size()); });
+}
+
+template <class Fill>
+inline std::int64_t ExclusiveAppender::append_frame(
+    std::int64_t limit, std::int32_t length, std::int64_t reserved_value, Fill&& fill) {
+    const std::int32_t frame_length = length + wire::kDataHeaderLength;
     std::int32_t frame_offset = 0;
     const std::int64_t position = take(limit, wire::align_frame(frame_length), frame_offset);
     if (position < 0) {
@@ -311,7 +319,7 @@ inline std::int64_t ExclusiveAppender::append(
         .reserved_value = reserved_value};
     detail::store_negative_length(frame, spec);
     detail::store_header_rest(frame, spec);
-    detail::copy_payload(frame + wire::kDataHeaderLength, message.data(), message.size());
+    fill(frame + wire::kDataHeaderLength);
     // SYNC(term.frame): release; pairs with wire::frame_length_acquire in read and scan.
     wire::frame_length_release(frame, frame_length);
     return position;

@@ -10,16 +10,9 @@ namespace fulmar::term::detail {
 
 template <std::size_t kBytes>
 inline void copy_ends(std::byte* to, const std::byte* from, std::size_t length) {
-    struct Block {
-        std::byte bytes[kBytes];
-    };
-    // Both ends are read before either is written, so lengths in [kBytes, 2 * kBytes] are covered.
-    Block head;
-    Block tail;
-    std::memcpy(&head, from, kBytes);
-    std::memcpy(&tail, from + length - kBytes, kBytes);
-    std::memcpy(to, &head, kBytes);
-    std::memcpy(to + length - kBytes, &tail, kBytes);
+    // The two ends overlap, so they cover each length from kBytes to twice that.
+    std::memcpy(to, from, kBytes);
+    std::memcpy(to + length - kBytes, from + length - kBytes, kBytes);
 }
 
 /// memcpy with the short lengths inline. The ranges must not overlap.
@@ -39,6 +32,13 @@ inline void copy_payload(std::byte* to, const std::byte* from, std::size_t lengt
     } else if (length == 1) {
         *to = *from;
     }
+}
+
+/// Fetches memory that a later frame will be written to. A log is larger than the caches, and a store that
+/// misses them holds up all stores behind it. A prefetch beyond the mapping does not fault.
+inline void prefetch_ahead(const std::byte* end) {
+    constexpr std::size_t kDistance = 512;
+    __builtin_prefetch(end + kDistance, 1);
 }
 
 }  // namespace fulmar::term::detail

@@ -77,6 +77,7 @@ class Image {
     static constexpr std::size_t kSubscribersMax = 64;
     static constexpr std::size_t kNaksPerPass = 16;
     static constexpr Duration kBusyAfterData = microseconds(500);
+    static constexpr Duration kReadersLook = microseconds(5);
 
     /// Receiver's view of the life cycle; kLinger means it left the receiver.
     enum class State : std::uint8_t { kActive, kDraining, kLinger };
@@ -127,6 +128,13 @@ class Image {
     [[nodiscard]] Instant next_turn(Instant now) const;
     /// More may follow.
     [[nodiscard]] bool has_just_received(Instant now) const { return now - last_data_ < kBusyAfterData; }
+    /// Ends a turn of an image that stays active, and notes how long the receiver can skip it.
+    void end_turn(Instant now) {
+        // Subscribers that have not read everything can move at any time.
+        const Instant look =
+            consumed_position_ == gaps_.contiguous() ? last_data_ + kBusyAfterData : now + kReadersLook;
+        turn.quiet_until = earlier(next_turn(now), look);
+    }
     Turn turn;
 
     // ---- conductor agent ---------------------------------------------------------------------------

@@ -103,6 +103,16 @@ class NetworkPublication {
     /// When poll_transmit() has something to do, unless a producer, a receiver or the conductor gives it
     /// something earlier; `now`: at once.
     [[nodiscard]] Instant next_turn(Instant now) const;
+    /// Data waits for a status message that moves the window.
+    [[nodiscard]] bool is_flow_limited() const { return flow_limited_; }
+    /// Ends a turn of a publication that stays active, and notes what is_quiet() has to watch.
+    void end_turn(Instant now);
+    /// Whether the sender can skip this turn: no timer is due, no frame was committed, and no spy has moved.
+    [[nodiscard]] bool is_quiet(Instant now) const {
+        // relaxed: follow_spies() reads the position again before it relies on it.
+        return now < turn.quiet_until && wire::frame_length_acquire(next_frame_) <= 0 &&
+               spied_position_.load(std::memory_order_relaxed) == spied_seen_;
+    }
     /// Writes the time into messages that the batch sends for the first time, as in timestamps.h.
     void write_timestamps(const TransmitBatch& batch, std::int32_t offset, std::int64_t epoch_ns) const;
     /// Adds what a new destination hears first, so that it need not wait for what all hear: a setup, or what
@@ -119,6 +129,8 @@ class NetworkPublication {
     /// Adds the reply to a measurement that asks for one, by the binding it came in.
     void on_rtt_measurement(const wire::RttMeasurement& request, port::Binding* binding,
         const port::Endpoint& source, TransmitBatch& batch);
+    /// The port reports that the destination cannot be reached. Producers see that until a receiver is heard.
+    void on_unreachable() { log_.set_unreachable(true); }
     /// A receiver rejected the stream; true if it was a live one (the client is told).
     bool on_error(const wire::ErrorFrame& error);
     /// The sender's process stood still for that long: receivers were not silent, we did not listen.
@@ -183,6 +195,7 @@ class NetworkPublication {
     std::atomic<bool> released_by_sender{false};
 
   private:
+    [[nodiscard]] Instant next_timer(Instant now) const;
     void add_setup(Instant now, TransmitBatch& batch);
     void write_setup(port::Binding* binding, const port::Endpoint& to, TransmitBatch& batch) const;
     void write_heartbeat(
@@ -221,6 +234,8 @@ class NetworkPublication {
     // sender writes
     alignas(base::kCacheLineBytes) std::int64_t sender_position_;
     std::int64_t sender_limit_;
+    const std::byte* next_frame_ = nullptr;          ///< at sender_position_, as of end_turn()
+    std::int64_t spied_seen_ = base::kNullPosition;  ///< spied_position_, as of follow_spies()
     Instant last_setup_;
     Instant next_setup_;
     Instant next_heartbeat_ = Instant::never();

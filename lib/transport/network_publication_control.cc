@@ -64,6 +64,9 @@ bool NetworkPublication::on_status_message(
         return true;
     }
     receivers_.heard(message.receiver_id, now);
+    if (log_.is_unreachable()) {
+        log_.set_unreachable(false);
+    }
     if (!has_initial_connection_) {
         has_initial_connection_ = true;
         restart_heartbeats(now);

@@ -41,11 +41,24 @@ void NetworkPublication::poll_transmit(Instant now, TransmitBatch& batch) {
 
 Instant NetworkPublication::next_turn(Instant now) const {
     // Where spies go, only the log says.
-    if (has_just_sent() || options_.spies_simulate_connection || !retransmits_.idle()) {
+    if (has_just_sent() || options_.spies_simulate_connection) {
         return now;
     }
     // Behind a closed window data waits for a status message; a claim is followed by its frame.
     if (sender_limit_ > sender_position_ && log_.producer_position() > sender_position_) {
+        return now;
+    }
+    return next_timer(now);
+}
+
+void NetworkPublication::end_turn(Instant now) {
+    const bool is_behind_spies = spied_seen_ > sender_position_ && receivers_.empty();
+    turn.quiet_until = is_behind_spies ? now : next_timer(now);
+    next_frame_ = log_.at(sender_position_);
+}
+
+Instant NetworkPublication::next_timer(Instant now) const {
+    if (!retransmits_.idle()) {
         return now;
     }
     Instant next = next_expiry_check_;
@@ -116,6 +129,7 @@ void NetworkPublication::greet(
 void NetworkPublication::follow_spies() {
     // SYNC(publication.spied): acquire; pairs with the conductor's release after it read the positions.
     const std::int64_t spied = spied_position_.load(std::memory_order_acquire);
+    spied_seen_ = spied;
     if (spied > sender_position_ && receivers_.empty()) {
         const auto limit =
             static_cast<std::int32_t>(std::min<std::int64_t>(spied - sender_position_, kSpiedBytesMax));

@@ -15,6 +15,8 @@ namespace fulmar::transport {
 struct Turn {
     std::size_t index = 0;  ///< among the active, or among those that rest
     bool is_resting = false;
+    /// An active stream has no timer before this. Its agent sets the time, and waking the stream clears it.
+    Instant quiet_until{};
 };
 
 /// Stream: has a member `turn` of its own for this schedule, and outlives its place in it.
@@ -40,6 +42,7 @@ class Schedule {
 
     /// Serves it from now on.
     void wake(Stream& stream) {
+        stream.turn.quiet_until = {};
         if (stream.turn.is_resting) {
             drop_resting(stream.turn.index);
             push_active(stream);
