@@ -6,8 +6,21 @@
 
 namespace fulmar::raft {
 
+void Node::on_leader_unreachable() {
+    if (!is_leader_late()) {
+        return;
+    }
+    is_leader_gone_ = true;
+    // All followers learn of it at about the same time, so they campaign in the order of their ids.
+    const auto place = std::ranges::count_if(membership().members, [this](const Member& member) {
+        return member.is_voter && member.id != leader_ && member.id <= options_.id;
+    });
+    election_due_ = std::min(election_due_, now_ + options_.heartbeat_interval / 8 * place);
+}
+
 void Node::ask_for_votes(bool pre, bool transfer, Instant now) {
     votes_.clear();
+    is_leader_gone_ = is_leader_gone_ && pre;
     restart_election_timer(now);
     if (pre) {
         // The leader may be well yet: it is followed until somebody else is.
@@ -60,6 +73,9 @@ void Node::on(const VoteRequest& request, const Message& message, Instant now) {
             // Who encourages another does not stand against it: with two left, both would vote for
             // themselves.
             election_due_ = std::max(election_due_, now + options_.election_timeout);
+            if (role_ == Role::kPreCandidate && yields_to(request, message.from)) {
+                role_ = resting_role();
+            }
         }
         return send(message.from, VoteReply{.is_pre = true, .is_granted = granted},
             granted ? message.term : state_.term);
@@ -111,8 +127,14 @@ bool Node::is_log_enough(const VoteRequest& request) const {
            (request.log_term == terms_.last_term() && request.log_end >= log_end_);
 }
 
+/// When two members' requests cross, exactly one of them withdraws. Otherwise they would split the vote.
+bool Node::yields_to(const VoteRequest& request, MemberId candidate) const {
+    return request.log_term != terms_.last_term() || request.log_end != log_end_ || candidate < options_.id;
+}
+
 bool Node::hears_a_leader(Instant now) const {
-    return role_ == Role::kLeader || (leader_ != kNobody && now < leader_heard_ + options_.election_timeout);
+    return role_ == Role::kLeader ||
+           (leader_ != kNobody && !is_leader_gone_ && now < leader_heard_ + options_.election_timeout);
 }
 
 }  // namespace fulmar::raft

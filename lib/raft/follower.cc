@@ -51,7 +51,9 @@ void Node::on(const Heartbeat& heartbeat, const Message& message, Instant now) {
         become_follower(message.term, message.from, now);
     }
     leader_heard_ = now;
+    is_leader_gone_ = false;
     restart_election_timer(now);
+    const bool only_moves_commit = heartbeat.round == heartbeat_round_ && heartbeat.commit > leader_commit_;
     heartbeat_round_ = std::max(heartbeat_round_, heartbeat.round);
     leader_commit_ = std::max(leader_commit_, heartbeat.commit);
     if (log_ == Log::kStill && (match_ == Match::kAsking || match_ == Match::kInstalling)) {
@@ -60,7 +62,9 @@ void Node::on(const Heartbeat& heartbeat, const Message& message, Instant now) {
         }
         send(leader_, asked_);
     }
-    acknowledge();
+    if (!only_moves_commit) {
+        acknowledge();
+    }
 }
 
 void Node::draw_question(Term log_term) {

@@ -41,8 +41,10 @@ void Node::drive_leader() {
     advance_transfer();
     const bool read_waits =
         std::any_of(reads_.begin(), reads_.end(), [this](const Read& read) { return read.round > round_; });
-    if (commit_ > commit_told_ || read_waits) {
+    if (read_waits) {
         send_heartbeats();
+    } else if (commit_ > commit_told_) {
+        tell_commit();
     }
     answer_reads();
     // Removed, and everybody can know: it led until here, by the others' acknowledgements.
@@ -54,6 +56,11 @@ void Node::drive_leader() {
 void Node::send_heartbeats() {
     ++round_;
     heartbeat_due_ = now_ + options_.heartbeat_interval;
+    tell_commit();
+}
+
+/// Followers answer the first heartbeat of each round. Further ones only carry the commit position.
+void Node::tell_commit() {
     commit_told_ = commit_;
     for (const Member& member : membership().members) {
         if (member.id != options_.id) {
@@ -136,6 +143,7 @@ Status Node::may_propose(const Membership& next) const {
 }
 
 Status Node::transfer(MemberId to) {
+    has_news_ = true;
     const Member* member = membership().find(to);
     if (role_ != Role::kLeader) {
         return fail(ErrorCode::kGeneric, "not the leader");
@@ -150,12 +158,14 @@ Status Node::transfer(MemberId to) {
 }
 
 void Node::step_down() {
+    has_news_ = true;
     if (role_ == Role::kLeader) {
         become_follower(state_.term, kNobody, now_);
     }
 }
 
 void Node::read(std::uint64_t id) {
+    has_news_ = true;
     if (role_ != Role::kLeader) {
         read_answers_.push_back({id, -1});
         return;
@@ -193,8 +203,16 @@ void Node::on(const Ack& ack, const Message& message, Instant now) {
     if (message.term > state_.term) {
         return become_follower(message.term, kNobody, now);
     }
-    if (role_ != Role::kLeader || message.term < state_.term || ack.position > log_end_ ||
-        ack.round > round_) {
+    if (role_ != Role::kLeader || message.term < state_.term || ack.round > round_) {
+        return;
+    }
+    if (ack.position > log_end_) {
+        // It counts when this member has recorded as much. It does not count as hearing the follower, so a
+        // leader whose disk stands still steps down.
+        if (const auto found = progress_.find(message.from);
+            found != progress_.end() && found->second.disk == message.disk) {
+            found->second.early = ack.position;
+        }
         return;
     }
     if (Progress* progress = progress_of(message, now)) {
@@ -225,7 +243,7 @@ void Node::on(const MatchRequest& request, const Message& message, Instant now) 
     if (Progress* progress = progress_of(message, now)) {
         // Who asks has to acknowledge anew: the disk may not hold any more what it once did.
         progress->kept = std::max(progress->kept, std::min(progress->position, commit_));
-        progress->position = -1;
+        progress->position = progress->early = -1;
         kept = progress->kept;
     }
     const TermTable::Reach reach = terms_.reach(request.log_term, log_end_);

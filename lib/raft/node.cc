@@ -31,6 +31,7 @@ Node::Node(const Options& options, const State& state, LogFacts log, std::uint64
 }
 
 void Node::tick(Instant now) {
+    has_news_ = true;
     // A process that was stopped has heard nobody, and that is nobody's fault.
     const Duration gap = now - ticked_;
     if (gap > options_.election_timeout / 4) {
@@ -57,6 +58,7 @@ void Node::tick(Instant now) {
 }
 
 void Node::step(const Message& message, Instant now) {
+    has_news_ = true;
     now_ = std::max(now_, now);
     if (message.to != options_.id || message.from == options_.id || message.term < 0) {
         return;
@@ -65,6 +67,7 @@ void Node::step(const Message& message, Instant now) {
 }
 
 void Node::on_state_durable(std::uint64_t number) {
+    has_news_ = true;
     FULMAR_ASSERT(number <= state_given_, "a state that was never given");
     state_durable_ = std::max(state_durable_, number);
     if (role_ == Role::kCandidate && state_durable_ >= own_vote_number_) {
@@ -73,6 +76,7 @@ void Node::on_state_durable(std::uint64_t number) {
 }
 
 void Node::on_log(const LogUpdate& update) {
+    has_news_ = true;
     FULMAR_ASSERT(log_ == Log::kAppending || log_ == Log::kStopping, "nothing was to be appended");
     FULMAR_ASSERT(update.end >= log_end_ && update.durable >= durable_ && update.durable <= update.end,
         "a log only grows");
@@ -82,6 +86,11 @@ void Node::on_log(const LogUpdate& update) {
     memberships_.insert(memberships_.end(), update.memberships.begin(), update.memberships.end());
     log_end_ = update.end;
     durable_ = update.durable;
+    for (auto& [id, progress] : progress_) {
+        if (progress.early <= log_end_) {
+            progress.position = std::max(progress.position, progress.early);
+        }
+    }
     const bool is_whole_again = missing_until_ > 0 && own_position() >= missing_until_;
     if (is_whole_again) {
         missing_until_ = 0;
@@ -92,6 +101,7 @@ void Node::on_log(const LogUpdate& update) {
 }
 
 void Node::on_stopped(std::int64_t end) {
+    has_news_ = true;
     FULMAR_ASSERT(log_ == Log::kStopping, "it was not to stop");
     FULMAR_ASSERT(end >= commit_, "what is committed is there");
     log_ = Log::kStill;
@@ -103,6 +113,7 @@ void Node::on_stopped(std::int64_t end) {
 }
 
 void Node::on_truncated() {
+    has_news_ = true;
     FULMAR_ASSERT(log_ == Log::kTruncating, "nothing was to be cut");
     log_ = Log::kStill;
     cut_tables(match_end_);
@@ -118,7 +129,7 @@ void Node::cut_tables(std::int64_t end) {
     take_role();
 }
 
-bool Node::ready(Ready& out) {
+bool Node::collect(Ready& out) {
     if (role_ == Role::kLeader) {
         drive_leader();
     } else {
@@ -157,6 +168,7 @@ void Node::become_follower(Term term, MemberId leader, Instant now) {
     }
     role_ = resting_role();
     leader_ = leader;
+    is_leader_gone_ = false;
     if (is_other) {
         stop_log();
         match_ = Match::kAsking;
@@ -208,8 +220,11 @@ void Node::give(Order order) {
 }
 
 void Node::restart_election_timer(Instant now) {
-    const auto jitter = prng_.below(static_cast<std::uint64_t>(options_.election_timeout.ns) / 2);
-    election_due_ = now + options_.election_timeout + Duration{static_cast<std::int64_t>(jitter)};
+    // The others may learn a little later that the leader is gone, so the first request is repeated soon.
+    const bool is_hurried = is_leader_gone_ && now < leader_heard_ + options_.election_timeout;
+    const Duration timeout = is_hurried ? options_.heartbeat_interval : options_.election_timeout;
+    const auto jitter = prng_.below(static_cast<std::uint64_t>(timeout.ns) / 2);
+    election_due_ = now + timeout + Duration{static_cast<std::int64_t>(jitter)};
 }
 
 }  // namespace fulmar::raft

@@ -117,6 +117,16 @@ class Node {
     void on_log(const LogUpdate& update);
     void on_stopped(std::int64_t end);
     void on_truncated();
+    /// Whether this member follows a leader whose heartbeat is overdue, and the election timeout has not
+    /// passed.
+    [[nodiscard]] bool is_leader_late() const {
+        return role_ != Role::kLeader && hears_a_leader(now_) &&
+               now_ >= leader_heard_ + options_.heartbeat_interval * 7 / 6;
+    }
+    /// The network reports that the leader cannot be reached. If the leader is late as well, this member
+    /// campaigns and votes without waiting for the election timeout. A false report costs at most an
+    /// election.
+    void on_leader_unreachable();
     /// Of a log that was read from a snapshot on: the terms that begin before that, from `begin` on.
     void on_older_terms(std::int64_t begin, const std::vector<TermEntry>& older) {
         terms_.extend(begin, older);
@@ -126,8 +136,8 @@ class Node {
     /// ours.
     [[nodiscard]] bool lacks_terms() const { return lacks_terms_; }
 
-    /// Moves into `out` what is to be done; true if there is something.
-    bool ready(Ready& out);
+    /// Moves into `out` what is to be done; true if there is something. Otherwise `out` is not to be read.
+    bool ready(Ready& out) { return has_news_ && (has_news_ = collect(out)); }
 
     /// Whether a leader may append this membership now. It holds once on_log tells of it.
     /// errors: one line saying why not.
@@ -167,7 +177,8 @@ class Node {
     /// What a leader knows of a member.
     struct Progress {
         std::int64_t position = -1;
-        std::int64_t kept = 0;  ///< of earlier acknowledgements, what is committed
+        std::int64_t early = -1;  ///< acknowledged before the leader had recorded as much itself
+        std::int64_t kept = 0;    ///< of earlier acknowledgements, what is committed
         std::uint64_t round = 0;
         Instant heard{};
         DiskId disk;
@@ -187,6 +198,7 @@ class Node {
     enum class Match : std::uint8_t { kAsking, kFound, kForeign, kInstalling };
 
     // node.cc
+    [[nodiscard]] bool collect(Ready& out);
     [[nodiscard]] bool counts() const { return membership().is_voter(options_.id, options_.disk); }
     [[nodiscard]] bool is_voter(const Message& message) const {
         return membership().is_voter(message.from, message.disk);
@@ -217,12 +229,14 @@ class Node {
     void on(const VoteReply& reply, const Message& message, Instant now);
     void on(const TimeoutNow& request, const Message& message, Instant now);
     [[nodiscard]] bool is_log_enough(const VoteRequest& request) const;
+    [[nodiscard]] bool yields_to(const VoteRequest& request, MemberId candidate) const;
     [[nodiscard]] bool hears_a_leader(Instant now) const;
 
     // leader.cc
     void become_leader(Instant now);
     void drive_leader();
     void send_heartbeats();
+    void tell_commit();
     void check_quorum(Instant now);
     void advance_commit();
     [[nodiscard]] std::int64_t acknowledged();
@@ -246,6 +260,7 @@ class Node {
     base::Prng prng_;
     Instant now_;
     Instant ticked_;
+    bool has_news_ = true;  // an input came since ready() last found nothing to do
 
     State state_;
     std::uint64_t state_number_ = 0;  // of state_
@@ -264,6 +279,7 @@ class Node {
     MemberId leader_ = kNobody;
     Instant leader_heard_{};
     Instant election_due_{};
+    bool is_leader_gone_ = false;  // it is late and unreachable
 
     // A candidate's.
     std::vector<MemberId> votes_;

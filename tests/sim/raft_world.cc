@@ -254,6 +254,10 @@ void RaftWorld::pull(RaftHost& host) {
 void RaftWorld::ask(RaftHost& host) {
     raft::Node& node = *host.node;
     if (node.role() != raft::Role::kLeader) {
+        // The report may be false, and that must cost no more than an election.
+        if (node.is_leader_late() && !is_quiet() && prng_.chance(0.02)) {
+            node.on_leader_unreachable();
+        }
         return;
     }
     if (prng_.chance(0.3)) {

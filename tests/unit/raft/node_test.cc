@@ -536,3 +536,77 @@ TEST_CASE("raft node: one change of voters at a time, and none before the term's
     (void)at.ready();
     CHECK(at.node.may_propose(next));
 }
+
+TEST_CASE("raft node: a heartbeat that only moves the commit position is not answered") {
+    Alone leader;
+    leader.lead();
+    leader.hear(1, 1, Ack{.position = 64, .round = 1});
+    const auto told = of<Heartbeat>(leader.ready());
+    REQUIRE(told.size() == 2);
+    const auto notice = std::get<Heartbeat>(told[0].body);
+    CHECK(notice.commit == 64);
+
+    Alone follower;
+    const auto answers = [&follower](const Heartbeat& heartbeat) {
+        follower.hear(1, 1, heartbeat);
+        return of<Ack>(follower.ready()).size();
+    };
+    CHECK(answers({.log_end = 0, .commit = 0, .round = 1}) == 1);
+    CHECK(answers(notice) == 0);
+    CHECK(answers({.log_end = 128, .commit = 128, .round = 2}) == 1);
+}
+
+TEST_CASE("raft node: a leader that is late and unreachable is replaced before the election timeout") {
+    Alone at;
+    at.hear(1, 1, Heartbeat{.round = 1});
+    at.keep(at.ready());
+    const auto grants = [&at] {
+        at.hear(2, 2, VoteRequest{.is_pre = true});
+        return std::get<VoteReply>(of<VoteReply>(at.ready()).at(0).body).is_granted;
+    };
+    SUBCASE("a report about a punctual leader changes nothing") {
+        at.pass(milliseconds(20));
+        at.node.on_leader_unreachable();
+        at.pass(milliseconds(70));
+        CHECK(at.node.role() == Role::kFollower);
+        CHECK_FALSE(grants());
+    }
+    SUBCASE("the member campaigns and votes at once") {
+        at.pass(milliseconds(25));
+        at.node.on_leader_unreachable();
+        at.pass(milliseconds(3));
+        CHECK(at.node.role() == Role::kPreCandidate);
+        CHECK(grants());
+    }
+    SUBCASE("a heartbeat takes the report back") {
+        at.pass(milliseconds(25));
+        at.node.on_leader_unreachable();
+        at.hear(1, 1, Heartbeat{.round = 2});
+        at.pass(milliseconds(70));
+        CHECK(at.node.role() == Role::kFollower);
+        CHECK_FALSE(grants());
+    }
+}
+
+TEST_CASE("raft node: of two members whose requests cross, the one with the shorter log withdraws") {
+    for (const std::int64_t others_end : {0, 64}) {
+        Alone at;
+        at.pass(milliseconds(250));
+        at.hear(2, 1, VoteRequest{.is_pre = true, .log_end = others_end});
+        at.hear(2, 1, VoteReply{.is_pre = true, .is_granted = true});
+        CHECK(at.node.role() == (others_end == 0 ? Role::kCandidate : Role::kFollower));
+    }
+}
+
+TEST_CASE(
+    "raft node: an acknowledgement that overtakes the leader's own log counts when that has caught up") {
+    Alone at;
+    at.lead();
+    at.hear(1, 1, Ack{.position = 64, .round = 1});
+    at.hear(1, 1, Ack{.position = 256, .round = 1});
+    (void)at.ready();
+    CHECK(at.node.commit() == 64);
+    at.append(256, 256);
+    (void)at.ready();
+    CHECK(at.node.commit() == 256);
+}
