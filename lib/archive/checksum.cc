@@ -9,17 +9,30 @@
 
 namespace fulmar::archive {
 
-std::uint32_t crc32c(std::span<const std::byte> bytes, std::uint32_t before) {
-    // The library counts in int and leaves both complements to its caller.
-    constexpr std::size_t kPartMax = std::size_t{1} << 30;
-    std::uint32_t crc = ~before;
-    while (!bytes.empty()) {
-        const auto part = bytes.first(std::min(bytes.size(), kPartMax));
-        auto* data = reinterpret_cast<unsigned char*>(const_cast<std::byte*>(part.data()));
-        crc = ::crc32_iscsi(data, static_cast<int>(part.size()), crc);
-        bytes = bytes.subspan(part.size());
+namespace {
+
+/// The library counts in int, and leaves both complements to its caller.
+constexpr std::size_t kCrcPartMax = std::size_t{1} << 30;
+
+std::uint32_t crc_of_part(std::span<const std::byte> part, std::uint32_t before) {
+    auto* data = reinterpret_cast<unsigned char*>(const_cast<std::byte*>(part.data()));
+    return ~::crc32_iscsi(data, static_cast<int>(part.size()), ~before);
+}
+
+[[gnu::cold, gnu::noinline]] std::uint32_t crc_of_parts(std::span<const std::byte> bytes, std::uint32_t crc) {
+    for (; bytes.size() > kCrcPartMax; bytes = bytes.subspan(kCrcPartMax)) {
+        crc = crc_of_part(bytes.first(kCrcPartMax), crc);
     }
-    return ~crc;
+    return crc_of_part(bytes, crc);
+}
+
+}  // namespace
+
+std::uint32_t crc32c(std::span<const std::byte> bytes, std::uint32_t before) {
+    if (bytes.empty()) {
+        return before;
+    }
+    return bytes.size() <= kCrcPartMax ? crc_of_part(bytes, before) : crc_of_parts(bytes, before);
 }
 
 std::int32_t frame_checksum(std::span<const std::byte> frame) {

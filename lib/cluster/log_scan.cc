@@ -16,9 +16,39 @@ Unexpected<Error> no_log(std::int64_t position, const std::string& why) {
     return fail(ErrorCode::kGeneric, "the log holds " + why + " at position " + std::to_string(position));
 }
 
+template <class M>
+bool is(const std::byte* message) {
+    return base::load_le<std::uint16_t>(message, kSchemaIdAt) == M::Schema::kId &&
+           base::load_le<std::uint16_t>(message, kTemplateIdAt) == M::kId;
+}
+
+/// The length of the frames at the front that are whole messages and tell nothing about terms or members.
+/// Nearly all frames are such.
+std::size_t ordinary_length(std::span<const std::byte> block) {
+    constexpr std::size_t kHead = wire::kDataHeaderLength + sbe::header_length<NewLeadershipTermEvent>;
+    std::size_t at = 0;
+    while (block.size() - at >= kHead) {
+        const std::byte* frame = block.data() + at;
+        const std::size_t length = base::load_le<std::uint32_t>(frame, wire::field::kFrameLength);
+        const std::size_t aligned = base::align_up<std::size_t>(length, wire::kFrameAlignment);
+        if (length < kHead || aligned > block.size() - at || wire::is_padding(frame) ||
+            base::load_le<std::uint8_t>(frame, wire::field::kFlags) != wire::flag::kUnfragmented ||
+            is<NewLeadershipTermEvent>(frame + wire::kDataHeaderLength) ||
+            is<MembershipMessage>(frame + wire::kDataHeaderLength)) {
+            break;
+        }
+        at += aligned;
+    }
+    return at;
+}
+
 }  // namespace
 
 Status LogScan::take(std::span<const std::byte> block) {
+    if (!is_within_ && !block.empty() && ordinary_length(block) == block.size()) [[likely]] {
+        end_ = position_ += std::ssize(block);
+        return Done{};
+    }
     LogScan next = *this;
     next.clear();
     while (!block.empty()) {
@@ -64,9 +94,7 @@ Status LogScan::take_message(std::span<const std::byte> message) {
     if (message.size() < sbe::header_length<NewLeadershipTermEvent>) {
         return Done{};
     }
-    const auto schema = base::load_le<std::uint16_t>(message.data(), kSchemaIdAt);
-    const auto id = base::load_le<std::uint16_t>(message.data(), kTemplateIdAt);
-    if (schema == ClusterSchema::kId && id == NewLeadershipTermEvent::kId) {
+    if (is<NewLeadershipTermEvent>(message.data())) {
         const auto event = sbe::Decoder<NewLeadershipTermEvent>::decode(message);
         if (!event) {
             return no_log(end_, "a new leadership term that cannot be read");
@@ -79,7 +107,7 @@ Status LogScan::take_message(std::span<const std::byte> message) {
         }
         last_term_ = term;
         terms_.push_back({term, end_});
-    } else if (schema == MemberSchema::kId && id == MembershipMessage::kId) {
+    } else if (is<MembershipMessage>(message.data())) {
         auto membership = decode_membership(message);
         if (!membership) {
             return no_log(end_, "a membership that cannot be");

@@ -3,8 +3,10 @@
 /// the bytes that were ever kept at once.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "base/assert.h"
@@ -15,28 +17,46 @@ namespace fulmar::cluster {
 template <class T>
 class SlidingVector {
   public:
-    [[nodiscard]] std::span<const T> view() const { return std::span(items_).subspan(begin_); }
-    [[nodiscard]] std::size_t size() const { return items_.size() - begin_; }
+    [[nodiscard]] std::span<const T> view() const { return {items_.data() + begin_, size()}; }
+    [[nodiscard]] std::size_t size() const { return end_ - begin_; }
 
     void append(std::span<const T> items) {
-        if (items_.size() + items.size() > items_.capacity() && begin_ >= size()) {
-            items_.erase(items_.begin(), items_.begin() + static_cast<std::ptrdiff_t>(begin_));
-            begin_ = 0;
+        if (end_ + items.size() > items_.size()) [[unlikely]] {
+            make_room(items.size());
         }
-        items_.insert(items_.end(), items.begin(), items.end());
+        T* const to = items_.data() + end_;
+        end_ += items.size();
+        std::copy_n(items.data(), items.size(), to);
+    }
+    void push_back(T item) {
+        if (end_ == items_.size()) [[unlikely]] {
+            make_room(1);
+        }
+        items_[end_++] = item;
     }
     void drop(std::size_t count) {
         begin_ += count;
-        if (begin_ == items_.size()) {
-            items_.clear();
-            begin_ = 0;
+        if (begin_ == end_) {
+            clear();
         }
     }
-    [[nodiscard]] T& back() { return items_.back(); }
+    void clear() { begin_ = end_ = 0; }
+    [[nodiscard]] T& back() { return items_[end_ - 1]; }
 
   private:
+    [[gnu::noinline]] void make_room(std::size_t count) {
+        if (begin_ >= size()) {
+            std::copy_n(items_.data() + begin_, size(), items_.data());
+            end_ -= std::exchange(begin_, 0);
+        }
+        if (end_ + count > items_.size()) {
+            items_.resize(end_ + std::max(end_, count));
+        }
+    }
+
     std::vector<T> items_;
     std::size_t begin_ = 0;
+    std::size_t end_ = 0;
 };
 
 class ReplyQueue {
@@ -53,7 +73,7 @@ class ReplyQueue {
     void push(std::span<const std::byte> reply) {
         bytes_.append(reply);
         const std::size_t end = dropped_ + bytes_.size();
-        ends_.append({&end, 1});
+        ends_.push_back(end);
     }
     /// More of the last one.
     void extend(std::span<const std::byte> more) {
@@ -61,11 +81,12 @@ class ReplyQueue {
         bytes_.append(more);
         ends_.back() += more.size();
     }
-    void pop() {
-        const std::size_t length = (*this)[0].size();
-        bytes_.drop(length);
-        ends_.drop(1);
-        dropped_ += length;
+    /// Forgets the oldest `count` replies, at least one.
+    void pop(std::size_t count = 1) {
+        FULMAR_ASSERT(count - 1 < size(), "only replies that are kept can be dropped");
+        const std::size_t end = ends_.view()[count - 1];
+        bytes_.drop(end - std::exchange(dropped_, end));
+        ends_.drop(count);
     }
 
   private:

@@ -77,9 +77,8 @@ void SessionTable::reply(SessionId id, std::uint64_t sequence, std::span<const s
 void SessionTable::acknowledge(Session& session, std::uint64_t sequence) {
     // A client cannot have the reply to what was not applied, whatever it says.
     const std::uint64_t known = std::min(sequence, session.applied);
-    while (session.acknowledged < known) {
-        session.replies.pop();
-        ++session.acknowledged;
+    if (session.acknowledged < known) {
+        session.replies.pop(known - std::exchange(session.acknowledged, known));
     }
 }
 

@@ -72,16 +72,32 @@ StateMachine::StateMachine(const Options& options, Services services, StateOutpu
     : output_(output), services_(std::move(services)), state_(options.sessions), load_(state_, services_) {}
 
 Status StateMachine::apply(std::span<const std::byte> message, std::int64_t position) {
-    if (failure_) {
-        return Unexpected{*failure_};
+    Status applied = guarded(service_, position, [&]() -> Status {
+        if (failure_) [[unlikely]] {
+            return Unexpected{*failure_};
+        }
+        FULMAR_ASSERT(position > state_.position, "the log is applied in order, and once");
+        FULMAR_ASSERT(!taking_, "nothing is applied while a snapshot is taken");
+        FULMAR_ASSERT(!load_.has_begun() || load_.is_whole(), "a snapshot is loaded whole");
+        before_ = std::exchange(state_.position, position);
+        state_.note(static_cast<std::uint64_t>(position));
+        state_.note(archive::crc32c(message));
+        // Commands are most of a cluster's log, so they skip the general dispatch.
+        const auto command = sbe::Decoder<Command>::decode(message);
+        if (!command) {
+            return apply_any(message);
+        }
+        state_.time_ns = std::max(state_.time_ns, command->get<"timestamp">());
+        apply_command(*command, message.subspan(command->encoded_length()));
+        if (!ended_.empty()) {
+            end_sessions();
+        }
+        return Done{};
+    });
+    if (!applied) [[unlikely]] {
+        failure_ = applied.error();
     }
-    FULMAR_ASSERT(position > state_.position, "the log is applied in order, and once");
-    FULMAR_ASSERT(!taking_, "nothing is applied while a snapshot is taken");
-    FULMAR_ASSERT(!load_.has_begun() || load_.is_whole(), "a snapshot is loaded whole");
-    before_ = std::exchange(state_.position, position);
-    state_.note(static_cast<std::uint64_t>(position));
-    state_.note(archive::crc32c(message));
-    return keep_failure(guarded(service_, position, [&] { return apply_any(message); }));
+    return applied;
 }
 
 Status StateMachine::keep_failure(Status status) {
@@ -96,6 +112,12 @@ Unexpected<Error> StateMachine::refuse(std::string_view why) const {
                                          std::to_string(state_.position) + ": " + std::string(why));
 }
 
+template <class M>
+Unexpected<Error> StateMachine::refuse_malformed(std::span<const std::byte> message) const {
+    const sbe::Fault fault = sbe::Decoder<M>::decode(message).error().fault;
+    return refuse(std::string(M::kName) + ": " + std::string(sbe::to_string(fault)));
+}
+
 // ---- what the log holds
 
 Status StateMachine::apply_any(std::span<const std::byte> message) {
@@ -105,7 +127,7 @@ Status StateMachine::apply_any(std::span<const std::byte> message) {
     const auto schema = base::load_le<std::uint16_t>(message.data(), kSchemaIdAt);
     const auto id = base::load_le<std::uint16_t>(message.data(), kTemplateIdAt);
     switch (kind(schema, id)) {
-        case kKindOf<Command>: return apply_as<Command>(message);
+        case kKindOf<Command>: return refuse_malformed<Command>(message);
         case kKindOf<SessionMessageHeader>: return apply_as<SessionMessageHeader>(message);
         case kKindOf<TimerEvent>: return apply_as<TimerEvent>(message);
         case kKindOf<SessionOpenEvent>: return apply_as<SessionOpenEvent>(message);
@@ -126,7 +148,7 @@ template <class M>
 Status StateMachine::apply_as(std::span<const std::byte> message) {
     const auto decoded = sbe::Decoder<M>::decode(message);
     if (!decoded) {
-        return refuse(std::string(M::kName) + ": " + std::string(sbe::to_string(decoded.error().fault)));
+        return refuse_malformed<M>(message);
     }
     state_.time_ns = std::max(state_.time_ns, decoded->template get<"timestamp">());
     FULMAR_TRY_VOID(on(*decoded, message.subspan(decoded->encoded_length())));
@@ -134,7 +156,8 @@ Status StateMachine::apply_as(std::span<const std::byte> message) {
     return Done{};
 }
 
-Status StateMachine::on(const sbe::Decoder<Command>& command, std::span<const std::byte> payload) {
+inline void StateMachine::apply_command(
+    const sbe::Decoder<Command>& command, std::span<const std::byte> payload) {
     using Verdict = SessionTable::Verdict;
     const SessionId id = command.get<"clusterSessionId">();
     const std::uint64_t sequence = command.get<"sequence">();
@@ -145,9 +168,9 @@ Status StateMachine::on(const sbe::Decoder<Command>& command, std::span<const st
     switch (judged.verdict) {
         case Verdict::kApply:
             ask_services(*judged.session, payload);
-            state_.note(archive::crc32c(answer_));
-            state_.sessions.reply(id, sequence, answer_);
-            answer(ReplyCode::kOk, answer_);
+            state_.note(archive::crc32c(answer_.view()));
+            state_.sessions.reply(id, sequence, answer_.view());
+            answer(ReplyCode::kOk, answer_.view());
             break;
         case Verdict::kRepeated: answer(ReplyCode::kOk, judged.reply); break;
         case Verdict::kForgotten: answer(ReplyCode::kForgotten, {}); break;
@@ -155,7 +178,6 @@ Status StateMachine::on(const sbe::Decoder<Command>& command, std::span<const st
         case Verdict::kUnknown: answer(ReplyCode::kUnknown, {}); break;
         case Verdict::kAhead: break;  // the client repeats it
     }
-    return Done{};
 }
 
 Status StateMachine::on(
@@ -167,8 +189,8 @@ Status StateMachine::on(
     }
     ask_services(*session, payload);
     if (answered_by_) {
-        state_.note(archive::crc32c(answer_));
-        output_.on_message(id, answer_);
+        state_.note(archive::crc32c(answer_.view()));
+        output_.on_message(id, answer_.view());
     }
     return Done{};
 }
@@ -276,7 +298,7 @@ template <class M>
 Status StateMachine::apply_event(std::span<const std::byte> message) {
     const auto event = sbe::Decoder<M>::decode(message);
     if (!event) {
-        return refuse(std::string(M::kName) + ": " + std::string(sbe::to_string(event.error().fault)));
+        return refuse_malformed<M>(message);
     }
     Status applied = Done{};
     if constexpr (std::is_same_v<M, sequencer::Opened>) {
@@ -296,13 +318,14 @@ Status StateMachine::apply_event(std::span<const std::byte> message) {
 // ---- services
 
 template <class Call>
-void StateMachine::each_service(Call&& call) {
+inline void StateMachine::each_service(Call&& call) {
     for (service_ = 0; service_ < services_.size(); ++service_) {
         call(*services_[service_]);
     }
 }
 
-void StateMachine::ask_services(const SessionTable::Session& session, std::span<const std::byte> bytes) {
+inline void StateMachine::ask_services(
+    const SessionTable::Session& session, std::span<const std::byte> bytes) {
     // By value: the session itself may be closed by what it says.
     const ClusterMessage message{
         .session = seen_by_services(session), .bytes = bytes, .position = state_.position};
@@ -328,7 +351,7 @@ void StateMachine::end_sessions() {
 void StateMachine::reply(std::span<const std::byte> bytes) {
     if (is_asked_ && answered_by_.value_or(service_) == service_) {
         answered_by_ = service_;
-        answer_.insert(answer_.end(), bytes.begin(), bytes.end());
+        answer_.append(bytes);
     }
 }
 

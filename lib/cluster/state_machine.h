@@ -131,7 +131,7 @@ class StateMachine final : private ClusterServiceContext {
     [[nodiscard]] Status apply_any(std::span<const std::byte> message);
     template <class M>
     [[nodiscard]] Status apply_as(std::span<const std::byte> message);
-    [[nodiscard]] Status on(const sbe::Decoder<Command>& command, std::span<const std::byte> payload);
+    void apply_command(const sbe::Decoder<Command>& command, std::span<const std::byte> payload);
     [[nodiscard]] Status on(
         const sbe::Decoder<SessionMessageHeader>& header, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<TimerEvent>& event, std::span<const std::byte> payload);
@@ -154,6 +154,8 @@ class StateMachine final : private ClusterServiceContext {
     /// Tells services and clients of the sessions that have ended with this message.
     void end_sessions();
     [[nodiscard]] Unexpected<Error> refuse(std::string_view why) const;
+    template <class M>
+    [[nodiscard]] Unexpected<Error> refuse_malformed(std::span<const std::byte> message) const;
     [[nodiscard]] Status keep_failure(Status status);
 
     StateOutput& output_;
@@ -166,7 +168,7 @@ class StateMachine final : private ClusterServiceContext {
     std::size_t service_ = 0;  // the one that has been called
     bool is_asked_ = false;    // a reply is welcome
     std::optional<std::size_t> answered_by_;
-    std::vector<std::byte> answer_;
+    SlidingVector<std::byte> answer_;
     std::vector<Ended> ended_;
 
     std::optional<SnapshotTaking> taking_;

@@ -59,7 +59,7 @@ struct SessionInit {
 class Session {
   public:
     /// Fragments taken in by one poll.
-    static constexpr int kFragmentsPerPoll = 64;
+    static constexpr int kFragmentsPerPoll = 256;
     /// What precedes a command; a question's is shorter.
     static constexpr std::size_t kHeaderMax = sbe::encoded_length<cluster::Command>;
 

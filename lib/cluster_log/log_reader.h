@@ -47,6 +47,9 @@ class LogReader {
     [[nodiscard]] bool take_fragment(
         std::span<const std::byte> payload, std::uint8_t flags, std::int64_t end, Handler& handler);
     template <class Handler>
+    [[nodiscard, gnu::noinline]] bool take_part(
+        std::span<const std::byte> payload, std::uint8_t flags, std::int64_t end, Handler& handler);
+    template <class Handler>
     int read_memory(Image& image, std::int64_t limit, int messages_max, Handler& handler);
     template <class Handler>
     int read_files(std::int64_t limit, int messages_max, Handler& handler);
@@ -83,7 +86,7 @@ int LogReader::poll(Instant now, std::int64_t limit, Image* image, int messages_
 
 /// False: the handler does not take the message that ends with it.
 template <class Handler>
-bool LogReader::take_fragment(
+inline bool LogReader::take_fragment(
     std::span<const std::byte> payload, std::uint8_t flags, std::int64_t end, Handler& handler) {
     if ((flags & wire::flag::kUnfragmented) == wire::flag::kUnfragmented) [[likely]] {
         if (!handler(payload, end)) {
@@ -93,6 +96,13 @@ bool LogReader::take_fragment(
         position_ = next_ = end;
         return true;
     }
+    return take_part(payload, flags, end, handler);
+}
+
+/// The same for a frame of a message that has several.
+template <class Handler>
+bool LogReader::take_part(
+    std::span<const std::byte> payload, std::uint8_t flags, std::int64_t end, Handler& handler) {
     if ((flags & wire::flag::kBegin) != 0) {
         message_.clear();
     }

@@ -15,6 +15,7 @@ namespace {
 constexpr std::int32_t kHoldMax = 32 * 1024;
 /// No message and no lag is longer, as a part of a term.
 constexpr std::int32_t kTermParts = 8;
+constexpr Duration kGatherInterval = microseconds(500);
 
 }  // namespace
 
@@ -29,6 +30,8 @@ LogStore::LogStore(archive::StorageHub& hub, const LogOptions& options, Init ini
       block_max_(std::max(options.io_length_max, 4 * options.mtu)),
       hold_max_(std::min({kHoldMax, options.term_length / kTermParts, block_max_ / 2})),
       lag_max_(std::min(options.memory_lag, options.term_length / kTermParts)),
+      gather_max_(
+          options.durability == raft::Durability::kMemory ? static_cast<std::size_t>(hold_max_ / 2) : 0),
       written_(init.end),
       durable_(init.end),
       told_end_(init.end),
@@ -46,8 +49,13 @@ LogStore::LogStore(archive::StorageHub& hub, const LogOptions& options, Init ini
 
 int LogStore::poll(Instant now) {
     int work = catalog_->poll();
+    has_submitted_ = false;
     if (writer_ != nullptr) {
         work += writer_->poll(now);
+        if (is_gathered_due(now) && write_gathered()) {
+            write_gathered_at_ = now + kGatherInterval;
+            work += writer_->poll(now);
+        }
         if (writer_->error()) {
             fail(*writer_->error());
         }
@@ -110,7 +118,7 @@ int LogStore::take(const Image& image) {
         scan_.clear();
     }
     if (image.correlation_id() != source_id_) {
-        if (writer_->written_position() < writer_->submitted_position()) {
+        if (writer_->written_position() < scan_.position()) {
             return 0;
         }
         // Bytes in other places than our own files say would be taken for damage when they are read again.
@@ -130,12 +138,11 @@ int LogStore::take(const Image& image) {
 
 bool LogStore::take_block(const Image& image) {
     bool is_taken = false;
-    const auto length_max =
-        static_cast<std::int32_t>(std::min(writer_->room(), static_cast<std::size_t>(block_max_)));
+    // A block ends with its term at the latest, so it lies in one segment.
     (void)image.block_peek(
-        writer_->submitted_position(),
+        scan_.position(),
         [&](std::span<const std::byte> block, const BlockInfo&) { is_taken = write(image, block); },
-        length_max);
+        block_max_);
     return is_taken;
 }
 
@@ -172,8 +179,12 @@ bool LogStore::append(std::span<const std::byte> frames) {
 
 bool LogStore::submit(std::span<const std::byte> block, LogScan next) {
     const std::int64_t position = scan_.position();
-    if (!writer_->write(block.first(static_cast<std::size_t>(next.position() - position)), position)) {
-        return false;
+    block = block.first(static_cast<std::size_t>(next.position() - position));
+    if (!gather(block)) {
+        if (!write_gathered() || !writer_->write(block, position)) {
+            return false;
+        }
+        has_submitted_ = true;
     }
     if (next.position() > next.end()) {
         partial_.add(next.end(), next.position());
@@ -183,6 +194,34 @@ bool LogStore::submit(std::span<const std::byte> block, LogScan next) {
     }
     scan_ = std::move(next);
     return true;
+}
+
+/// The writer takes padding alone, and no block that crosses the end of a term.
+bool LogStore::gather(std::span<const std::byte> block) {
+    const bool continues =
+        gathered_.empty() || (gathered_.data() + gathered_.size() == block.data() &&
+                                 !base::is_aligned<std::int64_t>(scan_.position(), shape_.term_length));
+    // The writer has room for few blocks. Longer ones let the log go on while the disk pauses.
+    const auto length_max = gather_max_ != 0 && is_writing()
+                                ? static_cast<std::size_t>(std::max(block_max_ / 8, hold_max_))
+                                : gather_max_;
+    if (!continues || gathered_.size() + block.size() > length_max || wire::is_padding(block.data())) {
+        return false;
+    }
+    gathered_ = {block.data() - gathered_.size(), gathered_.size() + block.size()};
+    return true;
+}
+
+bool LogStore::is_gathered_due(Instant now) const {
+    const bool is_enough = now >= write_gathered_at_ || gathered_.size() >= gather_max_;
+    return !gathered_.empty() && (state_ != State::kTaking || (is_enough && !is_writing()));
+}
+
+bool LogStore::write_gathered() {
+    if (!gathered_.empty() && writer_->write(gathered_, writer_->submitted_position())) {
+        gathered_ = {};
+    }
+    return gathered_.empty();
 }
 
 bool LogStore::can_wait(const LogScan& next) const {

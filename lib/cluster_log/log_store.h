@@ -11,6 +11,9 @@
 /// whole, since a log ends behind a message and what was written behind it had to be cut. Only what is too
 /// long to wait is written at once.
 ///
+/// Under Durability::kMemory no acknowledgement waits for a write. Small blocks are then gathered for half a
+/// millisecond where they lie, or until the write before them is done, and are written as one.
+///
 /// On disk the recording is active, so that after a crash its end is found and nothing durable is lost by an
 /// old stop position. It has one only while it is being cut, from before anything is removed until all of it
 /// is, and when it was closed.
@@ -51,12 +54,20 @@ class LogStore {
 
     /// Submits what is due. Returns how much.
     int poll(Instant now);
+    /// Whether poll() is needed in this turn. Otherwise it can wait for a completion, or for 100
+    /// microseconds.
+    [[nodiscard]] bool is_urgent() const {
+        return has_submitted_ || state_ != State::kTaking || (gather_max_ == 0 && durable_ < end());
+    }
 
     /// Nothing is appended, and nothing is under way.
     [[nodiscard]] bool is_still() const { return state_ == State::kStill; }
 
     /// It is appended to.
     [[nodiscard]] bool is_taking() const { return state_ == State::kTaking; }
+
+    /// It waits for the disk, to write what it has taken or to make room for more.
+    [[nodiscard]] bool is_busy() const { return is_taking() && (written_ < end() || writer_->room() == 0); }
 
     /// From a still log on: take() takes.
     void begin();
@@ -127,6 +138,13 @@ class LogStore {
     [[nodiscard]] bool write(const Image& image, std::span<const std::byte> block);
     /// The part of `block` up to which `next` has come.
     [[nodiscard]] bool submit(std::span<const std::byte> block, LogScan next);
+    [[nodiscard]] bool gather(std::span<const std::byte> block);
+    [[nodiscard]] bool is_writing() const {
+        return writer_->written_position() < writer_->submitted_position();
+    }
+    [[nodiscard]] bool is_gathered_due(Instant now) const;
+    /// False: the writer has no room for it now.
+    bool write_gathered();
     [[nodiscard]] bool can_wait(const LogScan& next) const;
     [[nodiscard]] LogScan look_behind(const Image& image, LogScan scan) const;
     void advance();
@@ -159,12 +177,16 @@ class LogStore {
     std::unique_ptr<archive::RecordingWriter> writer_;
     std::shared_ptr<const void> source_;  // keeps memory that blocks lie in
     std::int64_t source_id_ = -1;
-    LogScan scan_;  // of all that the writer has
+    LogScan scan_;  // of all that was taken
     raft::TermTable terms_;
     PartialWrites partial_;
     const std::int32_t block_max_;
     const std::int32_t hold_max_;  // behind the last whole message
     const std::int32_t lag_max_;
+    const std::size_t gather_max_;         // 0: acknowledgements wait for the disk, so nothing is gathered
+    std::span<const std::byte> gathered_;  // taken, and not given to the writer yet
+    Instant write_gathered_at_;
+    bool has_submitted_ = false;  // since the last poll
     std::int64_t written_ = 0;
     std::int64_t durable_ = 0;
 

@@ -65,7 +65,7 @@ void LogStore::close() {
 }
 
 bool LogStore::is_drained() const {
-    return writer_->written_position() == writer_->submitted_position() &&
+    return gathered_.empty() && writer_->written_position() == writer_->submitted_position() &&
            (options_.durability == raft::Durability::kMemory ||
                writer_->durable_position() == writer_->submitted_position());
 }

@@ -54,9 +54,8 @@ void ConsensusLinks::open(Link& link, Instant now) {
     }
 }
 
-int ConsensusLinks::poll(Instant now, ConsensusHandler& handler) {
-    int work = subscriptions_.open();
-    work += subscriptions_.poll([&](Subscription& subscription) {
+int ConsensusLinks::receive(Instant now, ConsensusHandler& handler) {
+    return subscriptions_.poll([&](Subscription& subscription) {
         return subscription.poll(
             [&](std::span<const std::byte> datagram, const Header& header) {
                 if (header.is_unfragmented()) {
@@ -65,6 +64,10 @@ int ConsensusLinks::poll(Instant now, ConsensusHandler& handler) {
             },
             kFragmentsMax);
     });
+}
+
+int ConsensusLinks::maintain(Instant now) {
+    int work = subscriptions_.open();
     for (const auto& link : links_) {
         open(*link, now);
         if (now < link->auth.deadline() || !is_connected(link->way.to)) {
@@ -78,6 +81,21 @@ int ConsensusLinks::poll(Instant now, ConsensusHandler& handler) {
         }
     }
     return work;
+}
+
+bool ConsensusLinks::probe_unreachable(raft::MemberId member, Instant now) {
+    Link* link = find(member);
+    if (link == nullptr || link->publication == nullptr) {
+        return false;
+    }
+    if (link->publication->is_unreachable()) {
+        return true;
+    }
+    if (now >= link->probe_at) {
+        link->probe_at = now + options_.heartbeat_interval / 3;
+        (void)link->publication->append_padding(0);
+    }
+    return false;
 }
 
 void ConsensusLinks::take(std::span<const std::byte> datagram, Instant now, ConsensusHandler& handler) {

@@ -53,8 +53,13 @@ class ConsensusLinks {
     /// `draw`: from the system's randomness, new at each start.
     ConsensusLinks(const MemberOptions& options, Client& client, const Secret& draw, Instant now);
 
-    /// Opens what is not open yet, hands out what has arrived, keeps sessions alive.
-    int poll(Instant now, ConsensusHandler& handler);
+    /// Hands out what has arrived.
+    int receive(Instant now, ConsensusHandler& handler);
+    /// Opens what is not open yet, and keeps sessions alive.
+    int maintain(Instant now);
+    /// Returns whether the network reports that the member cannot be reached. Only a packet brings such a
+    /// report, so this sends padding now and then.
+    [[nodiscard]] bool probe_unreachable(raft::MemberId member, Instant now);
 
     void send(const raft::Message& message);
     /// Any other message between members; `fill(encoder)` sets what comes behind the direction. A member that
@@ -93,6 +98,7 @@ class ConsensusLinks {
         MemberAuth auth;
         client::Requested<ExclusivePublication> publication;
         Instant retry_at{};
+        Instant probe_at{};
         std::uint64_t session = 0;  // that was told to the handler
         std::optional<Instant> last_handshake{};
     };

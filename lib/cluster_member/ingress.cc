@@ -42,7 +42,7 @@ int Ingress::poll(Instant now, const Leadership& leadership, bool is_suspended) 
         batches_.poll(now, leadership);
     }
     return subscriptions_.open() + subscriptions_.poll([this](Subscription& subscription) {
-        return subscription.controlled_poll(assembler_, kFragmentsMax);
+        return subscription.controlled_poll(assembler_, options_.is_sequencer ? kBatchesMax : kCommandsMax);
     });
 }
 

@@ -70,7 +70,9 @@ class Ingress {
             return ingress->on_message(message);
         }
     };
-    static constexpr int kFragmentsMax = 64;
+    /// One turn takes this many. A sequencer's frames are full batches, so it takes fewer.
+    static constexpr int kCommandsMax = 256;
+    static constexpr int kBatchesMax = 64;
 
     [[nodiscard]] ControlledAction on_message(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_session_message(std::span<const std::byte> message);

@@ -44,6 +44,8 @@ class LogFollower {
     /// The image that has the log from `end` on, or will have it; null: none yet. An image that was answered
     /// before is read no more, but what was taken of it is left in its memory.
     [[nodiscard]] Image* source(std::int64_t end, Instant now);
+    /// This member's own disk holds the stream back, so the silence until now says nothing about the leader.
+    void on_disk_busy() { end_moved_ = watched_; }
 
     [[nodiscard]] bool is_open() const { return live_.is_open() && catchup_.is_open(); }
     [[nodiscard]] bool is_catching_up() const { return catchup_session_ != 0; }

@@ -15,6 +15,10 @@ constexpr int kCompletionsMax = 256;
 /// Applied in one turn, so that a long log holds up no heartbeat.
 constexpr int kMessagesMax = 256;
 
+/// While the log flows, the chores are done this often, and at least once in this many turns.
+constexpr Duration kChoreInterval = microseconds(100);
+constexpr int kTurnsBetweenChores = 256;
+
 /// Messages it remembers; then it tells no new ones either, as a disk may fill up with them.
 constexpr std::size_t kDistinctErrorsMax = 1024;
 
@@ -90,34 +94,68 @@ int Member::poll(Instant now) {
     if (error_) {
         return 0;
     }
+    is_chore_turn_ = are_chores_due();
+    if (!is_chore_turn_) {
+        return move_messages();
+    }
     if (leave_by_ && !has_left_) {
         leave();
     }
     int work = client_.poll(now);
-    work += storage_.poll(kCompletionsMax);
+    const int completions = storage_.poll(kCompletionsMax);
     if (has_left_) {
         // Its log takes no orders any more: it votes for nobody and follows nobody.
-        work += log_->poll(now);
+        work += completions + log_->poll(now);
         check_errors();
         return work;
     }
     work += poll_snapshots();
     if (snapshots_.is_installing()) {
+        chores_at_ = now;
         return work;
     }
-    work += links_.poll(now, *this);
     comparison_.poll(now);
     publisher_.poll(now);
     work += follower_.poll();
-    work += take_log() + run_consensus() + publish_feed() + apply();
-    work += serve_clients();
+    const int moved = move_messages();
+    work += do_chores();
+    // Chores that found work go on in the next turn.
+    chores_at_ = work > 0 ? now : now + kChoreInterval;
+    turns_until_chores_ = kTurnsBetweenChores;
+    return work + completions + moved;
+}
+
+/// Chores are what no message waits for while the log flows: timers, snapshots, replays, operators, counters.
+bool Member::are_chores_due() {
+    return now_ >= chores_at_ || --turns_until_chores_ == 0 || source_ == nullptr || leave_by_.has_value();
+}
+
+/// Takes each message as far as it can go now: into the log, through the consensus, and to its readers.
+int Member::move_messages() {
+    const int completions = is_chore_turn_ ? 0 : storage_.poll(kCompletionsMax);
+    int work = completions + links_.receive(now_, *this);
+    work += take_log(is_chore_turn_ || completions > 0);
+    work += run_consensus();
+    work += publish_feed();
+    work += apply();
+    return work + serve_clients();
+}
+
+int Member::do_chores() {
+    int work = links_.maintain(now_) + attend_clients();
+    if (node_.is_leader_late() && links_.probe_unreachable(node_.leader(), now_)) {
+        node_.on_leader_unreachable();
+    }
+    if (feed_replays_) {
+        work += feed_replays_->poll(now_, feed_limit());
+    }
     if (node_.lacks_terms()) [[unlikely]] {
-        if (const OlderTerms* older = catchup_.read_terms(*log_, node_.terms().first().base, now)) {
+        if (const OlderTerms* older = catchup_.read_terms(*log_, node_.terms().first().base, now_)) {
             node_.on_older_terms(older->begin(), older->terms());
         }
     }
-    membership_.watch(now);
-    work += catchup_.poll(now) + desk_.poll(*this);
+    membership_.watch(now_);
+    work += catchup_.poll(now_) + desk_.poll(*this);
     counters_.set({node_.role(), node_.term(), log_->written(), log_->durable(), node_.commit(),
         links_.counts().refused, ingress_.counts().refused, comparison_.differences().size()});
     check_errors();
@@ -125,7 +163,7 @@ int Member::poll(Instant now) {
 }
 
 /// What has come of the log goes to its files, and the consensus hears of it.
-int Member::take_log() {
+int Member::take_log(bool polls_files) {
     int work = 0;
     source_ = nullptr;
     if (is_order_open_) {
@@ -133,12 +171,19 @@ int Member::take_log() {
     } else if (order_.kind == raft::Order::Kind::kLead) {
         source_ = publisher_.image();
     } else if (order_.kind == raft::Order::Kind::kFollow) {
+        if (is_chore_turn_ && log_->is_busy()) {
+            follower_.on_disk_busy();
+        }
         source_ = follower_.source(log_->end(), now_);
     }
     if (source_ != nullptr) {
         work += log_->take(*source_);
     }
-    work += log_->poll(now_);
+    if (polls_files || log_->is_urgent()) {
+        work += log_->poll(now_);
+    } else if (work == 0) {
+        return 0;
+    }
     if (const auto update = log_->update()) {
         node_.on_log(*update);
         if (!update->memberships.empty() && order_.kind == raft::Order::Kind::kLead) {
@@ -152,13 +197,16 @@ int Member::take_log() {
 }
 
 int Member::run_consensus() {
-    int work = vote_file_->poll();
-    if (vote_file_->durable() > state_durable_) {
-        state_durable_ = vote_file_->durable();
-        node_.on_state_durable(state_durable_);
-        send_waiting();
+    int work = 0;
+    if (is_chore_turn_) {
+        work += vote_file_->poll();
+        if (vote_file_->durable() > state_durable_) {
+            state_durable_ = vote_file_->durable();
+            node_.on_state_durable(state_durable_);
+            send_waiting();
+        }
+        node_.tick(now_);
     }
-    node_.tick(now_);
     while (node_.ready(ready_)) {
         act(ready_);
         ++work;
@@ -199,33 +247,37 @@ void Member::send_waiting() {
 }
 
 /// Readers of a sequencer follow the log as this member knows it to be committed.
+std::int64_t Member::feed_limit() const {
+    return FULMAR_PLANTED(kFeedBeyondCommit) ? log_->end() : node_.commit();
+}
+
 int Member::publish_feed() {
-    const std::int64_t until = FULMAR_PLANTED(kFeedBeyondCommit) ? log_->end() : node_.commit();
-    if (!feed_) {
+    if (!feed_ || (!is_chore_turn_ && feed_->read_until() >= feed_limit())) {
         return 0;
     }
     feed_->set_leader(node_.leader());
-    return feed_->poll(now_, until, source_) + feed_replays_->poll(now_, until);
+    return feed_->poll(now_, feed_limit(), source_);
 }
 
 /// The replicated state follows the commit position.
 int Member::apply() {
-    Status applied = Done{};
     const std::int64_t limit =
         FULMAR_PLANTED(kApplyBeyondCommit) ? log_->end() : comparison_.apply_until(node_.commit());
-    const int work = reader_.poll(
-        now_, limit, source_, kMessagesMax, [&](std::span<const std::byte> message, std::int64_t position) {
-            if (snapshots_.holds_state()) {
-                return false;
-            }
-            applied = state_.apply(message, position);
-            return applied.has_value();
-        });
-    if (!applied) {
-        fail(applied.error());
-    }
+    const auto apply_one = [this](std::span<const std::byte> message, std::int64_t position) {
+        if (snapshots_.holds_state()) {
+            chores_at_ = now_;
+            return false;
+        }
+        const Status applied = state_.apply(message, position);
+        if (!applied) {
+            fail(applied.error());
+        }
+        return applied.has_value();
+    };
+    const bool is_due = is_chore_turn_ || reader_.position() < limit;
+    const int work = is_due ? reader_.poll(now_, limit, source_, kMessagesMax, apply_one) : 0;
     comparison_.on_applied(state_.position(), state_.hash());
-    if (source_ != nullptr) {
+    if (source_ != nullptr && source_->position() < log_->written()) {
         log_->release(*source_, std::min(reader_.position(), feed_ ? feed_->read_until() : INT64_MAX));
     }
     return work;

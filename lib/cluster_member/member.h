@@ -87,10 +87,14 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
   private:
     // member.cc: one turn
     // Each returns how much it did.
-    int take_log();
+    int move_messages();
+    int do_chores();
+    [[nodiscard]] bool are_chores_due();
+    int take_log(bool polls_files);
     int run_consensus();
     void act(raft::Ready& ready);
     void send_waiting();
+    [[nodiscard]] std::int64_t feed_limit() const;
     int publish_feed();
     int apply();
     void leave();
@@ -106,6 +110,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     // member_clients.cc
     void update_leadership();
     int serve_clients();
+    int attend_clients();
     void renew_stream();
     void fire_timers();
     void ask_reads();
@@ -151,6 +156,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     archive::StorageHub& storage_;
     const std::int64_t epoch_offset_ns_;  // the time since 1970 is `now` and this
     Instant now_;
+    Instant chores_at_;
+    int turns_until_chores_ = 0;
+    bool is_chore_turn_ = true;
 
     std::unique_ptr<VoteFile> vote_file_;
     std::unique_ptr<LogStore> log_;

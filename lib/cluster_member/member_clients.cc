@@ -54,21 +54,33 @@ int Member::serve_clients() {
     if (order_.kind == raft::Order::Kind::kLead && !has_begun_term_) {
         begin_to_lead();
     }
+    const bool has_led = leadership_.is_ours;
     update_leadership();
-    hand_over();
-    int work = connects_.poll(now_, leadership_, state_.sessions().size(), state_.next_session_id());
+    if (!leadership_.is_ours && !has_led && !is_chore_turn_) {
+        return 0;
+    }
+    int work = 0;
     if (options_.is_sequencer) {
         work += sequencer_.poll(now_, leadership_);
     }
     work += ingress_.poll(now_, leadership_, state_.is_suspended());
     if (leadership_.is_ours) {
-        renew_stream();
         fire_timers();
         ask_reads();
         answer_reads();
+        work += sessions_.poll(now_);
+    }
+    return work;
+}
+
+/// The chores for clients and for the leadership.
+int Member::attend_clients() {
+    hand_over();
+    const int work = connects_.poll(now_, leadership_, state_.sessions().size(), state_.next_session_id());
+    if (leadership_.is_ours) {
+        renew_stream();
         membership_.poll();
         ask_for_snapshot();
-        work += sessions_.poll(now_);
     }
     return work;
 }

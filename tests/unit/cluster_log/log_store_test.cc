@@ -212,3 +212,22 @@ TEST_CASE("log store: what does not belong together is refused") {
     REQUIRE(other.store->error());
     CHECK(other.store->error()->message.find("stream id") != std::string::npos);
 }
+
+TEST_CASE("log store: in memory, single messages share writes, and none is lost at a term's end") {
+    constexpr int kMessages = 2'000;
+    LogRig at;
+    at.options.durability = raft::Durability::kMemory;
+    REQUIRE(at.start());
+    at.lead(1);
+    at.storage->counts.clear();
+    for (int i = 0; i < kMessages; ++i) {
+        at.offer(32);
+        REQUIRE(at.turn_until([&] { return at.store->end() == at.source->position(); }));
+    }
+    const std::int64_t end = at.store->end();
+    REQUIRE(end > at.options.term_length);
+    REQUIRE(at.turn_until([&] { return at.store->written() == end; }));
+    CHECK(at.storage->counts[Op::kWrite] < kMessages / 4);
+    REQUIRE(at.start());
+    CHECK(at.opening->facts().end == end);
+}
