@@ -66,6 +66,8 @@ class Gateway {
     /// To everybody. Its number, from 1 on; or why not: too many are under way, it is longer than
     /// max_length(), or error() is set.
     SendResult send(std::span<const std::byte> message);
+    /// Messages are gathered until they fill a batch, or until the next poll() ends. This sends them now.
+    void flush();
     /// Longest message.  units: bytes
     [[nodiscard]] std::size_t max_length() const;
     /// Sends what is due, and hands out in order: its own messages, those to it and to everybody, and

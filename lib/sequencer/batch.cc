@@ -7,23 +7,31 @@
 namespace fulmar::sequencer {
 
 std::optional<std::uint16_t> last_cause(std::span<const std::byte> messages, std::uint16_t count) {
+    if (count == 0 || messages.size() < kMessageHeader) {
+        return std::nullopt;
+    }
+    const std::size_t last_header = messages.size() - kMessageHeader;
+    // Most messages are as long as the one before, so the next address does not wait for a load.
+    std::uint32_t described = 0;
+    std::size_t length = length_in_batch(0);
     std::size_t at = 0;
-    std::size_t last = 0;
-    std::uint64_t head = 0;
-    for (std::uint16_t i = 0; i < count; ++i) {
-        if (messages.size() - at < kMessageHeader) {
+    for (std::size_t left = count; left > 0; --left, at += length) {
+        if (at > last_header) {
             return std::nullopt;
         }
-        head = base::load_le<std::uint64_t>(messages.data(), at);
-        const auto described = static_cast<std::uint32_t>(head);
-        const std::size_t length = length_in_batch(described & kMessageLengthMax);
-        if (described > kMessageLengthMax || messages.size() - at < length) {
-            return std::nullopt;  // a flag that is not known yet, or it is cut short
+        if (const auto next = base::load_le<std::uint32_t>(messages.data(), at); next != described)
+            [[unlikely]] {
+            if (next > kMessageLengthMax) {
+                return std::nullopt;  // a flag that is not known yet
+            }
+            described = next;
+            length = length_in_batch(next);
         }
-        at += base::predicted(length, last);
     }
-    return count > 0 && at == messages.size() ? std::optional(static_cast<std::uint16_t>(head >> 48))
-                                              : std::nullopt;
+    if (at != messages.size()) {
+        return std::nullopt;
+    }
+    return static_cast<std::uint16_t>(base::load_le<std::uint64_t>(messages.data(), at - length) >> 48);
 }
 
 bool BatchBuilder::add(std::span<const std::byte> message, std::uint16_t to, std::uint64_t cause) {

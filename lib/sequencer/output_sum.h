@@ -25,12 +25,15 @@ namespace fulmar::sequencer {
         mixed += (moved & kLow) * (moved >> 32) + word;
         place += kStep;
     };
-    for (; bytes.size() >= sizeof(std::uint64_t); bytes = bytes.subspan(sizeof(std::uint64_t))) {
-        take(base::load_le<std::uint64_t>(bytes.data(), 0));
+    const std::size_t whole = bytes.size() / sizeof(std::uint64_t) * sizeof(std::uint64_t);
+    for (std::size_t at = 0; at < whole; at += sizeof(std::uint64_t)) {
+        take(base::load_le<std::uint64_t>(bytes.data(), at));
     }
-    if (!bytes.empty()) {
+    if (whole < bytes.size()) {
         std::uint64_t rest = 0;
-        base::store_bytes(reinterpret_cast<std::byte*>(&rest), bytes.data(), bytes.size());
+        for (std::size_t at = bytes.size(); at-- > whole;) {
+            rest = rest << 8 | std::to_integer<std::uint64_t>(bytes[at]);
+        }
         take(rest);
     }
     return static_cast<std::uint32_t>(base::digest(mixed, cause * kStep + number) >> 32);

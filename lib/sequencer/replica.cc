@@ -65,13 +65,16 @@ void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
 
 void Replica::send(SourceId to, std::span<const std::byte> bytes) {
     if (bytes.size() > kMessageLengthMax) {
-        return stop(cause_, "its message of " + std::to_string(bytes.size()) +
-                                " bytes is longer than the log takes, which is " +
-                                std::to_string(kMessageLengthMax));
+        return stop_at_length(bytes.size());
     }
     if (!divergence_) {
         outbox_.add(bytes, to, cause_);
     }
+}
+
+void Replica::stop_at_length(std::size_t length) {
+    stop(cause_, "its message of " + std::to_string(length) +
+                     " bytes is longer than the log takes, which is " + std::to_string(kMessageLengthMax));
 }
 
 void Replica::compare(const Sequenced& logged) {
@@ -79,21 +82,26 @@ void Replica::compare(const Sequenced& logged) {
     if (divergence_ || error_) [[unlikely]] {
         return;
     }
-    if (logged.sequence >= outbox_.next()) [[unlikely]] {
-        // What causes a message comes before it, so that a replica has computed it by now.
-        return diverge({.index = logged.index,
-            .sequence = logged.sequence,
-            .logged = copy_of(logged.bytes, logged.to, logged.cause)});
+    // What causes a message comes before it, so that a replica has computed it by now.
+    if (logged.sequence < outbox_.next()) [[likely]] {
+        const Outbox::Message own = outbox_.at(logged.sequence);
+        if (own.to == logged.to && own.cause == logged.cause && has_same_bytes(own.bytes, logged.bytes))
+            [[likely]] {
+            return outbox_.release(logged.sequence);
+        }
     }
-    const Outbox::Message own = outbox_.at(logged.sequence);
-    if (own.to != logged.to || own.cause != logged.cause || !has_same_bytes(own.bytes, logged.bytes))
-        [[unlikely]] {
-        return diverge({.index = logged.index,
-            .sequence = logged.sequence,
-            .own = copy_of(own.bytes, own.to, own.cause),
-            .logged = copy_of(logged.bytes, logged.to, logged.cause)});
+    differ_from(logged);
+}
+
+void Replica::differ_from(const Sequenced& logged) {
+    Divergence divergence{.index = logged.index,
+        .sequence = logged.sequence,
+        .logged = copy_of(logged.bytes, logged.to, logged.cause)};
+    if (logged.sequence < outbox_.next()) {
+        const Outbox::Message own = outbox_.at(logged.sequence);
+        divergence.own = copy_of(own.bytes, own.to, own.cause);
     }
-    outbox_.release(logged.sequence);
+    diverge(std::move(divergence));
 }
 
 void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::string_view why) {

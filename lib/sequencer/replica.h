@@ -120,6 +120,8 @@ class Replica final : private Turn {
 
     void tell(Sequenced& message);
     void compare(const Sequenced& logged);
+    [[gnu::cold, gnu::noinline]] void differ_from(const Sequenced& logged);
+    [[gnu::cold, gnu::noinline]] void stop_at_length(std::size_t length);
     void fire_timers(std::uint64_t index, std::int64_t time_ns);
     void diverge(Divergence divergence);
     /// Runs a call of the application, which is about what the order has at `index`, of `writer`.

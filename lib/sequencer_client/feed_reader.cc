@@ -35,6 +35,8 @@ constexpr Duration kMorePatience = milliseconds(100);
 constexpr Duration kTickPatience = milliseconds(2'500);
 /// Until a live image has come that may have what is wanted.
 constexpr Duration kFirstPatience = milliseconds(200);
+/// While the live feed serves, the ways to replays and the timers are looked at this often.
+constexpr Duration kWatchInterval = milliseconds(1);
 constexpr std::int32_t kPassedAtOnce = 1 << 20;
 constexpr std::int32_t kRequestTermLength = 64 * 1024;
 
@@ -94,7 +96,11 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
         moved_ = live_moved_ = now;
     }
     live_->poll(now, next_);
-    replay_->poll(now);
+    const bool is_watch_due = !has_joined_ || replay_->is_asked() || now >= watch_at_;
+    if (is_watch_due) {
+        watch_at_ = now + kWatchInterval;
+        replay_->poll(now);
+    }
     is_refused_ = false;
 
     const std::int64_t before = next_;
@@ -107,7 +113,9 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
         replay_->on_progress();
         live_->note_overruns();
     }
-    watch(now);
+    if (is_watch_due) {
+        watch(now);
+    }
     return messages;
 }
 

@@ -90,6 +90,7 @@ class FeedReader {
     Instant moved_;       // when anything came, last
     Instant live_moved_;  // when the live image went on
     Instant joined_at_;   // since when it has what comes next
+    Instant watch_at_;
     Duration repair_patience_;
     Counts counts_;
     std::optional<Error> error_;

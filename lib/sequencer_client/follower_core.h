@@ -40,7 +40,7 @@ class Follower::Core {
 
   private:
     /// Few, since what they cause is written only then: a message of the log may be a batch of many.
-    static constexpr int kMessagesPerPoll = 16;
+    static constexpr int kMessagesPerPoll = 32;
 
     struct Member {
         sequencer::Replica* replica = nullptr;

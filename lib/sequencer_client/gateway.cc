@@ -95,8 +95,12 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
     }
     outbox_.release(std::max(inbox_->sequenced(), writer_.sequenced()));
     counters_->set_waiting(outbox_.size());
+    return work + flush();
+}
+
+int Gateway::Core::flush() {
     gathered_ = 0;
-    return work + writer_.send(true);
+    return writer_.send(true);
 }
 
 Result<std::unique_ptr<Gateway>> Gateway::open(Client& client, GatewayOptions options) {
@@ -132,6 +136,9 @@ SourceId Gateway::id() const {
 }
 SendResult Gateway::send(std::span<const std::byte> message) {
     return core_->send(message);
+}
+void Gateway::flush() {
+    (void)core_->flush();
 }
 std::size_t Gateway::max_length() const {
     return core_->writer().max_length();

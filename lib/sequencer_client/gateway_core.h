@@ -27,6 +27,8 @@ class Gateway::Core {
     [[nodiscard]] std::string step() const;
 
     SendResult send(std::span<const std::byte> message);
+    /// Returns how many batches left.
+    int flush();
     int poll(Instant now, const Handler& handler);
 
     [[nodiscard]] const Previous& previous() const { return previous_; }
