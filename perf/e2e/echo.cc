@@ -133,6 +133,7 @@ class Ping {
                 : static_cast<std::size_t>(sizes_.between(static_cast<std::int64_t>(options_.size_min),
                       static_cast<std::int64_t>(options_.size_max)));
         if (publication_.offer(writer_.write(sequence_, intended.ns, size))) {
+            node_.flush();
             ++sequence_;
             pacing.sent();
         }
@@ -198,7 +199,11 @@ int run_pong(const Options& options, Node& node) {
             reply = std::move(*added);
             served = image.correlation_id();
         }
-        node.rest(image.controlled_poll(assembler, kFragmentLimit));
+        const int fragments = image.controlled_poll(assembler, kFragmentLimit);
+        if (fragments > 0) {
+            node.flush();
+        }
+        node.rest(fragments);
     }
     // The last replies may have to be sent again.
     const Instant until = Node::clock_now() + kPongFarewell;

@@ -14,12 +14,15 @@ namespace {
 
 constexpr int kPort = 20'000;
 constexpr Duration kElectionTimeout = seconds(10);
+/// One thread does the work of all machines here, and its first rounds touch new memory. An election would
+/// end the measurement, since the client of a memif reaches the leader alone.
+constexpr Duration kLeaderPatience = milliseconds(400);
 /// Memory that nobody has touched yet costs more than what is measured. Terms are short, and so many messages
 /// go before the measured ones that they have filled each term once.
 constexpr std::int32_t kLogTermLength = 4 << 20;
 constexpr std::int64_t kWarmUpMin = 150'000;
-/// Of one member, while there is work, before the next one's turn.
-constexpr int kRoundsMax = 3;
+/// The members' turns are timed in one round of this many, since the clock costs a tenth of a turn.
+constexpr std::uint32_t kRoundsPerSample = 17;
 
 cluster::MemberAddress address_of(int id, const std::string& host) {
     const auto at = [&host](int port) { return fmt::format("{}:{}", host, port); };
@@ -105,6 +108,7 @@ Status InsideMembers::start_members() {
         const auto found = std::find_if(nodes_.begin(), nodes_.end(), leads);
         if (found != nodes_.end()) {
             leader_ = static_cast<int>(found - nodes_.begin());
+            std::rotate(nodes_.begin(), found, found + 1);
             return Done{};
         }
     }
@@ -122,6 +126,7 @@ drivers::NodeOptions InsideMembers::options_of(int id) const {
     node.member.durability = options_.durability;
     node.member.is_sequencer = options_.is_sequencer;
     node.member.snapshot_interval = options_.snapshot_interval;
+    node.member.election_timeout = kLeaderPatience;
     node.member.log_term_length = kLogTermLength;
     node.member.on_error = node.driver.on_error = [id](const Error& error) {
         fmt::print(stderr, "fulmar-perf: member {}: {}\n", id, error.message);
@@ -159,11 +164,15 @@ std::string InsideMembers::feed_of(int id) const {
 }
 
 void InsideMembers::poll() {
+    if (++polls_ % kRoundsPerSample != 0) {
+        for (const auto& node : nodes_) {
+            (void)node->poll();
+        }
+        return;
+    }
     Instant begin = Node::clock_now();
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-        // On a core of its own it would not wait for the others before it sends what it has to say.
-        for (int round = 0; round < kRoundsMax && nodes_[i]->poll() > 0; ++round) {
-        }
+        (void)nodes_[i]->poll();
         const Instant end = Node::clock_now();
         spent_ns_[i] += (end - begin).ns;
         begin = end;
@@ -197,7 +206,7 @@ std::string InsideMembers::egress() const {
 }
 
 const std::string& InsideMembers::leader_driver_dir() const {
-    return nodes_[static_cast<std::size_t>(leader_)]->driver_dir();
+    return nodes_.front()->driver_dir();
 }
 
 std::vector<double> InsideMembers::take_round_times() {
@@ -207,7 +216,6 @@ std::vector<double> InsideMembers::take_round_times() {
                         static_cast<double>(std::max<std::int64_t>(rounds_, 1)));
     }
     rounds_ = 0;
-    std::rotate(times.begin(), times.begin() + leader_, times.begin() + leader_ + 1);
     return times;
 }
 

@@ -60,10 +60,11 @@ class InsideMembers {
 
     const Options options_;
     const std::string dir_;
-    std::string network_;  ///< of loopback addresses, this process's
-    std::vector<std::unique_ptr<drivers::Node>> nodes_;
+    std::string network_;                                ///< of loopback addresses, this process's
+    std::vector<std::unique_ptr<drivers::Node>> nodes_;  ///< the leader first
     std::vector<std::int64_t> spent_ns_;
-    std::int64_t rounds_ = 0;
+    std::int64_t rounds_ = 0;  ///< that were timed
+    std::uint32_t polls_ = 0;
     int leader_ = 0;
 };
 

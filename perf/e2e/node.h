@@ -27,6 +27,10 @@ class Node {
 
     /// One duty cycle of driver (when inline) and client.
     void poll() {
+        if (beside_) {
+            flush();
+            beside_();
+        }
         const Instant now = clock_now();
         if (driver_ != nullptr) {
             driver_->poll(now);
@@ -35,10 +39,13 @@ class Node {
             client_->poll(now);
             next_client_poll_ = now + kClientPollInterval;
         }
-        if (beside_) {
-            beside_();
-        }
         now_ = now;
+    }
+    /// Has an inline driver send what was just offered.
+    void flush() {
+        if (driver_ != nullptr) {
+            driver_->flush();
+        }
     }
     /// After a round: where a driver elsewhere and both ends do not have a core each, one that found no work
     /// leaves its core to the others.

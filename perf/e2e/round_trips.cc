@@ -70,7 +70,6 @@ void RoundTrips::warm_up() {
 void RoundTrips::run(double rate, Duration length) {
     const Instant start = Node::clock_now();
     const std::int64_t cpu_start = thread_cpu_ns();
-    std::int64_t cpu_end = cpu_start;
     Pacing pacing(rate, start);
     Instant last_answer = start;
     std::uint64_t answered = reader_.next_sequence();
@@ -82,7 +81,6 @@ void RoundTrips::run(double rate, Duration length) {
         if (reader_.next_sequence() != answered) {
             answered = reader_.next_sequence();
             last_answer = now;
-            cpu_end = thread_cpu_ns();
         }
         is_sending = is_sending && now - start < length && !stop_requested();
         const auto has_room = [&] { return static_cast<int>(sent_ - answered) < options_.in_flight; };
@@ -103,7 +101,8 @@ void RoundTrips::run(double rate, Duration length) {
     }
     const auto elapsed_ns = static_cast<double>(std::max<std::int64_t>((last_answer - start).ns, 1));
     found_.rate = static_cast<double>(answered - first) / elapsed_ns * 1e9;
-    found_.cpu_share = static_cast<double>(cpu_end - cpu_start) / elapsed_ns;
+    found_.cpu_share = static_cast<double>(thread_cpu_ns() - cpu_start) /
+                       static_cast<double>((Node::clock_now() - start).ns);
 }
 
 void RoundTrips::run_measured(double rate, Duration length) {

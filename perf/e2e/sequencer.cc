@@ -117,6 +117,9 @@ Status SequencerPing::connect() {
 }
 
 int SequencerPing::poll() {
+    if (gateway_ != nullptr) {
+        gateway_->flush();
+    }
     (beside_ != nullptr ? *beside_ : node_).poll();
     int work = 0;
     for (const auto& follower : followers_) {
