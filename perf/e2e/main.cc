@@ -13,6 +13,7 @@
 #include "perf/e2e/node.h"
 #include "perf/e2e/options.h"
 #include "perf/e2e/raw.h"
+#include "perf/e2e/scale.h"
 #include "perf/e2e/sequencer.h"
 #include "perf/e2e/stream.h"
 
@@ -95,6 +96,32 @@ void add_members(CLI::App& app, fulmar::perf::ClusterOptions& options, std::vect
     app.add_option("--durability", options.durability,
            "quorum, all or memory; of members elsewhere it is told with the figures alone")
         ->check(CLI::IsMember({"quorum", "all", "memory"}));
+}
+
+CLI::App* add_scale(CLI::App& app, fulmar::perf::ScaleOptions& options) {
+    auto* scale = app.add_subcommand(
+        "scale", "processor time and memory of one piece among many, and among ten times as many");
+    scale->add_option("kind", options.kind, "what the pieces are; sessions are those of a cluster's clients")
+        ->required()
+        ->check(CLI::IsMember({"streams", "publications", "clients", "recordings", "sessions"}));
+    scale
+        ->add_option("--count", options.count,
+            "pieces of the second run; the first has a tenth [1000 clients, 100000 recordings, else 10000]")
+        ->check(CLI::Range(10, 1'000'000));
+    scale->add_flag("--udp", options.is_udp, "streams go over loopback instead of IPC");
+    scale->add_option("--duration", options.duration_s, "seconds of idling, and of sending messages")
+        ->check(CLI::Range(0.01, 60.0))
+        ->capture_default_str();
+    auto* dir = scale->add_option("--dir", options.dir, "attach to the driver of this directory");
+    scale->add_option("-D", options.settings, "setting of the inline driver, key=value")->excludes(dir);
+    scale->add_option("--logs", options.logs, "folder for recordings or a member's log, which go at the end")
+        ->check(CLI::ExistingDirectory)
+        ->capture_default_str();
+    scale->add_flag("--json", options.json, "one JSON object on stdout");
+    scale->footer(
+        "A stream takes 200 KiB of /dev/shm and a session 400 KiB, twice as much with --udp.\n"
+        "A recording takes 70 KiB in --logs.");
+    return scale;
 }
 
 int usage(const std::string& why) {
@@ -180,7 +207,20 @@ int main(int argc, char** argv) {
     sequencer->add_flag("--flood", cluster_options.has_flood,
         "instead: how long messages of one gateway take, sent at the first of --rates [5000], while another "
         "one sends as fast as it can, and while the application is slow");
+    fulmar::perf::ScaleOptions scale_options;
+    const auto* scale = add_scale(app, scale_options);
     CLI11_PARSE(app, argc, argv);
+    if (*scale) {
+        const bool records = scale_options.kind == "recordings";
+        if ((records || scale_options.kind == "sessions") && !scale_options.dir.empty()) {
+            return usage("scale " + scale_options.kind + " starts its own driver and takes no --dir");
+        }
+        if (records && scale_options.is_udp) {
+            return usage("scale recordings records over IPC and takes no --udp");
+        }
+        fulmar::perf::watch_signals();
+        return run_scale(scale_options);
+    }
     if (*archive) {
         fulmar::perf::watch_signals();
         return fulmar::perf::run_archive(archive_options);

@@ -15,14 +15,25 @@ perf_core_lib = static_library('perf_core', 'body.cc', 'channels.cc', 'hdr_log.c
     dependencies: [base_dep, fmt_dep, xxhash_dep, zlib_dep])
 perf_core_dep = declare_dependency(link_with: perf_core_lib, include_directories: [lib_inc, root_inc],
     dependencies: [base_dep, zlib_dep])
+perf_scale_lib = static_library('perf_scale',
+    'scale.cc', 'scale_archive.cc', 'scale_cluster.cc', 'scale_driver.cc', 'scale_subject.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: [archive_runtime_dep, archive_client_dep, cluster_client_dep, node_runtime_dep, driver_runtime_dep, client_runtime_dep, fmt_dep, json_dep])
 fulmar_perf_exe = executable('fulmar-perf',
     'archive.cc', 'cluster.cc', 'crowd.cc', 'echo.cc', 'inside_members.cc', 'ipc.cc', 'main.cc', 'node.cc', 'plain_writer.cc', 'port_counters.cc', 'raw.cc', 'report.cc', 'round_trips.cc', 'sequencer.cc', 'sequencer_flood.cc', 'sequencer_replay.cc', 'stream.cc', 'stream_reader.cc',
     perf_version,
     cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
     include_directories: [lib_inc, root_inc],
     dependencies: [perf_core_dep, raw_engine_dep, archive_runtime_dep, archive_client_dep, cluster_client_dep, sequencer_runtime_dep, node_runtime_dep, driver_runtime_dep, client_runtime_dep, cli11_dep, fmt_dep, json_dep],
+    link_with: perf_scale_lib,
     install: true)
 # It fails when a message is lost or refused, or when a gateway's messages wait behind another one's flood.
 test('system sequencer flood', fulmar_perf_exe,
     args: ['sequencer', '--members', '1', '--durability', 'memory', '--flood', '--duration', '0.3', '--json'],
     suite: 'system', timeout: 120, is_parallel: false)
+# Each fails when a piece cannot be added, used or removed, or when its logs stay behind.
+foreach kind : ['streams', 'clients', 'recordings', 'sessions']
+    test('system scale ' + kind, fulmar_perf_exe,
+        args: ['scale', kind, '--count', '60', '--duration', '0.01', '--json'],
+        suite: 'system', timeout: 120)
+endforeach
