@@ -13,6 +13,7 @@ using FileId = std::pair<dev_t, ino_t>;
 struct Table {
     std::mutex mutex;
     std::map<FileId, std::weak_ptr<port::Mapping>> mappings;
+    std::size_t sweep_at = 0;  ///< the size at which entries of unmapped files are dropped
 };
 
 /// There is one, as a process has one address space.
@@ -47,7 +48,11 @@ SharedMapping find_mapped(const struct stat& file) {
 std::unique_ptr<port::Mapping> share_mapped(const struct stat& file, SharedMapping mapping) {
     Table& mapped = table();
     const std::lock_guard lock(mapped.mutex);
-    std::erase_if(mapped.mappings, [](const auto& entry) { return entry.second.expired(); });
+    // Sweeping only when the table has doubled keeps the cost of a mapping independent of their number.
+    if (mapped.mappings.size() >= mapped.sweep_at) {
+        std::erase_if(mapped.mappings, [](const auto& entry) { return entry.second.expired(); });
+        mapped.sweep_at = 2 * mapped.mappings.size();
+    }
     mapped.mappings[{file.st_dev, file.st_ino}] = mapping;
     return std::make_unique<OwnersPart>(std::move(mapping));
 }
