@@ -104,15 +104,12 @@ Status Conductor::adopt_tagged_session(PendingAdd& add) const {
     if (!add.params.session_id_tag) {
         return Done{};
     }
-    for (const auto& publication : network_publications_) {
-        const auto& tags = publication->params.tags;
-        if (tags && tags->entity == add.params.session_id_tag) {
-            add.params.session_id_tag.reset();
-            add.params.session_id = publication->session_id;
-            add.params.mtu = add.params.mtu.value_or(publication->mtu);
-            add.params.term_length = add.params.term_length.value_or(publication->core->log().term_length());
-            return Done{};
-        }
+    if (const auto* publication = network_publications_.find_tagged(*add.params.session_id_tag)) {
+        add.params.session_id_tag.reset();
+        add.params.session_id = publication->session_id;
+        add.params.mtu = add.params.mtu.value_or(publication->mtu);
+        add.params.term_length = add.params.term_length.value_or(publication->core->log().term_length());
+        return Done{};
     }
     return fail(ErrorCode::kInvalidChannel, "session-id=tag:" + std::to_string(*add.params.session_id_tag) +
                                                 " names no network publication of this driver");
@@ -218,17 +215,17 @@ void Conductor::add_subscription(const PendingAdd& add, ReceiveChannelEndpoint* 
         link_local(subscription);
         return;
     }
-    for (const auto& image : images_) {
+    for (ImageState* image : images_.of_stream(*endpoint, add.stream_id)) {
         subscriptions_.link(subscription, *image);
     }
 }
 
 /// Links what needs no network: IPC publications, or as a spy those to the network.
 void Conductor::link_local(SubscriptionState& subscription) {
-    for (const auto& publication : ipc_publications_) {
+    for (auto* publication : ipc_publications_.of_stream(subscription.stream_id)) {
         subscriptions_.link(subscription, *publication);
     }
-    for (const auto& publication : network_publications_) {
+    for (auto* publication : network_publications_.of_stream(subscription.stream_id)) {
         subscriptions_.link(subscription, *publication);
     }
 }

@@ -228,10 +228,7 @@ void Conductor::on_reject_image(Instant now, const layout::RejectImage& command)
 
 void Conductor::on_next_session_id(const layout::GetNextAvailableSessionId& command) {
     const std::int32_t session_id = session_ids_.take([&](std::int32_t candidate) {
-        const auto uses = [&](const auto& publication) {
-            return publication->stream_id == command.stream_id && publication->session_id == candidate;
-        };
-        return std::any_of(network_publications_.begin(), network_publications_.end(), uses) ||
+        return network_publications_.uses_session(command.stream_id, candidate) ||
                ipc_publications_.uses_session(command.stream_id, candidate);
     });
     services_.events.send(layout::EventType::kNextAvailableSessionId,

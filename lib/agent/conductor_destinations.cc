@@ -46,8 +46,8 @@ void Conductor::on_remove_send_destination(const layout::DestinationCommand& com
 // ---- of subscriptions ------------------------------------------------------------------------------
 
 Result<SubscriptionState*> Conductor::multi_destination_subscription(std::int64_t registration_id) {
-    for (const auto& subscription : subscriptions_) {
-        if (subscription->registration_id != registration_id || subscription->destination_id >= 0) {
+    for (SubscriptionState* subscription : subscriptions_.with_id(registration_id)) {
+        if (subscription->destination_id >= 0) {
             continue;
         }
         if (subscription->endpoint == nullptr ||
@@ -55,7 +55,7 @@ Result<SubscriptionState*> Conductor::multi_destination_subscription(std::int64_
             return fail(ErrorCode::kInvalidChannel,
                 "the subscription takes no destinations: its channel needs control-mode=manual");
         }
-        return subscription.get();
+        return subscription;
     }
     return fail(ErrorCode::kUnknownSubscription,
         "no subscription has the registration id " + std::to_string(registration_id));

@@ -1,6 +1,5 @@
 // Response channels. A request publication names the subscription that waits for its answers; the image of it
 // elsewhere names the publication that answers, and the sender of the request hears the session of that one.
-#include <algorithm>
 #include <utility>
 
 #include "agent/conductor.h"
@@ -25,15 +24,14 @@ Status Conductor::check_response(const PendingAdd& add) const {
         return Done{};
     }
     if (!add.params.is_response()) {
-        const auto waits = [&](const auto& subscription) {
-            return subscription->registration_id == *id && subscription->endpoint != nullptr;
-        };
-        if (std::none_of(subscriptions_.begin(), subscriptions_.end(), waits)) {
-            return fail(ErrorCode::kInvalidChannel,
-                "unable to find response subscription: response-correlation-id=" + std::to_string(*id) +
-                    " names no network subscription");
+        for (const SubscriptionState* subscription : subscriptions_.with_id(*id)) {
+            if (subscription->endpoint != nullptr) {
+                return Done{};
+            }
         }
-        return Done{};
+        return fail(ErrorCode::kInvalidChannel,
+            "unable to find response subscription: response-correlation-id=" + std::to_string(*id) +
+                " names no network subscription");
     }
     if (*id == ChannelParams::kResponsePrototype) {
         return Done{};
@@ -53,33 +51,32 @@ Status Conductor::check_response(const PendingAdd& add) const {
 /// The image goes on to say who answers it until that one is heard.
 void Conductor::answer_image(const NetworkPublicationState& publication) {
     const auto& id = publication.params.response_correlation_id;
-    for (const auto& image : images_) {
-        if (publication.params.is_response() && id && image->correlation_id == *id &&
-            image->phase == ImageState::Phase::kActive) {
-            ReceiverCommand command;
-            command.kind = ReceiverCommand::Kind::kRespond;
-            command.image = image->core.get();
-            command.session_id = publication.session_id;
-            services_.to_receiver.send(command);
-        }
+    const ImageState* image = publication.params.is_response() && id ? images_.find(*id) : nullptr;
+    if (image != nullptr && image->phase == ImageState::Phase::kActive) {
+        ReceiverCommand command;
+        command.kind = ReceiverCommand::Kind::kRespond;
+        command.image = image->core.get();
+        command.session_id = publication.session_id;
+        services_.to_receiver.send(command);
     }
 }
 
 void Conductor::on_response_connected(const ResponseConnected& connected) {
-    for (const auto& image : images_) {
-        if (image->correlation_id == connected.image_id && image->phase == ImageState::Phase::kActive) {
-            ReceiverCommand command;
-            command.kind = ReceiverCommand::Kind::kStopResponding;
-            command.image = image->core.get();
-            services_.to_receiver.send(command);
-        }
+    const ImageState* image = images_.find(connected.image_id);
+    if (image != nullptr && image->phase == ImageState::Phase::kActive) {
+        ReceiverCommand command;
+        command.kind = ReceiverCommand::Kind::kStopResponding;
+        command.image = image->core.get();
+        services_.to_receiver.send(command);
     }
 }
 
 void Conductor::on_response_named(const ResponseNamed& named) {
-    for (const auto& subscription : subscriptions_) {
-        const bool is_meant = subscription->registration_id == named.subscription_id ||
-                              (FULMAR_PLANTED(kAnswerToAnybody) && subscription->awaits_response);
+    const auto candidates = FULMAR_PLANTED(kAnswerToAnybody) ? subscriptions_.all()
+                                                             : subscriptions_.with_id(named.subscription_id);
+    for (SubscriptionState* subscription : candidates) {
+        const bool is_meant =
+            subscription->registration_id == named.subscription_id || subscription->awaits_response;
         if (!is_meant || subscription->endpoint == nullptr) {
             continue;
         }
@@ -102,19 +99,14 @@ void Conductor::on_response_named(const ResponseNamed& named) {
 /// asked, and that its subscription.
 void Conductor::answer_ipc(const IpcPublicationState& response) {
     const auto& request_id = response.params.response_correlation_id;
-    if (!request_id) {
+    const IpcPublicationState* request = request_id ? ipc_publications_.find(*request_id) : nullptr;
+    if (request == nullptr || !request->params.response_correlation_id) {
         return;
     }
-    for (const auto& request : ipc_publications_) {
-        if (request->registration_id != *request_id || !request->params.response_correlation_id) {
-            continue;
-        }
-        for (const auto& subscription : subscriptions_) {
-            if (subscription->registration_id == *request->params.response_correlation_id &&
-                subscription->params.is_ipc()) {
-                subscription->awaits_response = false;
-                subscription->params.session_id = response.session_id;
-            }
+    for (SubscriptionState* subscription : subscriptions_.with_id(*request->params.response_correlation_id)) {
+        if (subscription->params.is_ipc()) {
+            subscription->awaits_response = false;
+            subscription->params.session_id = response.session_id;
         }
     }
 }

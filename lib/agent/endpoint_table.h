@@ -10,13 +10,16 @@
 #include <vector>
 
 #include "agent/channel_endpoint.h"
+#include "agent/index.h"
 #include "agent/pending_add.h"
+#include "agent/turns.h"
 #include "layout/log_buffer.h"
 
 namespace fulmar::agent {
 
-/// More are refused, with an error that names it. Of each direction.
-inline constexpr std::size_t kChannelEndpointsMax = 4096;
+/// More are refused, with an error that names it. Of each direction. A cluster's leader needs one for each
+/// client's address.
+inline constexpr std::size_t kChannelEndpointsMax = 16 * 1024;
 
 /// Equal for channels that share a socket. One without addresses, or whose port the system chooses, is like
 /// no other.
@@ -49,14 +52,21 @@ class EndpointTable {
     void end_opening(const PendingAdd& add);
 
     Endpoint& add(std::unique_ptr<Endpoint> endpoint) {
+        by_canonical_.add(endpoint->canonical, *endpoint);
+        if (endpoint->identity.tag) {
+            by_tag_.add(*endpoint->identity.tag, *endpoint);
+        }
         endpoints_.push_back(std::move(endpoint));
         return *endpoints_.back();
     }
 
-    /// Calls close(endpoint) for each that nobody uses, and free(endpoint) for each that its agent has let go
-    /// since, which is forgotten. Returns how many calls.
-    template <class Close, class Free>
-    int reap(Close&& close, Free&& free);
+    /// Must be called when a name has moved the endpoint to another address.
+    void on_moved(Endpoint& endpoint) { by_canonical_.add(endpoint.canonical, endpoint); }
+
+    /// Looks at some endpoints in turn. It calls tend(endpoint) for each, close(endpoint) if nobody uses it,
+    /// and free(endpoint) once its agent has let it go. Returns work done, including what tend returns.
+    template <class Tend, class Close, class Free>
+    int reap(Tend&& tend, Close&& close, Free&& free);
 
     [[nodiscard]] std::size_t size() const { return endpoints_.size(); }
     [[nodiscard]] auto begin() const { return endpoints_.begin(); }
@@ -70,6 +80,9 @@ class EndpointTable {
     };
 
     std::vector<std::unique_ptr<Endpoint>> endpoints_;
+    Index<std::string, Endpoint> by_canonical_;
+    Index<std::int64_t, Endpoint> by_tag_;
+    Turns turns_;
     std::vector<Opening> opening_;
 };
 
@@ -85,17 +98,18 @@ class EndpointTable {
 
 template <class Endpoint>
 Result<Endpoint*> EndpointTable<Endpoint>::find(const PendingAdd& add) const {
-    for (const auto& endpoint : endpoints_) {
+    const auto tag = channel_tag(add);
+    if (Endpoint* endpoint = tag ? by_tag_.oldest(*tag) : nullptr) {
         FULMAR_TRY(is_meant, has_tag_of(*endpoint, add));
         if (is_meant) {
-            return endpoint.get();
+            return endpoint;
         }
     }
     FULMAR_TRY_VOID(check_first_use_of_tag(add));
     const std::string canonical = canonical_of(add);
-    for (const auto& endpoint : endpoints_) {
+    for (Endpoint* endpoint : by_canonical_.of(canonical)) {
         if (has_addresses_of(*endpoint, canonical, add)) {
-            return endpoint.get();
+            return endpoint;
         }
     }
     FULMAR_TRY_VOID(check_endpoint_count(endpoints_.size()));
@@ -123,11 +137,12 @@ void EndpointTable<Endpoint>::end_opening(const PendingAdd& add) {
 }
 
 template <class Endpoint>
-template <class Close, class Free>
-int EndpointTable<Endpoint>::reap(Close&& close, Free&& free) {
+template <class Tend, class Close, class Free>
+int EndpointTable<Endpoint>::reap(Tend&& tend, Close&& close, Free&& free) {
     int work = 0;
-    for (std::size_t i = endpoints_.size(); i-- > 0;) {
+    turns_.take(endpoints_, [&](std::size_t i) {
         Endpoint& endpoint = *endpoints_[i];
+        work += tend(endpoint);
         if (endpoint.references == 0 && !endpoint.closing) {
             endpoint.closing = true;
             endpoint.status.set_release(layout::kChannelClosing);
@@ -137,10 +152,12 @@ int EndpointTable<Endpoint>::reap(Close&& close, Free&& free) {
         // SYNC(endpoint.released): acquire; pairs with its agent's release after removal.
         if (endpoint.closing && endpoint.released.load(std::memory_order_acquire) &&
             endpoint.references == 0 && free(endpoint)) {
-            endpoints_.erase(endpoints_.begin() + static_cast<std::ptrdiff_t>(i));
+            by_canonical_.remove(endpoint);
+            by_tag_.remove(endpoint);
+            Turns::erase(endpoints_, i);
             ++work;
         }
-    }
+    });
     return work;
 }
 

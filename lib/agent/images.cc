@@ -32,9 +32,7 @@ bool is_group(const wire::Setup& setup, const ReceiveTransport& transport) {
 }  // namespace
 
 ImageState* Images::find(std::int64_t correlation_id) const {
-    const auto known = std::find_if(images_.begin(), images_.end(),
-        [&](const auto& image) { return image->correlation_id == correlation_id; });
-    return known == images_.end() ? nullptr : known->get();
+    return by_id_.oldest(correlation_id);
 }
 
 void Images::tell_failed(ReceiveChannelEndpoint& endpoint, const wire::Setup& setup) {
@@ -85,10 +83,7 @@ Status Images::check(const ImageRequest& request, std::int32_t& window) const {
 /// The receiver forgets a stream when its last subscription goes, and asks again for the next one, although
 /// the session's image is on its way.
 bool Images::has_image(const ReceiveChannelEndpoint& endpoint, const wire::Setup& setup) const {
-    const bool is_made = std::any_of(images_.begin(), images_.end(), [&](const auto& image) {
-        return image->phase == ImageState::Phase::kActive && image->endpoint == &endpoint &&
-               image->stream_id == setup.stream_id && image->session_id == setup.session_id;
-    });
+    const bool is_made = active_by_session_.oldest({&endpoint, setup.stream_id, setup.session_id}) != nullptr;
     return is_made || std::any_of(pending_.begin(), pending_.end(), [&](const PendingImage& pending) {
         return pending.endpoint == &endpoint && pending.setup.stream_id == setup.stream_id &&
                pending.setup.session_id == setup.session_id;
@@ -226,6 +221,9 @@ void Images::create(Instant now, const PendingImage& pending, LogFile log_file) 
     command.image = image.core.get();
     services_.to_receiver.send(command);
     images_.push_back(std::move(owned));
+    by_id_.add(image.correlation_id, image);
+    active_by_stream_.add({&endpoint, image.stream_id}, image);
+    active_by_session_.add({&endpoint, image.stream_id, image.session_id}, image);
     subscriptions_.link_all(image);
 }
 
@@ -300,6 +298,8 @@ void Images::reject(ImageState& image, std::string_view reason) {
 
 void Images::release(ImageState& image) {
     image.phase = ImageState::Phase::kReleasing;
+    active_by_stream_.remove(image);
+    active_by_session_.remove(image);
     ReceiverCommand command;
     command.kind = ReceiverCommand::Kind::kRemoveImage;
     command.endpoint = image.endpoint;
@@ -346,11 +346,11 @@ int Images::reap(Instant now) {
         if (!advance(now, image)) {
             return;
         }
-        std::erase_if(
-            reported_, [&](const ReportedLoss& loss) { return loss.correlation_id == image.correlation_id; });
+        reported_.erase(image.correlation_id);
         services_.free_counters(image.counter_ids);
         services_.logs.remove(image.log);
-        images_.erase(images_.begin() + static_cast<std::ptrdiff_t>(i));
+        by_id_.remove(image);
+        Turns::erase(images_, i);
         ++work;
     });
     return work;
@@ -358,17 +358,12 @@ int Images::reap(Instant now) {
 
 void Images::report_losses() {
     losses_.drain([this](const LossBridge::Loss& loss) {
-        for (const ReportedLoss& known : reported_) {
-            if (known.correlation_id == loss.correlation_id) {
-                known.entry.record(loss.bytes, services_.epoch_ms());
-                return;
-            }
-        }
-        if (const ImageState* image = find(loss.correlation_id)) {
+        if (const auto known = reported_.find(loss.correlation_id); known != reported_.end()) {
+            known->second.record(loss.bytes, services_.epoch_ms());
+        } else if (const ImageState* image = find(loss.correlation_id)) {
             const observe::LossSource source{
                 image->session_id, image->stream_id, image->channel, image->source_identity};
-            reported_.push_back(
-                {loss.correlation_id, report_.create(source, loss.bytes, services_.epoch_ms())});
+            reported_.emplace(loss.correlation_id, report_.create(source, loss.bytes, services_.epoch_ms()));
         }
     });
 }

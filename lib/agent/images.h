@@ -5,11 +5,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "agent/conductor_services.h"
 #include "agent/driver_state.h"
+#include "agent/index.h"
 #include "agent/subscriptions.h"
 #include "agent/turns.h"
 #include "layout/commands.h"
@@ -32,8 +36,10 @@ class Images {
           report_(report) {}
 
     [[nodiscard]] std::size_t size() const { return images_.size(); }
-    [[nodiscard]] auto begin() const { return images_.begin(); }
-    [[nodiscard]] auto end() const { return images_.end(); }
+    /// Returns the active images of a stream.
+    [[nodiscard]] auto of_stream(const ReceiveChannelEndpoint& endpoint, std::int32_t stream_id) const {
+        return active_by_stream_.of({&endpoint, stream_id});
+    }
     /// Null: none.
     [[nodiscard]] ImageState* find(std::int64_t correlation_id) const;
 
@@ -64,10 +70,6 @@ class Images {
         std::int32_t window_length = 0;
         bool is_sparse = false;  ///< as its first subscription has it
     };
-    struct ReportedLoss {
-        std::int64_t correlation_id = 0;
-        observe::LossEntry entry;
-    };
 
     [[nodiscard]] Status check(const ImageRequest& request, std::int32_t& window) const;
     [[nodiscard]] bool has_image(const ReceiveChannelEndpoint& endpoint, const wire::Setup& setup) const;
@@ -86,9 +88,13 @@ class Images {
     LossBridge& losses_;
     observe::LossReport& report_;
     std::vector<std::unique_ptr<ImageState>> images_;
+    Index<std::int64_t, ImageState> by_id_;
+    Index<std::pair<const ReceiveChannelEndpoint*, std::int32_t>, ImageState> active_by_stream_;
+    Index<std::tuple<const ReceiveChannelEndpoint*, std::int32_t, std::int32_t>, ImageState>
+        active_by_session_;
     Turns turns_;
     std::vector<PendingImage> pending_;
-    std::vector<ReportedLoss> reported_;
+    std::map<std::int64_t, observe::LossEntry> reported_;  ///< by the image's correlation id
     bool shutting_down_ = false;
 };
 

@@ -1,6 +1,5 @@
 #include "agent/ipc_publications.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -12,28 +11,24 @@ namespace fulmar::agent {
 using transport::IpcPublication;
 
 IpcPublicationState* IpcPublications::find(std::int64_t registration_id) const {
-    const auto known = std::find_if(publications_.begin(), publications_.end(),
-        [&](const auto& publication) { return publication->registration_id == registration_id; });
-    return known == publications_.end() ? nullptr : known->get();
+    return index_.by_id.oldest(registration_id);
 }
 
 Result<IpcPublicationState*> IpcPublications::find_shared(const PendingAdd& add) const {
-    const auto shared = std::find_if(publications_.begin(), publications_.end(), [&](const auto& known) {
-        return is_shareable(*known, add) && known->core->state() == IpcPublication::State::kActive;
-    });
-    if (add.is_exclusive() || shared == publications_.end()) {
-        return static_cast<IpcPublicationState*>(nullptr);
+    IpcPublicationState* shared = index_.find_shared(add, nullptr);
+    if (shared == nullptr) {
+        return shared;
     }
-    FULMAR_TRY_VOID(check_match(**shared, add, (*shared)->core->log().term_length()));
-    return shared->get();
+    FULMAR_TRY_VOID(check_match(*shared, add, shared->core->log().term_length()));
+    return shared;
 }
 
 bool IpcPublications::uses_session(std::int32_t stream_id, std::int32_t session_id) const {
-    return std::any_of(publications_.begin(), publications_.end(), [&](const auto& publication) {
-        const auto state = publication->core->state();
-        return publication->stream_id == stream_id && publication->session_id == session_id &&
-               (state == IpcPublication::State::kActive || state == IpcPublication::State::kDraining);
-    });
+    const auto has_readers = [](const IpcPublicationState& publication) {
+        const auto state = publication.core->state();
+        return state == IpcPublication::State::kActive || state == IpcPublication::State::kDraining;
+    };
+    return index_.by_session.oldest({stream_id, session_id}, has_readers) != nullptr;
 }
 
 Result<IpcPublicationState*> IpcPublications::create(PendingAdd& add) {
@@ -70,6 +65,7 @@ Result<IpcPublicationState*> IpcPublications::create(PendingAdd& add) {
         options, log, counters, services_.system, std::move(publication.log.pages));
     services_.logs.count_mapped(publication.log);
     publications_.push_back(std::move(owned));
+    index_.add(publication, nullptr);
     limits_.add(publication);
     return &publication;
 }
@@ -88,7 +84,7 @@ int IpcPublications::reap(Instant now) {
         publication.core->on_timer(now);
         if (publication.is_rejected && now >= publication.rejected_until) {
             publication.is_rejected = false;
-            for (const auto& subscription : subscriptions_) {
+            for (SubscriptionState* subscription : subscriptions_.candidates_for(publication)) {
                 if (subscription->rejoin) {
                     subscriptions_.link(*subscription, publication);
                 }
@@ -106,7 +102,8 @@ int IpcPublications::reap(Instant now) {
             services_.free_counters(publication.counter_ids);
             services_.logs.remove(publication.log);
             limits_.remove(publication);
-            publications_.erase(publications_.begin() + static_cast<std::ptrdiff_t>(i));
+            index_.remove(publication);
+            Turns::erase(publications_, i);
             ++work;
         }
     });
@@ -134,6 +131,7 @@ void IpcPublications::shut_down() {
         services_.logs.remove(publication->log);
     }
     limits_.clear();
+    index_ = {};
     publications_.clear();
 }
 

@@ -11,6 +11,7 @@
 #include "agent/conductor_services.h"
 #include "agent/driver_state.h"
 #include "agent/pending_add.h"
+#include "agent/publication_index.h"
 #include "agent/publisher_limits.h"
 #include "agent/subscriptions.h"
 #include "agent/turns.h"
@@ -23,8 +24,7 @@ class IpcPublications {
         : services_(services), links_(links), subscriptions_(subscriptions) {}
 
     [[nodiscard]] std::size_t size() const { return publications_.size(); }
-    [[nodiscard]] auto begin() const { return publications_.begin(); }
-    [[nodiscard]] auto end() const { return publications_.end(); }
+    [[nodiscard]] auto of_stream(std::int32_t stream_id) const { return index_.by_stream.of(stream_id); }
     /// Null: none.
     [[nodiscard]] IpcPublicationState* find(std::int64_t registration_id) const;
 
@@ -53,6 +53,7 @@ class IpcPublications {
     SubscriberLinks& links_;
     Subscriptions& subscriptions_;
     std::vector<std::unique_ptr<IpcPublicationState>> publications_;
+    PublicationIndex<IpcPublicationState> index_;
     PublisherLimits<IpcPublicationState> limits_;
     Turns turns_;
 };

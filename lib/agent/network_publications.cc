@@ -20,45 +20,36 @@ constexpr std::int32_t kReceiverWindowUsual = 128 * 1024;
 }  // namespace
 
 NetworkPublicationState* NetworkPublications::find(std::int64_t registration_id) const {
-    const auto known = std::find_if(publications_.begin(), publications_.end(),
-        [&](const auto& publication) { return publication->registration_id == registration_id; });
-    return known == publications_.end() ? nullptr : known->get();
+    return index_.by_id.oldest(registration_id);
 }
 
 Result<NetworkPublicationState*> NetworkPublications::find_shared(
     const SendChannelEndpoint& endpoint, const PendingAdd& add) const {
-    const auto shared = std::find_if(publications_.begin(), publications_.end(), [&](const auto& known) {
-        return known->endpoint == &endpoint && is_shareable(*known, add) &&
-               known->core->state() == NetworkPublication::State::kActive;
-    });
-    if (add.is_exclusive() || shared == publications_.end()) {
-        return static_cast<NetworkPublicationState*>(nullptr);
+    NetworkPublicationState* shared = index_.find_shared(add, &endpoint);
+    if (shared == nullptr) {
+        return shared;
     }
-    const NetworkPublication& core = *(*shared)->core;
-    FULMAR_TRY_VOID(check_match(**shared, add, core.log().term_length()));
+    const NetworkPublication& core = *shared->core;
+    FULMAR_TRY_VOID(check_match(*shared, add, core.log().term_length()));
     const bool existing = core.options().spies_simulate_connection;
     if (existing != spies_simulate_connection(services_.options, add)) {
         return fail(
             ErrorCode::kInvalidChannel, std::string("existing publication has different 'ssc': existing=") +
                                             (existing ? "true" : "false"));
     }
-    return shared->get();
+    return shared;
 }
 
 bool NetworkPublications::uses_session(
     const SendChannelEndpoint& endpoint, std::int32_t stream_id, std::int32_t session_id) const {
-    return std::any_of(publications_.begin(), publications_.end(), [&](const auto& publication) {
-        return publication->endpoint == &endpoint && publication->stream_id == stream_id &&
-               publication->session_id == session_id;
-    });
+    const auto is_there = [&](const auto& publication) { return publication.endpoint == &endpoint; };
+    return index_.by_session.oldest({stream_id, session_id}, is_there) != nullptr;
 }
 
 std::int32_t NetworkPublications::mtu_of(const SendChannelEndpoint& endpoint) const {
     std::int32_t mtu = 0;
-    for (const auto& publication : publications_) {
-        if (publication->endpoint == &endpoint) {
-            mtu = std::max(mtu, publication->mtu);
-        }
+    for (const NetworkPublicationState* publication : by_endpoint_.of(&endpoint)) {
+        mtu = std::max(mtu, publication->mtu);
     }
     return mtu;
 }
@@ -185,6 +176,11 @@ Result<NetworkPublicationState*> NetworkPublications::create(PendingAdd& add, Se
     command.publication = publication.core.get();
     services_.to_sender.send(command);
     publications_.push_back(std::move(owned));
+    index_.add(publication, &endpoint);
+    by_endpoint_.add(&endpoint, publication);
+    if (const auto& tags = publication.params.tags; tags && tags->entity) {
+        by_tag_.add(*tags->entity, publication);
+    }
     limits_.add(publication);
     return &publication;
 }
@@ -267,7 +263,10 @@ int NetworkPublications::reap(Instant now) {
         services_.logs.remove(publication.log);
         limits_.remove(publication);
         --publication.endpoint->references;
-        publications_.erase(publications_.begin() + static_cast<std::ptrdiff_t>(i));
+        index_.remove(publication);
+        by_endpoint_.remove(publication);
+        by_tag_.remove(publication);
+        Turns::erase(publications_, i);
         ++work;
     });
     return work;

@@ -11,6 +11,7 @@
 #include "agent/conductor_services.h"
 #include "agent/driver_state.h"
 #include "agent/pending_add.h"
+#include "agent/publication_index.h"
 #include "agent/publisher_limits.h"
 #include "agent/subscriber_links.h"
 #include "agent/turns.h"
@@ -23,8 +24,7 @@ class NetworkPublications {
         : services_(services), spies_(spies) {}
 
     [[nodiscard]] std::size_t size() const { return publications_.size(); }
-    [[nodiscard]] auto begin() const { return publications_.begin(); }
-    [[nodiscard]] auto end() const { return publications_.end(); }
+    [[nodiscard]] auto of_stream(std::int32_t stream_id) const { return index_.by_stream.of(stream_id); }
     /// Null: none.
     [[nodiscard]] NetworkPublicationState* find(std::int64_t registration_id) const;
 
@@ -33,6 +33,14 @@ class NetworkPublications {
         const SendChannelEndpoint& endpoint, const PendingAdd& add) const;
     [[nodiscard]] bool uses_session(
         const SendChannelEndpoint& endpoint, std::int32_t stream_id, std::int32_t session_id) const;
+    /// The same on any endpoint.
+    [[nodiscard]] bool uses_session(std::int32_t stream_id, std::int32_t session_id) const {
+        return index_.by_session.oldest({stream_id, session_id}) != nullptr;
+    }
+    /// Returns the oldest publication with this entity tag, or null.
+    [[nodiscard]] const NetworkPublicationState* find_tagged(std::int64_t tag) const {
+        return by_tag_.oldest(tag);
+    }
     /// The largest datagram that publications of an endpoint send.
     [[nodiscard]] std::int32_t mtu_of(const SendChannelEndpoint& endpoint) const;
 
@@ -62,6 +70,9 @@ class NetworkPublications {
     ConductorServices& services_;
     SubscriberLinks& spies_;
     std::vector<std::unique_ptr<NetworkPublicationState>> publications_;
+    PublicationIndex<NetworkPublicationState> index_;
+    Index<const SendChannelEndpoint*, NetworkPublicationState> by_endpoint_;
+    Index<std::int64_t, NetworkPublicationState> by_tag_;
     PublisherLimits<NetworkPublicationState> limits_;
     Turns turns_;
 };

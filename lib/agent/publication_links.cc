@@ -1,20 +1,24 @@
 #include "agent/publication_links.h"
 
-#include <algorithm>
-
 namespace fulmar::agent {
 
 void PublicationLinks::add(const PendingAdd& add, NetworkPublicationState& publication) {
-    links_.push_back({add.correlation_id, add.client_id, &publication});
+    keep({add.correlation_id, add.client_id, &publication});
     ++publication.references;
     announce(add, publication, publication.core->counters().publisher_limit.id(),
         publication.endpoint->status.id());
 }
 
 void PublicationLinks::add(const PendingAdd& add, IpcPublicationState& publication) {
-    links_.push_back({add.correlation_id, add.client_id, &publication});
+    keep({add.correlation_id, add.client_id, &publication});
     ++publication.references;
     announce(add, publication, publication.core->counters().publisher_limit.id(), layout::kNullCounterId);
+}
+
+void PublicationLinks::keep(const Link& added) {
+    Link& link = links_.add(added);
+    by_id_.add(link.registration_id, link);
+    by_client_.add(link.client_id, link);
 }
 
 void PublicationLinks::announce(const PendingAdd& add, const PublicationState& publication,
@@ -26,31 +30,24 @@ void PublicationLinks::announce(const PendingAdd& add, const PublicationState& p
 }
 
 void PublicationLinks::on_remove(Instant now, const layout::RemovePublication& command) {
-    const auto link = std::find_if(links_.begin(), links_.end(), [&](const Link& candidate) {
-        return candidate.registration_id == command.registration_id &&
-               candidate.client_id == command.client_id;
-    });
-    if (link == links_.end()) {
+    const Link* link = by_id_.oldest(
+        command.registration_id, [&](const Link& known) { return known.client_id == command.client_id; });
+    if (link == nullptr) {
         services_.refuse(command.correlation_id, ErrorCode::kUnknownPublication,
             "remove publication: this client has no publication of that registration id");
         return;
     }
     services_.events.operation_success(command.correlation_id);
-    remove(now, static_cast<std::size_t>(link - links_.begin()),
-        (command.flags & layout::kRemovePublicationFlagRevoke) != 0);
+    remove(now, *link, (command.flags & layout::kRemovePublicationFlagRevoke) != 0);
 }
 
 void PublicationLinks::release(Instant now, std::int64_t client_id) {
-    for (std::size_t i = links_.size(); i-- > 0;) {
-        if (links_[i].client_id == client_id) {
-            remove(now, i, false);
-        }
+    while (const Link* link = by_client_.newest(client_id)) {
+        remove(now, *link, false);
     }
 }
 
-void PublicationLinks::remove(Instant now, std::size_t index, bool revoke) {
-    const Link link = links_[index];
-    links_.erase(links_.begin() + static_cast<std::ptrdiff_t>(index));
+void PublicationLinks::remove(Instant now, const Link& link, bool revoke) {
     std::visit(
         [&](auto* publication) {
             if (--publication->references > 0) {
@@ -63,6 +60,9 @@ void PublicationLinks::remove(Instant now, std::size_t index, bool revoke) {
             }
         },
         link.publication);
+    by_id_.remove(link);
+    by_client_.remove(link);
+    links_.destroy(link);
 }
 
 }  // namespace fulmar::agent

@@ -2,13 +2,13 @@
 /// threads: the conductor.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <variant>
-#include <vector>
 
 #include "agent/conductor_services.h"
 #include "agent/driver_state.h"
+#include "agent/index.h"
+#include "agent/owned.h"
 #include "agent/pending_add.h"
 #include "layout/commands.h"
 
@@ -26,7 +26,11 @@ class PublicationLinks {
     void on_remove(Instant now, const layout::RemovePublication& command);
     void release(Instant now, std::int64_t client_id);
     /// The driver ends.
-    void clear() { links_.clear(); }
+    void clear() {
+        by_id_.clear();
+        by_client_.clear();
+        links_.clear();
+    }
 
   private:
     struct Link {
@@ -35,12 +39,15 @@ class PublicationLinks {
         std::variant<NetworkPublicationState*, IpcPublicationState*> publication;
     };
 
+    void keep(const Link& added);
     void announce(const PendingAdd& add, const PublicationState& publication, std::int32_t limit_counter_id,
         std::int32_t channel_status_id);
-    void remove(Instant now, std::size_t index, bool revoke);
+    void remove(Instant now, const Link& link, bool revoke);
 
     ConductorServices& services_;
-    std::vector<Link> links_;
+    Owned<Link> links_;
+    Index<std::int64_t, Link> by_id_;
+    Index<std::int64_t, Link> by_client_;
 };
 
 }  // namespace fulmar::agent

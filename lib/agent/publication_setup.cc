@@ -10,11 +10,6 @@
 
 namespace fulmar::agent {
 
-bool is_shareable(const PublicationState& publication, const PendingAdd& add) {
-    return publication.stream_id == add.stream_id && !publication.is_exclusive &&
-           publication.params.response_correlation_id == add.params.response_correlation_id;
-}
-
 Status check_match(const PublicationState& publication, const PendingAdd& add, std::int32_t term_length) {
     const auto differs = [](const char* key, std::int64_t existing, std::int64_t requested) {
         return fail(ErrorCode::kInvalidChannel, std::string("existing publication has different '") + key +

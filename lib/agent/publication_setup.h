@@ -12,8 +12,6 @@
 
 namespace fulmar::agent {
 
-/// True when an add that shares publications may share this one.
-[[nodiscard]] bool is_shareable(const PublicationState& publication, const PendingAdd& add);
 /// errors: kInvalidChannel when the channel of an add contradicts the publication that it would share.
 [[nodiscard]] Status check_match(
     const PublicationState& publication, const PendingAdd& add, std::int32_t term_length);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <unordered_map>
 #include <vector>
 
 #include "layout/log_buffer.h"
@@ -17,20 +18,26 @@ template <class Publication>
 class PublisherLimits {
   public:
     void add(Publication& publication) {
-        all_.push_back({&publication, publication.core->log(), 0, 0, true});
+        places_.emplace(&publication, all_.size());
+        all_.push_back({&publication, publication.core->log()});
         at_work_.reserve(all_.capacity());
-        at_work_.push_back(all_.size() - 1);
+        wake(all_.size() - 1);
     }
     void remove(const Publication& publication) {
-        std::erase_if(all_, [&](const Entry& entry) { return entry.publication == &publication; });
-        at_work_.clear();
-        for (std::size_t i = 0; i < all_.size(); ++i) {
-            if (all_[i].is_at_work) {
-                at_work_.push_back(i);
-            }
+        const std::size_t index = places_.at(&publication);
+        if (all_[index].is_at_work()) {
+            rest(all_[index]);
         }
+        const Entry& moved = all_[index] = all_.back();
+        if (moved.is_at_work()) {
+            at_work_[moved.work_place] = index;
+        }
+        places_[moved.publication] = index;
+        places_.erase(&publication);
+        all_.pop_back();
     }
     void clear() {
+        places_.clear();
         all_.clear();
         at_work_.clear();
     }
@@ -48,9 +55,7 @@ class PublisherLimits {
             entry.idle_cycles = moved > 0 || mark != entry.mark ? 0 : entry.idle_cycles + 1;
             entry.mark = mark;
             if (entry.idle_cycles >= kIdleCycles && entry.publication->core->is_settled()) {
-                entry.is_at_work = false;
-                at_work_[i] = at_work_.back();
-                at_work_.pop_back();
+                rest(entry);
             }
         }
         return work;
@@ -61,14 +66,28 @@ class PublisherLimits {
     static constexpr std::size_t kLooksPerCycle = 16;
     /// A limit rests after so many in which it did not move.
     static constexpr int kIdleCycles = 100;
+    static constexpr std::size_t kResting = SIZE_MAX;
 
     struct Entry {
         Publication* publication = nullptr;
         layout::LogBuffer log;
         std::uint64_t mark = 0;
         int idle_cycles = 0;
-        bool is_at_work = false;
+        std::size_t work_place = kResting;  ///< in at_work_
+
+        [[nodiscard]] bool is_at_work() const { return work_place != kResting; }
     };
+
+    void wake(std::size_t index) {
+        all_[index].work_place = at_work_.size();
+        at_work_.push_back(index);
+    }
+    void rest(Entry& entry) {
+        at_work_[entry.work_place] = at_work_.back();
+        all_[at_work_.back()].work_place = entry.work_place;
+        at_work_.pop_back();
+        entry.work_place = kResting;
+    }
 
     /// Differs when a producer has claimed something, or somebody has come to hear it.
     [[nodiscard]] static std::uint64_t mark_of(const layout::LogBuffer& log) {
@@ -79,9 +98,8 @@ class PublisherLimits {
         for (std::size_t n = std::min(all_.size() - at_work_.size(), kLooksPerCycle); n > 0; --n) {
             next_look_ = next_look_ + 1 < all_.size() ? next_look_ + 1 : 0;
             Entry& entry = all_[next_look_];
-            if (!entry.is_at_work && mark_of(entry.log) != entry.mark) {
-                entry.is_at_work = true;
-                at_work_.push_back(next_look_);
+            if (!entry.is_at_work() && mark_of(entry.log) != entry.mark) {
+                wake(next_look_);
             }
         }
     }
@@ -89,6 +107,7 @@ class PublisherLimits {
     std::vector<Entry> all_;
     std::vector<std::size_t> at_work_;  ///< indices
     std::size_t next_look_ = 0;
+    std::unordered_map<const Publication*, std::size_t> places_;  ///< in all_
 };
 
 }  // namespace fulmar::agent

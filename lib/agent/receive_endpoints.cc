@@ -118,9 +118,10 @@ bool ReceiveEndpoints::on_resolved(const ResourceTask& task) {
             continue;
         }
         if (peer.control.take_answer(services_, task, "control")) {
-            ChannelEndpoint& endpoint = peer.transport->endpoint;
+            ReceiveChannelEndpoint& endpoint = receive_endpoint_of(*peer.transport);
             if (endpoint.identity.control.valid()) {  // else it is a destination's
                 move_endpoint(endpoint, &ChannelIdentity::control, peer.control.address());
+                endpoints_.on_moved(endpoint);
             }
             ReceiverCommand command;
             command.kind = ReceiverCommand::Kind::kMoveControl;
@@ -213,10 +214,7 @@ int ReceiveEndpoints::reap_destinations(ReceiveChannelEndpoint& endpoint) {
 }
 
 int ReceiveEndpoints::reap() {
-    int work = 0;
-    for (const auto& endpoint : endpoints_) {
-        work += reap_destinations(*endpoint);
-    }
+    const auto tend = [this](ReceiveChannelEndpoint& endpoint) { return reap_destinations(endpoint); };
     const auto close = [this](ReceiveChannelEndpoint& endpoint) {
         for (const auto& transport : endpoint.transports) {
             forget_peer(*transport);
@@ -241,7 +239,7 @@ int ReceiveEndpoints::reap() {
         services_.free_counter(endpoint.status.id());
         return true;
     };
-    return work + endpoints_.reap(close, free);
+    return endpoints_.reap(tend, close, free);
 }
 
 void ReceiveEndpoints::drop_references() {

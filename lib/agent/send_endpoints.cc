@@ -89,6 +89,7 @@ bool SendEndpoints::on_resolved(const ResourceTask& task) {
         }
         if (peer.address.take_answer(services_, task, "endpoint")) {
             move_endpoint(*peer.endpoint, &ChannelIdentity::address, peer.address.address());
+            endpoints_.on_moved(*peer.endpoint);
             SenderCommand command;
             command.kind = SenderCommand::Kind::kMoveDestination;
             command.endpoint = peer.endpoint;
@@ -115,10 +116,7 @@ Status SendEndpoints::add_destination_tracker(SendChannelEndpoint& endpoint, con
 }
 
 int SendEndpoints::reap() {
-    int work = 0;
-    for (const auto& endpoint : endpoints_) {
-        work += destinations_.reap(*endpoint);
-    }
+    const auto tend = [this](SendChannelEndpoint& endpoint) { return destinations_.reap(endpoint); };
     const auto close = [this](SendChannelEndpoint& endpoint) {
         SenderCommand command;
         command.kind = SenderCommand::Kind::kRemoveEndpoint;
@@ -136,7 +134,7 @@ int SendEndpoints::reap() {
         services_.free_counter(endpoint.status.id());
         return true;
     };
-    return work + endpoints_.reap(close, free);
+    return endpoints_.reap(tend, close, free);
 }
 
 }  // namespace fulmar::agent

@@ -59,6 +59,10 @@ class SubscribedStream {
     void rest_reader(ConductorServices& services, const observe::Counter& position) const;
     void remove_reader(ConductorServices& services, const observe::Counter& position) const;
 
+    /// Is equal for equal streams, and serves as their key in an Index.
+    [[nodiscard]] const void* key() const {
+        return std::visit([](const void* stream) { return stream; }, stream_);
+    }
     bool operator==(const SubscribedStream&) const = default;
 
   private:

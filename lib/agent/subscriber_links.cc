@@ -12,13 +12,10 @@ ImageReaders SubscriberLinks::readers_of(const SubscribedStream& stream) const {
     if (!stream.is_image()) {
         return readers;
     }
-    for (const Link& link : links_) {
-        if (link.stream != stream) {
-            continue;
-        }
+    for (const Link* link : by_stream_.of(stream.key())) {
         ++readers.count;
-        if (link.tether != Tether::kResting) {
-            const std::int64_t position = link.position.get_acquire();
+        if (link->tether != Tether::kResting) {
+            const std::int64_t position = link->position.get_acquire();
             readers.slowest = std::min(readers.slowest, position);
             readers.furthest = std::max(readers.furthest, position);
         }
@@ -55,44 +52,45 @@ bool SubscriberLinks::try_add(SubscriptionState& subscription, const SubscribedS
         services_.free_counter(position.id());
         return false;
     }
-    links_.push_back({&subscription, stream, position, subscription.tether});
-    announce(links_.back());
+    Link& link = links_.add({&subscription, stream, position, subscription.tether});
+    by_stream_.add(stream.key(), link);
+    by_subscription_.add(&subscription, link);
+    if (link.tether != Tether::kTethered) {
+        untethered_.add(subscription.registration_id, link);
+    }
+    announce(link);
     return true;
 }
 
 void SubscriberLinks::end_stream(const SubscribedStream& stream) {
-    for (std::size_t i = links_.size(); i-- > 0;) {
-        if (links_[i].stream == stream) {
-            announce_end(links_[i]);
-            remove(i);
-        }
+    while (const Link* link = by_stream_.newest(stream.key())) {
+        announce_end(*link);
+        remove(*link);
     }
     std::erase_if(waiting_, [&](const Waiting& waiting) { return waiting.stream == stream; });
 }
 
 void SubscriberLinks::announce_ends(const SubscriptionState& subscription) {
-    for (const Link& link : links_) {
-        if (link.subscription == &subscription) {
-            announce_end(link);
-        }
+    for (const Link* link : by_subscription_.of(&subscription)) {
+        announce_end(*link);
     }
 }
 
 void SubscriberLinks::remove_subscription(const SubscriptionState& subscription) {
-    for (std::size_t i = links_.size(); i-- > 0;) {
-        if (links_[i].subscription == &subscription) {
-            remove(i);
-        }
+    while (const Link* link = by_subscription_.newest(&subscription)) {
+        remove(*link);
     }
     std::erase_if(waiting_, [&](const Waiting& waiting) { return waiting.subscription == &subscription; });
 }
 
-void SubscriberLinks::remove(std::size_t index) {
-    const Link link = links_[index];
-    links_.erase(links_.begin() + static_cast<std::ptrdiff_t>(index));
+void SubscriberLinks::remove(const Link& link) {
     link.stream.remove_reader(services_, link.position);
     // The receiver may read the value once more; the id rests long enough before it is used again.
     services_.free_counter(link.position.id());
+    by_stream_.remove(link);
+    by_subscription_.remove(link);
+    untethered_.remove(link);
+    links_.destroy(link);
 }
 
 observe::Counter SubscriberLinks::allocate_position(const SubscriptionState& subscription,
@@ -124,8 +122,10 @@ void SubscriberLinks::announce_end(const Link& link) {
 // ---- untethered subscriptions ----------------------------------------------------------------------
 
 void SubscriberLinks::check_untethered(Instant now) {
-    for (std::size_t i = links_.size(); i-- > 0;) {
-        Link& link = links_[i];
+    const auto links = untethered_.all();
+    for (auto next = links.begin(); next != links.end();) {
+        Link& link = **next;
+        ++next;  // The link may be removed below.
         const auto is_over = [&](Duration timeout) { return now - link.tether_since >= timeout; };
         switch (link.tether) {
             case Tether::kTethered: break;
@@ -135,7 +135,7 @@ void SubscriberLinks::check_untethered(Instant now) {
                     break;
                 }
                 if (!link.subscription->rejoin) {
-                    remove(i);
+                    remove(link);
                     break;
                 }
                 link.stream.rest_reader(services_, link.position);

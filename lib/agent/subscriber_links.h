@@ -6,12 +6,13 @@
 /// threads: the conductor.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <vector>
 
 #include "agent/conductor_services.h"
 #include "agent/driver_state.h"
+#include "agent/index.h"
+#include "agent/owned.h"
 #include "agent/subscribed_stream.h"
 #include "fulmar/time.h"
 
@@ -31,6 +32,9 @@ class SubscriberLinks {
     void remove_subscription(const SubscriptionState& subscription);
     /// Forgets all without a word to anybody: the driver ends.
     void clear() {
+        by_stream_.clear();
+        by_subscription_.clear();
+        untethered_.clear();
         links_.clear();
         waiting_.clear();
     }
@@ -60,12 +64,15 @@ class SubscriberLinks {
         const SubscribedStream::Description& stream, std::int64_t join_position);
     void announce(const Link& link);
     void announce_end(const Link& link);
-    void remove(std::size_t index);
+    void remove(const Link& link);
     void check_active(Instant now, Link& link);
     [[nodiscard]] bool come_back(const Link& link);
 
     ConductorServices& services_;
-    std::vector<Link> links_;
+    Owned<Link> links_;
+    Index<const void*, Link> by_stream_;
+    Index<const SubscriptionState*, Link> by_subscription_;
+    Index<std::int64_t, Link> untethered_;  ///< by the subscription's registration id
     std::vector<Waiting> waiting_;
 };
 

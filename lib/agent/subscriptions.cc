@@ -1,6 +1,5 @@
 #include "agent/subscriptions.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "agent/endpoint_table.h"
@@ -17,10 +16,8 @@ Status Subscriptions::check(const PendingAdd& add, const ReceiveChannelEndpoint&
     }
     const bool reliable = add.params.reliable.value_or(services_.options.reliable);
     const bool rejoin = add.params.rejoin.value_or(services_.options.rejoin);
-    for (const auto& other : subscriptions_) {
-        if (other->endpoint != &endpoint || other->stream_id != add.stream_id) {
-            continue;
-        }
+    // The subscriptions of a stream agree with each other, so one of them stands for all.
+    if (const SubscriptionState* other = by_stream_.oldest({&endpoint, add.stream_id})) {
         const auto conflict = [&](const char* option, bool asked) {
             return fail(ErrorCode::kInvalidChannel,
                 std::string("option conflicts with existing subscription: ") + option +
@@ -43,8 +40,7 @@ Status Subscriptions::check(const PendingAdd& add, const ReceiveChannelEndpoint&
 
 SubscriptionState& Subscriptions::add(const PendingAdd& add, ReceiveChannelEndpoint* endpoint) {
     const DriverOptions& options = services_.options;
-    auto owned = std::make_unique<SubscriptionState>();
-    SubscriptionState& subscription = *owned;
+    SubscriptionState& subscription = subscriptions_.add({});
     subscription.channel = add.channel;
     subscription.params = add.params;
     subscription.registration_id = add.correlation_id;
@@ -58,7 +54,7 @@ SubscriptionState& Subscriptions::add(const PendingAdd& add, ReceiveChannelEndpo
     if (add.params.is_spy) {
         subscription.spied_channel = canonical_of(add);
     }
-    subscriptions_.push_back(std::move(owned));
+    index(subscription);
     if (endpoint != nullptr) {
         ++endpoint->references;
         if (const auto removal = std::exchange(endpoint->last_removal, std::nullopt)) {
@@ -78,7 +74,15 @@ SubscriptionState& Subscriptions::add_local_destination(
     destination.client_id = subscription.client_id;
     destination.stream_id = subscription.stream_id;
     destination.destination_id = asked.correlation_id;
+    index(destination);
     return destination;
+}
+
+void Subscriptions::index(SubscriptionState& subscription) {
+    by_id_.add(subscription.registration_id, subscription);
+    by_client_.add(subscription.client_id, subscription);
+    by_endpoint_.add(subscription.endpoint, subscription);
+    by_stream_.add({subscription.endpoint, subscription.stream_id}, subscription);
 }
 
 void Subscriptions::add_interest(const SubscriptionState& subscription) {
@@ -93,32 +97,25 @@ void Subscriptions::add_interest(const SubscriptionState& subscription) {
 
 const SubscriptionState* Subscriptions::find_reader(
     const ReceiveChannelEndpoint& endpoint, std::int32_t stream_id, std::int32_t session_id) const {
-    const auto reader = std::find_if(subscriptions_.begin(), subscriptions_.end(), [&](const auto& known) {
-        return known->endpoint == &endpoint && known->stream_id == stream_id &&
-               known->wants_session(session_id);
-    });
-    return reader == subscriptions_.end() ? nullptr : reader->get();
+    return by_stream_.oldest(
+        {&endpoint, stream_id}, [&](const auto& known) { return known.wants_session(session_id); });
 }
 
 void Subscriptions::on_remove(const layout::RemoveResource& command) {
     bool is_known = false;
     ReceiveChannelEndpoint* endpoint = nullptr;
-    for (std::size_t i = subscriptions_.size(); i-- > 0;) {
-        if (subscriptions_[i]->registration_id == command.registration_id &&
-            subscriptions_[i]->client_id == command.client_id) {
-            endpoint = endpoint == nullptr ? subscriptions_[i]->endpoint : endpoint;
-            remove(i);
-            is_known = true;
-        }
+    const auto is_clients = [&](const auto& known) { return known.client_id == command.client_id; };
+    while (const SubscriptionState* subscription = by_id_.oldest(command.registration_id, is_clients)) {
+        endpoint = endpoint == nullptr ? subscription->endpoint : endpoint;
+        remove(*subscription);
+        is_known = true;
     }
     if (!is_known) {
         services_.refuse(command.correlation_id, ErrorCode::kUnknownSubscription,
             "remove subscription: this client has no subscription of that registration id");
         return;
     }
-    const bool is_last =
-        endpoint != nullptr && std::none_of(subscriptions_.begin(), subscriptions_.end(),
-                                   [&](const auto& other) { return other->endpoint == endpoint; });
+    const bool is_last = endpoint != nullptr && by_endpoint_.oldest(endpoint) == nullptr;
     if (is_last) {
         endpoint->last_removal = command.correlation_id;
     } else {
@@ -127,34 +124,26 @@ void Subscriptions::on_remove(const layout::RemoveResource& command) {
 }
 
 void Subscriptions::release(std::int64_t client_id) {
-    for (std::size_t i = subscriptions_.size(); i-- > 0;) {
-        if (subscriptions_[i]->client_id == client_id) {
-            remove(i);
-        }
+    while (const SubscriptionState* subscription = by_client_.newest(client_id)) {
+        remove(*subscription);
     }
 }
 
 const SubscriptionState* Subscriptions::find_local_destination(
     std::int64_t registration_id, std::string_view channel) const {
-    const auto known = std::find_if(subscriptions_.begin(), subscriptions_.end(), [&](const auto& each) {
-        return each->registration_id == registration_id && each->destination_id >= 0 &&
-               each->channel == channel;
-    });
-    return known == subscriptions_.end() ? nullptr : known->get();
+    return by_id_.oldest(registration_id,
+        [&](const auto& known) { return known.destination_id >= 0 && known.channel == channel; });
 }
 
 void Subscriptions::end_local_destination(std::int64_t registration_id, std::int64_t destination_id) {
-    for (std::size_t i = subscriptions_.size(); i-- > 0;) {
-        if (subscriptions_[i]->destination_id == destination_id &&
-            subscriptions_[i]->registration_id == registration_id) {
-            links_.announce_ends(*subscriptions_[i]);
-            remove(i);
-        }
+    const auto is_meant = [&](const auto& known) { return known.destination_id == destination_id; };
+    while (const SubscriptionState* destination = by_id_.oldest(registration_id, is_meant)) {
+        links_.announce_ends(*destination);
+        remove(*destination);
     }
 }
 
-void Subscriptions::remove(std::size_t index) {
-    const SubscriptionState& subscription = *subscriptions_[index];
+void Subscriptions::remove(const SubscriptionState& subscription) {
     links_.remove_subscription(subscription);
     if (ReceiveChannelEndpoint* endpoint = subscription.endpoint) {
         if (!subscription.awaits_response) {
@@ -168,11 +157,19 @@ void Subscriptions::remove(std::size_t index) {
         }
         --endpoint->references;
     }
-    subscriptions_.erase(subscriptions_.begin() + static_cast<std::ptrdiff_t>(index));
+    by_id_.remove(subscription);
+    by_client_.remove(subscription);
+    by_endpoint_.remove(subscription);
+    by_stream_.remove(subscription);
+    subscriptions_.destroy(subscription);
 }
 
 void Subscriptions::clear() {
     links_.clear();
+    by_id_.clear();
+    by_client_.clear();
+    by_endpoint_.clear();
+    by_stream_.clear();
     subscriptions_.clear();
 }
 

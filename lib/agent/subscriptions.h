@@ -4,11 +4,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <vector>
+#include <string_view>
+#include <utility>
 
 #include "agent/conductor_services.h"
 #include "agent/driver_state.h"
+#include "agent/index.h"
+#include "agent/owned.h"
 #include "agent/pending_add.h"
 #include "agent/subscriber_links.h"
 #include "layout/commands.h"
@@ -23,8 +25,16 @@ class Subscriptions {
     Subscriptions(ConductorServices& services, SubscriberLinks& links) : services_(services), links_(links) {}
 
     [[nodiscard]] std::size_t size() const { return subscriptions_.size(); }
-    [[nodiscard]] auto begin() const { return subscriptions_.begin(); }
-    [[nodiscard]] auto end() const { return subscriptions_.end(); }
+    [[nodiscard]] auto all() const { return by_id_.all(); }
+    /// Returns a subscription, and then its local destinations.
+    [[nodiscard]] auto with_id(std::int64_t registration_id) const { return by_id_.of(registration_id); }
+    /// Returns the subscriptions that may want a stream; SubscriptionState::wants decides.
+    [[nodiscard]] auto candidates_for(const ImageState& image) const {
+        return by_stream_.of({image.endpoint, image.stream_id});
+    }
+    [[nodiscard]] auto candidates_for(const PublicationState& publication) const {
+        return by_stream_.of({nullptr, publication.stream_id});
+    }
 
     /// errors: kInvalidChannel when another subscription to the stream shares the endpoint and contradicts.
     [[nodiscard]] Status check(const PendingAdd& add, const ReceiveChannelEndpoint& endpoint) const;
@@ -49,7 +59,7 @@ class Subscriptions {
     /// The same for all there are.
     template <class Stream>
     void link_all(Stream& stream) {
-        for (const auto& subscription : subscriptions_) {
+        for (SubscriptionState* subscription : candidates_for(stream)) {
             link(*subscription, stream);
         }
     }
@@ -70,11 +80,16 @@ class Subscriptions {
     void clear();
 
   private:
-    void remove(std::size_t index);
+    void index(SubscriptionState& subscription);
+    void remove(const SubscriptionState& subscription);
 
     ConductorServices& services_;
     SubscriberLinks& links_;
-    std::vector<std::unique_ptr<SubscriptionState>> subscriptions_;
+    Owned<SubscriptionState> subscriptions_;
+    Index<std::int64_t, SubscriptionState> by_id_;
+    Index<std::int64_t, SubscriptionState> by_client_;
+    Index<const ReceiveChannelEndpoint*, SubscriptionState> by_endpoint_;
+    Index<std::pair<const ReceiveChannelEndpoint*, std::int32_t>, SubscriptionState> by_stream_;
 };
 
 }  // namespace fulmar::agent
