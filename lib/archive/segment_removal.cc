@@ -14,11 +14,26 @@ using Code = port::StorageCompletion::Code;
 
 }  // namespace
 
-SegmentRemoval::SegmentRemoval(StorageHub& hub, const Range& range) : StorageTask(hub), range_(range) {}
+SegmentRemoval::SegmentRemoval(
+    StorageHub& hub, const Range& range, const std::optional<Candidates>& candidates)
+    : StorageTask(hub),
+      range_(range),
+      untried_(candidates.value_or(Candidates{})),
+      state_(candidates ? State::kTryingSegment : State::kListing) {}
 
 void SegmentRemoval::step() {
     switch (state_) {
         case State::kListing: ask({.op = Op::kList}); return;
+        case State::kTryingSegment:
+            if (untried_.first < range_.to) {
+                ask({.op = Op::kOpen, .name = segment_name(range_.recording_id, untried_.first)});
+            } else {
+                state_ = State::kWaiting;
+            }
+            return;
+        case State::kTryingSidecar:
+            ask({.op = Op::kOpen, .name = sidecar_name(range_.recording_id, untried_.first)});
+            return;
         case State::kWaiting:
             if (!is_allowed_) {
                 return;
@@ -46,6 +61,10 @@ void SegmentRemoval::step() {
 }
 
 void SegmentRemoval::on_answer(port::StorageCompletion& completion) {
+    if (state_ == State::kTryingSegment || state_ == State::kTryingSidecar) {
+        on_tried(completion);
+        return;
+    }
     const bool is_gone = completion.op == Op::kRemove && completion.code == Code::kNotFound;
     if (!completion.ok() && !is_gone) {
         fail(storage_error(
@@ -58,8 +77,41 @@ void SegmentRemoval::on_answer(port::StorageCompletion& completion) {
         case State::kSyncing: state_ = State::kRemovingSidecars; return;
         case State::kRemovingSidecars: sidecars_.pop_back(); return;
         case State::kSyncingSidecars: finish(); return;
+        case State::kTryingSegment:
+        case State::kTryingSidecar:
         case State::kWaiting: return;
     }
+}
+
+void SegmentRemoval::on_tried(const port::StorageCompletion& completion) {
+    if (completion.op == Op::kOpen && completion.ok()) {
+        ask({.op = Op::kClose, .file = completion.file});
+        return;
+    }
+    const bool exists = completion.op == Op::kClose;
+    if (!exists && completion.code != Code::kNotFound) {
+        // A file that cannot be opened may still be listed and removed.
+        bases_.clear();
+        names_.clear();
+        sidecars_.clear();
+        state_ = State::kListing;
+        return;
+    }
+    const std::int64_t base = untried_.first;
+    if (state_ == State::kTryingSegment) {
+        if (exists) {
+            bases_.push_back(base);
+            names_.push_back(segment_name(range_.recording_id, base));
+        }
+        state_ = State::kTryingSidecar;
+        return;
+    }
+    if (exists) {
+        sidecars_.push_back(sidecar_name(range_.recording_id, base));
+    }
+    const bool has_files = exists || (!bases_.empty() && bases_.back() == base);
+    untried_.first += untried_.step;
+    state_ = has_files || base <= untried_.last ? State::kTryingSegment : State::kWaiting;
 }
 
 void SegmentRemoval::sort_in(const std::vector<port::DirectoryEntry>& entries) {

@@ -1,9 +1,12 @@
 /// Removes files of one recording: finds them, waits for leave, removes them with their sidecars, syncs.
+///
+/// It finds them by listing the directory or, where that is large, by trying each name that they can have.
 /// threads: as StorageTask.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,10 +23,19 @@ class SegmentRemoval final : public StorageTask {
         std::int64_t to = INT64_MAX;
     };
 
-    SegmentRemoval(StorageHub& hub, const Range& range);
+    /// The bases that segments in the range can have are `first`, and each `step` bytes from there. Any of
+    /// them up to `last` may be missing. Beyond `last`, the first one without files ends the search.
+    struct Candidates {
+        std::int64_t first = 0;
+        std::int64_t last = 0;
+        std::int64_t step = 0;
+    };
+
+    /// Without candidates it lists the directory.
+    SegmentRemoval(StorageHub& hub, const Range& range, const std::optional<Candidates>& candidates = {});
 
     /// The directory was looked through; bases() and other_bases() are known.
-    [[nodiscard]] bool is_counted() const { return state_ != State::kListing; }
+    [[nodiscard]] bool is_counted() const { return state_ >= State::kWaiting; }
     [[nodiscard]] const std::vector<std::int64_t>& bases() const { return bases_; }
     /// Of now: nobody is told of the files any more.
     void allow() { is_allowed_ = true; }
@@ -31,6 +43,8 @@ class SegmentRemoval final : public StorageTask {
   private:
     enum class State : std::uint8_t {
         kListing,
+        kTryingSegment,
+        kTryingSidecar,
         kWaiting,
         kRemoving,
         kSyncing,
@@ -40,10 +54,12 @@ class SegmentRemoval final : public StorageTask {
 
     void step() override;
     void on_answer(port::StorageCompletion& completion) override;
+    void on_tried(const port::StorageCompletion& completion);
     void sort_in(const std::vector<port::DirectoryEntry>& entries);
 
     const Range range_;
-    State state_ = State::kListing;
+    Candidates untried_;
+    State state_;
     bool is_allowed_ = false;
     std::vector<std::int64_t> bases_;
     std::vector<std::string> names_;     // segments still to be removed, the next one last

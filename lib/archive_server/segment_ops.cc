@@ -41,8 +41,30 @@ SegmentOps::Job& SegmentOps::add_job(Asker asker, std::int64_t recording_id) {
     return job;
 }
 
-void SegmentOps::begin_removal(Asker asker, const SegmentRemoval::Range& range) {
-    add_job(asker, range.recording_id).removal = std::make_unique<SegmentRemoval>(context_.storage, range);
+/// Chooses the cheaper way to find the files. Detached segments may lie anywhere between position 0 and the
+/// recording's start, and the catalog does not say where a damaged recording's files end.
+std::unique_ptr<SegmentRemoval> SegmentOps::make_removal(
+    const Recording& recording, const SegmentRemoval::Range& range) const {
+    // Trying the names of one segment takes about as long as listing the files of so many recordings.
+    constexpr std::int64_t kListedPerTry = 8;
+    std::optional<SegmentRemoval::Candidates> candidates;
+    const std::int64_t last =
+        recording.stop_position == kNullValue ? range.to : std::min(range.to, recording.stop_position);
+    if (SegmentShape::of(recording) && !context_.damaged.contains(recording.id)) {
+        const std::int64_t step = recording.segment_file_length;
+        const std::int64_t base = segment_base(recording.start_position, recording.start_position,
+            recording.term_buffer_length, recording.segment_file_length);
+        const std::int64_t first = range.from + ((base - range.from) % step + step) % step;
+        const std::int64_t tries = (last - first) / step + 2;
+        if (tries * kListedPerTry <= static_cast<std::int64_t>(context_.catalog.catalog().size())) {
+            candidates = {.first = first, .last = last, .step = step};
+        }
+    }
+    return std::make_unique<SegmentRemoval>(context_.storage, range, candidates);
+}
+
+void SegmentOps::begin_removal(Asker asker, const Recording& recording, const SegmentRemoval::Range& range) {
+    add_job(asker, range.recording_id).removal = make_removal(recording, range);
 }
 
 void SegmentOps::truncate(Asker asker, std::int64_t recording_id, std::int64_t position) {
@@ -97,7 +119,7 @@ void SegmentOps::purge_recording(Asker asker, std::int64_t recording_id) {
     }
     Catalog& catalog = context_.catalog.catalog();
     catalog.set_state(catalog.find(recording_id), RecordingState::kDeleted);
-    begin_removal(asker, {.recording_id = recording_id});
+    begin_removal(asker, *recording, {.recording_id = recording_id});
 }
 
 bool SegmentOps::may_detach(Asker asker, const Recording& recording, std::int64_t new_start_position) {
@@ -147,9 +169,10 @@ void SegmentOps::detach(Asker asker, std::int64_t recording_id, std::int64_t new
 void SegmentOps::delete_detached(Asker asker, std::int64_t recording_id) {
     const auto recording = free_recording(asker, recording_id);
     if (recording) {
-        begin_removal(asker, {.recording_id = recording_id,
-                                 .to = segment_base(recording->start_position, recording->start_position,
-                                     recording->term_buffer_length, recording->segment_file_length)});
+        begin_removal(asker, *recording,
+            {.recording_id = recording_id,
+                .to = segment_base(recording->start_position, recording->start_position,
+                    recording->term_buffer_length, recording->segment_file_length)});
     }
 }
 
@@ -157,7 +180,7 @@ void SegmentOps::purge_segments(Asker asker, std::int64_t recording_id, std::int
     const auto recording = free_recording(asker, recording_id);
     if (recording && may_detach(asker, *recording, new_start_position)) {
         set_start(recording_id, new_start_position);
-        begin_removal(asker, {.recording_id = recording_id, .to = new_start_position});
+        begin_removal(asker, *recording, {.recording_id = recording_id, .to = new_start_position});
     }
 }
 

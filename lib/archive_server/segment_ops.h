@@ -67,7 +67,9 @@ class SegmentOps {
     [[nodiscard]] std::optional<Recording> free_recording(Asker asker, std::int64_t recording_id);
     [[nodiscard]] bool may_detach(Asker asker, const Recording& recording, std::int64_t new_start_position);
     void set_start(std::int64_t recording_id, std::int64_t position);
-    void begin_removal(Asker asker, const SegmentRemoval::Range& range);
+    [[nodiscard]] std::unique_ptr<SegmentRemoval> make_removal(
+        const Recording& recording, const SegmentRemoval::Range& range) const;
+    void begin_removal(Asker asker, const Recording& recording, const SegmentRemoval::Range& range);
     Job& add_job(Asker asker, std::int64_t recording_id);
     [[nodiscard]] std::string why_not_joined(const Recording& source, const Recording& destination);
 

@@ -87,7 +87,15 @@ void SegmentOps::begin_cut(Job& job) {
     const Truncation::Cut& cut = *job.cut;
     Catalog& catalog = context_.catalog.catalog();
     const std::size_t index = catalog.find(job.recording_id);
-    catalog.set_stop(index, cut.position, catalog.at(index).stop_timestamp);
+    const Recording uncut = catalog.at(index);
+    // The segment that the position lies in stays, unless nothing of it does.
+    const std::int64_t base =
+        segment_base(cut.start_position, cut.position, cut.shape.term_length, cut.shape.segment_length);
+    const bool stays = cut.position != cut.start_position && cut.position != base;
+    job.removal = make_removal(uncut, {.recording_id = job.recording_id,
+                                          .from = stays ? base + cut.shape.segment_length
+                                                        : (cut.position == cut.start_position ? 0 : base)});
+    catalog.set_stop(index, cut.position, uncut.stop_timestamp);
     job.ticket = context_.catalog.commit();
     // Cut back to before its damage, a recording is sound again.
     if (const auto found = context_.damaged.find(job.recording_id);
@@ -95,14 +103,6 @@ void SegmentOps::begin_cut(Job& job) {
         context_.damaged.erase(found);
     }
     replays_.stop_all_quietly(job.recording_id);
-    // The segment that the position lies in stays, unless nothing of it does.
-    const std::int64_t base =
-        segment_base(cut.start_position, cut.position, cut.shape.term_length, cut.shape.segment_length);
-    const bool stays = cut.position != cut.start_position && cut.position != base;
-    job.removal = std::make_unique<SegmentRemoval>(
-        context_.storage, SegmentRemoval::Range{.recording_id = job.recording_id,
-                              .from = stays ? base + cut.shape.segment_length
-                                            : (cut.position == cut.start_position ? 0 : base)});
 }
 
 int SegmentOps::poll_truncation(Job& job) {

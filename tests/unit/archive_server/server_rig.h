@@ -29,6 +29,26 @@ inline constexpr const char* kControlChannel = "aeron:udp?endpoint=10.77.0.1:801
 inline constexpr const char* kResponseChannel = "aeron:udp?endpoint=10.77.0.1:0";
 inline constexpr std::int32_t kStream = 1001;
 
+/// Passes requests on, and counts those that list the directory.
+class ListingCounter final : public port::Storage {
+  public:
+    explicit ListingCounter(port::Storage& storage) : storage_(storage) {}
+
+    bool submit(port::StorageRequest& request) override {
+        count += request.op == port::StorageRequest::Op::kList ? 1 : 0;
+        return storage_.submit(request);
+    }
+    int poll(std::vector<port::StorageCompletion>& completions, int limit) override {
+        return storage_.poll(completions, limit);
+    }
+    [[nodiscard]] std::size_t under_way() const override { return storage_.under_way(); }
+
+    int count = 0;
+
+  private:
+    port::Storage& storage_;
+};
+
 /// Whoever waits makes a millisecond pass. Settle `options`, then start().
 class Rig {
   public:
@@ -131,6 +151,7 @@ class Rig {
             [&](const RecordingSignalEvent& event) { return event.signal == signal; });
     }
     [[nodiscard]] port::Clock& clock() { return world_.clock; }
+    [[nodiscard]] int listings() const { return listings_.count; }
 
     std::unique_ptr<Client> connect(const std::string& name) {
         ClientOptions made;
@@ -157,7 +178,8 @@ class Rig {
 
   private:
     drivers::MemoryStorage storage_;
-    StorageHub hub_{storage_};
+    ListingCounter listings_{storage_};
+    StorageHub hub_{listings_};
     std::unique_ptr<Client> server_client_;
 
   public:
