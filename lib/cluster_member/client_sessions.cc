@@ -1,11 +1,14 @@
 #include "cluster_member/client_sessions.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace fulmar::cluster {
 namespace {
 
 constexpr Duration kCheckInterval = milliseconds(10);
+/// Bounds the time of one check. Each of 10,000 sessions has its turn in less than a second.
+constexpr std::size_t kSessionsPerCheck = 128;
 
 std::string_view to_text(CloseReason why) {
     switch (why) {
@@ -18,9 +21,18 @@ std::string_view to_text(CloseReason why) {
 
 }  // namespace
 
-ClientSessions::Session ClientSessions::make(const SessionTable::Opening& opening, Instant now) {
-    Session session;
-    session.egress = std::make_unique<Egress>(client_, opening.response_channel, opening.response_stream_id);
+ClientSessions::Session& ClientSessions::add(
+    const SessionTable::Opening& opening, std::unique_ptr<Egress> egress, Instant now) {
+    const auto [place, is_new] = sessions_.insert_or_assign(opening.id, Session{});
+    if (is_new) {
+        checked_.push_back(opening.id);
+        due_.reserve(checked_.capacity());
+    }
+    Session& session = place->second;
+    session.id = opening.id;
+    session.egress = egress != nullptr ? std::move(egress)
+                                       : std::make_unique<Egress>(
+                                             client_, opening.response_channel, opening.response_stream_id);
     session.correlation_id = opening.correlation_id;
     session.principal = opening.principal;
     session.heard = now;
@@ -31,7 +43,7 @@ void ClientSessions::prepare(const SessionTable& open, Instant now) {
     for (const SessionTable::Session* session = open.find_from(0); session != nullptr;
          session = open.find_from(session->opening.id + 1)) {
         if (!sessions_.contains(session->opening.id)) {
-            sessions_.emplace(session->opening.id, make(session->opening, now));
+            add(session->opening, nullptr, now);
         }
     }
 }
@@ -43,28 +55,23 @@ void ClientSessions::lead(raft::Term term, const SessionTable& open, Instant now
         return session == nullptr || session->opening.id != prepared.first;
     });
     prepare(open, now);
-    for (auto& [id, session] : sessions_) {
-        session.heard = now;
+    for (const SessionId id : checked_) {
+        if (Session* session = find(id)) {
+            session->heard = now;
+            make_due(*session);
+        }
     }
-    is_settled_ = false;
     next_check_ = now;
 }
 
 void ClientSessions::open(const SessionTable::Session& session, std::unique_ptr<Egress> egress, Instant now) {
-    const SessionTable::Opening& opening = session.opening;
-    is_settled_ = false;
-    if (egress == nullptr) {
-        // A leader before us was asked.
-        sessions_.insert_or_assign(opening.id, make(opening, now));
-        return;
+    const bool was_asked_here = egress != nullptr;
+    Session& ours = add(session.opening, std::move(egress), now);
+    make_due(ours);
+    if (was_asked_here) {
+        ours.is_told = true;
+        tell_open(ours.id, ours);
     }
-    Session& ours = sessions_[opening.id];
-    ours.egress = std::move(egress);
-    ours.correlation_id = opening.correlation_id;
-    ours.principal = opening.principal;
-    ours.heard = now;
-    ours.is_told = true;
-    tell_open(opening.id, ours);
 }
 
 void ClientSessions::tell_open(SessionId id, Session& session) {
@@ -126,16 +133,27 @@ bool ClientSessions::attend(SessionId id, Session& session) {
     return session.is_told && session.egress->is_clear() && session.is_ending == session.is_logged;
 }
 
+void ClientSessions::check(Session& session, Instant now) {
+    if (session.is_ending) {
+        return;
+    }
+    if (now - session.heard > options_.session_timeout) {
+        end(session, CloseReason::kTimeout);
+    } else if (session.egress->is_broken() || !session.egress->trouble().empty()) {
+        end(session, CloseReason::kServiceAction, session.egress->trouble());
+    }
+}
+
 void ClientSessions::check(Instant now) {
     next_check_ = now + kCheckInterval;
-    for (auto& [id, session] : sessions_) {
-        if (session.is_ending) {
-            continue;
-        }
-        if (now - session.heard > options_.session_timeout) {
-            end(session, CloseReason::kTimeout);
-        } else if (session.egress->is_broken() || !session.egress->trouble().empty()) {
-            end(session, CloseReason::kServiceAction, session.egress->trouble());
+    unchecked_ = unchecked_ > 0 ? unchecked_ : checked_.size();
+    for (std::size_t n = std::min(unchecked_, kSessionsPerCheck); n > 0; --n) {
+        SessionId& id = checked_[--unchecked_];
+        if (Session* session = find(id)) {
+            check(*session, now);
+        } else {
+            id = checked_.back();
+            checked_.pop_back();
         }
     }
     for (const auto& egress : leaving_) {
@@ -150,13 +168,17 @@ int ClientSessions::poll(Instant now) {
     if (now >= next_check_) {
         check(now);
     }
-    if (is_settled_) {
+    if (due_.empty()) {
         return 0;
     }
-    is_settled_ = true;
-    for (auto& [id, session] : sessions_) {
-        is_settled_ = attend(id, session) && is_settled_;
-    }
+    std::erase_if(due_, [this](SessionId id) {
+        Session* session = find(id);
+        if (session == nullptr) {
+            return true;
+        }
+        session->is_due = !attend(id, *session);
+        return !session->is_due;
+    });
     return 1;
 }
 

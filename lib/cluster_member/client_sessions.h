@@ -22,6 +22,7 @@ namespace fulmar::cluster {
 class ClientSessions {
   public:
     struct Session {
+        SessionId id = 0;
         std::unique_ptr<Egress> egress;
         std::int64_t correlation_id = 0;  ///< of the request that opened it
         std::vector<std::byte> principal;
@@ -31,6 +32,7 @@ class ClientSessions {
         CloseReason reason = CloseReason::kTimeout;
         std::string detail;      ///< for the client, where there is more to say than the reason
         bool is_logged = false;  ///< so it was
+        bool is_due = false;     ///< it is listed in due_
     };
 
     ClientSessions(const MemberOptions& options, Client& client, LogAppender& log)
@@ -41,7 +43,12 @@ class ClientSessions {
     /// It leads from now on: each open session hears of it.
     void lead(raft::Term term, const SessionTable& open, Instant now);
     /// It does not any more.
-    void clear() { sessions_.clear(); }
+    void clear() {
+        sessions_.clear();
+        due_.clear();
+        checked_.clear();
+        unchecked_ = 0;
+    }
 
     /// The log has opened it. `egress`: where this member was asked for it; else one is made.
     void open(const SessionTable::Session& session, std::unique_ptr<Egress> egress, Instant now);
@@ -56,12 +63,12 @@ class ClientSessions {
         session.is_ending = true;
         session.reason = why;
         session.detail = std::move(detail);
-        is_settled_ = false;
+        make_due(session);
     }
     /// It has missed who leads.
     void tell_again(Session& session) {
         session.is_told = false;
-        is_settled_ = false;
+        make_due(session);
     }
     /// A message of type M to one client, with the application's bytes behind it. Nothing where the session
     /// is not here.
@@ -69,7 +76,9 @@ class ClientSessions {
     void post(SessionId id, Fill&& fill, std::span<const std::byte> payload = {}) {
         if (Session* session = find(id)) {
             session->egress->post<M>(fill, payload);
-            is_settled_ = is_settled_ && session->egress->is_clear();
+            if (!session->egress->is_clear()) {
+                make_due(*session);
+            }
         }
     }
 
@@ -78,12 +87,19 @@ class ClientSessions {
     [[nodiscard]] const MemberOptions& options() const { return options_; }
 
   private:
-    [[nodiscard]] Session make(const SessionTable::Opening& opening, Instant now);
+    /// Makes a way to the client if `egress` is null.
+    Session& add(const SessionTable::Opening& opening, std::unique_ptr<Egress> egress, Instant now);
+    void make_due(Session& session) {
+        if (!std::exchange(session.is_due, true)) {
+            due_.push_back(session.id);
+        }
+    }
     void tell_open(SessionId id, Session& session);
     void tell_leader(SessionId id, Session& session);
     /// Returns whether nothing is left to do for it.
     [[nodiscard]] bool attend(SessionId id, Session& session);
     void check(Instant now);
+    void check(Session& session, Instant now);
 
     const MemberOptions& options_;
     Client& client_;
@@ -93,8 +109,12 @@ class ClientSessions {
     std::unordered_map<SessionId, Session> sessions_;
     /// Of sessions that have closed: until what was said is on its way.
     std::vector<std::unique_ptr<Egress>> leaving_;
-    /// Nobody waits for anything but time: the sessions need not be gone through in each round.
-    bool is_settled_ = true;
+    /// Only these sessions have something to send or to log, so a round looks at no others. Here and in
+    /// checked_, the id of a closed session stays until its turn comes.
+    std::vector<SessionId> due_;
+    /// All sessions, in the order in which they are checked for time-outs.
+    std::vector<SessionId> checked_;
+    std::size_t unchecked_ = 0;  ///< so many at the front of checked_ still wait for their turn
     Instant next_check_;
 };
 
