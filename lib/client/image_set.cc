@@ -10,12 +10,17 @@ ImageSet::ImageSet() : current_owner_(std::make_unique<const List>()) {
 
 ImageSet::~ImageSet() = default;
 
-void ImageSet::publish(Instant free_after) {
-    auto next = std::make_unique<List>();
-    next->images.reserve(owned_.size());
-    for (const auto& image : owned_) {
-        next->images.push_back(image.get());
-    }
+ImageSet::List ImageSet::copy_owned(std::size_t capacity) const {
+    auto storage = std::make_shared<std::vector<Image*>>();
+    storage->reserve(capacity);
+    storage->resize(owned_.size());
+    std::transform(
+        owned_.begin(), owned_.end(), storage->begin(), [](const auto& image) { return image.get(); });
+    return {*storage, storage};
+}
+
+void ImageSet::publish(List list, Instant free_after) {
+    auto next = std::make_unique<const List>(std::move(list));
     // SYNC(image_set.list): release; publishes the array and the images in it, pairs with images().
     current_.store(next.get(), std::memory_order_release);
     retired_.push_back({std::move(current_owner_), nullptr, free_after});
@@ -23,32 +28,41 @@ void ImageSet::publish(Instant free_after) {
 }
 
 Image& ImageSet::add(std::unique_ptr<Image> image, Instant now, Duration linger) {
+    List next = *current_owner_;
+    if (next.storage == nullptr || next.storage->size() == next.storage->capacity()) {
+        next = copy_owned(2 * owned_.size() + 1);
+    }
+    next.storage->push_back(image.get());
+    by_correlation_id_.emplace(image->correlation_id(), image.get());
     owned_.push_back(std::move(image));
-    publish(now + linger);
+    next.images = std::span(*next.storage).last(owned_.size());
+    publish(std::move(next), now + linger);
     return *owned_.back();
 }
 
 Image* ImageSet::remove(std::int64_t correlation_id, Instant now, Duration linger) {
-    const auto at = std::find_if(owned_.begin(), owned_.end(),
-        [&](const auto& image) { return image->correlation_id() == correlation_id; });
-    if (at == owned_.end()) {
+    const Image* known = find(correlation_id);
+    if (known == nullptr) {
         return nullptr;
     }
+    const auto at =
+        std::find_if(owned_.begin(), owned_.end(), [&](const auto& image) { return image.get() == known; });
+    const bool is_first = at == owned_.begin();
     auto image = std::move(*at);
     owned_.erase(at);
+    by_correlation_id_.erase(correlation_id);
     image->mark_closed();
-    publish(now + linger);
+    // A subscription that closes removes all its images from the front, which needs no copies.
+    publish(is_first ? List{current_owner_->images.subspan(1), current_owner_->storage}
+                     : copy_owned(owned_.size() + 1),
+        now + linger);
     retired_.push_back({nullptr, std::move(image), now + linger});
     return retired_.back().image.get();
 }
 
 Image* ImageSet::find(std::int64_t correlation_id) const {
-    for (const auto& image : owned_) {
-        if (image->correlation_id() == correlation_id) {
-            return image.get();
-        }
-    }
-    return nullptr;
+    const auto known = by_correlation_id_.find(correlation_id);
+    return known == by_correlation_id_.end() ? nullptr : known->second;
 }
 
 int ImageSet::reclaim(Instant now) {
@@ -68,6 +82,7 @@ int ImageSet::reclaim(Instant now) {
 std::vector<std::unique_ptr<Image>> ImageSet::release_images() {
     std::vector<std::unique_ptr<Image>> images = std::move(owned_);
     owned_.clear();
+    by_correlation_id_.clear();
     for (auto& retired : retired_) {
         if (retired.image != nullptr) {
             images.push_back(std::move(retired.image));

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <vector>
@@ -51,7 +52,7 @@ class ImageSet {
     [[nodiscard]] std::span<Image* const> images() const {
         // SYNC(image_set.list): acquire; pairs with publish().
         const List* list = current_.load(std::memory_order_acquire);
-        return {list->images.data(), list->images.size()};
+        return list->images;
     }
 
     /// Conductor side.
@@ -68,8 +69,11 @@ class ImageSet {
     [[nodiscard]] std::span<const std::unique_ptr<Image>> owned() const { return owned_; }
 
   private:
+    /// Lists share their storage where they can: a new image is written behind the end of all older lists,
+    /// where no poller reads. Otherwise n images that arrive together would leave n copies to linger.
     struct List {
-        std::vector<Image*> images;
+        std::span<Image* const> images;
+        std::shared_ptr<std::vector<Image*>> storage;  ///< never grows beyond its capacity
     };
     struct Retired {
         std::unique_ptr<const List> list;
@@ -77,7 +81,9 @@ class ImageSet {
         Instant free_after;
     };
 
-    void publish(Instant free_after);
+    /// Returns owned_ in new storage that has room for so many images.
+    [[nodiscard]] List copy_owned(std::size_t capacity) const;
+    void publish(List list, Instant free_after);
 
     // poller writes; its own line, so that a swap does not disturb it
     alignas(base::kCacheLineBytes) mutable std::atomic<std::uint64_t> poll_mark_{0};
@@ -85,6 +91,7 @@ class ImageSet {
     alignas(base::kCacheLineBytes) std::atomic<const List*> current_;
     std::unique_ptr<const List> current_owner_;
     std::vector<std::unique_ptr<Image>> owned_;
+    std::map<std::int64_t, Image*> by_correlation_id_;
     std::vector<Retired> retired_;
 };
 

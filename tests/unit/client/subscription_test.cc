@@ -385,3 +385,38 @@ TEST_CASE("subscription: an error of its channel is reported with the channel") 
     CHECK(at.driver.errors[0].code == ErrorCode::kChannelEndpoint);
     CHECK(at.driver.errors[0].message == std::string(kChannel) + ": cannot bind");
 }
+
+TEST_CASE("subscription: lists of images share memory, and each stays as its poller saw it") {
+    Connected at;
+    const auto subscription = at.subscription();
+    std::vector<decltype(at.driver.make_image(0, 0))> made;
+    std::vector<std::int32_t> sessions;
+    std::vector<std::pair<std::span<Image* const>, std::vector<std::int32_t>>> lists;
+    const auto look = [&] {
+        at.poll();
+        lists.emplace_back(subscription->images(), sessions);
+    };
+    const auto add = [&] {
+        sessions.push_back(static_cast<std::int32_t>(made.size()));
+        made.push_back(at.driver.make_image(sessions.back(), 0));
+        at.driver.announce(made.back(), subscription->registration_id(), sessions.back());
+        look();
+    };
+    for (int i = 0; i < 6; ++i) {
+        add();
+    }
+    CHECK(lists[4].first.data() == lists[5].first.data());
+    for (const std::int32_t session : {0, 6, 3, 1}) {
+        at.driver.end(made[static_cast<std::size_t>(session)], subscription->registration_id());
+        std::erase(sessions, session);
+        look();
+        add();
+    }
+    for (const auto& [images, expected] : lists) {
+        std::vector<std::int32_t> found;
+        for (const Image* image : images) {
+            found.push_back(image->session_id());
+        }
+        CHECK(found == expected);
+    }
+}
