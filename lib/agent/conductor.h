@@ -41,7 +41,8 @@
 namespace fulmar::agent {
 
 /// Of both kinds together. More are refused, with an error that names it.
-inline constexpr std::size_t kPublicationsMax = 16 * 1024;
+/// A session with a cluster over IPC takes two.
+inline constexpr std::size_t kPublicationsMax = 32 * 1024;
 
 class Conductor {
   public:
