@@ -1,5 +1,4 @@
-// Fills an archive with stopped recordings of one message each. All are made from one publication, since an
-// archive keeps the log of a stream that has ended for half a minute.
+// Fills an archive with stopped recordings of one message each.
 #include <array>
 #include <fmt/core.h>
 
@@ -38,9 +37,6 @@ class ArchiveSubject final : public ScaleSubject {
         };
         FULMAR_TRY(session, ArchiveClient::connect(*client_, std::move(asking)));
         session_ = std::move(session);
-        FULMAR_TRY(
-            publication, client_->add_exclusive_publication("aeron:ipc?term-length=64k", kRecordedStream));
-        publication_ = std::move(publication);
         return Done{};
     }
 
@@ -51,8 +47,13 @@ class ArchiveSubject final : public ScaleSubject {
     }
 
     Status add(int piece) override {
-        FULMAR_TRY(
-            subscription_id, session_->start_recording("aeron:ipc", kRecordedStream, SourceLocation::kLocal));
+        if (piece % kRecordingsPerPublication == 0) {
+            FULMAR_TRY(publication,
+                client_->add_exclusive_publication("aeron:ipc?term-length=64k", kFirstStream + piece));
+            publication_ = std::move(publication);
+        }
+        FULMAR_TRY(subscription_id,
+            session_->start_recording("aeron:ipc", publication_->stream_id(), SourceLocation::kLocal));
         FULMAR_TRY_VOID(await("a recording to start", [&] { return started_ > piece; }));
         const std::array<std::byte, 32> message{};
         FULMAR_TRY_VOID(await("room for a message", [&] { return publication_->offer(message).is_ok(); }));
@@ -87,7 +88,11 @@ class ArchiveSubject final : public ScaleSubject {
     Status drain() override { return Done{}; }
 
   private:
-    static constexpr std::int32_t kRecordedStream = 1000;
+    static constexpr std::int32_t kFirstStream = 1000;
+    /// An archive keeps the log of an ended stream for half a minute, so a publication for each recording
+    /// would fill the memory. With one for all, the larger run would have higher positions, which make a
+    /// purge slower.
+    static constexpr int kRecordingsPerPublication = 100;
 
     Status restart() {
         publication_.reset();
