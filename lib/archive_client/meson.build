@@ -1,7 +1,7 @@
 archive_client_deps = [client_dep, config_dep, wire_dep, base_dep]
 archive_client_sources = files(
     'channels.cc', 'client.cc', 'client_queries.cc', 'client_recording.cc', 'client_replay.cc', 'client_storage.cc',
-    'connector.cc', 'persistent_subscription.cc', 'recording_position.cc', 'replay_merge.cc', 'request_writer.cc', 'response_replay.cc',
+    'handshake.cc', 'persistent_subscription.cc', 'recording_position.cc', 'replay_merge.cc', 'request_writer.cc', 'response_replay.cc',
     'session.cc', 'texts.cc')
 archive_client_lib = static_library('fulmar_archive_client', archive_client_sources,
     include_directories: lib_inc,

@@ -100,9 +100,4 @@ ArchiveError error_of(
     return {code, text + " (" + std::string(to_string(code)) + ")", response.get<"correlationId">()};
 }
 
-std::string version_text(std::int32_t version) {
-    return std::to_string(version >> 16 & 0xFF) + "." + std::to_string(version >> 8 & 0xFF) + "." +
-           std::to_string(version & 0xFF);
-}
-
 }  // namespace fulmar::archive_client

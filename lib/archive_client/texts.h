@@ -22,7 +22,4 @@ namespace fulmar::archive_client {
 [[nodiscard]] ArchiveError error_of(
     std::string_view what, const sbe::Decoder<archive::ControlResponse>& response, ArchiveErrorCode code);
 
-/// `1.12.0`
-[[nodiscard]] std::string version_text(std::int32_t version);
-
 }  // namespace fulmar::archive_client

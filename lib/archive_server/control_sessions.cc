@@ -4,17 +4,13 @@
 
 #include "archive_server/channels.h"
 #include "base/prng.h"
+#include "base/semantic_version.h"
 
 namespace fulmar::archive {
 namespace {
 
 constexpr std::size_t kClientInfoMax = 120;
 constexpr std::size_t kCredentialsMax = 64 * 1024;
-
-std::string version_text(std::int32_t version) {
-    return std::to_string(version >> 16 & 0xff) + "." + std::to_string(version >> 8 & 0xff) + "." +
-           std::to_string(version & 0xff);
-}
 
 }  // namespace
 
@@ -69,8 +65,8 @@ Status ControlSessions::connect(
     init.description = who;
     const std::int32_t version = request.get<"version">().value_or(0);
     if (version >> 16 != kControlProtocolVersion >> 16) {
-        init.rejection = "invalid client version " + version_text(version) + ", archive is " +
-                         version_text(kControlProtocolVersion);
+        init.rejection = "invalid client version " + base::semantic_version_text(version) + ", archive is " +
+                         base::semantic_version_text(kControlProtocolVersion);
     } else if (credentials.size() > kCredentialsMax) {
         init.rejection = "credentials of " + std::to_string(credentials.size()) + " bytes are too long";
     } else {

@@ -26,8 +26,14 @@
 
 namespace fulmar {
 
-namespace archive_client {
+namespace connecting {
+template <class Handshake>
 class Connector;
+}  // namespace connecting
+
+namespace archive_client {
+class Handshake;
+using Connector = connecting::Connector<Handshake>;
 class Session;
 }  // namespace archive_client
 

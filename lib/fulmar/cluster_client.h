@@ -29,8 +29,14 @@
 
 namespace fulmar {
 
-namespace cluster_client {
+namespace connecting {
+template <class Handshake>
 class Connector;
+}  // namespace connecting
+
+namespace cluster_client {
+class Handshake;
+using Connector = connecting::Connector<Handshake>;
 class Session;
 }  // namespace cluster_client
 

@@ -1,10 +1,10 @@
-#include "cluster_client/connector.h"
+#include "cluster_client/handshake.h"
 
 #include <algorithm>
 
-#include "client/heartbeat.h"
-#include "client/wildcard_port.h"
+#include "base/semantic_version.h"
 #include "config/text.h"
+#include "connecting/connector.h"
 #include "fulmar/sbe/dispatch.h"
 
 namespace fulmar::cluster_client {
@@ -13,97 +13,43 @@ using cluster::EventCode;
 
 namespace {
 
-constexpr std::size_t kNameMax = 100;
 /// How long a member has to answer before another one is asked. A request that a member swallowed, because it
 /// was about to lead no more, is answered by nobody.
 constexpr Duration kAnswerWithin = seconds(1);
 
 using Received = sbe::Messages<cluster::SessionEvent, cluster::Challenge>;
 
-std::string version_text(std::int32_t version) {
-    return std::to_string(version >> 16 & 0xFF) + "." + std::to_string(version >> 8 & 0xFF) + "." +
-           std::to_string(version & 0xFF);
-}
-
-ClusterResult<config::ChannelUri> parse_egress(const ClusterClientOptions& options) {
-    auto parsed = config::ChannelUri::parse(options.egress_channel);
-    if (!parsed || parsed->is_spy()) {
-        return Unexpected{ClusterError({ErrorCode::kInvalidChannel,
-            "egress_channel: " + (parsed ? "it cannot be a spy" : parsed.error().message)})};
-    }
-    if (!parsed->find("term-length")) {
-        parsed->set("term-length", std::to_string(options.term_length));
-    }
-    return std::move(*parsed);
-}
-
 }  // namespace
 
 /// Answers to our requests; other sessions may share the stream.
-struct Connector::Receiver {
-    Connector* connector;
+struct Handshake::Receiver {
+    Handshake* handshake;
 
-    void operator()(const sbe::Decoder<cluster::SessionEvent>& event) const { connector->on_event(event); }
+    void operator()(const sbe::Decoder<cluster::SessionEvent>& event) const { handshake->on_event(event); }
     void operator()(const sbe::Decoder<cluster::Challenge>& challenge) const {
-        connector->on_challenge(challenge);
+        handshake->on_challenge(challenge);
     }
 };
 
-ClusterResult<std::unique_ptr<Connector>> Connector::create(Client& client, ClusterClientOptions options) {
-    if (options.client_name.size() > kNameMax) {
-        return Unexpected{ClusterError(
-            {ErrorCode::kGeneric, "client_name has " + std::to_string(options.client_name.size()) +
-                                      " characters, at most " + std::to_string(kNameMax) + " are allowed"})};
+ClusterResult<std::unique_ptr<Handshake>> Handshake::create(Client& client, ClusterClientOptions options) {
+    FULMAR_TRY(egress_channel, connecting::session_channel("egress_channel", options.egress_channel));
+    if (!egress_channel.find("term-length")) {
+        egress_channel.set("term-length", std::to_string(options.term_length));
     }
-    FULMAR_TRY(egress_channel, parse_egress(options));
     FULMAR_TRY(ingress, Ingress::create(client, options));
-    return std::make_unique<Connector>(
+    return std::make_unique<Handshake>(
         client, std::move(options), std::move(ingress), std::move(egress_channel));
 }
 
-Connector::Connector(Client& client, ClusterClientOptions options, std::unique_ptr<Ingress> ingress,
+Handshake::Handshake(Client& client, ClusterClientOptions options, std::unique_ptr<Ingress> ingress,
     config::ChannelUri egress_channel)
     : client_(client),
       options_(std::move(options)),
       ingress_(std::move(ingress)),
-      egress_channel_(std::move(egress_channel)),
-      deadline_(client.now() + options_.message_timeout) {}
+      egress_(std::move(egress_channel), options_.egress_stream_id,
+          [this](std::span<const std::byte> message) { on_message(message); }) {}
 
-ClusterResult<std::unique_ptr<Session>> Connector::poll() {
-    if (ended_) {
-        return Unexpected{*ended_};
-    }
-    auto session = poll_steps();
-    if (!session) {
-        ended_ = session.error();
-    } else if (*session != nullptr) {
-        ended_ = ClusterError(ClusterErrorCode::kClient, "connect: the session was handed out before");
-    }
-    return session;
-}
-
-ClusterResult<std::unique_ptr<Session>> Connector::poll_steps() {
-    const Instant now = client_.now();
-    ingress_->poll(now);
-    for (;;) {
-        FULMAR_TRY(advanced, advance(now));
-        if (step_ == Step::kDone) {
-            return finish();
-        }
-        if (!advanced) {
-            break;
-        }
-    }
-    if (const std::string trouble = ingress_->trouble(); !trouble.empty()) {
-        return fail(ClusterErrorCode::kClient, "connect: no stream to any member: " + trouble);
-    }
-    if (now >= deadline_) {
-        return Unexpected{timeout_error()};
-    }
-    return std::unique_ptr<Session>();
-}
-
-std::string_view Connector::step() const {
+std::string_view Handshake::step() const {
     switch (step_) {
         case Step::kSubscription: return "the subscription to the egress channel";
         case Step::kPort: return "the port of the egress channel";
@@ -115,7 +61,16 @@ std::string_view Connector::step() const {
     return "nothing";
 }
 
-ClusterResult<bool> Connector::advance(Instant now) {
+ClusterResult<bool> Handshake::advance(Instant now) {
+    ingress_->poll(now);
+    FULMAR_TRY(has_advanced, take_step(now));
+    if (const std::string trouble = has_advanced ? "" : ingress_->trouble(); !trouble.empty()) {
+        return fail(ClusterErrorCode::kClient, "connect: no stream to any member: " + trouble);
+    }
+    return has_advanced;
+}
+
+ClusterResult<bool> Handshake::take_step(Instant now) {
     switch (step_) {
         case Step::kSubscription: return await_subscription();
         case Step::kPort: return await_port();
@@ -127,23 +82,21 @@ ClusterResult<bool> Connector::advance(Instant now) {
     return false;
 }
 
-ClusterResult<bool> Connector::await_subscription() {
-    FULMAR_TRY(is_there, egress_.await(client_, egress_channel_.text(), options_.egress_stream_id));
+ClusterResult<bool> Handshake::await_subscription() {
+    FULMAR_TRY(is_there, egress_.await_subscription(client_));
     step_ = is_there ? Step::kPort : step_;
     return is_there;
 }
 
-ClusterResult<bool> Connector::await_port() {
-    const auto resolved = client::resolve_port(egress_channel_, *egress_);
-    if (!resolved) {
+ClusterResult<bool> Handshake::await_port() {
+    if (!egress_.await_port()) {
         return false;
     }
-    resolved_egress_channel_ = *resolved;
     step_ = Step::kMember;
     return true;
 }
 
-ClusterResult<bool> Connector::ask_member(Instant now) {
+ClusterResult<bool> Handshake::ask_member(Instant now) {
     if (redirect_ && now >= ask_again_at_) {
         redirect_.reset();  // who was said to lead is not there
     }
@@ -161,7 +114,7 @@ ClusterResult<bool> Connector::ask_member(Instant now) {
     return true;
 }
 
-IngressMember* Connector::choose_member() {
+IngressMember* Handshake::choose_member() {
     if (redirect_) {
         IngressMember* leader = ingress_->find(*redirect_);
         return leader != nullptr && leader->is_connected() ? leader : nullptr;
@@ -176,20 +129,18 @@ IngressMember* Connector::choose_member() {
     return nullptr;
 }
 
-ClusterResult<bool> Connector::send_connect(IngressMember& member) {
-    const std::vector<std::byte> credentials =
-        options_.credentials.initial ? options_.credentials.initial() : std::vector<std::byte>();
-    const std::string info = "name=" + options_.client_name + " " + client::version_text();
+ClusterResult<bool> Handshake::send_connect(IngressMember& member) {
+    const connecting::Introduction own(options_.client_name, options_.credentials);
     std::vector<std::byte> buffer(sbe::encoded_length<cluster::SessionConnectRequest> +
-                                  resolved_egress_channel_.size() + credentials.size() + info.size());
+                                  egress_.address().size() + own.credentials.size() + own.info.size());
     sbe::Encoder<cluster::SessionConnectRequest> request(buffer);
     correlation_ids_.push_back(client_.next_correlation_id());
     request.set<"correlationId">(correlation_ids_.back());
     request.set<"responseStreamId">(options_.egress_stream_id);
     request.set<"version">(cluster::kClientProtocolVersion);
-    request.data<"responseChannel">(resolved_egress_channel_);
-    request.data<"encodedCredentials">(std::span<const std::byte>(credentials));
-    request.data<"clientInfo">(info);
+    request.data<"responseChannel">(egress_.address());
+    request.data<"encodedCredentials">(std::span<const std::byte>(own.credentials));
+    request.data<"clientInfo">(own.info);
     const std::span<const std::byte> encoded = *request.finish();
     const OfferResult sent = offer(*member.publication, {&encoded, 1});
     if (sent.is_bad_length()) {
@@ -200,8 +151,8 @@ ClusterResult<bool> Connector::send_connect(IngressMember& member) {
     return sent.is_ok();
 }
 
-ClusterResult<bool> Connector::await_answer(Instant now) {
-    const int received = egress_->controlled_poll(assembler_, 1);
+ClusterResult<bool> Handshake::await_answer(Instant now) {
+    const int received = egress_.poll();
     if (failure_) {
         return Unexpected{*failure_};
     }
@@ -213,12 +164,12 @@ ClusterResult<bool> Connector::await_answer(Instant now) {
     return received > 0;
 }
 
-void Connector::on_message(std::span<const std::byte> message) {
+void Handshake::on_message(std::span<const std::byte> message) {
     // What is no answer to us is not ours to judge: the stream may carry other sessions.
     (void)sbe::dispatch<Received>(message, Receiver{this});
 }
 
-void Connector::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
+void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
     const std::int64_t id = event.get<"correlationId">();
     if (std::find(correlation_ids_.begin(), correlation_ids_.end(), id) == correlation_ids_.end()) {
         return;
@@ -235,8 +186,9 @@ void Connector::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
         const std::int32_t version = event.get<"version">().value_or(0);
         if (version >> 16 != cluster::kClientProtocolVersion >> 16) {
             give_up({ClusterErrorCode::kRefused,
-                "connect: the cluster speaks version " + version_text(version) + " of the client protocol, " +
-                    version_text(cluster::kClientProtocolVersion) + " is spoken here"});
+                "connect: the cluster speaks version " + base::semantic_version_text(version) +
+                    " of the client protocol, " +
+                    base::semantic_version_text(cluster::kClientProtocolVersion) + " is spoken here"});
         }
         return;
     }
@@ -256,7 +208,7 @@ void Connector::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
     give_up({ClusterErrorCode::kRefused, "connect: the cluster opens no session: " + said});
 }
 
-void Connector::on_redirect(const sbe::Decoder<cluster::SessionEvent>& event) {
+void Handshake::on_redirect(const sbe::Decoder<cluster::SessionEvent>& event) {
     const Status learnt = ingress_->learn(event.data<"detail">());
     if (!learnt) {
         return give_up({ClusterErrorCode::kRefused,
@@ -267,7 +219,7 @@ void Connector::on_redirect(const sbe::Decoder<cluster::SessionEvent>& event) {
     step_ = Step::kMember;
 }
 
-void Connector::on_challenge(const sbe::Decoder<cluster::Challenge>& challenge) {
+void Handshake::on_challenge(const sbe::Decoder<cluster::Challenge>& challenge) {
     if (correlation_ids_.empty() || challenge.get<"correlationId">() != correlation_ids_.back()) {
         return;
     }
@@ -286,23 +238,21 @@ void Connector::on_challenge(const sbe::Decoder<cluster::Challenge>& challenge) 
     const std::span<const std::byte> encoded = *response.finish();
     (void)offer(*asked_->publication, {&encoded, 1});
     // An authenticator may think for long, and asking anew would begin another session.
-    ask_again_at_ = deadline_;
+    ask_again_at_ = client_.now() + options_.message_timeout;
     step_ = Step::kChallengeAnswer;
 }
 
-ClusterError Connector::timeout_error() const {
-    std::string text = "connect: waited " + std::to_string(options_.message_timeout.ns / 1'000'000) +
-                       " ms for " + std::string(step());
+ClusterError Handshake::timeout_error(std::string text) const {
     if (step_ == Step::kMember) {
         text += ": nobody takes requests on " + ingress_->text() + "; is the cluster running there?";
     } else if (step_ == Step::kAnswer) {
-        text += ": nothing came to " + resolved_egress_channel_ +
+        text += ": nothing came to " + egress_.address() +
                 "; has the cluster a leader, and can it reach that address?";
     }
     return {ClusterErrorCode::kTimeout, std::move(text)};
 }
 
-std::unique_ptr<Session> Connector::finish() {
+std::unique_ptr<Session> Handshake::finish() {
     return std::make_unique<Session>(
         SessionInit{&client_, std::move(options_), std::move(ingress_), egress_.take(), opened_});
 }

@@ -1,0 +1,76 @@
+/// The steps by which connecting::Connector opens a session with a cluster: it makes streams to all members,
+/// asks one that is there, follows a redirect to the leader, and answers a challenge if one comes.
+/// threads: the client's.
+/// source: Aeron cluster client protocol, client side of connecting.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/client_messages.h"
+#include "cluster_client/ingress.h"
+#include "cluster_client/session.h"
+#include "config/channel_uri.h"
+#include "connecting/reply_stream.h"
+#include "fulmar/sbe/decoder.h"
+
+namespace fulmar::cluster_client {
+
+class Handshake {
+  public:
+    using Options = ClusterClientOptions;
+    using Opened = Session;
+    using Failure = ClusterError;
+
+    /// errors: options that cannot be.
+    static ClusterResult<std::unique_ptr<Handshake>> create(Client& client, ClusterClientOptions options);
+    Handshake(Client& client, ClusterClientOptions options, std::unique_ptr<Ingress> ingress,
+        config::ChannelUri egress_channel);
+    Handshake(const Handshake&) = delete;
+    Handshake& operator=(const Handshake&) = delete;
+
+    ClusterResult<bool> advance(Instant now);
+    [[nodiscard]] bool is_done() const { return step_ == Step::kDone; }
+    [[nodiscard]] std::unique_ptr<Session> finish();
+    [[nodiscard]] std::string_view step() const;
+    [[nodiscard]] ClusterError timeout_error(std::string text) const;
+
+  private:
+    enum class Step : std::uint8_t { kSubscription, kPort, kMember, kAnswer, kChallengeAnswer, kDone };
+    struct Receiver;
+
+    ClusterResult<bool> take_step(Instant now);
+    ClusterResult<bool> await_subscription();
+    ClusterResult<bool> await_port();
+    ClusterResult<bool> ask_member(Instant now);
+    ClusterResult<bool> await_answer(Instant now);
+    [[nodiscard]] IngressMember* choose_member();
+    ClusterResult<bool> send_connect(IngressMember& member);
+
+    void on_message(std::span<const std::byte> message);
+    void on_event(const sbe::Decoder<cluster::SessionEvent>& event);
+    void on_redirect(const sbe::Decoder<cluster::SessionEvent>& event);
+    void on_challenge(const sbe::Decoder<cluster::Challenge>& challenge);
+    void give_up(ClusterError error) { failure_ = std::move(error); }
+
+    Client& client_;
+    ClusterClientOptions options_;
+    std::unique_ptr<Ingress> ingress_;
+    Step step_ = Step::kSubscription;
+    connecting::ReplyStream egress_;
+
+    IngressMember* asked_ = nullptr;        ///< whom the last request went to
+    std::optional<std::int32_t> redirect_;  ///< who leads, as somebody said
+    std::size_t turn_ = 0;                  ///< whom to ask next when nobody knows
+    Instant ask_again_at_{};
+    /// Of all requests: who was too slow may answer yet. The last one counts where they contradict.
+    std::vector<std::int64_t> correlation_ids_;
+    SessionOpening opened_;
+    std::optional<ClusterError> failure_;
+};
+
+}  // namespace fulmar::cluster_client

@@ -1,0 +1,119 @@
+/// Opens a session with an archive or a cluster, without blocking.
+///
+/// The connector checks the client's name, takes steps for as long as none has to wait, keeps the deadline,
+/// and repeats the first error for ever. The protocol's own steps are in a `Handshake` class, which has:
+///
+/// - the types `Options`, `Opened` and `Failure`, and a function `create(client, options)`;
+/// - `advance(now)`, which takes one step and returns false if that step has to wait;
+/// - `is_done()`, and `finish()`, which then hands out the session;
+/// - `step()`, which names what it waits for, and `timeout_error(text)`, which adds advice to that text.
+///
+/// threads: the client's.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "client/heartbeat.h"
+#include "config/channel_uri.h"
+#include "fulmar/client.h"
+#include "fulmar/credentials.h"
+
+namespace fulmar::connecting {
+
+/// What a connect request says about the client that sends it.
+struct Introduction {
+    Introduction(const std::string& client_name, const CredentialsSupplier& supplier)
+        : info("name=" + client_name + " " + client::version_text()),
+          credentials(supplier.initial ? supplier.initial() : std::vector<std::byte>()) {}
+
+    std::string info;
+    std::vector<std::byte> credentials;
+};
+
+/// Parses a channel of a session.
+/// errors: kInvalidChannel; the message begins with the name of the option.
+[[nodiscard]] inline Result<config::ChannelUri> session_channel(
+    const std::string& option, const std::string& channel) {
+    auto parsed = config::ChannelUri::parse(channel);
+    if (!parsed || parsed->is_spy()) {
+        return fail(ErrorCode::kInvalidChannel,
+            option + ": " + (parsed ? "it cannot be a spy" : parsed.error().message));
+    }
+    return parsed;
+}
+
+template <class Handshake>
+class Connector {
+  public:
+    using Failure = typename Handshake::Failure;
+    using Opened = std::unique_ptr<typename Handshake::Opened>;
+
+    /// errors: an option is invalid.
+    static Result<std::unique_ptr<Connector>, Failure> create(
+        Client& client, typename Handshake::Options options) {
+        constexpr std::size_t kLongestName = 100;
+        if (options.client_name.size() > kLongestName) {
+            return Unexpected{Failure(Error{ErrorCode::kGeneric,
+                "client_name has " + std::to_string(options.client_name.size()) + " characters, at most " +
+                    std::to_string(kLongestName) + " are allowed"})};
+        }
+        const Duration timeout = options.message_timeout;
+        FULMAR_TRY(handshake, Handshake::create(client, std::move(options)));
+        return std::make_unique<Connector>(client, timeout, std::move(handshake));
+    }
+    Connector(Client& client, Duration timeout, std::unique_ptr<Handshake> handshake)
+        : client_(client),
+          timeout_(timeout),
+          deadline_(client.now() + timeout),
+          handshake_(std::move(handshake)) {}
+
+    /// Returns the session once the server has accepted it, and null until then. Every later call fails.
+    Result<Opened, Failure> poll() {
+        if (ended_) {
+            return Unexpected{*ended_};
+        }
+        auto session = take_steps();
+        if (!session) {
+            ended_ = session.error();
+        } else if (*session != nullptr) {
+            ended_ = Failure(Error{ErrorCode::kGeneric, "connect: the session was handed out before"});
+        }
+        return session;
+    }
+    /// Names what the connector waits for.
+    [[nodiscard]] std::string_view step() const { return handshake_->step(); }
+    [[nodiscard]] Client& client() const { return client_; }
+
+  private:
+    Result<Opened, Failure> take_steps() {
+        const Instant now = client_.now();
+        for (;;) {
+            FULMAR_TRY(has_advanced, handshake_->advance(now));
+            if (handshake_->is_done()) {
+                return handshake_->finish();
+            }
+            if (!has_advanced) {
+                break;
+            }
+        }
+        if (now >= deadline_) {
+            return Unexpected{
+                handshake_->timeout_error("connect: waited " + std::to_string(timeout_.ns / 1'000'000) +
+                                          " ms for " + std::string(step()))};
+        }
+        return Opened();
+    }
+
+    Client& client_;
+    Duration timeout_;
+    Instant deadline_;
+    std::unique_ptr<Handshake> handshake_;
+    std::optional<Failure> ended_;
+};
+
+}  // namespace fulmar::connecting
