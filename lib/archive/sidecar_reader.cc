@@ -1,8 +1,5 @@
 #include "archive/sidecar_reader.h"
 
-#include <utility>
-
-#include "archive/storage_task.h"
 #include "base/assert.h"
 
 namespace fulmar::archive {
@@ -11,7 +8,7 @@ using Op = port::StorageRequest::Op;
 using Code = port::StorageCompletion::Code;
 
 SidecarReader::SidecarReader(StorageHub& hub, std::int64_t recording_id, std::int32_t segment_length)
-    : hub_(hub),
+    : StorageTask(hub),
       recording_id_(recording_id),
       segment_length_(segment_length),
       window_(kWindowSlots * kSidecarSlotLength) {}
@@ -32,18 +29,6 @@ void SidecarReader::close() {
         ask({.op = Op::kClose, .file = file_});
     }
     state_ = State::kClosed;
-}
-
-void SidecarReader::ask(port::StorageRequest request) {
-    waiting_ = std::move(request);
-    poll();
-}
-
-void SidecarReader::poll() {
-    if (waiting_ && hub_.submit(*this, *waiting_)) {
-        waiting_.reset();
-        is_asked_ = true;
-    }
 }
 
 SidecarReader::Next SidecarReader::read_from_here(std::int64_t recorded) {
@@ -112,8 +97,7 @@ SidecarReader::Next SidecarReader::next(std::int64_t position, std::int64_t reco
     return recorded > read_recorded_ ? read_from_here(recorded) : Next::kNone;
 }
 
-void SidecarReader::on_storage(port::StorageCompletion& completion) {
-    is_asked_ = false;
+void SidecarReader::on_answer(port::StorageCompletion& completion) {
     switch (completion.op) {
         case Op::kOpen:
             if (completion.ok()) {

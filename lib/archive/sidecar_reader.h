@@ -12,20 +12,20 @@
 #include <vector>
 
 #include "archive/sidecar.h"
-#include "archive/storage_hub.h"
+#include "archive/storage_task.h"
 
 namespace fulmar::archive {
 
-class SidecarReader final : public StorageUser {
+/// It is a task that never finishes, because its owner uses it for one segment after the other.
+class SidecarReader final : private StorageTask {
   public:
     SidecarReader(StorageHub& hub, std::int64_t recording_id, std::int32_t segment_length);
 
     /// Of the segment at `base`; none is open, and nothing is under way.
     void open(std::int64_t base);
     void close();
-    /// Submits what the storage had no room for.
-    void poll();
-    [[nodiscard]] bool is_busy() const { return waiting_.has_value() || is_asked_; }
+    using StorageTask::is_busy;
+    using StorageTask::poll;
     [[nodiscard]] bool is_closed() const { return state_ == State::kClosed; }
     [[nodiscard]] const std::optional<std::string>& error() const { return error_; }
 
@@ -39,26 +39,23 @@ class SidecarReader final : public StorageUser {
     [[nodiscard]] Next next(std::int64_t position, std::int64_t recorded);
     [[nodiscard]] const SidecarEntry& entry() const { return entry_; }
 
-    void on_storage(port::StorageCompletion& completion) override;
-
   private:
     enum class State : std::uint8_t { kClosed, kOpen, kMissing };
     static constexpr std::uint64_t kWindowSlots = 1024;
 
-    void ask(port::StorageRequest request);
+    /// Only the owner's calls begin a request.
+    void step() override {}
+    void on_answer(port::StorageCompletion& completion) override;
     Next read_from_here(std::int64_t recorded);
     [[nodiscard]] SidecarSlot slot_at(std::uint64_t number) const;
     [[nodiscard]] static bool is_data(const SidecarSlot& slot);
     [[nodiscard]] bool skip_to_entry();
 
-    StorageHub& hub_;
     const std::int64_t recording_id_;
     const std::int32_t segment_length_;
     State state_ = State::kClosed;
     std::int64_t base_ = 0;
     port::FileHandle file_ = port::FileHandle::kNone;
-    std::optional<port::StorageRequest> waiting_;
-    bool is_asked_ = false;
     std::optional<std::string> error_;
 
     std::vector<std::byte> window_;

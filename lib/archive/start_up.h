@@ -13,9 +13,10 @@
 #include <vector>
 
 #include "archive/catalog.h"
+#include "archive/file_replacement.h"
 #include "archive/migration_resume.h"
 #include "archive/recovery.h"
-#include "archive/storage_hub.h"
+#include "archive/storage_task.h"
 #include "fulmar/error.h"
 #include "fulmar/time.h"
 
@@ -31,14 +32,13 @@ struct DamagedRecording {
     bool may_be_extended = false;  ///< its end is sound: a replay found the damage before it
 };
 
-class StartUp final : public StorageUser {
+class StartUp final : public StorageTask {
   public:
     StartUp(
         StorageHub& hub, const RecoveryOptions& recovery, std::size_t catalog_capacity = kCatalogCapacity);
 
+    /// Polls the hub too, and returns how many requests have completed.
     int poll(Instant now);
-    [[nodiscard]] bool is_done() const { return state_ == State::kDone; }
-    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     [[nodiscard]] port::FileHandle catalog_file() const { return file_; }
     /// With changes that recovery made and nobody has written yet.
     [[nodiscard]] Catalog take_catalog() { return *std::move(catalog_); }
@@ -47,26 +47,15 @@ class StartUp final : public StorageUser {
     /// Recordings that are not what was recorded.
     [[nodiscard]] const std::vector<DamagedRecording>& damaged() const { return damaged_; }
 
-    void on_storage(port::StorageCompletion& completion) override;
-
   private:
-    enum class State : std::uint8_t {
-        kTidying,
-        kOpening,
-        kCreating,
-        kWriting,
-        kSyncing,
-        kSyncingName,
-        kRenaming,
-        kReading,
-        kMigrating,
-        kRecovering,
-        kDone
-    };
-    void ask(port::StorageRequest request);
-    void fail(const port::StorageCompletion& completion, std::string_view what);
+    enum class State : std::uint8_t { kTidying, kOpening, kCreating, kReading, kMigrating, kRecovering };
 
-    StorageHub& hub_;
+    void step() override;
+    void on_answer(port::StorageCompletion& completion) override;
+    void on_opened(const port::StorageCompletion& completion);
+    void fail_to(std::string_view what, const port::StorageCompletion& completion);
+    void create();
+    void read();
     void migrate();
     void recover();
     void recovered();
@@ -74,16 +63,15 @@ class StartUp final : public StorageUser {
     const RecoveryOptions recovery_options_;
     const std::size_t capacity_;
     State state_ = State::kTidying;
-    std::optional<port::StorageRequest> waiting_;  // the storage had no room for it
     port::FileHandle file_ = port::FileHandle::kNone;
     std::vector<std::byte> bytes_;
     std::size_t read_ = 0;
     std::optional<Catalog> catalog_;
+    std::optional<FileReplacement> creation_;
     std::unique_ptr<MigrationResume> migration_;
     std::unique_ptr<Recovery> recovery_;
     std::vector<std::string> notes_;
     std::vector<DamagedRecording> damaged_;
-    std::optional<Error> error_;
 };
 
 }  // namespace fulmar::archive

@@ -23,6 +23,8 @@ class StorageTask : public StorageUser {
     /// Submits what the storage had no room for, and goes on with what needs no answer.
     void poll();
     [[nodiscard]] bool is_done() const { return done_; }
+    /// Returns whether a request has no answer yet.
+    [[nodiscard]] bool is_busy() const { return asked_; }
     /// Why it could not be carried out; set only when it is done.
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
