@@ -10,6 +10,7 @@
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_storage.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "apps/fulmar/progress_line.h"
 #include "archive/replica_bytes.h"
 #include "archive/segment_check.h"
 #include "archive/segment_rebuild.h"
@@ -116,14 +117,6 @@ SegmentRepair::Subject subject_of(
         .checksum_frames = options.checksum_frames};
 }
 
-template <class Task>
-void run_both(Task& task, ArchiveStorage& storage, ArchiveStorage& other) {
-    for (task.poll(); !task.is_done(); task.poll()) {
-        other.poll();
-        storage.poll();
-    }
-}
-
 /// Why the copy cannot be trusted with a range that nothing of ours vouches for; empty: its own checksums do.
 std::string why_not_sound(ArchiveStorage& storage, const Copy& copy, const RepairOptions& options,
     std::int64_t from, std::int64_t until) {
@@ -165,7 +158,7 @@ bool rebuild_segment(ArchiveStorage& storage, ArchiveStorage& other, const Repai
     std::string why = why_not_sound(other, good_copy, options, subject.from, subject.until);
     if (why.empty()) {
         archive::SegmentRebuild rebuild(storage.hub(), subject, good);
-        run_both(rebuild, storage, other);
+        storage.run(rebuild, &other);
         if (!rebuild.error()) {
             ++outcome.segments;
             outcome.bytes += rebuild.bytes();
@@ -186,7 +179,7 @@ Status repair_segment(ArchiveStorage& storage, ArchiveStorage& other, const Repa
         return Done{};
     }
     SegmentRepair repair(storage.hub(), subject, good);
-    run_both(repair, storage, other);
+    storage.run(repair, &other);
     if (repair.error()) {
         return Unexpected{*repair.error()};
     }
@@ -209,12 +202,17 @@ Result<Outcome> repair(const RepairOptions& options) {
     archive::ReplicaBytes bytes(
         other.hub(), good.recording.id, good.shape, good.recording.start_position, good.end);
     Outcome outcome;
-    for (const std::int64_t base : missing_segments(directory, copy)) {
+    const auto missing = missing_segments(directory, copy);
+    const auto& present = directory.segments(options.id);
+    ProgressLine progress("repairing segment", missing.size() + present.size());
+    for (const std::int64_t base : missing) {
+        progress.next();
         if (rebuild_segment(storage, other, options, copy, good, bytes, base, outcome)) {
             FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, bytes, base, outcome));
         }
     }
-    for (const SegmentFile& file : directory.segments(options.id)) {
+    for (const SegmentFile& file : present) {
+        progress.next();
         if (file.base + copy.shape.segment_length > copy.recording.start_position) {
             FULMAR_TRY_VOID(repair_segment(storage, other, options, copy, bytes, file.base, outcome));
         }

@@ -8,6 +8,7 @@
 
 #include "archive/storage_hub.h"
 #include "archive/storage_task.h"
+#include "drivers/memory_map/system_clock.h"
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/result.h"
 
@@ -19,15 +20,20 @@ class ArchiveStorage {
     [[nodiscard]] static Result<ArchiveStorage> open(const std::string& dir, bool read_only);
 
     [[nodiscard]] archive::StorageHub& hub() { return *hub_; }
-    /// Hands out what has completed; waits a little where nothing has.
-    void poll() {
-        if (hub_->poll(64) == 0) {
-            std::this_thread::yield();
-        }
-    }
-    void run(archive::StorageTask& task) {
-        for (task.poll(); !task.is_done(); task.poll()) {
-            poll();
+    /// Polls a job until it is done. A job that also reads another directory names that one as `other`.
+    template <class Job>
+    void run(Job& job, ArchiveStorage* other = nullptr) {
+        constexpr int kCompletionsMax = 64;
+        while (!job.is_done()) {
+            if constexpr (requires { job.poll(); }) {
+                job.poll();
+            } else {
+                job.poll(drivers::SystemClock().now());
+            }
+            if (hub_->poll(kCompletionsMax) + (other != nullptr ? other->hub_->poll(kCompletionsMax) : 0) ==
+                0) {
+                std::this_thread::yield();
+            }
         }
     }
 

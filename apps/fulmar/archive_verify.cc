@@ -8,6 +8,7 @@
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_storage.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "apps/fulmar/progress_line.h"
 #include "archive/segment_check.h"
 
 namespace fulmar::cli {
@@ -32,7 +33,11 @@ void verify_checksums(ArchiveStorage& storage, const ArchiveDirectory& directory
     const bool stopped = recording.stop_position != kNullValue;
     std::int64_t durable = stopped ? recording.stop_position : recording.start_position;
     std::vector<archive::SegmentCheck::Fault> faults;
-    for (const SegmentFile& file : directory.segments(recording.id)) {
+    const auto& segments = directory.segments(recording.id);
+    ProgressLine progress(
+        fmt::format("recording {}: checking the checksums of segment", recording.id), segments.size());
+    for (const SegmentFile& file : segments) {
+        progress.next();
         const std::int64_t from = std::max(file.base, recording.start_position);
         const std::int64_t until = std::min(file.base + shape.segment_length, recording.stop_position);
         if (file.base + shape.segment_length <= from || (stopped && from >= until)) {
@@ -96,7 +101,11 @@ Verdict verify(const ArchiveDirectory& directory, const Recording& recording) {
     }
     std::int64_t expected = archive::segment_base(
         recording.start_position, recording.start_position, shape->term_length, shape->segment_length);
-    for (const SegmentFile& file : directory.segments(recording.id)) {
+    const auto& segments = directory.segments(recording.id);
+    ProgressLine progress(
+        fmt::format("recording {}: checking the frames of segment", recording.id), segments.size());
+    for (const SegmentFile& file : segments) {
+        progress.next();
         const std::string name = archive::segment_name(recording.id, file.base);
         if (file.base < expected) {
             continue;  // detached from the front, and kept

@@ -1,6 +1,5 @@
 // fulmar cluster recover: lets a cluster go on from one member that is left after a quorum of disks was lost.
 #include <algorithm>
-#include <chrono>
 #include <filesystem>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -204,12 +203,7 @@ cluster::LogOptions options_of(const archive::Recording& log) {
 /// Returns the term that begins.
 Result<raft::Term> change(const std::string& dir, const Survivor& survivor) {
     FULMAR_TRY(storage, ArchiveStorage::open(dir, false));
-    const auto epoch_ms = std::chrono::duration_cast<std::chrono::milliseconds>(
-        std::chrono::system_clock::now().time_since_epoch())
-                              .count();
-    const auto now = [] {
-        return Instant{std::chrono::steady_clock::now().time_since_epoch() / std::chrono::nanoseconds(1)};
-    };
+    const std::int64_t epoch_ms = drivers::SystemClock().epoch_ms();
     cluster::SnapshotSearch search(
         storage.hub(), [](const Error& error) { (void)report("cluster recover", error); });
     storage.run(search);
@@ -224,18 +218,13 @@ Result<raft::Term> change(const std::string& dir, const Survivor& survivor) {
     if (const auto& snapshot = search.newest()) {
         subject.begin = {snapshot->position, snapshot->term, snapshot->membership};
     }
-    const auto run = [&](auto& work) {
-        for (work.poll(now()); !work.is_done(); work.poll(now())) {
-            storage.poll();
-        }
-    };
     cluster::LogOpening opening(storage.hub(), std::move(subject));
-    run(opening);
+    storage.run(opening);
     if (opening.error()) {
         return Unexpected{*opening.error()};
     }
     cluster::QuorumRecovery recovery(opening.take_store(), opening, epoch_ms);
-    run(recovery);
+    storage.run(recovery);
     if (recovery.error()) {
         return Unexpected{*recovery.error()};
     }

@@ -3,7 +3,7 @@ import os
 import shutil
 import struct
 
-from harness import FULMAR, SystemTest, json_lines, main, run
+from harness import FULMAR, SystemTest, json_lines, main, on_terminal, run
 
 GOLDEN = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'golden', 'sbe')
 SEGMENT = 64 * 1024
@@ -66,6 +66,11 @@ class ArchiveDirectory(SystemTest):
             self.assertIn(word, text)
         others = [line for line in lines[:-1] if line['recording_id'] != recording]
         self.assertTrue(all(line['pass'] for line in others), 'the other recordings are sound')
+
+    def test_verify_shows_its_progress_on_a_terminal_only(self):
+        shown = on_terminal([FULMAR, 'archive', 'verify', '--archive-dir', self.archive], until='not sound')
+        self.assertIn('recording 0: checking the checksums of segment 1 of 1\r\033[K', shown)
+        self.assertEqual(self.run_verb('verify').stderr, '')
 
     def test_ls_and_describe(self):
         rows = self.lines('ls')

@@ -9,12 +9,14 @@ import contextlib
 import json
 import os
 import random
+import select
 import shutil
 import signal
 import socket
 import subprocess
 import sys
 import tempfile
+import termios
 import threading
 import time
 import unittest
@@ -184,6 +186,23 @@ def run(args, seconds=30, **options):
     with Process(args, **options) as process:
         process.wait(seconds)
         return process
+
+
+def on_terminal(args, until):
+    """Runs a program on a terminal of 24 lines and 120 columns. Returns what it writes there, up to the text `until`."""
+    screen, terminal = os.openpty()
+    termios.tcsetwinsize(terminal, (24, 120))
+    written = b''
+    with subprocess.Popen(args, stdin=subprocess.DEVNULL, stdout=terminal, stderr=terminal) as child:
+        try:
+            while until.encode() not in written:
+                assert select.select([screen], [], [], limit(20))[0], f'{args}: no {until!r} in {written!r}'
+                written += os.read(screen, 1 << 16)
+        finally:
+            child.kill()
+            os.close(screen)
+            os.close(terminal)
+    return written.decode(errors='replace').partition(until)[0] + until
 
 
 def json_lines(text):
