@@ -1,7 +1,6 @@
 // fulmar cluster put, get and delete: the key-value store that every member has.
 #include "fulmar/cluster_kv.h"
 
-#include <algorithm>
 #include <fmt/core.h>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -11,8 +10,8 @@
 #include <vector>
 
 #include "apps/fulmar/cluster_verbs.h"
+#include "apps/fulmar/member_options.h"
 #include "apps/fulmar/stream_options.h"
-#include "drivers/secret_file/credentials.h"
 #include "fulmar/cluster_client.h"
 
 namespace fulmar::cli {
@@ -21,10 +20,7 @@ namespace {
 
 struct KvOptions {
     Common common;
-    std::string members;
-    std::string channel = "aeron:udp?endpoint=localhost:0";
-    std::string credentials_file;
-    double timeout_s = 10;
+    MemberLogin login;
     std::string key;
     std::string value;
 };
@@ -32,15 +28,7 @@ struct KvOptions {
 /// Nothing: the key has no value.
 Result<std::optional<std::string>> ask(const KvOptions& options, kv::Operation operation) {
     FULMAR_TRY(client, connect(options.common, "cluster"));
-    ClusterClientOptions session;
-    session.ingress_endpoints = options.members;
-    session.egress_channel = options.channel;
-    session.message_timeout = nanoseconds(static_cast<std::int64_t>(std::min(options.timeout_s, 1e6) * 1e9));
-    session.client_name = "fulmar-cluster";
-    if (!options.credentials_file.empty()) {
-        FULMAR_TRY(credentials, drivers::read_credentials(options.credentials_file));
-        session.credentials = std::move(credentials);
-    }
+    FULMAR_TRY(session, options.login.session_options("fulmar-cluster"));
     FULMAR_TRY(cluster, ClusterClient::connect(*client, std::move(session)));
     std::vector<std::byte> buffer;
     const auto request =
@@ -78,15 +66,7 @@ Run add(CLI::App& cluster, const char* name, const char* about, kv::Operation op
             return value.size() <= kv::kValueMax ? "" : "values have at most 512 KiB";
         });
     }
-    verb->add_option("--members", options->members, "the cluster's members: 0=host:port,1=host:port,...")
-        ->required();
-    verb->add_option("--channel", options->channel, "where members can reach this program")
-        ->capture_default_str();
-    verb->add_option("--credentials-file", options->credentials_file,
-        "who logs in: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
-    verb->add_option("--timeout", options->timeout_s, "seconds to wait for the answer")
-        ->capture_default_str()
-        ->check(CLI::PositiveNumber);
+    add_member_login(*verb, options->login, "a client");
     return [options, operation, name = std::string("cluster ") + name] {
         const auto value = ask(*options, operation);
         if (!value) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/member_options.h"
 #include "apps/fulmar/message_text.h"
 #include "apps/fulmar/sequencer_verbs.h"
 #include "apps/fulmar/stream_options.h"
@@ -26,8 +27,7 @@ using namespace sequencer;
 
 struct LogOptions {
     Common common;
-    std::string members;
-    std::string channel = "aeron:udp?endpoint=localhost:0";
+    MemberAddresses addresses;
     std::uint64_t from = 1;
     std::uint64_t count = 0;
     bool ends_when_live = false;
@@ -178,7 +178,7 @@ int run_log(const LogOptions& options) {
     if (!client) {
         return report("sequencer log", client.error());
     }
-    FeedReader reader(**client, {.members = options.members, .channel = options.channel},
+    FeedReader reader(**client, {.members = options.addresses.members, .channel = options.addresses.channel},
         static_cast<std::uint64_t>((*client)->next_correlation_id()));
     Printer printer(options);
     const FeedReader::Handler take = [&](std::span<const std::byte> message, std::int64_t /*position*/) {
@@ -211,10 +211,7 @@ Run add_sequencer_log(CLI::App& app) {
     auto options = std::make_shared<LogOptions>();
     auto* verb = app.add_subcommand("log", "print the order from its beginning, and go on with what comes");
     add_common(*verb, options->common);
-    verb->add_option("--members", options->members, "the sequencer's members: 0=host:port,1=host:port,...")
-        ->required();
-    verb->add_option("--channel", options->channel, "where members can reach this program")
-        ->capture_default_str();
+    add_member_addresses(*verb, options->addresses);
     verb->add_option("--from", options->from, "begin with this index")->capture_default_str();
     verb->add_option("--count", options->count, "stop after so many lines")->check(CLI::PositiveNumber);
     verb->add_flag("--end", options->ends_when_live, "stop where the order ends now");

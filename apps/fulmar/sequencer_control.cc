@@ -9,10 +9,10 @@
 #include <utility>
 
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/member_options.h"
 #include "apps/fulmar/sequencer_verbs.h"
 #include "apps/fulmar/stream_options.h"
 #include "cluster_client/connector.h"
-#include "drivers/secret_file/credentials.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
 #include "sequencer/schema.h"
@@ -29,17 +29,9 @@ constexpr std::size_t kSourceNameMax = 255;
 /// The leader says itself when replicas take too long. Who hears nothing for so much longer has no leader.
 constexpr Duration kAnswerPatience = seconds(2);
 
-Duration seconds_of(double seconds) {
-    constexpr double kYear = 365.0 * 24 * 3600;
-    return nanoseconds(static_cast<std::int64_t>(std::min(seconds, kYear) * 1e9));
-}
-
 struct ControlOptions {
     Common common;
-    std::string members;
-    std::string channel = "aeron:udp?endpoint=localhost:0";
-    std::string credentials_file;
-    double timeout_s = 10;
+    MemberLogin login;
     std::string name;
     std::string replica;
 };
@@ -53,7 +45,7 @@ class ControlCall final : private cluster_client::Companion {
           correlation_id_(client.next_correlation_id()),
           verb_(verb),
           options_(options),
-          deadline_(client.now() + seconds_of(options.timeout_s)) {
+          deadline_(client.now() + options.login.timeout()) {
         session_.set_companion(this);
     }
     ~ControlCall() { session_.set_companion(nullptr); }
@@ -103,15 +95,7 @@ class ControlCall final : private cluster_client::Companion {
 };
 
 Result<std::unique_ptr<cluster_client::Session>> open_session(Client& client, const ControlOptions& options) {
-    ClusterClientOptions session;
-    session.ingress_endpoints = options.members;
-    session.egress_channel = options.channel;
-    session.message_timeout = seconds_of(options.timeout_s);
-    session.client_name = "fulmar-sequencer";
-    if (!options.credentials_file.empty()) {
-        FULMAR_TRY(credentials, drivers::read_credentials(options.credentials_file));
-        session.credentials = std::move(credentials);
-    }
+    FULMAR_TRY(session, options.login.session_options("fulmar-sequencer"));
     FULMAR_TRY(connector, cluster_client::Connector::create(client, std::move(session)));
     for (;;) {
         FULMAR_TRY(opened, connector->poll());
@@ -129,7 +113,7 @@ Status command(const ControlOptions& options, ControlVerb verb) {
     FULMAR_TRY(client, connect(options.common, "sequencer"));
     FULMAR_TRY(session, open_session(*client, options));
     ControlCall call(*client, *session, verb, options);
-    const Instant end = client->now() + seconds_of(options.timeout_s) + kAnswerPatience;
+    const Instant end = client->now() + options.login.timeout() + kAnswerPatience;
     while (!call.refusal()) {
         call.poll(client->now());
         if (!session->is_open()) {
@@ -151,15 +135,7 @@ std::string check_name(const std::string& name) {
 std::shared_ptr<ControlOptions> add_control_options(CLI::App& verb) {
     auto options = std::make_shared<ControlOptions>();
     add_common(verb, options->common);
-    verb.add_option("--members", options->members, "the sequencer's members: 0=host:port,1=host:port,...")
-        ->required();
-    verb.add_option("--channel", options->channel, "where members can reach this program")
-        ->capture_default_str();
-    verb.add_option("--credentials-file", options->credentials_file,
-        "who logs in: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]; one of the members' `admins`");
-    verb.add_option("--timeout", options->timeout_s, "seconds to wait until it is done")
-        ->capture_default_str()
-        ->check(CLI::PositiveNumber);
+    add_member_login(verb, options->login, "one of the members' `admins`");
     return options;
 }
 

@@ -1,0 +1,44 @@
+#include "apps/fulmar/member_options.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "drivers/secret_file/credentials.h"
+
+namespace fulmar::cli {
+
+Duration MemberLogin::timeout() const {
+    constexpr double kYear = 365.0 * 24 * 3600;
+    return nanoseconds(static_cast<std::int64_t>(std::min(timeout_s, kYear) * 1e9));
+}
+
+Result<ClusterClientOptions> MemberLogin::session_options(std::string client_name) const {
+    ClusterClientOptions session;
+    session.ingress_endpoints = addresses.members;
+    session.egress_channel = addresses.channel;
+    session.message_timeout = timeout();
+    session.client_name = std::move(client_name);
+    if (!credentials_file.empty()) {
+        FULMAR_TRY(credentials, drivers::read_credentials(credentials_file));
+        session.credentials = std::move(credentials);
+    }
+    return session;
+}
+
+void add_member_addresses(CLI::App& verb, MemberAddresses& addresses) {
+    verb.add_option("--members", addresses.members, "the members' addresses: 0=host:port,1=host:port,...")
+        ->required();
+    verb.add_option("--channel", addresses.channel, "where members can reach this program")
+        ->capture_default_str();
+}
+
+void add_member_login(CLI::App& verb, MemberLogin& login, const std::string& who) {
+    add_member_addresses(verb, login.addresses);
+    verb.add_option("--credentials-file", login.credentials_file,
+        "log in as " + who + "; the file has one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
+    verb.add_option("--timeout", login.timeout_s, "seconds to wait for the answer")
+        ->capture_default_str()
+        ->check(CLI::PositiveNumber);
+}
+
+}  // namespace fulmar::cli
