@@ -158,6 +158,7 @@ int Member::do_chores() {
     work += catchup_.poll(now_) + desk_.poll(*this);
     counters_.set({node_.role(), node_.term(), log_->written(), log_->durable(), node_.commit(),
         links_.counts().refused, ingress_.counts().refused, comparison_.differences().size()});
+    counters_.set_progress(now_, node_, links_, state_.position());
     check_errors();
     return work;
 }

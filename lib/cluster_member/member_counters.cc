@@ -1,9 +1,12 @@
 #include "cluster_member/member_counters.h"
 
+#include <algorithm>
 #include <array>
 #include <string>
 
 #include "base/bytes.h"
+#include "cluster_member/consensus_links.h"
+#include "raft/node.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -13,6 +16,16 @@ client::PendingCounter counter(
     std::array<std::byte, sizeof options.cluster_id> key;
     base::store_le<std::int32_t>(key.data(), 0, options.cluster_id);
     const std::string label = name + " - clusterId=" + std::to_string(options.cluster_id);
+    return {client, {.type_id = type_id, .key = key, .label = label}};
+}
+
+client::PendingCounter counter_about(raft::MemberId member, const MemberOptions& options, Client& client,
+    std::int32_t type_id, const std::string& name) {
+    std::array<std::byte, kMemberIdInKey + sizeof(std::int32_t)> key;
+    base::store_le<std::int32_t>(key.data(), 0, options.cluster_id);
+    base::store_le<std::int32_t>(key.data(), kMemberIdInKey, member);
+    const std::string label =
+        name + " - memberId=" + std::to_string(member) + " clusterId=" + std::to_string(options.cluster_id);
     return {client, {.type_id = type_id, .key = key, .label = label}};
 }
 
@@ -39,7 +52,38 @@ MemberCounters::MemberCounters(const MemberOptions& options, Client& client)
           counter(options, client, counter_type::kConsensusRefused, "Cluster members' messages refused")),
       ingress_refused_(
           counter(options, client, counter_type::kIngressRefused, "Cluster clients' messages refused")),
-      differences_(counter(options, client, counter_type::kDifferences, "Cluster members' differences")) {}
+      differences_(counter(options, client, counter_type::kDifferences, "Cluster members' differences")),
+      leader_(counter_about(options.id, options, client, counter_type::kLeaderId, "Cluster leader id")),
+      applied_(counter_about(options.id, options, client, counter_type::kApplied, "Cluster log-applied:")),
+      leader_commit_(counter_about(
+          options.id, options, client, counter_type::kLeaderCommit, "Cluster leader's commit:")) {
+    for (const MemberAddress& other : options.members) {
+        if (other.id != options.id) {
+            peers_.push_back({other.id,
+                counter_about(
+                    other.id, options, client, counter_type::kPeerAcknowledged, "Cluster peer acknowledged:"),
+                counter_about(other.id, options, client, counter_type::kPeerLink, "Cluster peer link")});
+        }
+    }
+}
+
+void MemberCounters::renew_progress(
+    const raft::Node& node, const ConsensusLinks& links, std::int64_t applied) {
+    const auto renew = [](client::PendingCounter& pending, std::int64_t value) {
+        if (pending.poll()) {
+            pending.set(value);
+        }
+    };
+    renew(leader_, node.leader());
+    renew(applied_, applied);
+    for (Peer& peer : peers_) {
+        renew(peer.acknowledged, node.role() == raft::Role::kLeader ? node.acknowledged_by(peer.id) : -1);
+        renew(peer.link, node.membership().find(peer.id) == nullptr ? -1
+                         : links.is_connected(peer.id)              ? 1
+                                                                    : 0);
+    }
+    renew(leader_commit_, std::max(node.commit(), node.leader_commit()));
+}
 
 void MemberCounters::set(const Values& values) {
     if (!are_there_) {

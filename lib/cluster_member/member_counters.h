@@ -3,10 +3,16 @@
 /// threads: the member's.  source: Aeron 1.53, cluster counters; those from 7210 on are ours.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "client/pending_counter.h"
 #include "cluster_member/options.h"
+
+namespace fulmar::raft {
+class Node;
+}  // namespace fulmar::raft
 
 namespace fulmar::cluster {
 
@@ -19,7 +25,20 @@ inline constexpr std::int32_t kLogDurable = 7211;
 inline constexpr std::int32_t kConsensusRefused = 7212;  ///< messages of members that nobody vouches for
 inline constexpr std::int32_t kIngressRefused = 7213;    ///< messages of clients without a session here
 inline constexpr std::int32_t kDifferences = 7214;       ///< between members, which `cluster status` names
+// The keys and labels of the following counters also name the member that they are about.
+inline constexpr std::int32_t kLeaderId = 7215;  ///< It is -1 while the member knows no leader.
+inline constexpr std::int32_t kApplied = 7216;
+inline constexpr std::int32_t kLeaderCommit = 7217;  ///< A follower's own log may end before it.
+/// How far another member has acknowledged the log. It is -1 unless this member leads and that one follows.
+inline constexpr std::int32_t kPeerAcknowledged = 7218;
+/// It is 1 if another member can be reached, 0 if it cannot, and -1 if it is not in the membership.
+inline constexpr std::int32_t kPeerLink = 7219;
 }  // namespace counter_type
+
+/// A key has the cluster's id first, and a member's id at this offset.
+inline constexpr std::size_t kMemberIdInKey = 4;
+
+class ConsensusLinks;
 
 class MemberCounters {
   public:
@@ -36,8 +55,25 @@ class MemberCounters {
         std::size_t differences = 0;
     };
     void set(const Values& values);
+    /// Renews the counters that show who lags. Only monitoring reads them, so most duty cycles skip the work.
+    void set_progress(
+        Instant now, const raft::Node& node, const ConsensusLinks& links, std::int64_t applied) {
+        if (now >= progress_due_) [[unlikely]] {
+            progress_due_ = now + kProgressInterval;
+            renew_progress(node, links, applied);
+        }
+    }
 
   private:
+    static constexpr Duration kProgressInterval = milliseconds(20);
+    struct Peer {
+        raft::MemberId id = raft::kNobody;
+        client::PendingCounter acknowledged;
+        client::PendingCounter link;
+    };
+
+    void renew_progress(const raft::Node& node, const ConsensusLinks& links, std::int64_t applied);
+
     client::PendingCounter role_;
     client::PendingCounter term_;
     client::PendingCounter written_;
@@ -47,6 +83,11 @@ class MemberCounters {
     client::PendingCounter ingress_refused_;
     client::PendingCounter differences_;
     bool are_there_ = false;
+    Instant progress_due_{};
+    client::PendingCounter leader_;
+    client::PendingCounter applied_;
+    client::PendingCounter leader_commit_;
+    std::vector<Peer> peers_;
 };
 
 }  // namespace fulmar::cluster

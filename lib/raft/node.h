@@ -159,6 +159,8 @@ class Node {
     [[nodiscard]] const std::vector<MemberId>& votes() const { return votes_; }
     /// Applying is allowed up to here. Never falls.
     [[nodiscard]] std::int64_t commit() const { return commit_; }
+    /// Returns the commit position that a follower has heard from its leader. Its own log may end before it.
+    [[nodiscard]] std::int64_t leader_commit() const { return leader_commit_; }
     [[nodiscard]] std::int64_t log_end() const { return log_end_; }
     [[nodiscard]] std::int64_t durable() const { return durable_; }
     [[nodiscard]] const State& state() const { return state_; }
