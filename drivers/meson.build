@@ -6,6 +6,7 @@ if cli11_dep.found()
 endif
 if with_drivers
     subdir('packet_fault')
+    subdir('port_owner')
     subdir('packet_udp')
     subdir('packet_dpdk')
     subdir('driver_runtime')

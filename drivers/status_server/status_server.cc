@@ -1,5 +1,6 @@
 #include "drivers/status_server/status_server.h"
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <httplib.h>
@@ -8,6 +9,7 @@
 #include <utility>
 
 #include "config/channel_values.h"
+#include "drivers/port_owner/port_owner.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -37,6 +39,8 @@ class StatusServer::Core {
         : token_(options.token), open_path_(options.open_path), pages_(std::move(pages)) {
         server_.new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
         server_.set_payload_max_length(kRequestBytesMax);
+        // An open connection occupies a thread, so two browsers would otherwise keep a scrape waiting.
+        server_.set_keep_alive_max_count(1);
         server_.set_read_timeout(kPatienceSeconds);
         server_.set_write_timeout(kPatienceSeconds);
         // Two servers may not have one port, as each would get a part of the requests.
@@ -61,8 +65,12 @@ class StatusServer::Core {
                           : server_.bind_to_port(host, port) ? port
                                                              : -1;
         if (bound <= 0) {
+            const int error = errno;
+            const std::string owner =
+                error == EADDRINUSE ? port_owner("tcp", static_cast<std::uint16_t>(port)) : "";
             const std::string why =
-                errno != 0 ? std::generic_category().message(errno) : "the name has no address";
+                (error != 0 ? std::generic_category().message(error) : "the name has no address") +
+                (owner.empty() ? "" : " by " + owner);
             return fail(ErrorCode::kGeneric, "cannot listen at " + host + ":" + std::to_string(port) + ": " +
                                                  why + "; choose another address with --http HOST:PORT");
         }
@@ -96,7 +104,15 @@ class StatusServer::Core {
             page.text += "\n";
         }
         response.status = page.status;
-        response.set_content(page.text, page.type.c_str());
+        // The library would compress a plain body for a browser with Brotli's slowest setting, which takes
+        // seconds for a thousand streams. It sends a provider's bytes as they are.
+        const std::size_t length = page.text.size();
+        response.set_content_provider(length, page.type.c_str(),
+            [text = std::move(page.text)](std::size_t offset, std::size_t count, httplib::DataSink& sink) {
+                // A Range header may ask for bytes behind the end.
+                return offset < text.size() &&
+                       sink.write(text.data() + offset, std::min(count, text.size() - offset));
+            });
     }
 
     const std::string token_;
@@ -112,7 +128,8 @@ StatusServer::StatusServer(std::unique_ptr<Core> core) : core_(std::move(core)) 
 StatusServer::~StatusServer() = default;
 
 Result<std::unique_ptr<StatusServer>> StatusServer::start(const StatusServerOptions& options, Pages pages) {
-    const auto read = config::detail::host_port_value(options.address);
+    const bool is_port = options.address.find_first_not_of("0123456789") == std::string::npos;
+    const auto read = config::detail::host_port_value((is_port ? "127.0.0.1:" : "") + options.address);
     if (!read) {
         return fail(ErrorCode::kGeneric, "the address '" + options.address + "' " + read.error().message);
     }

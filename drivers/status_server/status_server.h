@@ -18,7 +18,7 @@ struct StatusPage {
 };
 
 struct StatusServerOptions {
-    std::string address;      ///< host:port; port 0: any that is free
+    std::string address;      ///< host:port, or a port on loopback. Port 0 is any that is free.
     std::string token;        ///< what readers have to send as `Authorization: Bearer TOKEN`; empty: nothing
     std::string open_path{};  ///< that of a page which everybody may read, as there is nothing in it
 };
