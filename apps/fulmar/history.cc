@@ -1,268 +1,64 @@
 // fulmar history: what clients asked a driver for, and what it told them. The file outlives a driver that
 // died.
-#include "layout/history.h"
+#include "apps/fulmar/history.h"
 
-#include <array>
 #include <fmt/core.h>
 #include <memory>
-#include <nlohmann/json.hpp>
 
-#include "apps/fulmar/command.h"
-#include "apps/watch/driver_view.h"
-#include "layout/commands.h"
-#include "layout/events.h"
-#include "layout/fulmar_commands.h"
+#include "apps/watch/history_cursor.h"
+#include "apps/watch/history_record.h"
 
 namespace fulmar::cli {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-struct HistoryOptions {
-    Common common;
-    std::uint64_t count = 100;
-    bool follow = false;
-};
-
-/// Its name, and its fields as JSON.
-struct Told {
-    const char* what = "";
-    Json fields;
-};
-
-template <class Message, class Fields>
-Told tell(const char* what, std::span<const std::byte> bytes, Fields&& fields) {
-    const auto message = Message::decode(bytes);
-    return {what, message ? fields(*message) : Json{{"bytes", bytes.size()}}};
-}
-
-Json of_add(const auto& command) {
-    return {{"client_id", command.client_id}, {"id", command.correlation_id},
-        {"stream_id", command.stream_id}, {"channel", command.channel}};
-}
-Json of_remove(const auto& command) {
-    return {{"client_id", command.client_id}, {"id", command.registration_id}};
-}
-Json of_destination(const layout::DestinationCommand& command) {
-    return {{"client_id", command.client_id}, {"id", command.registration_id}, {"channel", command.channel}};
-}
-Json of_counter(const auto& command) {
-    return {{"client_id", command.client_id}, {"id", command.correlation_id}, {"type_id", command.type_id},
-        {"label", command.label}};
-}
-
-Told tell_command(layout::CommandType type, std::span<const std::byte> bytes) {
-    using namespace layout;
-    const auto of_client = [](const auto& command) { return Json{{"client_id", command.client_id}}; };
-    switch (type) {
-        case CommandType::kAddPublication:
-            return tell<AddPublication>("add publication", bytes, of_add<AddPublication>);
-        case CommandType::kAddExclusivePublication:
-            return tell<AddPublication>("add exclusive publication", bytes, of_add<AddPublication>);
-        case CommandType::kAddSubscription:
-            return tell<AddSubscription>("add subscription", bytes, of_add<AddSubscription>);
-        case CommandType::kRemovePublication:
-            return tell<RemovePublication>("remove publication", bytes, of_remove<RemovePublication>);
-        case CommandType::kRemoveSubscription:
-            return tell<RemoveResource>("remove subscription", bytes, of_remove<RemoveResource>);
-        case CommandType::kRemoveCounter:
-            return tell<RemoveResource>("remove counter", bytes, of_remove<RemoveResource>);
-        case CommandType::kAddDestination:
-            return tell<DestinationCommand>("add destination", bytes, of_destination);
-        case CommandType::kRemoveDestination:
-            return tell<DestinationCommand>("remove destination", bytes, of_destination);
-        case CommandType::kAddReceiveDestination:
-            return tell<DestinationCommand>("add receive destination", bytes, of_destination);
-        case CommandType::kRemoveReceiveDestination:
-            return tell<DestinationCommand>("remove receive destination", bytes, of_destination);
-        case CommandType::kRemoveDestinationById:
-            return tell<RemoveDestinationById>("remove destination", bytes, [](const auto& command) {
-                return Json{{"client_id", command.client_id}, {"id", command.resource_registration_id},
-                    {"destination_id", command.destination_registration_id}};
-            });
-        case CommandType::kAddCounter: return tell<AddCounter>("add counter", bytes, of_counter<AddCounter>);
-        case CommandType::kAddStaticCounter:
-            return tell<AddStaticCounter>("add static counter", bytes, of_counter<AddStaticCounter>);
-        case CommandType::kRejectImage:
-            return tell<RejectImage>("reject image", bytes, [](const auto& command) {
-                return Json{{"client_id", command.client_id}, {"id", command.image_correlation_id},
-                    {"reason", command.reason}};
-            });
-        case CommandType::kGetNextAvailableSessionId:
-            return tell<GetNextAvailableSessionId>("get session id", bytes, [](const auto& command) {
-                return Json{{"client_id", command.client_id}, {"id", command.correlation_id},
-                    {"stream_id", command.stream_id}};
-            });
-        case CommandType::kClientKeepalive: return tell<ClientCommand>("keepalive", bytes, of_client);
-        case CommandType::kClientClose: return tell<ClientCommand>("close client", bytes, of_client);
-        case CommandType::kTerminateDriver: return tell<TerminateDriver>("end driver", bytes, of_client);
-    }
-    return {"unknown command", {{"type", static_cast<std::int32_t>(type)}, {"bytes", bytes.size()}}};
-}
-
-Told tell_event(layout::EventType type, std::span<const std::byte> bytes) {
-    using namespace layout;
-    const auto of_publication = [](const PublicationReady& event) {
-        return Json{{"id", event.correlation_id}, {"registration_id", event.registration_id},
-            {"session_id", event.session_id}, {"stream_id", event.stream_id}};
-    };
-    const auto of_counter_event = [](const CounterEvent& event) {
-        return Json{{"id", event.correlation_id}, {"counter_id", event.counter_id}};
-    };
-    switch (type) {
-        case EventType::kError:
-            return tell<ErrorEvent>("refused", bytes, [](const auto& event) {
-                return Json{{"id", event.offending_correlation_id}, {"code", event.error_code},
-                    {"error", event.message}};
-            });
-        case EventType::kAvailableImage:
-            return tell<AvailableImage>("image available", bytes, [](const auto& event) {
-                return Json{{"id", event.image_correlation_id},
-                    {"subscription_id", event.subscription_registration_id}, {"session_id", event.session_id},
-                    {"stream_id", event.stream_id}, {"source", event.source_identity}};
-            });
-        case EventType::kUnavailableImage:
-            return tell<UnavailableImage>("image gone", bytes, [](const auto& event) {
-                return Json{{"id", event.image_correlation_id},
-                    {"subscription_id", event.subscription_registration_id}, {"stream_id", event.stream_id},
-                    {"channel", event.channel}};
-            });
-        case EventType::kPublicationReady:
-            return tell<PublicationReady>("publication ready", bytes, of_publication);
-        case EventType::kExclusivePublicationReady:
-            return tell<PublicationReady>("exclusive publication ready", bytes, of_publication);
-        case EventType::kSubscriptionReady:
-            return tell<SubscriptionReady>("subscription ready", bytes, [](const auto& event) {
-                return Json{{"id", event.correlation_id}};
-            });
-        case EventType::kOperationSuccess:
-            return tell<OperationSuccess>("done", bytes, [](const auto& event) {
-                return Json{{"id", event.correlation_id}};
-            });
-        case EventType::kCounterReady: return tell<CounterEvent>("counter ready", bytes, of_counter_event);
-        case EventType::kStaticCounter:
-            return tell<CounterEvent>("static counter ready", bytes, of_counter_event);
-        case EventType::kUnavailableCounter:
-            return tell<CounterEvent>("counter gone", bytes, of_counter_event);
-        case EventType::kClientTimeout:
-            return tell<ClientTimeout>("client timed out", bytes, [](const auto& event) {
-                return Json{{"client_id", event.client_id}};
-            });
-        case EventType::kPublicationError:
-            return tell<PublicationError>("publication rejected", bytes, [](const auto& event) {
-                return Json{{"id", event.registration_id}, {"session_id", event.session_id},
-                    {"stream_id", event.stream_id}, {"error", event.message}};
-            });
-        case EventType::kNextAvailableSessionId:
-            return tell<NextAvailableSessionId>("session id", bytes, [](const auto& event) {
-                return Json{{"id", event.correlation_id}, {"session_id", event.session_id}};
-            });
-    }
-    return {"unknown event", {{"type", static_cast<std::int32_t>(type)}, {"bytes", bytes.size()}}};
-}
-
-void show(const Common& common, const layout::HistoryEntry& entry) {
-    constexpr std::int32_t kFirstEvent = 0x0f01;
-    const auto set_fault = static_cast<std::int32_t>(layout::FulmarCommandType::kSetFault);
-    const bool is_event = entry.type >= kFirstEvent && entry.type != set_fault;
-    Told told;
-    if (entry.type == set_fault) {
-        told = tell<layout::SetFault>("set fault", entry.message(), [](const auto& command) {
-            return Json{{"client_id", command.client_id}, {"port", command.port}, {"spec", command.spec}};
-        });
-    } else if (is_event) {
-        told = tell_event(static_cast<layout::EventType>(entry.type), entry.message());
-    } else {
-        told = tell_command(static_cast<layout::CommandType>(entry.type), entry.message());
-    }
+void show(const Common& common, const watch::HistoryRecord& record) {
     if (common.json) {
-        Json line{{"number", entry.number}, {"time_ns", entry.epoch_ns},
-            {"by", is_event ? "driver" : "client"}, {"what", told.what}};
-        line.update(told.fields);
+        nlohmann::ordered_json line{{"number", record.number}, {"time_ns", record.epoch_ns},
+            {"by", record.is_event ? "driver" : "client"}, {"what", record.what}};
+        line.update(record.fields);
         print_json(line);
         return;
     }
     constexpr std::int64_t kMillisecond = 1'000'000;
-    std::string text;
-    for (const auto& [name, value] : told.fields.items()) {
-        // JSON escapes the line breaks of users' texts, so that an entry stays one line.
-        text += " " + name + "=" + value.dump(-1, ' ', false, Json::error_handler_t::replace);
-    }
-    fmt::print(
-        "{} {} {}{}\n", time_text(entry.epoch_ns / kMillisecond), is_event ? "<" : ">", told.what, text);
+    fmt::print("{} {} {}{}\n", time_text(record.epoch_ns / kMillisecond), record.is_event ? "<" : ">",
+        record.what, watch::fields_text(record));
 }
 
-/// One driver's history, and how much of it was shown.
-struct Shown {
-    std::unique_ptr<port::Mapping> file;
-    std::uint64_t next = 1;
-};
-
-Result<std::unique_ptr<port::Mapping>> open_history(const std::string& dir) {
-    FULMAR_TRY(file, watch::open_file(dir, layout::kHistoryFileName));
-    if (!layout::HistoryReader(file->bytes()).is_history()) {
-        return fail(ErrorCode::kGeneric,
-            dir + "/" + std::string(layout::kHistoryFileName) + " is no history of a driver");
-    }
-    return file;
-}
-
-void show_new(const Common& common, Shown& shown) {
-    const layout::HistoryReader reader(shown.file->bytes());
-    const std::uint64_t newest = reader.newest();
-    const std::uint64_t oldest = reader.oldest(newest);
-    if (shown.next < oldest) {
-        fmt::print(stderr, "fulmar history: {} entries were overwritten before they were read\n",
-            oldest - shown.next);
-        shown.next = oldest;
-    }
-    layout::HistoryEntry entry;
-    for (; shown.next <= newest; ++shown.next) {
-        if (reader.read(shown.next, entry)) {
-            show(common, entry);
-        }
-    }
-}
-
-bool is_of_one_driver(const port::Mapping& a, const port::Mapping& b) {
-    const layout::HistoryReader first(a.bytes());
-    const layout::HistoryReader second(b.bytes());
-    return first.newest() > 0 && second.newest() > 0 && first.began_ns() == second.began_ns();
+void show_new(const Common& common, watch::HistoryCursor& cursor) {
+    cursor.read([&common](const watch::HistoryRecord& record) { show(common, record); },
+        [](std::uint64_t missed) {
+            fmt::print(stderr, "fulmar history: {} entries were overwritten before they were read\n", missed);
+        });
+    std::fflush(stdout);
 }
 
 /// Shows what came since, and goes on with the next driver's history once that has an entry.
-void follow(const Common& common, Shown& shown) {
-    auto file = open_history(common.dir);  // A driver that starts has none for a moment.
-    show_new(common, shown);
-    const bool has_entries = file && layout::HistoryReader((*file)->bytes()).newest() > 0;
-    if (has_entries && !is_of_one_driver(*shown.file, **file)) {
-        shown = {.file = std::move(*file)};
-        show_new(common, shown);
+void follow(const Common& common, watch::HistoryCursor& cursor) {
+    auto current = watch::HistoryCursor::open(common.dir);  // A driver that starts has none for a moment.
+    show_new(common, cursor);
+    if (current && current->replaces(cursor)) {
+        cursor = std::move(*current);
+        show_new(common, cursor);
     }
 }
 
-int show_history(const HistoryOptions& options) {
-    auto file = open_history(options.common.dir);
-    if (!file) {
-        return report("history", file.error());
+}  // namespace
+
+int show_history(std::string_view verb, const HistoryOptions& options) {
+    auto cursor = watch::HistoryCursor::open(options.common.dir, options.count);
+    if (!cursor) {
+        return report(verb, cursor.error());
     }
-    const std::uint64_t newest = layout::HistoryReader((*file)->bytes()).newest();
-    const std::uint64_t kept = layout::HistoryReader((*file)->bytes()).oldest(newest);
-    Shown shown{
-        .file = std::move(*file), .next = std::max(kept, newest - std::min(newest, options.count) + 1)};
-    show_new(options.common, shown);
+    show_new(options.common, *cursor);
     if (options.follow) {
         constexpr double kLook_s = 0.1;
         for (watch_signals(); wait_seconds(kLook_s);) {
-            std::fflush(stdout);
-            follow(options.common, shown);
+            follow(options.common, *cursor);
         }
     }
     return kExitPass;
 }
-
-}  // namespace
 
 Run add_history(CLI::App& app) {
     auto options = std::make_shared<HistoryOptions>();
@@ -272,7 +68,7 @@ Run add_history(CLI::App& app) {
     verb->add_option("--count", options->count, "so many of the last entries; a driver keeps about 1000")
         ->capture_default_str();
     verb->add_flag("-f,--follow", options->follow, "show what happens from now on, too, until a signal");
-    return [options] { return show_history(*options); };
+    return [options] { return show_history("history", *options); };
 }
 
 }  // namespace fulmar::cli

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/history.h"
 #include "apps/watch/driver_view.h"
 #include "base/position.h"
 #include "layout/log_buffer.h"
@@ -23,6 +24,7 @@ namespace field = wire::field;
 
 struct LogOptions {
     Common common;
+    bool events = false;
     std::vector<std::string> files;
     std::size_t frames = 0;
 };
@@ -162,6 +164,9 @@ Status show(const LogOptions& options, const std::string& path) {
 }
 
 int run(const LogOptions& options) {
+    if (options.events) {
+        return show_history("log", {.common = options.common, .count = UINT64_MAX});
+    }
     const bool given = !options.files.empty();
     if (!given) {
         if (const auto driver = watch::DriverView::open(options.common.dir); !driver) {
@@ -189,6 +194,9 @@ Run add_log(CLI::App& app) {
     add_common(*verb, options->common);
     verb->add_option("--frames", options->frames, "the last so many frames of the newest term");
     verb->add_option("FILE", options->files, "these logs instead of the driver's; needed with a --log-dir");
+    verb->add_flag(
+            "--events", options->events, "print the driver's event log instead, as `fulmar history` does")
+        ->excludes("--frames", "FILE");
     return [options] { return run(*options); };
 }
 

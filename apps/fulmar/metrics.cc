@@ -5,6 +5,7 @@
 
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
+#include "apps/watch/monitor.h"
 #include "apps/watch/status_pages.h"
 
 namespace fulmar::cli {
@@ -34,7 +35,8 @@ int run(MetricsOptions& options) {
     if (!driver) {
         return report("metrics", driver.error());
     }
-    fmt::print("{}", watch::metrics_text(options.dir));
+    watch::Monitor monitor(options.dir);
+    fmt::print("{}", watch::metrics_text(monitor));
     return kExitPass;
 }
 
@@ -45,7 +47,8 @@ Run add_metrics(CLI::App& app) {
     auto* verb = app.add_subcommand("metrics", "counters of a driver, as Prometheus reads them");
     add_dir(*verb, options->dir);
     auto* http = verb->add_option("--http", options->http.address,
-        "answers at this host:port until interrupted, such as 127.0.0.1:9464: a page at /, /metrics, /api/streams, /healthz, /readyz");
+        "serve the live page, /metrics, /api/overview, /healthz and /readyz at this host:port until "
+        "interrupted; a port alone, such as 9464, listens on loopback");
     verb->add_option("--token-file", options->http.token_file,
             "file with the word that readers have to send as `Authorization: Bearer TOKEN`")
         ->needs(http);

@@ -7,6 +7,8 @@
 
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
+#include "metrics/families.h"
+#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -27,6 +29,18 @@ bool wanted(const StatOptions& options, const observe::CounterView& counter) {
            (options.match.empty() || counter.label.find(options.match) != std::string_view::npos);
 }
 
+/// Returns the value of a size or a duration with its unit, in brackets. Other counters have no unit.
+std::string unit_note(const observe::CounterView& counter) {
+    const metrics::Family& family = metrics::family_of(counter.type_id, counter.key);
+    if (family.name.ends_with("_bytes") || family.name.ends_with("_bytes_total")) {
+        return "  [" + metrics::size_text(static_cast<double>(counter.value)) + "]";
+    }
+    if (family.name.ends_with("_seconds") && !family.name.ends_with("_timestamp_seconds")) {
+        return "  [" + metrics::duration_text(nanoseconds(counter.value)) + "]";
+    }
+    return "";
+}
+
 void print_once(const StatOptions& options, const watch::DriverView& driver) {
     driver.counters().for_each([&options](const observe::CounterView& counter) {
         if (!wanted(options, counter)) {
@@ -38,7 +52,8 @@ void print_once(const StatOptions& options, const watch::DriverView& driver) {
                 {"owner_id", counter.owner_id}, {"label", counter.label}};
             print_json(line);
         } else {
-            fmt::print("{:>5} {:>22}  {}\n", counter.id, counter.value, counter.label);
+            fmt::print("{:>5} {:>22}  {}{}\n", counter.id, counter.value, counter.label,
+                counter.value > 0 ? unit_note(counter) : "");
         }
     });
     std::fflush(stdout);

@@ -1,86 +1,95 @@
 #include "apps/watch/lone_subscriptions.h"
 
-#include <algorithm>
-#include <iterator>
-#include <map>
-#include <string>
+#include <set>
 
+#include "apps/watch/history_record.h"
+#include "cluster_member/member_counters.h"
 #include "layout/commands.h"
 #include "layout/events.h"
+#include "metrics/counter_fields.h"
 
 namespace fulmar::watch {
 namespace {
 
-struct Known {
-    std::int64_t client = 0;
-    metrics::StreamRow row;
-};
-using Subscriptions = std::map<std::int64_t, Known>;  // by registration
-
-void add(Subscriptions& known, const layout::HistoryEntry& entry) {
-    const auto command = layout::AddSubscription::decode(entry.message());
-    // A spy may wait for a publication that never comes, and that is no fault.
-    if (command && entry.is_whole() && !command->channel.starts_with("aeron-spy:")) {
-        known[command->correlation_id] = {.client = command->client_id,
-            .row = {.is_receiving = true,
-                .channel = std::string(command->channel),
-                .stream = command->stream_id,
-                .matter = "nobody publishes to it"}};
-    }
-}
-
-void forget_client(Subscriptions& known, std::int64_t client) {
-    std::erase_if(known, [client](const auto& each) { return each.second.client == client; });
+/// Returns the part of a channel that its publisher and its subscribers must agree on.
+std::string meeting_point(std::string_view channel) {
+    const std::string_view endpoint = metrics::label_field(channel, "endpoint=", "|");
+    return std::string(endpoint.empty() ? channel : endpoint);
 }
 
 }  // namespace
 
-std::vector<metrics::StreamRow> lone_subscriptions(
-    const layout::HistoryReader& history, const std::set<std::int64_t>& reading) {
-    Subscriptions known;
-    layout::HistoryEntry entry;
-    const std::uint64_t newest = history.newest();
-    for (std::uint64_t number = history.oldest(newest); number <= newest; ++number) {
-        if (!history.read(number, entry)) {
-            continue;
+void LoneSubscriptions::apply(const HistoryRecord& record) {
+    using layout::CommandType;
+    using layout::EventType;
+    const auto id = record.fields.value("id", std::int64_t{-1});
+    const auto client = record.fields.value("client_id", std::int64_t{-1});
+    if (record.is(CommandType::kAddSubscription)) {
+        const std::string channel = record.fields.value("channel", "");
+        // A spy may wait for a publication that never comes, and that is no fault.
+        if (!channel.empty() && !channel.starts_with("aeron-spy:")) {
+            known_[id] = {client, record.fields.value("stream_id", 0), channel};
         }
-        if (entry.type == static_cast<std::int32_t>(layout::CommandType::kAddSubscription)) {
-            add(known, entry);
-        } else if (entry.type == static_cast<std::int32_t>(layout::CommandType::kRemoveSubscription)) {
-            if (const auto command = layout::RemoveResource::decode(entry.message())) {
-                known.erase(command->registration_id);
-            }
-        } else if (entry.type == static_cast<std::int32_t>(layout::EventType::kError)) {
-            if (const auto event = layout::ErrorEvent::decode(entry.message())) {
-                known.erase(event->offending_correlation_id);
-            }
-        } else if (entry.type == static_cast<std::int32_t>(layout::CommandType::kClientClose)) {
-            if (const auto command = layout::ClientCommand::decode(entry.message())) {
-                forget_client(known, command->client_id);
-            }
-        } else if (entry.type == static_cast<std::int32_t>(layout::EventType::kClientTimeout)) {
-            if (const auto event = layout::ClientTimeout::decode(entry.message())) {
-                forget_client(known, event->client_id);
-            }
-        }
+    } else if (record.is(CommandType::kRemoveSubscription) || record.is(EventType::kError)) {
+        known_.erase(id);
+    } else if (record.is(CommandType::kClientClose) || record.is(EventType::kClientTimeout)) {
+        std::erase_if(known_, [client](const auto& each) { return each.second.client == client; });
     }
-    std::vector<metrics::StreamRow> lone;
-    for (auto& [registration, each] : known) {
-        if (!reading.contains(registration)) {
-            lone.push_back(std::move(each.row));
-        }
-    }
-    return lone;
 }
 
-void add_lone(std::vector<metrics::StreamRow>& rows, std::vector<metrics::StreamRow> lone) {
-    for (metrics::StreamRow& row : rows) {
-        const auto other = std::ranges::find(lone, row.channel, &metrics::StreamRow::channel);
-        if (!row.is_receiving && row.matter == metrics::kNoSubscriber && other != lone.end()) {
-            row.matter += ", but to stream " + std::to_string(other->stream) + " of this channel";
+void LoneSubscriptions::read_history(const std::string& dir) {
+    if (!history_) {
+        auto opened = HistoryCursor::open(dir);
+        if (!opened) {
+            return;  // Aeron's own drivers keep no history.
+        }
+        history_ = std::move(*opened);
+    }
+    // Entries that were missed may have removed any of the known subscriptions.
+    history_->read(
+        [this](const HistoryRecord& record) { apply(record); }, [this](std::uint64_t) { known_.clear(); });
+}
+
+void LoneSubscriptions::add_to(
+    std::vector<metrics::StreamRow>& rows, const std::string& dir, const metrics::Look& look) {
+    read_history(dir);
+    std::set<std::int64_t> reading;
+    // A member keeps several streams that are silent while all is well. Its own row tells its troubles.
+    std::set<std::string> members;
+    for (const observe::CounterView& counter : look.counters()) {
+        if (counter.type_id == layout::counter_type::kSubscriberPosition) {
+            reading.insert(counter.registration_id);
+        } else if (counter.type_id == cluster::counter_type::kNodeRole) {
+            members.insert(look.name_of(counter.owner_id));
         }
     }
-    rows.insert(rows.end(), std::make_move_iterator(lone.begin()), std::make_move_iterator(lone.end()));
+    std::erase_if(rows, [&members](const metrics::StreamRow& row) {
+        return row.severity == metrics::Severity::kNotice && row.channel.starts_with("aeron:ipc") &&
+               members.contains(row.clients.front());
+    });
+    std::map<std::string, std::int32_t> awaited;
+    for (const auto& [registration, each] : known_) {
+        if (!reading.contains(registration) && !members.contains(look.name_of(each.client))) {
+            awaited.emplace(meeting_point(each.channel), each.stream);
+            rows.push_back({.is_receiving = true,
+                .channel = each.channel,
+                .stream = each.stream,
+                .clients = {look.name_of(each.client)},
+                .severity = metrics::Severity::kNotice,
+                .matter = "nobody publishes to it"});
+        }
+    }
+    for (metrics::StreamRow& row : rows) {
+        const auto other =
+            row.matter == metrics::kNoSubscriber ? awaited.find(meeting_point(row.channel)) : awaited.end();
+        if (other != awaited.end() && other->second != row.stream) {
+            row.matter += ", but to stream " + std::to_string(other->second) + " of this channel";
+            // Unrelated programs share IPC, so only a shared network address suggests a mistake.
+            if (!row.channel.starts_with("aeron:ipc")) {
+                row.severity = metrics::Severity::kWarning;
+            }
+        }
+    }
 }
 
 }  // namespace fulmar::watch

@@ -1,7 +1,14 @@
 # What programs show of a driver by the files that it shares with its clients.
 watch_deps = [client_runtime_dep, client_dep, config_dep, layout_dep, memory_map_dep, metrics_dep, ring_dep, secret_file_dep, status_server_dep,
     fmt_dep, json_dep]
-watch_lib = static_library('fulmar_watch', 'driver_view.cc', 'lone_subscriptions.cc', 'status_pages.cc', 'stream_looks.cc', 'watch_page.cc',
+watch_page = custom_target('watch_page', output: 'watch_page.cc',
+    input: ['page/index.html', 'page/style.css', 'page/text.js', 'page/timeline.js', 'page/charts.js', 'page/tables.js', 'page/main.js'],
+    command: [find_program('python3'), files('page/embed.py'), '@OUTPUT@', '@INPUT@'])
+# The page is a library of its own, so that a change of it compiles nothing else.
+watch_page_lib = static_library('fulmar_watch_page', watch_page, include_directories: root_inc, override_options: ['unity=off'])
+watch_lib = static_library('fulmar_watch',
+    'driver_view.cc', 'history_cursor.cc', 'history_record.cc', 'lone_subscriptions.cc', 'monitor.cc', 'overview.cc', 'status_pages.cc',
+    link_with: watch_page_lib,
     include_directories: [lib_inc, root_inc],
     dependencies: watch_deps,
     override_options: ['optimization=1'])

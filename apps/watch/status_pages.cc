@@ -6,11 +6,12 @@
 #include <utility>
 
 #include "apps/watch/driver_view.h"
-#include "apps/watch/stream_looks.h"
+#include "apps/watch/monitor.h"
 #include "apps/watch/watch_page.h"
 #include "base/text_encoding.h"
 #include "drivers/secret_file/secret_file.h"
 #include "metrics/exposition.h"
+#include "metrics/units.h"
 
 namespace fulmar::watch {
 namespace {
@@ -24,6 +25,13 @@ constexpr std::string_view kTextFormat = "text/plain; version=0.0.4; charset=utf
 constexpr Family kUp{"fulmar_up", "1 while the driver lives."};
 constexpr Family kHeartbeatAge{
     "fulmar_heartbeat_age_seconds", "Time since the driver last showed life; -1 after it has shut down."};
+constexpr Family kStreamBacklog{
+    "fulmar_stream_backlog_bytes", "Data that is not sent yet, or that the slowest subscriber has not read."};
+constexpr Family kStreamDelay{
+    "fulmar_stream_queueing_delay_seconds", "Time for which a stream's backlog was seen to wait."};
+constexpr Family kMemberLag{"fulmar_cluster_member_lag_bytes", "Committed log that a member lacks."};
+constexpr Family kMemberDelay{"fulmar_cluster_member_lag_seconds",
+    "Time for which a member was seen to lack a part of the committed log."};
 
 StatusPage readiness_of(const std::string& dir, const WhyNotReady& why_not_ready) {
     const auto driver = DriverView::open(dir);
@@ -42,17 +50,37 @@ StatusPage readiness_of(const std::string& dir, const WhyNotReady& why_not_ready
     return {.text = "ready\n"};
 }
 
-StatusPage streams_of(StreamLooks& looks) {
-    const auto rows = looks.look();
-    if (!rows) {
-        return {.status = 503, .text = rows.error().message + "\n"};
+/// Answers with one list of the overview, or with all of it if `list` is null.
+StatusPage api_page(Monitor& monitor, const char* list) {
+    const auto overview = monitor.look();
+    if (!overview) {
+        return {.status = 503, .text = overview.error().message + "\n"};
     }
-    nlohmann::ordered_json streams = nlohmann::ordered_json::array();
-    for (const metrics::StreamRow& row : *rows) {
-        streams.push_back(to_json(row));
-    }
+    const nlohmann::ordered_json all = to_json(**overview);
     return {.type = "application/json",
-        .text = streams.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)};
+        .text = (list == nullptr ? all : all[list])
+                    .dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)};
+}
+
+/// Adds the figures that no single counter has.
+void add_backlogs(Exposition& exposition, const Overview& overview) {
+    const auto label = &Exposition::label;
+    for (const metrics::StreamRow& row : overview.streams) {
+        const std::string labels = label("channel", row.channel) + "," +
+                                   label("stream", std::to_string(row.stream)) + "," +
+                                   label("session", std::to_string(row.session)) + "," +
+                                   label("direction", row.is_receiving ? "in" : "out");
+        exposition.add(kStreamBacklog, static_cast<double>(row.backlog), labels);
+        exposition.add(kStreamDelay, metrics::in_seconds(row.delay), labels);
+    }
+    for (const metrics::MemberRow& row : overview.members) {
+        if (row.member && row.position) {
+            const std::string labels = label("cluster", std::to_string(row.cluster)) + "," +
+                                       label("member", std::to_string(*row.member));
+            exposition.add(kMemberLag, static_cast<double>(row.lag), labels);
+            exposition.add(kMemberDelay, metrics::in_seconds(row.delay), labels);
+        }
+    }
 }
 
 }  // namespace
@@ -60,8 +88,8 @@ StatusPage streams_of(StreamLooks& looks) {
 void add_settings(config::SettingTable& table, HttpOptions& options) {
     table
         .add({"http"}, options.address, config::Text{},
-            "Show what it counts at this host:port, such as 127.0.0.1:9464: a page at /, /metrics, "
-            "/api/streams, /healthz, /readyz")
+            "Serve the live page, /metrics, /api/overview, /healthz and /readyz at this host:port. A port "
+            "alone, such as 9464, listens on loopback")
         .defaults_to("nowhere");
     table
         .add({"http-token-file"}, options.token_file, config::Text{},
@@ -90,15 +118,18 @@ Status read_token(HttpOptions& options) {
 }
 
 /// Opens the driver's files for each answer, since a driver that restarts makes new ones.
-std::string metrics_text(const std::string& dir) {
+std::string metrics_text(Monitor& monitor) {
     Exposition exposition;
-    const auto driver = DriverView::open(dir);
+    const auto driver = DriverView::open(monitor.dir());
     const std::int64_t age = driver ? driver->heartbeat_age_ms() : -1;
     exposition.add(kUp, age >= 0 && age <= kDriverSilenceMax ? 1 : 0);
     if (driver) {
         exposition.add(kHeartbeatAge, age < 0 ? -1 : static_cast<double>(age) / 1e3);
         driver->counters().for_each(
             [&exposition](const observe::CounterView& counter) { exposition.add(counter); });
+    }
+    if (const auto overview = monitor.look()) {
+        add_backlogs(exposition, **overview);
     }
     return exposition.text();
 }
@@ -108,15 +139,20 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
     if (options.address.empty()) {
         return std::unique_ptr<drivers::StatusServer>();
     }
-    const auto looks = std::make_shared<StreamLooks>(dir);
-    const drivers::StatusServer::Pages pages{
+    const auto monitor = std::make_shared<Monitor>(dir);
+    drivers::StatusServer::Pages pages{
         {"/",
             [] { return StatusPage{.type = "text/html; charset=utf-8", .text = std::string(watch_page())}; }},
-        {"/api/streams", [looks] { return streams_of(*looks); }},
+        {"/api/overview", [monitor] { return api_page(*monitor, nullptr); }},
         {"/metrics",
-            [dir] { return StatusPage{.type = std::string(kTextFormat), .text = metrics_text(dir)}; }},
+            [monitor] {
+                return StatusPage{.type = std::string(kTextFormat), .text = metrics_text(*monitor)};
+            }},
         {"/healthz", [] { return StatusPage{.text = "alive\n"}; }},
         {"/readyz", [dir, why = std::move(why_not_ready)] { return readiness_of(dir, why); }}};
+    for (const char* list : kOverviewLists) {
+        pages[std::string("/api/") + list] = [monitor, list] { return api_page(*monitor, list); };
+    }
     FULMAR_TRY(server, drivers::StatusServer::start(
                            {.address = options.address, .token = options.token, .open_path = "/"}, pages));
     std::printf("http://%s/ has a page, http://%s/metrics what Prometheus reads\n", server->address().c_str(),

@@ -13,6 +13,8 @@
 
 namespace fulmar::watch {
 
+class Monitor;
+
 struct HttpOptions {
     std::string address;     ///< host:port; empty: nobody listens
     std::string token_file;  ///< it has the word that readers must send; empty: they need none
@@ -36,6 +38,6 @@ using WhyNotReady = std::function<std::string()>;
     const HttpOptions& options, const std::string& dir, WhyNotReady why_not_ready = {});
 
 /// The answer to `/metrics`.
-[[nodiscard]] std::string metrics_text(const std::string& dir);
+[[nodiscard]] std::string metrics_text(Monitor& monitor);
 
 }  // namespace fulmar::watch

@@ -1,11 +1,11 @@
-/// The page that `fulmar metrics` serves to people: a driver's streams, second by second.
+/// The live page that is served at `/`. The build makes it from the files in `page/`.
 #pragma once
 
 #include <string_view>
 
 namespace fulmar::watch {
 
-/// One document without anything from elsewhere. It reads /api/streams; names in there stay text.
+/// Returns one document that loads nothing but `/api/overview`.
 [[nodiscard]] std::string_view watch_page();
 
 }  // namespace fulmar::watch

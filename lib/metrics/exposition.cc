@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "layout/stream_counters.h"
+#include "metrics/counter_fields.h"
 
 namespace fulmar::metrics {
 namespace {
@@ -42,16 +43,6 @@ std::string number(double value) {
     return {text.begin(), end.ptr};
 }
 
-/// The word that follows a mark.
-std::string_view word_behind(std::string_view text, std::string_view mark) {
-    const std::size_t at = text.find(mark);
-    if (at == std::string_view::npos) {
-        return "";
-    }
-    const std::string_view rest = text.substr(at + mark.size());
-    return rest.substr(0, rest.find(' '));
-}
-
 std::string first_number(std::span<const std::byte> key) {
     return key.size() < sizeof(std::int64_t) ? ""
                                              : std::to_string(base::load_le<std::int64_t>(key.data(), 0));
@@ -79,15 +70,18 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
         case Family::By::kNothing: return family.agent.empty() ? "" : label("agent", family.agent);
         case Family::By::kStream: return stream_labels(counter);
         case Family::By::kPort: return label("port", port_of(counter.label));
-        case Family::By::kArchive: return label("archive", word_behind(counter.label, "archiveId="));
+        case Family::By::kArchive: return label("archive", label_field(counter.label, "archiveId="));
         case Family::By::kRecording:
             return label("recording", first_number(counter.key)) + "," +
-                   label("archive", word_behind(counter.label, "archiveId="));
-        case Family::By::kCluster: return label("cluster", word_behind(counter.label, "clusterId="));
-        case Family::By::kProcess: return label("name", word_behind(counter.label, ": "));
+                   label("archive", label_field(counter.label, "archiveId="));
+        case Family::By::kCluster: return label("cluster", label_field(counter.label, "clusterId="));
+        case Family::By::kMember:
+            return label("cluster", label_field(counter.label, "clusterId=")) + "," +
+                   label("member", label_field(counter.label, "memberId="));
+        case Family::By::kProcess: return label("name", label_field(counter.label, ": "));
         case Family::By::kClient:
             return label("client", first_number(counter.key)) + "," +
-                   label("name", word_behind(counter.label, "name="));
+                   label("name", label_field(counter.label, "name="));
         case Family::By::kChannel: return label("channel", layout::channel_in_key(counter.key, 0));
         case Family::By::kCounter: break;
     }
@@ -124,6 +118,9 @@ void Exposition::add(const observe::CounterView& counter) {
 
 void Exposition::add(const Family& family, double value, std::string labels) {
     Samples& samples = families_[family.name];
+    if (samples.labels.contains(labels)) {
+        return;
+    }
     samples.family = &family;
     samples.lines += family.name;
     samples.lines += labels.empty() ? "" : "{" + labels + "}";

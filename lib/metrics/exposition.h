@@ -18,7 +18,8 @@ namespace fulmar::metrics {
 class Exposition {
   public:
     void add(const observe::CounterView& counter);
-    /// One that no counter has.  labels: empty, or as label() makes them, joined by commas
+    /// Adds a sample that no counter has, unless the family has one with these labels already.
+    /// `labels` is empty, or has results of label() with commas between them.
     void add(const Family& family, double value, std::string labels = {});
     /// `name="value"`, with what has a meaning in the format escaped. Bytes that are no UTF-8 become `?`.
     [[nodiscard]] static std::string label(std::string_view name, std::string_view value);

@@ -20,6 +20,7 @@ struct Family {
         kArchive,
         kRecording,
         kCluster,
+        kMember,
         kProcess,
         kClient,
         kChannel,

@@ -1,5 +1,5 @@
-/// How each stream of a driver does, from two looks at its counters: how fast it is, how much waits, and what
-/// is the matter with it, in words.
+/// Judges each stream of a driver from successive looks at its counters: how fast it is, how much of it waits
+/// and for whom, and what is the matter with it.
 /// threads: one owner.
 #pragma once
 
@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "fulmar/time.h"
-#include "observe/counters.h"
+#include "metrics/look.h"
+#include "metrics/severity.h"
+#include "metrics/trail.h"
 
 namespace fulmar::metrics {
 
@@ -23,52 +25,60 @@ struct StreamRow {
     std::string channel;
     std::int32_t stream = 0;
     std::int32_t session = 0;
+    std::vector<std::string> clients;  ///< the names of its publisher, or of its subscribers
     double bytes_per_s = 0;
     /// Data that the sender has not sent yet, or that the slowest subscriber has not read.  units: bytes
     std::int64_t backlog = 0;
+    Duration delay{};  ///< Data has stayed in the backlog for at least this long.
+    /// The backlog of this look is gone when the counter with this id has reached `backlog_end`.
+    std::int32_t backlog_counter = -1;
+    std::int64_t backlog_end = 0;
     double losses_per_s = 0;  ///< requests for lost data
-    std::string matter;       ///< empty: nothing
+    std::string waits_for;    ///< Who holds the stream up. It is empty if nobody does.
+    Severity severity = Severity::kNone;
+    std::string matter;
 };
+
+/// Puts the most severe rows first, and among them those whose matter is rare.
+void sort_by_urgency(std::vector<StreamRow>& rows);
 
 class StreamWatch {
   public:
-    /// Begins a look at all counters.
-    void begin(Instant now);
-    void add(const observe::CounterView& counter);
-    /// The look is over. Rates are 0 for a stream that is new. Those with something the matter come first,
-    /// and among them what few have: one that loses data is not hidden by hundreds without a subscriber.
-    [[nodiscard]] std::vector<StreamRow> end();
+    /// Rates cover the time since the previous look. They are 0 for a stream that is new.
+    [[nodiscard]] std::vector<StreamRow> rows(const Look& look);
 
   private:
     struct Key {
-        bool is_receiving = false;
-        std::string channel;
         std::int32_t stream = 0;
         std::int32_t session = 0;
+        bool is_receiving = false;
+        std::string channel;
         auto operator<=>(const Key&) const = default;
     };
-    struct Reader {
-        std::int64_t position = 0;
+    struct Position {
+        std::int64_t value = 0;
+        std::int32_t counter = -1;
         std::int64_t client = 0;
+        std::int64_t source = 0;  ///< the registration of the image or publication that a subscriber reads
     };
-    struct Positions {
-        std::map<std::int32_t, std::int64_t> by_type;
-        std::map<std::int64_t, Reader> readers;  // by registration
+    struct Stream {
+        std::map<std::int32_t, Position> by_type;
+        std::map<std::int64_t, Position> readers;  // by registration
+        Trail trail;
         [[nodiscard]] std::int64_t at(std::int32_t type) const;
-        [[nodiscard]] std::int64_t rise(const Positions& before, std::int32_t type) const;
     };
-    using Streams = std::map<Key, Positions>;
+    using Streams = std::map<Key, Stream>;
 
-    [[nodiscard]] StreamRow row_of(const Key& key, const Positions& now, const Positions* before) const;
-    void judge_sending(StreamRow& row, const Positions& now, const Positions& before) const;
-    void judge_receiving(StreamRow& row, const Positions& now, const Positions& before) const;
-    [[nodiscard]] std::string name_of(std::int64_t client) const;
+    void read(const Look& look);
+    void judge_sending(StreamRow& row, Stream& now, const Stream& before, const Look& look) const;
+    void judge_receiving(StreamRow& row, Stream& now, const Stream& before, const Look& look) const;
+    /// Returns this driver's slowest subscriber to the row's session, or null if it has none.
+    [[nodiscard]] const Position* slowest_reader(const StreamRow& row) const;
 
-    Instant now_;
-    Instant before_;
+    Instant looked_;
+    Duration interval_{};
     Streams streams_;
-    Streams last_;
-    std::map<std::int64_t, std::string> clients_;  // names by id
+    std::map<std::int64_t, std::int64_t> published_;  // how far each image or publication can be read
 };
 
 }  // namespace fulmar::metrics

@@ -25,6 +25,13 @@ groups:
         annotations:
           summary: A subscriber to stream {{ $labels.stream }} of {{ $labels.channel }} reads nothing, although there is data.
           description: It holds up its sender. `fulmar streams` names it; look at the process that has it.
+      - alert: FulmarStreamDelayed
+        expr: fulmar_stream_queueing_delay_seconds > 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: Data of stream {{ $labels.stream }} of {{ $labels.channel }} waits for more than a second.
+          description: "`fulmar top` says for whom it waits."
       - alert: FulmarDataLost
         expr: rate(fulmar_naks_sent_total[5m]) > 10
         for: 1m
@@ -59,6 +66,20 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} has no leader.
           description: It needs more than half of its members. `fulmar cluster status` tells what each one says.
+      - alert: FulmarClusterMemberBehind
+        expr: max by (cluster, member) (fulmar_cluster_member_lag_seconds) > 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} is behind the committed log.
+          description: "`fulmar top` on the leader shows by how much. Look at the member's disk and network."
+      - alert: FulmarClusterMemberUnreachable
+        expr: count by (cluster, member) (fulmar_cluster_peer_link == 0)
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} cannot be reached.
+          description: "The cluster now survives one failure fewer. Start the member again, or look at its network."
       - alert: FulmarClusterMembersDiffer
         expr: fulmar_cluster_differences > 0
         labels: {severity: critical}
@@ -71,6 +92,20 @@ groups:
         annotations:
           summary: Archive {{ $labels.archive }} has logged errors.
           description: Its output names the recording. `fulmar archive verify` finds what is damaged.
+      - alert: FulmarRecordingNotSynced
+        expr: fulmar_recording_position_bytes < fulmar_recording_written_position_bytes offset 30s
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: Recording {{ $labels.recording }} has data that was not synced within 30 seconds.
+          description: "Look at the archive's disk."
+      - alert: FulmarSequencerWriterStuck
+        expr: min_over_time(fulmar_sequencer_waiting_messages[1m]) > 0 and changes(fulmar_sequencer_last_index[1m]) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: The messages of {{ $labels.name }} do not get into the order.
+          description: "`fulmar sequencer status` on the leader says for which application the order waits."
       - alert: FulmarSequencerReaderBehind
         expr: fulmar_sequencer_lag_seconds > 1
         for: 10s

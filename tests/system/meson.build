@@ -64,6 +64,12 @@ foreach name : ['sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
         suite: name in patient_tests ? ['system', 'patient'] : ['system'], timeout: 600, is_parallel: name in patient_tests)
 endforeach
+# What operators see: fulmar top, and the live page in a browser.
+many_streams = executable('many_streams', 'many_streams.cc', dependencies: example_deps, build_by_default: false)
+system_env.set('MANY_STREAMS', many_streams.full_path())
+test('system watching', system_python, args: files('watching.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, sequencer_peer, many_streams],
+    suite: 'system', timeout: 300, is_parallel: false)
 test('system sequencer powercut', system_python,
     args: [files('../lab/sequencer_powercut.py'), '--json', '--rounds', '3'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],

@@ -8,6 +8,7 @@ import signal
 import subprocess
 import urllib.error
 import urllib.request
+from http.client import HTTPConnection
 
 from harness import FULMAR, SystemTest, await_that, json_lines, main, udp_port, udp_ports
 
@@ -59,6 +60,7 @@ class Metrics(SystemTest):
             return [value for (name, labels), value in samples(text).items()
                     if name == 'fulmar_subscriber_position_bytes' and r'alias=a\"b\\c"' in labels]
         self.assertEqual(await_that(lambda: position() == [64.0] and position(), 'the message in the metrics'), [64.0])
+        self.assertRegex(driver.fulmar('stat', '--match', 'sub-pos').stdout, r' 64  sub-pos.*  \[64 B\]\n')
         once = driver.fulmar('metrics')
         self.assertEqual(samples(once.stdout)['fulmar_up', None], 1)
         if shutil.which('promtool'):
@@ -103,13 +105,19 @@ class Metrics(SystemTest):
         gone = driver.fulmar('top')
         self.assertEqual((gone.returncode, gone.stderr.count('\n')), (1, 1), gone.output())
 
-    def test_alerts_ask_for_metrics_that_there_are(self):
-        text = (ALERTS / 'fulmar.rules.yml').read_text(encoding='utf-8')
-        families = (ALERTS.parents[1] / 'lib/metrics/families.cc').read_text(encoding='utf-8')
-        for name in set(re.findall(r'\bfulmar_[a-z_]+', text)) - {'fulmar_up'}:
+    def test_alerts_and_dashboard_ask_for_metrics_that_there_are(self):
+        panels = json.loads((ALERTS / 'fulmar.dashboard.json').read_text(encoding='utf-8'))['panels']
+        queries = [target['expr'].replace('$__rate_interval', '1m') for panel in panels for target in panel.get('targets', [])]
+        text = (ALERTS / 'fulmar.rules.yml').read_text(encoding='utf-8') + ' '.join(queries)
+        families = ''.join((ALERTS.parents[1] / source).read_text(encoding='utf-8')
+                           for source in ('lib/metrics/families.cc', 'apps/watch/status_pages.cc'))
+        for name in set(re.findall(r'\bfulmar_[a-z_]+', text)):
             self.assertIn(f'"{name}"', families)
         if shutil.which('promtool'):
-            for command in (['check', 'rules', 'fulmar.rules.yml'], ['test', 'rules', 'fulmar.rules.test.yml']):
+            as_rules = pathlib.Path(self.scratch, 'dashboard.yml')
+            rules = [{'record': f'query{number}', 'expr': query} for number, query in enumerate(queries)]
+            as_rules.write_text(json.dumps({'groups': [{'name': 'dashboard', 'rules': rules}]}), encoding='utf-8')
+            for command in (['check', 'rules', 'fulmar.rules.yml', as_rules], ['test', 'rules', 'fulmar.rules.test.yml']):
                 judged = subprocess.run(['promtool', *command], cwd=ALERTS, capture_output=True, text=True)
                 self.assertEqual(judged.returncode, 0, judged.stdout + judged.stderr)
 
@@ -141,6 +149,14 @@ class Metrics(SystemTest):
         self.assertNotIn(driver.dir, page)
         self.assertEqual(read(f'{address}/metrics', 'secret')[0], 200)
 
+    def test_browsers_neither_keep_a_thread_nor_make_it_compress(self):
+        _, address = self.serve(self.driver('--port', 'udp'))
+        browser = HTTPConnection(address.removeprefix('http://'), timeout=10)
+        self.addCleanup(browser.close)
+        browser.request('GET', '/api/streams', headers={'Accept-Encoding': 'gzip, br'})
+        with browser.getresponse() as answer:
+            self.assertEqual((answer.read(), answer.headers['Connection']), (b'[]', 'close'))
+
     def test_daemons_have_the_same_pages(self):
         http = ['--http', '127.0.0.1:0']
         archive = [os.environ['FULMAR_ARCHIVE'], '--archive-dir', f'{self.scratch}/archive', '--dir', f'{self.scratch}/a',
@@ -164,9 +180,9 @@ class Metrics(SystemTest):
 
     def test_an_address_that_cannot_be_had_is_named(self):
         driver = self.driver('--port', 'udp')
-        _, address = self.serve(driver)
+        server, address = self.serve(driver)
         taken = address.removeprefix('http://')
-        for wanted, why in ((taken, f'cannot listen at {taken}: Address already in use'),
+        for wanted, why in ((taken, f'cannot listen at {taken}: Address already in use by process {server.pid} (fulmar)'),
                             ('127.0.0.1', "the address '127.0.0.1' misses the port")):
             refused = driver.fulmar('metrics', '--http', wanted)
             self.assertEqual(refused.returncode, 1)

@@ -1,3 +1,4 @@
 unit_groups += {'metrics': {
-    'files': files('exposition_test.cc', 'stream_watch_test.cc'),
+    'files': files('application_watch_test.cc', 'delay_probe_test.cc', 'exposition_test.cc', 'member_watch_test.cc',
+        'recording_watch_test.cc', 'stream_watch_test.cc', 'trail_test.cc'),
     'deps': [metrics_dep]}}

@@ -1,5 +1,6 @@
 #include "metrics/stream_watch.h"
 
+#include <deque>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -27,18 +28,22 @@ struct Driver {
 
     std::vector<StreamRow> look(const std::vector<Row>& rows) {
         now = now + seconds(1);
-        watch.begin(now);
+        std::deque<decltype(layout::stream_counter_key(0, 0, 0, ""))> keys;
+        std::vector<observe::CounterView> counters;
         for (const Row& row : rows) {
-            const auto key =
-                layout::stream_counter_key(row.registration, 5, row.stream, "aeron:udp?endpoint=a:1");
-            watch.add({.type_id = row.type,
+            const auto& key = keys.emplace_back(
+                layout::stream_counter_key(row.registration, 5, row.stream, "aeron:udp?endpoint=a:1"));
+            counters.push_back({.type_id = row.type,
                 .value = row.value,
                 .registration_id = row.registration,
                 .owner_id = row.owner,
+                .reference_id = 1,
                 .key = key.span(),
                 .label = row.label});
         }
-        return watch.end();
+        auto found = watch.rows(Look(now, 0, counters));
+        sort_by_urgency(found);
+        return found;
     }
     /// What is the matter with the one stream there is, after a second look.
     std::string matter(const std::vector<Row>& before, const std::vector<Row>& after) {
@@ -97,6 +102,26 @@ TEST_CASE("stream watch: it names the subscriber that holds a stream up") {
           "client 7 has stopped reading");
     // One that is only behind a little goes on by itself.
     CHECK(driver.matter(receiving(900, 900, 900, 100), receiving(999, 999, 999, 900)).empty());
+}
+
+TEST_CASE("stream watch: a message that came just before a look blames nobody") {
+    CHECK(Driver().matter(receiving(900, 900, 900, 900), receiving(999, 999, 999, 900)).empty());
+    CHECK(Driver().matter(receiving(900, 900, 900, 900), receiving(999, 900, 900, 900)).empty());
+    CHECK(Driver().matter(receiving(900, 900, 900, 100), receiving(999, 999, 999, 200)) ==
+          "risk reads too slowly");
+}
+
+TEST_CASE("stream watch: an IPC publisher with a full window waits for its subscriber") {
+    const std::vector<Driver::Row> full{{types::kPublisherPosition, 1, 900}, {types::kPublisherLimit, 1, 900},
+        {types::kSubscriberPosition, 2, 100, 7}};
+    Driver driver;
+    (void)driver.look(full);
+    const auto rows = driver.look(full);
+    REQUIRE(rows.size() == 2);
+    CHECK(rows[0].backlog == 800);
+    CHECK(rows[0].delay == seconds(1));
+    CHECK(rows[1].matter == "its publisher has to wait: subscribers are slower");
+    CHECK(rows[1].waits_for == "client 7");
 }
 
 TEST_CASE("stream watch: losses are told, and worse when nothing comes behind them") {

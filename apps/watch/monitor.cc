@@ -1,0 +1,58 @@
+#include "apps/watch/monitor.h"
+
+#include <chrono>
+#include <fmt/core.h>
+#include <thread>
+
+#include "drivers/memory_map/system_clock.h"
+#include "metrics/delay_probe.h"
+
+namespace fulmar::watch {
+
+Result<std::shared_ptr<const Overview>> Monitor::look() {
+    const std::lock_guard lock(mutex_);
+    FULMAR_TRY(driver, DriverView::open(dir_));
+    const std::int64_t age = driver.heartbeat_age_ms();
+    if (age < 0 || age > kDriverSilenceMax) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable,
+            age < 0
+                ? fmt::format("the driver in {} has shut down; start it with: fulmard --dir {}", dir_, dir_)
+                : fmt::format("the driver in {} has been silent for {} s; look at process {}", dir_,
+                      age / 1000, driver.cnc().pid()));
+    }
+    if (const std::int64_t started_ms = driver.cnc().start_timestamp_ms();
+        started_ms != watches_.started_ms) {
+        watches_ = {.started_ms = started_ms};
+        overview_ = nullptr;
+    }
+    if (overview_ == nullptr || drivers::SystemClock().now() - looked_ >= metrics::kBehindAfter) {
+        overview_ = std::make_shared<const Overview>(read(driver));
+    }
+    return overview_;
+}
+
+Overview Monitor::read(const DriverView& driver) {
+    drivers::SystemClock clock;
+    Overview overview{.dir = dir_, .pid = driver.cnc().pid(), .time_ms = clock.epoch_ms()};
+    const CountersReader reader = driver.counters();
+    std::vector<observe::CounterView> counters;
+    reader.for_each([&counters](const observe::CounterView& counter) { counters.push_back(counter); });
+    looked_ = clock.now();
+    const metrics::Look look(looked_, overview.time_ms, std::move(counters));
+
+    overview.streams = watches_.streams.rows(look);
+    metrics::probe_delays(
+        overview.streams, [&reader](std::int32_t id) { return reader.value(id); },
+        [&](Duration pause) {
+            std::this_thread::sleep_for(std::chrono::nanoseconds(pause.ns));
+            return clock.now() - looked_;
+        });
+    watches_.subscriptions.add_to(overview.streams, dir_, look);
+    metrics::sort_by_urgency(overview.streams);
+    overview.members = watches_.members.rows(look);
+    overview.recordings = watches_.recordings.rows(look);
+    overview.applications = watches_.applications.rows(look);
+    return overview;
+}
+
+}  // namespace fulmar::watch

@@ -1,0 +1,48 @@
+/// Watches a driver's streams, and the members, recordings and applications that use it. The driver may
+/// restart meanwhile. Nothing is read while nobody asks.
+/// threads: any. Callers share a lock with each other, and none with the driver.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "apps/watch/driver_view.h"
+#include "apps/watch/lone_subscriptions.h"
+#include "apps/watch/overview.h"
+#include "fulmar/result.h"
+
+namespace fulmar::watch {
+
+class Monitor {
+  public:
+    explicit Monitor(std::string dir) : dir_(std::move(dir)) {}
+
+    /// Reads the counters again if the last reading is about a second old. Rates cover the time between the
+    /// last two readings.
+    /// errors: there is no driver, or it is dead.
+    [[nodiscard]] Result<std::shared_ptr<const Overview>> look();
+    [[nodiscard]] const std::string& dir() const { return dir_; }
+
+  private:
+    /// What is remembered about one run of the driver.
+    struct Watches {
+        std::int64_t started_ms = 0;
+        metrics::StreamWatch streams{};
+        metrics::MemberWatch members{};
+        metrics::RecordingWatch recordings{};
+        metrics::ApplicationWatch applications{};
+        LoneSubscriptions subscriptions{};
+    };
+
+    [[nodiscard]] Overview read(const DriverView& driver);
+
+    const std::string dir_;
+    std::mutex mutex_;
+    Watches watches_;
+    Instant looked_;
+    std::shared_ptr<const Overview> overview_;
+};
+
+}  // namespace fulmar::watch

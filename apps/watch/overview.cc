@@ -1,0 +1,65 @@
+#include "apps/watch/overview.h"
+
+#include <array>
+#include <nlohmann/json.hpp>
+
+#include "metrics/units.h"
+
+namespace fulmar::watch {
+namespace {
+
+using metrics::in_seconds;
+using nlohmann::ordered_json;
+
+template <class T>
+ordered_json or_null(const std::optional<T>& value) {
+    return value ? ordered_json(*value) : ordered_json();
+}
+
+ordered_json fields_of(const metrics::StreamRow& row) {
+    return {{"kind", "stream"}, {"direction", row.is_receiving ? "in" : "out"}, {"channel", row.channel},
+        {"stream_id", row.stream}, {"session_id", row.session}, {"clients", row.clients},
+        {"bytes_per_s", row.bytes_per_s}, {"backlog", row.backlog}, {"delay_s", in_seconds(row.delay)},
+        {"losses_per_s", row.losses_per_s}, {"waits_for", row.waits_for}};
+}
+
+ordered_json fields_of(const metrics::MemberRow& row) {
+    return {{"kind", "member"}, {"cluster_id", row.cluster}, {"member_id", or_null(row.member)},
+        {"local", row.is_local}, {"role", row.role}, {"term", or_null(row.term)},
+        {"position", or_null(row.position)}, {"backlog", row.lag}, {"delay_s", in_seconds(row.delay)}};
+}
+
+ordered_json fields_of(const metrics::RecordingRow& row) {
+    return {{"kind", "recording"}, {"archive_id", row.archive}, {"recording_id", row.recording},
+        {"channel", row.channel}, {"stream_id", row.stream}, {"session_id", row.session},
+        {"position", row.position}, {"bytes_per_s", row.bytes_per_s}, {"backlog", row.backlog},
+        {"delay_s", in_seconds(row.delay)}};
+}
+
+ordered_json fields_of(const metrics::ApplicationRow& row) {
+    return {{"kind", "application"}, {"name", row.name}, {"index", row.index},
+        {"messages_per_s", row.messages_per_s}, {"delay_s", in_seconds(row.lag)},
+        {"service_time_s", in_seconds(row.service_time)}, {"waiting", row.waiting}};
+}
+
+template <class Row>
+ordered_json list_of(const std::vector<Row>& rows) {
+    constexpr std::array kSeverities{"none", "notice", "warning", "critical"};
+    ordered_json list = ordered_json::array();
+    for (const Row& row : rows) {
+        ordered_json& fields = list.emplace_back(fields_of(row));
+        fields["severity"] = kSeverities[static_cast<std::size_t>(row.severity)];
+        fields["matter"] = row.matter;
+    }
+    return list;
+}
+
+}  // namespace
+
+ordered_json to_json(const Overview& overview) {
+    return {{"dir", overview.dir}, {"pid", overview.pid}, {"time_ms", overview.time_ms},
+        {"members", list_of(overview.members)}, {"recordings", list_of(overview.recordings)},
+        {"applications", list_of(overview.applications)}, {"streams", list_of(overview.streams)}};
+}
+
+}  // namespace fulmar::watch

@@ -1,0 +1,32 @@
+/// What `fulmar top`, the live page and `/api/` show of a driver at one moment, and its form as JSON.
+/// threads: any.
+#pragma once
+
+#include <cstdint>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <vector>
+
+#include "metrics/application_watch.h"
+#include "metrics/member_watch.h"
+#include "metrics/recording_watch.h"
+#include "metrics/stream_watch.h"
+
+namespace fulmar::watch {
+
+struct Overview {
+    std::string dir;
+    std::int64_t pid = 0;
+    std::int64_t time_ms = 0;  ///< since the epoch
+    std::vector<metrics::StreamRow> streams;
+    std::vector<metrics::MemberRow> members;
+    std::vector<metrics::RecordingRow> recordings;
+    std::vector<metrics::ApplicationRow> applications;
+};
+
+/// The keys of an overview's JSON that hold a list of rows.
+inline constexpr const char* kOverviewLists[] = {"streams", "members", "recordings", "applications"};
+
+[[nodiscard]] nlohmann::ordered_json to_json(const Overview& overview);
+
+}  // namespace fulmar::watch

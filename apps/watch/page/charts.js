@@ -1,0 +1,70 @@
+// Draws the timeline. The charts begin with one minute, and grow to the five that are remembered.
+const PLOT = {left: 66, top: 8, bottom: 120};
+
+const axisLabel = (text, y) => shape('text', {x: PLOT.left - 6, y: y + 4, 'text-anchor': 'end'}, text);
+const gridLine = y => shape('line', {x1: PLOT.left, x2: '100%', y1: y, y2: y});
+const box = (x, sample, y, height, attributes, ...children) =>
+    shape('rect', {x: x(sample.since), width: x(sample.time) - x(sample.since), y, height, ...attributes}, ...children);
+
+// `draw` gets the function that places a time, and returns the shapes. `describe` returns the tooltip of a sample.
+function drawChart(id, draw, describe) {
+    const right = Math.max(at(id).clientWidth, PLOT.left + 1) - 1;
+    const end = samples.at(-1).time;
+    const span = Math.ceil((end - samples[0].since) / 60e3) * 60e3;
+    const x = time => right - (end - time) / span * (right - PLOT.left);
+    const times = [[end - span, 'start'], [end - span / 2, 'middle'], [end, 'end']].map(([time, anchor]) =>
+        shape('text', {x: x(time), y: PLOT.bottom + 15, 'text-anchor': anchor}, clockText(time)));
+    const tooltips = samples.map(sample => box(x, sample, PLOT.top, PLOT.bottom - PLOT.top, {class: 'hover'},
+        shape('title', {}, `${clockText(sample.time)}\n${describe(sample)}`)));
+    at(id).replaceChildren(...times, ...draw(x), ...tooltips);
+}
+
+// Returns an axis from 0 to a round number, and the function that places a value on it.
+function valueAxis(values, text) {
+    const most = Math.max(...values, 2);
+    const power = 10 ** Math.floor(Math.log10(most));
+    const top = power * [1, 2, 4, 6, 8, 10].find(step => step * power >= most);
+    const y = value => PLOT.bottom - value / top * (PLOT.bottom - PLOT.top);
+    return {y, axis: [0, top / 2, top].flatMap(value => [gridLine(y(value)), axisLabel(text(value), y(value))])};
+}
+
+function drawThroughput() {
+    const describe = sample => `${rateText(sample.out)} out, ${rateText(sample.in)} in`;
+    const {y, axis} = valueAxis(samples.flatMap(sample => [sample.in, sample.out]), rateText);
+    drawChart('rate-chart', x => [...axis, ...['in', 'out'].map(way => shape('path', {class: way,
+        d: samples.map((sample, i) => `${i > 0 && sample.joins ? 'L' : 'M'}${x(sample.time)},${y(sample[way])}h0`).join('')}))], describe);
+    at('rate-now').textContent = describe(samples.at(-1));
+}
+
+function drawLoss() {
+    const describe = sample => `${countText(sample.losses)} NAKs/s`;
+    const {y, axis} = valueAxis(samples.map(sample => sample.losses), count => `${countText(count)}/s`);
+    drawChart('loss-chart', x => [...axis, ...samples.filter(sample => sample.losses > 0).map(sample =>
+        box(x, sample, y(sample.losses), PLOT.bottom - y(sample.losses), {class: 'warning'}))], describe);
+    at('loss-now').textContent = describe(samples.at(-1));
+}
+
+function drawDelays() {
+    const height = (PLOT.bottom - PLOT.top) / DELAY_BOUNDS.length;
+    const y = band => PLOT.bottom - (band + 1) * height;
+    const name = band => band === 0 ? `< ${timeText(DELAY_BOUNDS[1])}` : `≥ ${timeText(DELAY_BOUNDS[band])}`;
+    const tone = band => DELAY_BOUNDS[band] >= 1 ? 'critical' : DELAY_BOUNDS[band] >= 0.1 ? 'warning' : 'out';
+    const most = Math.max(...samples.flatMap(sample => sample.delays));
+    // The scale is logarithmic, so that one slow stream is seen beside a thousand fast ones.
+    const strength = count => 0.3 + 0.7 * Math.log1p(count) / Math.log1p(most);
+    const bandsOf = sample => [...sample.delays.entries()].filter(([, count]) => count > 0);
+    drawChart('delay-chart', x => [
+        ...DELAY_BOUNDS.flatMap((_, band) => [gridLine(y(band) + height), axisLabel(name(band), y(band) + height / 2)]),
+        ...samples.flatMap(sample => bandsOf(sample).map(([band, count]) =>
+            box(x, sample, y(band) + 1, height - 1, {class: tone(band), 'fill-opacity': strength(count)}))),
+    ], sample => bandsOf(sample).reverse().map(([band, count]) => `${name(band)}: ${plural(count, 'stream')}`).join('\n'));
+    const longest = samples.at(-1).longest;
+    at('delay-now').textContent = longest ? `longest ${timeText(longest)}` : '';
+}
+
+function sparkline(row) {
+    const values = trends.get(keyOf(row)) ?? [0];
+    const most = Math.max(...values, 1);
+    const points = values.map((value, i) => `${(TREND_LENGTH - values.length + i) * 1.2},${15 - 14 * value / most}`);
+    return shape('svg', {'aria-hidden': true}, shape('path', {class: row.direction ?? 'out', d: `M${points.join('L')}`}));
+}

@@ -1,0 +1,112 @@
+// Asks the server once a second, and says at the top of the page what needs attention.
+const TROUBLES_SHOWN = 5;
+let shown = null;
+let isPaused = false;
+let isPointerDown = false;
+
+const NAMES = {
+    stream: row => `stream ${row.stream_id} ${row.channel}`,
+    member: row => `member ${row.member_id ?? ''}`,
+    recording: row => `recording ${row.recording_id} ${row.channel}`,
+    application: row => `application ${row.name}`,
+};
+const nameOf = row => NAMES[row.kind](row);
+
+function toggleFilter(text) {
+    at('filter').value = at('filter').value === text ? '' : text;
+    drawRows();
+}
+
+function tell(text, severity) {
+    if (at('state').textContent !== text) {
+        at('state').textContent = text;
+    }
+    at('state').className = severity;
+    document.title = severity === 'none' ? 'Fulmar' : `${text} – Fulmar`;
+}
+
+// Rows with the same trouble share a line, so that a rare one is not pushed out of view.
+function drawTroubles() {
+    const troubled = rowsOf(shown).filter(needsAttention).sort((a, b) => (b.severity === 'critical') - (a.severity === 'critical'));
+    const groups = new Map(troubled.map(row => [row.kind + row.matter, []]));
+    troubled.forEach(row => groups.get(row.kind + row.matter).push(row));
+    at('troubles').replaceChildren(...[...groups.values()].slice(0, TROUBLES_SHOWN).map(([row, ...others], i) =>
+        button(() => toggleFilter(others.length ? row.matter : nameOf(row)), {class: row.severity, id: `trouble-${i}`},
+            element('b', {}, nameOf(row) + (others.length ? ` and ${countText(others.length)} more` : '')), row.matter)));
+    const lone = shown.streams.filter(row => row.severity === 'notice').length;
+    tell(troubled.length ? plural(troubled.length, 'problem') : 'No problems', troubled[0]?.severity ?? 'none');
+    at('driver').replaceChildren(`${shown.dir} · process ${shown.pid} `,
+        lone ? button(() => toggleFilter('nobody'), {id: 'lone'}, `${plural(lone, 'stream')} without a peer`) : '');
+}
+
+function drawLossy() {
+    const lossy = lossyStreams().slice(0, 4).map((stream, i) =>
+        button(() => toggleFilter(nameOf(stream)), {title: stream.channel, id: `lossy-${i}`}, `stream ${stream.stream_id}`));
+    at('lossy').replaceChildren(lossy.length ? 'Most loss: ' : 'No stream has asked for lost data in this time.', ...lossy);
+}
+
+function keepingFocus(draw) {
+    const focused = document.activeElement?.id;
+    draw();
+    at(focused)?.focus({preventScroll: true});
+}
+
+function drawRows() {
+    const words = at('filter').value.toLowerCase().split(/\s+/).filter(Boolean);
+    if (shown) {
+        keepingFocus(() => Object.keys(TABLES).forEach(id => drawTable(id, shown[id], words, drawRows)));
+    }
+}
+
+function show(overview) {
+    remember(overview);
+    at('main').hidden = false;
+    // A click would be lost if its button were replaced before it is released.
+    if (shown && (isPaused || isPointerDown)) {
+        return;
+    }
+    shown = overview;
+    at('main').className = '';
+    keepingFocus(() => [drawTroubles, drawThroughput, drawLoss, drawLossy, drawDelays].forEach(draw => draw()));
+    drawRows();
+}
+
+async function ask() {
+    const token = sessionStorage.getItem('token');
+    try {
+        const answer = await fetch('api/overview',
+            {headers: token ? {Authorization: `Bearer ${token}`} : {}, signal: AbortSignal.timeout(10e3)});
+        at('login').hidden = answer.status !== 401;
+        if (answer.status === 401) {
+            return {error: token ? 'The token is wrong' : 'This page needs a token'};
+        }
+        return answer.ok ? {overview: await answer.json()} : {error: await answer.text()};
+    } catch {
+        return {error: 'The process that serves this page does not answer'};
+    }
+}
+
+async function look() {
+    const {overview, error} = await ask();
+    setTimeout(look, 1000);
+    if (overview) {
+        show(overview);
+    } else {
+        tell(error, 'critical');
+        at('main').className = 'stale';
+    }
+}
+
+at('filter').oninput = drawRows;
+at('pause').onclick = () => {
+    isPaused = !isPaused;
+    at('pause').setAttribute('aria-pressed', isPaused);
+};
+at('login').onsubmit = event => {
+    event.preventDefault();
+    sessionStorage.setItem('token', at('token').value);
+};
+for (const type of ['pointerdown', 'pointerup', 'pointercancel', 'contextmenu']) {
+    addEventListener(type, () => isPointerDown = type === 'pointerdown');
+}
+look();

@@ -1,0 +1,56 @@
+// Remembers what the page has seen in the last five minutes. The server keeps no history.
+const KEPT_MS = 300e3;
+const TREND_LENGTH = 60;
+const DELAY_BOUNDS = [0, 1e-4, 1e-3, 1e-2, 0.1, 1, 10];
+const samples = [];
+let trends = new Map();
+let answers = 0;
+
+const keyOf = row => JSON.stringify([row.kind, row.direction, row.channel, row.stream_id, row.session_id, row.cluster_id,
+    row.member_id, row.archive_id, row.recording_id, row.name]);
+const rowsOf = overview => [...overview.members, ...overview.applications, ...overview.recordings, ...overview.streams];
+
+function remember(overview) {
+    const time = overview.time_ms;
+    const previous = samples.at(-1)?.time ?? 0;
+    if (time === previous) {
+        return;
+    }
+    // The first answer has no rates, or those of all the time that nobody watched. The server's clock may be set back, too.
+    if (++answers === 2 || time < previous) {
+        samples.length = 0;
+        trends.clear();
+    }
+    // A chart leaves a gap where the page was asleep or the driver was down.
+    const joins = time > previous && time - previous < 5000;
+    const sample = {time, joins, since: joins ? previous : time - 1000, in: 0, out: 0, losses: 0, lossy: [], longest: 0,
+        delays: DELAY_BOUNDS.map(() => 0)};
+    for (const stream of overview.streams) {
+        sample[stream.direction] += stream.bytes_per_s;
+        sample.losses += stream.losses_per_s;
+        sample.longest = Math.max(sample.longest, stream.delay_s);
+        if (stream.losses_per_s > 0) {
+            sample.lossy.push(stream);
+        }
+        if (stream.bytes_per_s > 0 || stream.backlog > 0) {
+            ++sample.delays[DELAY_BOUNDS.findLastIndex(bound => stream.delay_s >= bound)];
+        }
+    }
+    sample.lossy = sample.lossy.sort((a, b) => b.losses_per_s - a.losses_per_s).slice(0, 20);
+    samples.push(sample);
+    samples.splice(0, samples.findIndex(each => each.since >= time - KEPT_MS));
+    trends = new Map(rowsOf(overview).map(row => {
+        const key = keyOf(row);
+        return [key, [...trends.get(key) ?? [], row.bytes_per_s ?? row.messages_per_s ?? row.backlog].slice(-TREND_LENGTH)];
+    }));
+}
+
+// Returns the streams that have lost data in the time that is remembered, the worst first.
+function lossyStreams() {
+    const sums = new Map();
+    for (const stream of samples.flatMap(sample => sample.lossy)) {
+        const key = `${stream.stream_id} ${stream.channel}`;
+        sums.set(key, {stream, sum: (sums.get(key)?.sum ?? 0) + stream.losses_per_s});
+    }
+    return [...sums.values()].sort((a, b) => b.sum - a.sum).map(each => each.stream);
+}

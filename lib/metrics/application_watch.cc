@@ -1,0 +1,55 @@
+#include "metrics/application_watch.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "metrics/counter_fields.h"
+#include "metrics/trail.h"
+#include "sequencer_client/process_counters.h"
+
+namespace fulmar::metrics {
+
+std::vector<ApplicationRow> ApplicationWatch::rows(const Look& look) {
+    const auto last = std::exchange(rows_, {});
+    for (const observe::CounterView& counter : look.counters()) {
+        const auto row = [&]() -> ApplicationRow& {
+            return rows_[{std::string(label_field(counter.label, ": ", "\n")), counter.owner_id}];
+        };
+        switch (counter.type_id) {
+            case sequencer::counter_type::kLastIndex: row().index = counter.value; break;
+            case sequencer::counter_type::kLag: row().lag = nanoseconds(counter.value); break;
+            case sequencer::counter_type::kServiceTime:
+                row().service_time = nanoseconds(counter.value);
+                break;
+            case sequencer::counter_type::kWaiting: row().waiting = counter.value; break;
+            default: break;
+        }
+    }
+    const Duration interval = look.now() - std::exchange(looked_, look.now());
+    std::vector<ApplicationRow> rows;
+    for (auto& [key, row] : rows_) {
+        const auto before = last.find(key);
+        const bool is_known = before != last.end();
+        row.name = key.first;
+        // A process that has just started jumps from index 0 to the place where it joins the order.
+        if (is_known && before->second.index > 0) {
+            row.messages_per_s = rate_of(row.index, before->second.index, interval);
+        }
+        row.matter = look.silence_of(key.second);
+        if (!row.matter.empty()) {
+            row.severity = Severity::kCritical;
+        } else if (is_known && before->second.waiting > 0 && row.waiting >= before->second.waiting &&
+                   row.index == before->second.index) {
+            row.severity = Severity::kCritical;
+            row.matter = "its messages do not get into the order";
+        } else if (row.lag >= kBehindAfter) {
+            row.severity = Severity::kWarning;
+            row.matter = "it is behind the end of the order";
+        }
+        rows.push_back(row);
+    }
+    std::ranges::stable_sort(rows, std::greater(), &ApplicationRow::severity);
+    return rows;
+}
+
+}  // namespace fulmar::metrics

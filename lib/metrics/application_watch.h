@@ -1,0 +1,38 @@
+/// Judges the applications and gateways of a sequencer that use a driver, from successive looks at their
+/// counters.
+/// threads: one owner.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "metrics/look.h"
+#include "metrics/severity.h"
+
+namespace fulmar::metrics {
+
+struct ApplicationRow {
+    std::string name;        ///< a gateway's name, or `APPLICATION/REPLICA`
+    std::int64_t index = 0;  ///< the last index of the order that it has handled
+    double messages_per_s = 0;
+    Duration lag{};            ///< the time since it was at the end of the order
+    Duration service_time{};   ///< the time that it takes for one message
+    std::int64_t waiting = 0;  ///< its own messages that it has not seen in the order yet
+    Severity severity = Severity::kNone;
+    std::string matter;
+};
+
+class ApplicationWatch {
+  public:
+    /// The most severe rows come first.
+    [[nodiscard]] std::vector<ApplicationRow> rows(const Look& look);
+
+  private:
+    Instant looked_;
+    std::map<std::pair<std::string, std::int64_t>, ApplicationRow> rows_;  // by name, and the counters' owner
+};
+
+}  // namespace fulmar::metrics

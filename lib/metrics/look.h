@@ -1,0 +1,35 @@
+/// One reading of all counters of a driver, with the names and heartbeats of the clients that own them.
+/// threads: one owner.
+/// owner: keys and labels stay in the driver's file, which must outlive the look.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "fulmar/time.h"
+#include "observe/counters.h"
+
+namespace fulmar::metrics {
+
+class Look {
+  public:
+    Look(Instant now, std::int64_t epoch_ms, std::vector<observe::CounterView> counters);
+
+    [[nodiscard]] Instant now() const { return now_; }
+    [[nodiscard]] const std::vector<observe::CounterView>& counters() const { return counters_; }
+    /// Returns the name that the client has given itself, or else a text such as `client 7`.
+    [[nodiscard]] std::string name_of(std::int64_t client) const;
+    /// Says in words that the client's heartbeat has stopped, which makes its counters stale. Returns an
+    /// empty text for a client that is alive.
+    [[nodiscard]] std::string silence_of(std::int64_t client) const;
+
+  private:
+    Instant now_;
+    std::int64_t epoch_ms_;
+    std::vector<observe::CounterView> counters_;
+    std::map<std::int64_t, observe::CounterView> heartbeats_;  // by client
+};
+
+}  // namespace fulmar::metrics

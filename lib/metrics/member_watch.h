@@ -1,0 +1,43 @@
+/// Judges the members of a cluster from successive looks at the counters of one of them. A leader knows how
+/// far every member is. A follower knows its own lag, and whom it can reach.
+/// threads: one owner.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "metrics/look.h"
+#include "metrics/severity.h"
+#include "metrics/trail.h"
+
+namespace fulmar::metrics {
+
+struct MemberRow {
+    std::int32_t cluster = 0;
+    std::optional<std::int32_t> member;  ///< The counters of Aeron's own members do not have it.
+    bool is_local = false;               ///< The member uses the driver that is watched.
+    std::string_view role;               ///< `leader`, `follower`, `candidate` or `unknown`
+    std::optional<std::int64_t> term;
+    /// How far the local member has applied the log, or how far another one has acknowledged it.
+    std::optional<std::int64_t> position;
+    std::int64_t lag = 0;  ///< from there to the leader's commit position.  units: bytes
+    Duration delay{};      ///< The member has lacked committed data for at least this long.
+    Severity severity = Severity::kNone;
+    std::string matter;
+};
+
+class MemberWatch {
+  public:
+    /// The rows are in the order of the members' ids.
+    [[nodiscard]] std::vector<MemberRow> rows(const Look& look);
+
+  private:
+    std::map<std::pair<std::int64_t, std::int32_t>, Trail> trails_;  // by the counters' owner, and member
+};
+
+}  // namespace fulmar::metrics

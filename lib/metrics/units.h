@@ -1,0 +1,20 @@
+/// Writes sizes and durations with a unit, for people to read.
+/// threads: any.
+#pragma once
+
+#include <string>
+
+#include "fulmar/time.h"
+
+namespace fulmar::metrics {
+
+/// Returns a text such as `1.2 MB`.
+[[nodiscard]] std::string size_text(double bytes);
+/// Returns a text such as `250 us` or `3.0 s`.
+[[nodiscard]] std::string duration_text(Duration duration);
+
+[[nodiscard]] constexpr double in_seconds(Duration duration) {
+    return static_cast<double>(duration.ns) / 1e9;
+}
+
+}  // namespace fulmar::metrics

@@ -1,0 +1,66 @@
+#include "metrics/member_watch.h"
+
+#include <doctest/doctest.h>
+
+#include "cluster_member/member_counters.h"
+#include "looks.h"
+
+namespace fulmar::metrics::test {
+
+namespace {
+
+/// Returns the counters of member 1, which has the peers 0 and 2. Member 0 is never behind.
+std::vector<MadeCounter> member_one(std::int64_t leader, std::int64_t commit, std::int64_t applied,
+    std::int64_t of_two, std::int64_t link_to_two = 1) {
+    using namespace cluster::counter_type;
+    return {{kNodeRole, leader == 1 ? 2 : 0}, {kTerm, 4}, {kLeaderId, leader, "", {0, 1}},
+        {kApplied, applied}, {kLeaderCommit, commit}, {kPeerAcknowledged, leader == 1 ? commit : -1},
+        {kPeerLink, 1}, {kPeerAcknowledged, of_two, "", {0, 2}}, {kPeerLink, link_to_two, "", {0, 2}}};
+}
+
+}  // namespace
+
+TEST_CASE("member watch: a leader names the follower that lacks what was committed a look ago") {
+    Looks<MemberWatch> looks;
+    (void)looks.next(member_one(1, 1000, 1000, 900));
+    CHECK(looks.next(member_one(1, 2000, 2000, 1900))[2].matter.empty());
+    const auto rows = looks.next(member_one(1, 5000, 5000, 1900));
+    REQUIRE(rows.size() == 3);
+    CHECK(rows[0].matter.empty());
+    CHECK(rows[1].role == "leader");
+    CHECK(rows[2].term == 4);
+    CHECK(rows[2].delay == seconds(1));
+    CHECK(rows[2].matter == "it is behind the committed log by 3.1 kB");
+    CHECK(looks.next(member_one(1, 5000, 5000, 5000))[2].matter.empty());
+}
+
+TEST_CASE("member watch: a follower knows its own lag, and claims nothing about another follower") {
+    Looks<MemberWatch> looks;
+    (void)looks.next(member_one(0, 1000, 100, -1));
+    const auto rows = looks.next(member_one(0, 1000, 500, -1));
+    CHECK(rows[0].role == "leader");
+    CHECK(rows[1].matter == "it is behind the committed log by 500 B");
+    CHECK(rows[2].role == "unknown");
+    CHECK(rows[2].matter.empty());
+}
+
+TEST_CASE("member watch: an idle cluster's troubles are told too") {
+    Looks<MemberWatch> looks;
+    CHECK(looks.next(member_one(1, 64, 64, 64, 0))[2].matter == "it cannot be reached");
+    CHECK(looks.next(member_one(1, 64, 64, -1))[2].matter == "it does not follow the leader's log yet");
+    CHECK(looks.next(member_one(1, 64, 64, -1, -1)).size() == 2);
+    CHECK(looks.next(member_one(-1, 64, 64, -1))[1].matter == "it knows no leader");
+    looks.silence_ms = 4000;
+    CHECK(looks.next(member_one(1, 64, 64, 64))[1].matter == "its process has been silent for 4.0 s");
+}
+
+TEST_CASE("member watch: a member with Aeron's counters alone is shown without an id") {
+    const auto rows = Looks<MemberWatch>().next(
+        {{cluster::counter_type::kNodeRole, 2}, {cluster::counter_type::kCommitPosition, 96}});
+    REQUIRE(rows.size() == 1);
+    CHECK(!rows[0].member);
+    CHECK(rows[0].position == 96);
+    CHECK(rows[0].matter.empty());
+}
+
+}  // namespace fulmar::metrics::test
