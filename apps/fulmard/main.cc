@@ -9,6 +9,7 @@
 #include "apps/daemon/invocation.h"
 #include "apps/daemon/notice.h"
 #include "apps/daemon/supervisor.h"
+#include "apps/fulmard/event_log.h"
 #include "apps/fulmard/pulse.h"
 #include "apps/watch/status_pages.h"
 #include "drivers/driver_runtime/driver_settings.h"
@@ -86,7 +87,7 @@ void print_lines(const std::vector<std::string>& lines) {
     }
 }
 
-int run(drivers::DriverSettings settings, const watch::HttpOptions& http) {
+int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const EventLogOptions& events) {
     const int signal_fd = drivers::watch_signals();
     if (signal_fd < 0 || stop_event() < 0) {
         return report(
@@ -99,6 +100,7 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http) {
     callbacks.on_error = [](const Error& error) { (void)report(error, 0); };
     callbacks.on_terminate = request_stop;
     callbacks.on_notice = daemon::print_notice;
+    EventLog event_log(events, settings.notes);
     auto driver = drivers::start_driver(std::move(settings), std::move(callbacks), is_polled);
     if (!driver) {
         return report(driver.error(), kExitFailed);
@@ -108,6 +110,9 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http) {
     const auto pages = watch::serve_pages(http, (*driver)->dir());
     if (!pages) {
         return report(pages.error(), kExitFailed);
+    }
+    if (const Status logs = event_log.follow((*driver)->dir()); !logs) {
+        (void)report({logs.error().code, "event log: " + logs.error().message}, 0);
     }
     std::printf("ready in %s\n", (*driver)->dir().c_str());
     std::fflush(stdout);
@@ -127,6 +132,8 @@ int main_of(int argc, char** argv) {
     config::SettingTable table = drivers::driver_setting_table(settings);
     watch::HttpOptions http;
     watch::add_settings(table, http);
+    EventLogOptions events;
+    add_settings(table, events);
     config::SettingsLoader loader(table);
     const auto invocation = daemon::read_invocation(
         {"fulmard", "A media driver for Aeron's protocols, on poll-mode devices or kernel sockets.",
@@ -155,11 +162,9 @@ int main_of(int argc, char** argv) {
         return report(read.error(), kExitUsage);
     }
     for (const std::string& name : loader.unused()) {
-        const bool is_event_log = name.rfind("AERON_EVENT_LOG", 0) == 0;
-        settings.notes.push_back(
-            "unused setting: " + name + (is_event_log ? "; see fulmar history, which is always on" : ""));
+        settings.notes.push_back("unused setting: " + name);
     }
-    return run(std::move(settings), http);
+    return run(std::move(settings), http, events);
 }
 
 }  // namespace

@@ -41,9 +41,27 @@ class History(SystemTest):
         await_that(lambda: 'alias=second' in follow.stdout, 'the second publication', process=follow)
         self.assertEqual(follow.stop(), 0, follow.output())
 
-    def test_who_asks_for_the_log_of_events_is_sent_there(self):
-        driver = self.driver(env={'AERON_EVENT_LOG': 'admin'})
-        self.assertIn('AERON_EVENT_LOG (env); see fulmar history', driver.output())
+    def test_the_event_log_has_the_events_that_were_asked_for(self):
+        path = f'{self.scratch}/events'
+        driver = self.driver(env={'AERON_EVENT_LOG': 'admin', 'AERON_EVENT_LOG_DISABLE': 'CMD_OUT_COUNTER_READY',
+                                  'AERON_EVENT_LOG_FILENAME': path})
+        driver.fulmar('pub', '--channel', 'aeron:ipc', '--timeout', '0.01', '--message', 'x')
+        rendered = driver.fulmar('log', '--events').stdout
+        self.assertEqual(driver.stop(), 0, driver.output())
+        with open(path, encoding='utf-8') as file:
+            logged = file.read()
+        self.assertRegex(logged, r'(?m)^\[\d+\.\d{9}\] DRIVER: CMD_IN_ADD_EXCLUSIVE_PUBLICATION .* channel="aeron:ipc"$')
+        self.assertIn('CMD_OUT_EXCLUSIVE_PUBLICATION_READY', logged)
+        self.assertIn('counter ready', rendered)
+        self.assertNotIn('COUNTER_READY', logged)
+
+    def test_what_the_event_log_cannot_do_stops_no_driver(self):
+        driver = self.driver('--event-log', 'FRAME_IN,CMD_IN_CLIENT_CLOSE', '--event-log-filename', f'{self.scratch}/no/file')
+        driver.fulmar('pub', '--channel', 'aeron:ipc', '--timeout', '0.01', '--message', 'x')
+        driver.await_line('DRIVER: CMD_IN_CLIENT_CLOSE')
+        self.assertEqual(driver.stdout.count('DRIVER: '), 1)
+        self.assertIn('FRAME_IN is not logged', driver.stdout)
+        self.assertIn(f'cannot open {self.scratch}/no/file', driver.stdout)
 
     def test_where_there_is_no_driver(self):
         nothing = self.start([FULMAR, 'history', '--dir', self.dir])

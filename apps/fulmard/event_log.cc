@@ -1,0 +1,80 @@
+#include "apps/fulmard/event_log.h"
+
+#include <cerrno>
+#include <chrono>
+#include <fmt/core.h>
+#include <system_error>
+#include <utility>
+
+#include "apps/watch/history_record.h"
+
+namespace fulmar::fulmard {
+
+void add_settings(config::SettingTable& table, EventLogOptions& options) {
+    table
+        .add({"event-log", "aeron.event.log"}, options.enabled, config::Text{},
+            "Log these events: admin, all, or names such as CMD_IN_ADD_PUBLICATION with commas between them")
+        .defaults_to("none");
+    table
+        .add({"event-log-disable", "aeron.event.log.disable"}, options.disabled, config::Text{},
+            "Leave these events out of the event log")
+        .defaults_to("none");
+    table
+        .add({"event-log-filename", "aeron.event.log.filename"}, options.file, config::Text{},
+            "Append the event log to this file")
+        .defaults_to("standard output");
+}
+
+EventLog::EventLog(const EventLogOptions& options, std::vector<std::string>& notes) {
+    EventSelection selection = select_events(options.enabled);
+    for (const auto& [type, name] : select_events(options.disabled).known) {
+        selection.known.erase(type);
+    }
+    events_ = std::move(selection.known);
+    for (const std::string& name : selection.unknown) {
+        notes.push_back(
+            "event log: " + name + " is not logged; the log has Aeron's CMD_IN_ and CMD_OUT_ events");
+    }
+    if (!events_.empty() && !options.file.empty()) {
+        file_.reset(std::fopen(options.file.c_str(), "ae"));
+        if (file_ == nullptr) {
+            notes.push_back(fmt::format("event log: cannot open {}: {}; the events go to standard output",
+                options.file, std::generic_category().message(errno)));
+        }
+    }
+}
+
+Status EventLog::follow(const std::string& dir) {
+    if (events_.empty()) {
+        return Done{};
+    }
+    FULMAR_TRY(cursor, watch::HistoryCursor::open(dir));
+    thread_ = std::jthread([this, history = std::move(cursor)](const std::stop_token& stop) mutable {
+        while (!stop.stop_requested()) {
+            write_new(history);
+            std::this_thread::sleep_for(std::chrono::milliseconds(10));
+        }
+        write_new(history);
+    });
+    return Done{};
+}
+
+void EventLog::write_new(watch::HistoryCursor& history) const {
+    constexpr std::int64_t kSecond = 1'000'000'000;
+    std::string lines;
+    history.read(
+        [&](const watch::HistoryRecord& record) {
+            if (const auto event = events_.find(record.type); event != events_.end()) {
+                lines += fmt::format("[{}.{:09}] DRIVER: {}{}\n", record.epoch_ns / kSecond,
+                    record.epoch_ns % kSecond, event->second, watch::fields_text(record));
+            }
+        },
+        [&lines](std::uint64_t missed) { lines += fmt::format("event log: {} events were lost\n", missed); });
+    if (!lines.empty()) {
+        std::FILE* out = file_ != nullptr ? file_.get() : stdout;
+        std::fputs(lines.c_str(), out);
+        std::fflush(out);
+    }
+}
+
+}  // namespace fulmar::fulmard
