@@ -4,6 +4,9 @@ if get_option('b_sanitize') == 'none'
     test('system installed', find_program('python3'), args: files('installed.py'), env: install_env,
         depends: [fulmard_exe, public_headers, fulmar_lib, fulmar_sequencer_lib, fulmar_driver_lib],
         suite: 'system', timeout: 300, is_parallel: false)
+    test('system unpacked', find_program('python3'), args: files('unpacked.py'),
+        env: install_env + {'FULMAR': fulmar_exe.full_path(), 'FULMAR_NODE': fulmar_node_exe.full_path()},
+        depends: [fulmard_exe, fulmar_exe, fulmar_node_exe], suite: 'system', timeout: 180, is_parallel: false)
     test('system subproject', find_program('python3'), args: files('subproject.py'), env: install_env, depends: fulmard_exe,
         suite: 'long', timeout: 1800, is_parallel: false)
 endif

@@ -69,7 +69,7 @@ def newest(folder):
     """Without those of earlier builds."""
     latest = max(glob.glob(f'{folder}/fulmar_*.deb'), key=os.path.getmtime)
     version = os.path.basename(latest).split('_')[1]
-    for file in glob.glob(f'{folder}/*.deb'):
+    for file in glob.glob(f'{folder}/*.deb') + glob.glob(f'{folder}/*.tar.gz'):
         if f'_{version}_' not in file:
             os.unlink(file)
     return folder

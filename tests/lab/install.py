@@ -21,6 +21,10 @@ cd /user
 meson setup /tmp/meson -Dunity=on -Dunity_size=12 -Dfulmar:optimization=0
 ninja -C /tmp/meson client driver sequencer
 '''
+TARBALL = AS_USER + '''
+tar -xf /packages/fulmar_*.tar.gz
+timeout 60 ./fulmar_*/selftest
+'''
 STREAM = AS_USER + '''
 fulmar-perf stream --role sub --inline --port memif:server:$PWD/link,fault=loss:0.01 --messages 100000 --json >sub &
 fulmar-perf stream --role pub --inline --port memif:client:$PWD/link --messages 100000 --size 32-4096 --json
@@ -61,6 +65,7 @@ def package(debian, name):
 
 
 def try_programs(debian, step):
+    step('tarball', lambda: debian.do(TARBALL, 'daemon'), 'PASS')
     debian.apt('update')
     step('install', lambda: debian.install(package(debian, 'fulmar')))
     texts = debian.do('zcat /usr/share/man/man1/fulmar.1.gz; cat /usr/share/bash-completion/completions/fulmar')
