@@ -61,7 +61,6 @@ class CppWriter {
     std::string type(const ir::Enum& enumeration, const std::string& schema_name);
     std::string type(const ir::Set& set, const std::string& schema_name);
     std::string type(const ir::Composite& composite, const std::string& schema_name);
-    const EnumNames& enum_names(std::string_view name);
     EnumNames describe_enum(const ir::Enum& enumeration, const std::string& schema_name);
     /// `Enum.Value` as description and enumerator.
     struct Enumerator {
