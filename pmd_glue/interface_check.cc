@@ -116,7 +116,7 @@ Result<InterfaceInfo> check_tap_interface(const std::string& name) {
     if (!info.addresses.empty()) {
         return fail(ErrorCode::kGeneric,
             fmt::format("interface {0} has the address {1}, the kernel would answer beside the port: "
-                        "ip addr flush dev {0}",
+                        "choose an interface without an address (see ip -brief addr)",
                 name, info.addresses));
     }
     const int fd = ::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);

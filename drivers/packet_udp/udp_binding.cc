@@ -9,6 +9,7 @@
 #include "drivers/packet_udp/group_membership.h"
 #include "drivers/packet_udp/interfaces.h"
 #include "drivers/packet_udp/socket_address.h"
+#include "drivers/port_owner/port_owner.h"
 
 namespace fulmar::drivers {
 
@@ -21,8 +22,11 @@ Unexpected<Error> fail_errno(const char* what, const port::Endpoint& endpoint, i
     const auto text = std::string("cannot ") + what + " UDP " + port::to_string(endpoint) + ": " +
                       std::generic_category().message(error);
     switch (error) {
-        case EADDRINUSE:
-            return fail(ErrorCode::kGeneric, text + "; stop its owner (see ss -lunp) or choose another port");
+        case EADDRINUSE: {
+            const std::string owner = port_owner("udp", endpoint.port);
+            return fail(ErrorCode::kGeneric, text + (owner.empty() ? " (see ss -lunp)" : " by " + owner) +
+                                                 "; stop its owner or choose another port");
+        }
         case EADDRNOTAVAIL:
             return fail(ErrorCode::kInvalidChannel,
                 text + "; it belongs to no interface of this machine (see ip addr)");

@@ -18,9 +18,15 @@ std::string cnc_path(const std::string& dir) {
     return dir + "/" + std::string(layout::kCncFileName);
 }
 
-Unexpected<Error> is_active(const std::string& dir) {
+Unexpected<Error> is_active(port::MemoryMap& memory, const std::string& dir) {
+    std::string whose;
+    if (const auto mapping = memory.open(cnc_path(dir), false)) {
+        if (const auto cnc = layout::CncFile::open((*mapping)->bytes())) {
+            whose = " (process " + std::to_string(cnc->pid()) + ")";
+        }
+    }
     return fail(ErrorCode::kGeneric,
-        "a driver is active in " + dir + ": stop it, or choose another directory with --dir");
+        "a driver is active in " + dir + whose + ": stop it, or choose another directory with --dir");
 }
 
 /// Where a driver's heartbeat is.
@@ -89,12 +95,12 @@ Result<port::DirectoryHold> claim_directory(
     FULMAR_TRY_VOID(memory.make_directory(options.dir));
     FULMAR_TRY(hold, memory.hold_directory(options.dir));
     if (hold == nullptr) {
-        return is_active(options.dir);
+        return is_active(memory, options.dir);
     }
     if (!port::is_abandoned(
             memory, clock, std::max(port::kHeartbeatInterval, options.timer_interval),
             [&] { return heartbeat_in(memory, options.dir); }, "the driver of " + options.dir, tell)) {
-        return is_active(options.dir);
+        return is_active(memory, options.dir);
     }
     say_good_bye_for(memory, options.dir);
     if (options.dir_delete_on_start) {
@@ -102,7 +108,7 @@ Result<port::DirectoryHold> claim_directory(
         FULMAR_TRY_VOID(memory.make_directory(options.dir));
         FULMAR_TRY(anew, memory.hold_directory(options.dir));
         if (anew == nullptr) {
-            return is_active(options.dir);
+            return is_active(memory, options.dir);
         }
         hold = std::move(anew);
     } else {

@@ -36,7 +36,7 @@ fail() {
 ip -n "$a" addr add 10.99.0.1/24 dev "fv$id"
 message=$(ip netns exec "$a" "$peer" ping "af_packet:fv$id" 10.77.0.1 10.77.0.2 1 64 2>&1 >/dev/null)
 case $message in
-*"ip addr flush dev fv$id"*) ;;
+*"interface fv$id has the address"*) ;;
 *) fail "an interface with an address was not refused: $message" ;;
 esac
 [ "$(printf '%s\n' "$message" | wc -l)" -eq 1 ] || fail "not one error line: $message"

@@ -205,7 +205,7 @@ TEST_CASE("dpdk port: what cannot be opened says why in one line") {
     const auto long_path = "/tmp/" + std::string(200, 'x');
     const Case cases[] = {
         {{DeviceSpec::Kind::kAfPacket, "nosuchif0"}, "no interface 'nosuchif0'"},
-        {{DeviceSpec::Kind::kAfPacket, "lo"}, "ip addr flush dev lo"},
+        {{DeviceSpec::Kind::kAfPacket, "lo"}, "choose an interface without an address"},
         {{DeviceSpec::Kind::kAfXdp, ""}, "interface name"},
         {{DeviceSpec::Kind::kMemifServer, "relative.sock"}, "must be absolute"},
         {{DeviceSpec::Kind::kMemifClient, long_path}, "shorter than"},

@@ -27,7 +27,7 @@ class Unpacked(SystemTest):
             taken.bind(('127.0.0.1', port + 1))
             failed = run([folder / 'fulmar/selftest', port], 60)
         self.assertEqual((failed.returncode, failed.stdout.splitlines()[-1]), (1, 'FAIL'), failed.output())
-        self.assertIn('Address already in use', failed.stderr)
+        self.assertIn(f'Address already in use by process {os.getpid()} ', failed.stderr)
 
 
 if __name__ == '__main__':

@@ -88,7 +88,7 @@ class Limits(SystemTest):
         with netns_pair(address_a='10.99.0.1/24') as ((ns, interface), _):
             process = Driver(self.dir, '--port', f'af_packet:{interface},ip=10.77.0.1/24', ready=False,
                              netns=ns)
-            self.assert_refused(process, 1, interface, f'ip addr flush dev {interface}')
+            self.assert_refused(process, 1, interface, 'choose an interface without an address')
             self.assertFalse(os.path.exists(self.dir))
 
 

@@ -49,7 +49,7 @@ TEST_CASE("directory: who holds it is not disturbed, however long it is silent")
     const Instant before = world.clock.now();
     const auto second = start_in(world, small_options("/here"));
     REQUIRE_FALSE(second);
-    CHECK(second.error().message.find("a driver is active in /here") != std::string::npos);
+    CHECK(second.error().message.find("a driver is active in /here (process ") != std::string::npos);
     CHECK(world.clock.now() == before);
 }
 
