@@ -29,7 +29,10 @@ Ingress::Ingress(const MemberOptions& options, Client& client, ClientConnects& c
       sequencer_(sequencer),
       batches_(sessions, sequencer, applied),
       subscriptions_(client) {
-    const auto forget = [this](Image& image) { assembler_.remove_session(image.session_id()); };
+    const auto forget = [this](Image& image) {
+        assembler_.remove_session(image.session_id());
+        images_.forget(image);
+    };
     subscriptions_.listen(own_addresses(options, &MemberAddress::ingress), options.ingress_stream_id, forget);
     subscriptions_.listen_on("aeron:ipc", options.ingress_stream_id, forget);
 }
@@ -42,7 +45,7 @@ int Ingress::poll(Instant now, const Leadership& leadership, bool is_suspended) 
         batches_.poll(now, leadership);
     }
     return subscriptions_.open() + subscriptions_.poll([this](Subscription& subscription) {
-        return subscription.controlled_poll(assembler_, options_.is_sequencer ? kBatchesMax : kCommandsMax);
+        return images_.poll(subscription, assembler_, options_.is_sequencer ? kBatchesMax : kCommandsMax);
     });
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "cluster_member/batch_intake.h"
+#include "cluster_member/busy_images.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/subscription_group.h"
@@ -98,6 +99,7 @@ class Ingress {
     SequencerDesk& sequencer_;
     BatchIntake batches_;
     FeedReplays* replays_ = nullptr;
+    BusyImages images_;
     SubscriptionGroup subscriptions_;
     ControlledFragmentAssembler<OnMessage> assembler_{OnMessage{this}};
     std::deque<ClientRead> reads_;

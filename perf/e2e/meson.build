@@ -34,6 +34,6 @@ test('system sequencer flood', fulmar_perf_exe,
 # Each fails when a piece cannot be added, used or removed, or when its logs stay behind.
 foreach kind : ['streams', 'clients', 'recordings', 'sessions']
     test('system scale ' + kind, fulmar_perf_exe,
-        args: ['scale', kind, '--count', '60', '--duration', '0.01', '--json'],
+        args: ['scale', kind, '--count', '100', '--duration', '0.01', '--json'],
         suite: 'system', timeout: 120)
 endforeach
