@@ -113,7 +113,8 @@ void add_ports(SettingTable& table, DriverSettings& s) {
         "memif:server:/PATH, memif:client:/PATH, tap:NAME, ring:NAME, null: or vdev:[RAW].");
     table.add({"eal"}, s.eal, Text{}, "Arguments handed to the DPDK environment as they are.");
     table.add({"hugepages"}, s.hugepages, Words<Hugepages>{kHugepageWords},
-        "Buffers of DPDK devices lie in hugepages: on, off, or auto: where enough of them are free.");
+        "Buffers of DPDK devices lie in hugepages: on, off, or auto: where enough of them are free. "
+        "Unless this is off, logs that are not sparse get transparent hugepages.");
     table.add_switch(
         {"strict-uri"}, s.strict_uri, "Refuse channels with keys nobody knows instead of counting them.");
 }

@@ -137,6 +137,8 @@ Status RunningDriver::start(DriverSettings settings) {
         }
     }
 
+    memory_ =
+        FileMemoryMap({.transparent_hugepages = settings.hugepages != pmd_glue::EalOptions::Hugepages::kOff});
     agent::DriverParts parts;
     parts.options = settings;
     parts.ports = ports_.ports;

@@ -19,6 +19,7 @@
 
 #include "base/bytes.h"
 #include "drivers/memory_map/mapped_files.h"
+#include "drivers/memory_map/transparent_pages.h"
 
 namespace fulmar::drivers {
 
@@ -136,7 +137,7 @@ std::string nearest_existing(const std::string& path) {
 
 Result<std::unique_ptr<FileMapping>> map(
     int fd, std::size_t length, int protection, int flags, const std::string& path) {
-    void* address = ::mmap(nullptr, length, protection, MAP_SHARED | flags, fd, 0);
+    void* address = map_aligned(fd, length, protection, MAP_SHARED | flags);
     if (address == MAP_FAILED) {
         const int error = errno;
         // hugetlbfs answers ENOMEM when the pool has too few pages, which is a lack of space to our caller.
@@ -206,6 +207,9 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
         space = Space::kAtOnce;
     }
     if (space == Space::kAtOnce) {
+        if (options_.transparent_hugepages && fs.in_memory && !fs.hugetlb) {
+            take_transparent_pages(fd.get(), static_cast<std::size_t>(file_length));
+        }
         if (const int error = reserve_space(fd.get(), file_length, fs); error != 0) {
             return drop_file(fail_errno("cannot reserve space for", path, error));
         }

@@ -21,6 +21,8 @@ class FileMemoryMap final : public port::MemoryMap {
         /// Touch reserved memory when it is created, on memory file systems, so that the data path
         /// does not pay a page fault per page. Off for files that a disk would then have to write.
         bool populate_reserved = true;
+        /// Files of a tmpfs that are reserved at once get transparent hugepages where the kernel has some.
+        bool transparent_hugepages = false;
     };
 
     FileMemoryMap() = default;

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstdio>
 #include <cstring>
 #include <memory>
@@ -311,4 +312,22 @@ TEST_CASE("system_clock: monotonic time does not go back and wall time is this c
     const auto before = clock.now();
     CHECK(clock.now() >= before);
     CHECK(clock.epoch_ms() > 1'600'000'000'000);
+}
+
+TEST_CASE("file memory map: a log on transparent hugepages is zeroed, reserved, and as long as was asked") {
+    constexpr std::int64_t kHuge = 2 << 20;
+    constexpr std::int64_t kLength = 3 * kHuge + 4096;
+    const FileFixture at;
+    const std::string path = at.directory + "/log";
+    FileMemoryMap map({.transparent_hugepages = true});
+    const auto created = map.create(path, kLength, true);
+    REQUIRE(created);
+    const auto bytes = (*created)->bytes();
+    CHECK(std::ssize(bytes) == kLength);
+    CHECK(reinterpret_cast<std::uintptr_t>(bytes.data()) % kHuge == 0);
+    CHECK(std::count(bytes.begin(), bytes.end(), std::byte{0}) == kLength);
+    struct stat facts {};
+    REQUIRE(::stat(path.c_str(), &facts) == 0);
+    CHECK(facts.st_size == kLength);
+    CHECK(facts.st_blocks * 512 >= kLength);
 }
