@@ -65,10 +65,13 @@ void SessionTable::reply(SessionId id, std::uint64_t sequence, std::span<const s
     if (found == sessions_.end()) {
         return;  // the command closed it
     }
-    if (FULMAR_PLANTED(kDoubleApply) && sequence <= found->second.applied) {
+    reply(found->second, sequence, bytes);
+}
+
+void SessionTable::reply(Session& session, std::uint64_t sequence, std::span<const std::byte> bytes) {
+    if (FULMAR_PLANTED(kDoubleApply) && sequence <= session.applied) {
         return;
     }
-    Session& session = found->second;
     FULMAR_ASSERT(sequence == session.applied + 1, "commands follow one another");
     session.applied = sequence;
     session.replies.push(bytes);

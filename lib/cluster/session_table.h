@@ -65,7 +65,7 @@ class SessionTable {
     struct Judged {
         Verdict verdict = Verdict::kUnknown;
         std::span<const std::byte> reply{};  ///< until the table is told anything else
-        const Session* session = nullptr;    ///< but for kUnknown
+        Session* session = nullptr;          ///< but for kUnknown
     };
 
     explicit SessionTable(const Limits& limits) : limits_(limits) {}
@@ -82,6 +82,8 @@ class SessionTable {
         SessionId id, std::uint64_t sequence, std::uint64_t acknowledged, std::int64_t now_ns);
     /// To the command just judged kApply, once for each; it may be empty.
     void reply(SessionId id, std::uint64_t sequence, std::span<const std::byte> bytes);
+    /// The same without a search, where the session that was judged is known to be open still.
+    static void reply(Session& session, std::uint64_t sequence, std::span<const std::byte> bytes);
 
     [[nodiscard]] const Session* find(SessionId id) const;
     [[nodiscard]] std::size_t size() const { return sessions_.size(); }

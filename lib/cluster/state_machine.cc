@@ -169,7 +169,12 @@ inline void StateMachine::apply_command(
         case Verdict::kApply:
             ask_services(*judged.session, payload);
             state_.note(archive::crc32c(answer_.view()));
-            state_.sessions.reply(id, sequence, answer_.view());
+            if (ended_.empty()) [[likely]] {
+                SessionTable::reply(*judged.session, sequence, answer_.view());
+            } else {
+                state_.sessions.reply(
+                    id, sequence, answer_.view());  // A service may have closed this session.
+            }
             answer(ReplyCode::kOk, answer_.view());
             break;
         case Verdict::kRepeated: answer(ReplyCode::kOk, judged.reply); break;

@@ -265,7 +265,7 @@ int Member::apply() {
     const std::int64_t limit =
         FULMAR_PLANTED(kApplyBeyondCommit) ? log_->end() : comparison_.apply_until(node_.commit());
     const auto apply_one = [this](std::span<const std::byte> message, std::int64_t position) {
-        if (snapshots_.holds_state()) {
+        if (is_state_held_) {
             chores_at_ = now_;
             return false;
         }
@@ -276,6 +276,7 @@ int Member::apply() {
         return applied.has_value();
     };
     const bool is_due = is_chore_turn_ || reader_.position() < limit;
+    is_state_held_ = is_due && snapshots_.holds_state();
     const int work = is_due ? reader_.poll(now_, limit, source_, kMessagesMax, apply_one) : 0;
     comparison_.on_applied(state_.position(), state_.hash());
     if (source_ != nullptr && source_->position() < log_->written()) {

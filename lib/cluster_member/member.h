@@ -184,6 +184,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     std::optional<FeedPublisher> feed_;
     std::optional<FeedReplays> feed_replays_;
     SnapshotKeeper snapshots_;
+    bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
 
     LogAppender appender_;
     ClientConnects connects_;
