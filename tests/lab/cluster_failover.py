@@ -1,15 +1,16 @@
 #!/usr/bin/env python3
 """Takes a cluster's leader away again and again while clients are at work: killed, stopped, cut off, heard by nobody,
 hearing nobody. At the end nothing that was acknowledged is missing or there twice, the history is linearizable, and
-all members have the same state."""
+all members have the same state. Before that, it counts the elections that stalls of 50 ms cause."""
 import bisect
 import json
 import os
 import random
 import signal
+import time
 
 import lab
-from cluster import Cluster, now_ns
+from cluster import TERM, Cluster, now_ns
 from harness import await_that
 from network import open_network
 
@@ -18,6 +19,7 @@ IN_FLIGHT = 4
 MORE_ANSWERS = 2 * IN_FLIGHT + 2
 # A reply that was on its way may come this much after the fault: no silence that counts begins later.
 STILL_ON_ITS_WAY_NS = 100_000_000
+STALL_S = 0.05
 
 
 class Faults:
@@ -125,6 +127,20 @@ def play_rounds(run, cluster, kinds, load, states):
     return events
 
 
+def count_elections_in_stalls(cluster, load, stalls):
+    """Stops the leader so many times, each for less than the election timeout."""
+    elections = 0
+    for _ in range(stalls):
+        leader = cluster.leader()
+        term = leader.counter(TERM)
+        leader.send_signal(signal.SIGSTOP)
+        time.sleep(STALL_S)
+        leader.send_signal(signal.SIGCONT)
+        load.await_answers(MORE_ANSWERS)
+        elections += cluster.leader().counter(TERM) != term
+    return elections
+
+
 def play(run):
     options = run.options
     network = open_network(options.local)
@@ -139,6 +155,7 @@ def play(run):
         load.await_answers(MORE_ANSWERS)
         states = States(cluster)
         try:
+            needless = count_elections_in_stalls(cluster, load, options.rounds)
             events = play_rounds(run, cluster, kinds, load, states)
             judged = load.result()
             states.await_equal()
@@ -155,7 +172,7 @@ def play(run):
               'network': 'namespaces' if cluster.network.can_cut else 'loopback',
               'operations': judged['operations'], 'lost': judged['lost'], 'repeated': judged['repeated'],
               'linearizable': judged['linearizable'], 'sessions': judged['sessions'], 'unknown': judged['unknown'],
-              'failover_ms': lab.quantiles([ms for _, ms in found])}
+              'elections_in_stalls': needless, 'failover_ms': lab.quantiles([ms for _, ms in found])}
     result['failover_ms_of'] = {kind: lab.quantiles([ms for fault, ms in found if fault == kind])
                                 for kind in sorted({fault for fault, _ in found})}
     if judged['violation']:

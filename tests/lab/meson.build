@@ -27,6 +27,8 @@ foreach name, more : {'failover': ['--rounds', '3'], 'powercut': ['--rounds', '3
         depends: [fulmar_exe, fulmar_node_exe, fulmar_perf_exe, cluster_load_exe],
         suite: 'system', timeout: 300, is_parallel: false)
 endforeach
+test('system cluster pauses', find_program('python3'), args: files('cluster_pauses.py'), env: cluster_env,
+    depends: [fulmar_exe, fulmar_node_exe, cluster_load_exe], suite: 'system', timeout: 300, is_parallel: false)
 # What members say of each other where they differ.
 step_service = shared_module('step_service', '../system/step_service.cc', include_directories: lib_inc)
 members_env = cluster_env

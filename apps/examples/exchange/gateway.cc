@@ -52,6 +52,7 @@ class OrderDesk {
     void send_request(fulmar::Instant now) {
         // When too many are under way, the next poll tries again.
         if (const fulmar::SendResult sent = gateway_->send(request_); sent.is_ok()) {
+            gateway_->flush();
             ledger_.ask(sent.number(), request_, now);
             request_.clear();
         }

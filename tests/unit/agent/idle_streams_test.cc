@@ -81,4 +81,14 @@ TEST_CASE("agent: the first message of an idle stream leaves at once, or within 
     }
 }
 
+TEST_CASE("agent: a flush sends what was offered since the last duty cycle, and nothing twice") {
+    IdleStreams streams;
+    streams.offer(0);
+    (void)streams.cycles_until_sent(0);
+    CHECK(streams.sender->flush_inline() == 0);
+    streams.offer(0);
+    CHECK(streams.sender->flush_inline() == 1);
+    CHECK(streams.cycles_until_sent(0) == 0);
+}
+
 }  // namespace fulmar::agent
