@@ -47,7 +47,7 @@ function drawLoss() {
 function drawDelays() {
     const height = (PLOT.bottom - PLOT.top) / DELAY_BOUNDS.length;
     const y = band => PLOT.bottom - (band + 1) * height;
-    const name = band => band === 0 ? `< ${timeText(DELAY_BOUNDS[1])}` : `≥ ${timeText(DELAY_BOUNDS[band])}`;
+    const name = band => band === 0 ? 'none seen' : `≥ ${timeText(DELAY_BOUNDS[band])}`;
     const tone = band => DELAY_BOUNDS[band] >= 1 ? 'critical' : DELAY_BOUNDS[band] >= 0.1 ? 'warning' : 'out';
     const most = Math.max(...samples.flatMap(sample => sample.delays));
     // The scale is logarithmic, so that one slow stream is seen beside a thousand fast ones.
