@@ -186,7 +186,7 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
         "After so much log a snapshot is taken, and what lies before the last two is removed; 0: when an operator says "
         "so");
     table.add({"idle"}, o.idle, config::idle_strategy_words(),
-        "What a round without work is followed by: backoff, yield, or spin on a core of its own");
+        "What a round without work is followed by: backoff, yield, spin on a core of its own, or sleep for 1 ms");
     table.add({"storage-fault"}, o.storage_fault, Text{}, "Faults for its disk, to try what happens")
         .defaults_to("none");
 }
