@@ -79,9 +79,20 @@ void Node::check_quorum(Instant now) {
                      ? 1
                      : 0;
     }
-    if (heard < membership().quorum()) {
-        become_follower(state_.term, kNobody, now);
+    if (heard >= membership().quorum()) {
+        return;
     }
+    // The others may still hear this member. One of them then campaigns now, and not after a second timeout.
+    MemberId successor = kNobody;
+    for (const Member& member : membership().members) {
+        if (member.is_voter && acknowledged_by(member.id) > acknowledged_by(successor)) {
+            successor = member.id;
+        }
+    }
+    if (successor != kNobody) {
+        send(successor, TimeoutNow{});
+    }
+    become_follower(state_.term, kNobody, now);
 }
 
 std::int64_t Node::acknowledged() {

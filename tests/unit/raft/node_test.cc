@@ -610,3 +610,15 @@ TEST_CASE(
     (void)at.ready();
     CHECK(at.node.commit() == 256);
 }
+
+TEST_CASE("raft node: a leader that hears no quorum asks its furthest follower to campaign") {
+    Alone at;
+    at.lead();
+    at.hear(1, 1, Ack{.position = 0, .round = 1});
+    at.hear(2, 1, Ack{.position = 64, .round = 1});
+    at.pass(milliseconds(110));
+    CHECK(at.node.role() == Role::kFollower);
+    const auto asked = of<TimeoutNow>(at.ready());
+    REQUIRE(asked.size() == 1);
+    CHECK(asked[0].to == 2);
+}
