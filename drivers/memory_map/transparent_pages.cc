@@ -12,6 +12,8 @@ namespace fulmar::drivers {
 namespace {
 
 constexpr std::size_t kTransparentPage = std::size_t{2} << 20;
+/// A collapse waits for work on other cores, which takes longer than filling a short file with small pages.
+constexpr std::size_t kCollapsedMin = 8 * kTransparentPage;
 /// MADV_COLLAPSE, which the C library of Debian 12 does not name yet.
 constexpr int kCollapse = 25;
 
@@ -42,7 +44,7 @@ void* map_aligned(int fd, std::size_t length, int protection, int flags) {
 
 void take_transparent_pages(int fd, std::size_t length) {
     const std::size_t whole = length - length % kTransparentPage;
-    if (whole == 0 || !are_transparent_pages_allowed()) {
+    if (whole < kCollapsedMin || !are_transparent_pages_allowed()) {
         return;
     }
     // The kernel collapses only ranges that have a page.

@@ -12,8 +12,9 @@ namespace fulmar::drivers {
 /// Maps a file as mmap() does, at an address where the kernel can map its hugepages whole.
 [[nodiscard]] void* map_aligned(int fd, std::size_t length, int protection, int flags);
 
-/// Gives a new, empty file as many hugepages as fit into it and as the kernel finds. The rest of the file
-/// stays a hole. Nothing happens on a machine whose administrator has set transparent hugepages to `never`.
+/// Gives a new, empty file of 16 MiB or more as many hugepages as fit into it and as the kernel finds. The
+/// rest of the file stays a hole. Nothing happens on a machine whose administrator has set transparent
+/// hugepages to `never`.
 void take_transparent_pages(int fd, std::size_t length);
 
 }  // namespace fulmar::drivers

@@ -316,7 +316,7 @@ TEST_CASE("system_clock: monotonic time does not go back and wall time is this c
 
 TEST_CASE("file memory map: a log on transparent hugepages is zeroed, reserved, and as long as was asked") {
     constexpr std::int64_t kHuge = 2 << 20;
-    constexpr std::int64_t kLength = 3 * kHuge + 4096;
+    constexpr std::int64_t kLength = 12 * kHuge + 4096;
     const FileFixture at;
     const std::string path = at.directory + "/log";
     FileMemoryMap map({.transparent_hugepages = true});
