@@ -58,6 +58,7 @@ def packages(run, release):
     for name in ('proc', 'sys', 'dev'):
         command('mount', '--rbind', f'/{name}', f'{root}/{name}')
     try:
+        command('chroot', root, *ENVIRONMENT, 'HOME=/root', '/fulmar/scripts/setup')  # A new system has no Python.
         command('chroot', root, *ENVIRONMENT, 'HOME=/root', '/fulmar/scripts/package', '--out', '/fulmar/packages')
     finally:
         for name in ('proc', 'sys', 'dev'):
