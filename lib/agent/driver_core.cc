@@ -221,7 +221,9 @@ int DriverCore::poll_inline(Instant now, bool with_resource) {
     const Duration interval = is_trickle  ? kConductorIntervalFew
                               : work == 0 ? kConductorInterval
                                           : kConductorIntervalBusy;
-    if (now - conductor_polled_ >= interval) {
+    // A program that sees its publication connected expects room for an offer, and the conductor grants that.
+    const bool is_connecting = now - sender_->last_connection() < kConductorIntervalFew;
+    if (is_connecting || now - conductor_polled_ >= interval) {
         conductor_polled_ = now;
         network_work_ = 0;
         work += poll_conductor(now) + (with_resource ? poll_resource(now) : 0);

@@ -95,7 +95,10 @@ class PublisherLimits {
     }
 
     void look_around() {
-        for (std::size_t n = std::min(all_.size() - at_work_.size(), kLooksPerCycle); n > 0; --n) {
+        if (at_work_.size() == all_.size()) {
+            return;
+        }
+        for (std::size_t n = std::min(all_.size(), kLooksPerCycle); n > 0; --n) {
             next_look_ = next_look_ + 1 < all_.size() ? next_look_ + 1 : 0;
             Entry& entry = all_[next_look_];
             if (!entry.is_at_work() && mark_of(entry.log) != entry.mark) {

@@ -310,7 +310,11 @@ void Sender::on_datagram(Instant now, SendChannelEndpoint& endpoint, const port:
 bool Sender::on_status_message(Instant now, transport::NetworkPublication& publication,
     const wire::StatusMessage& message, const port::Endpoint& source) {
     const bool was_heard = publication.has_receivers();
+    const bool was_connected = publication.is_connected();
     const bool accepted = publication.on_status_message(now, message, source);
+    if (!was_connected && publication.is_connected()) {
+        last_connection_ = now;
+    }
     if (publication.options().is_response && !was_heard && publication.has_receivers()) {
         report(SenderEvent::kResponseConnected,
             ResponseConnected{publication.options().response_correlation_id});

@@ -42,6 +42,8 @@ class Sender {
     int poll(Instant now);
     /// The part of a duty cycle that sends, at the time of the last poll. Returns how many packets left.
     int flush();
+    /// When a status message last connected a publication.
+    [[nodiscard]] Instant last_connection() const { return last_connection_; }
 
     /// A datagram for one of our endpoints; also called by the receiver when both share a queue (and thread).
     void on_datagram(Instant now, SendChannelEndpoint& endpoint, const port::RxPacket& packet);
@@ -84,6 +86,7 @@ class Sender {
     Instant next_destination_check_;
     bool started_ = false;
     Instant last_poll_;
+    Instant last_connection_;
     SenderCommand command_;  // a member: on the stack it would be initialised at each poll
     transport::TransmitBatch batch_;
     transport::TransmitBatch replies_;
