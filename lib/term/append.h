@@ -115,7 +115,7 @@ class ExclusiveAppender {
   private:
     /// Appends one frame, whose payload of `length` bytes is written by fill(std::byte*).
     template <class Fill>
-    std::int64_t append_frame(
+    [[gnu::always_inline]] inline std::int64_t append_frame(
         std::int64_t limit, std::int32_t length, std::int64_t reserved_value, Fill&& fill);
     std::int64_t append_fragments(
         std::int64_t limit, Buffers message, std::int32_t message_length, std::int64_t reserved_value);
