@@ -18,7 +18,6 @@ constexpr std::int32_t kNakBackoffDoublings = 3;
 /// much to do: when a thousand streams go on asking at this pace, they never recover.
 constexpr std::int32_t kNaksInLinger = 16;
 constexpr std::int32_t kNakBackoffDoublingsMax = 10;
-constexpr std::int32_t kHeldSenderStep = 32 * 1024;
 /// A status message and the name of the session that answers.
 constexpr std::size_t kFramesPerPath = 2;
 static_assert(kFramesPerPath * ImagePaths::kPathsMax <= TransmitBatch::kCapacity);
@@ -58,8 +57,7 @@ void Image::poll_transmit(Instant now, TransmitBatch& batch) {
     }
 }
 
-/// A status message is due once a quarter of the window was consumed since the last one, or less while the
-/// sender waits for it.
+/// A status message is due once a quarter of the window was consumed since the last one.
 void Image::move_window() {
     const std::int64_t consumed = min_subscriber_position();
     if (consumed != consumed_position_) {
@@ -67,10 +65,7 @@ void Image::move_window() {
         // SYNC(image.consumed): release; pairs with the conductor's acquire where a subscriber joins.
         consumed_.store(consumed, std::memory_order_release);
     }
-    // A sender that has used up its window answers with a burst, behind which other streams on its link wait.
-    const bool is_sender_held = gaps_.hwm() + options_.mtu > last_sm_position_ + options_.window_length;
-    const std::int32_t quarter = options_.window_length / 4;
-    if (consumed - last_sm_position_ > (is_sender_held ? std::min(quarter, kHeldSenderStep) : quarter)) {
+    if (consumed - last_sm_position_ > options_.window_length / 4) {
         sm_due_ = true;
     }
 }
