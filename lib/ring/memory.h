@@ -57,6 +57,7 @@ class AlignedBytes {
 template <class Slot>
 class AlignedSlots {
   public:
+    // NOLINTNEXTLINE(bugprone-sizeof-expression): a slot may hold a pointer
     explicit AlignedSlots(std::size_t count) : bytes_(count * sizeof(Slot)), count_(count) {
         static_assert(alignof(Slot) <= kWriterSpacingBytes);
         std::uninitialized_value_construct_n(data(), count);

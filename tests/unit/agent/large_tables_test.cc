@@ -40,6 +40,7 @@ TEST_CASE("large tables: an index keeps the objects of a key in the order of the
 TEST_CASE("large tables: a call takes few turns, and a round misses no object while others are erased") {
     constexpr int kCalls = 100;
     std::vector<int> objects;
+    objects.reserve(std::size_t{64} * kCalls);
     for (int i = 0; i < 64 * kCalls; ++i) {
         objects.push_back(i);
     }
