@@ -176,6 +176,7 @@ void Image::on_timer(Instant now) {
             const bool is_useless = gaps_.contiguous() == options_.initial_position &&
                                     now - beyond_since_ >= options_.liveness_timeout / kMissedStartShare;
             if (deserted || silent || ended || revoked_ || is_useless) {
+                is_deserted_.store(deserted, std::memory_order_relaxed);  // relaxed: see takes_subscribers()
                 start_draining(now);
             }
             break;

@@ -145,10 +145,13 @@ class Image {
     /// Up to here every subscriber has read, as of the receiver's last cycle: always between two frames.
     [[nodiscard]] std::int64_t consumed_position() const { return consumed_.load(std::memory_order_acquire); }
     /// Whoever joins finds something to read, now or later: also when its sender has closed, as long as some
-    /// subscriber has not read everything.
+    /// subscriber has not read everything. An image that ends because all subscribers left takes no new one.
     [[nodiscard]] bool takes_subscribers() const {
         const State now = state();
-        return now == State::kActive || (now == State::kDraining && consumed_position() < rebuild_position());
+        // relaxed: it is set before the state is released.
+        return now == State::kActive ||
+               (now == State::kDraining && !is_deserted_.load(std::memory_order_relaxed) &&
+                   consumed_position() < rebuild_position());
     }
     [[nodiscard]] bool is_end_of_stream() const { return end_of_stream_.load(std::memory_order_acquire); }
     /// Packets were dropped since the log's file got no more pages. relaxed: it tells of nothing else.
@@ -221,6 +224,7 @@ class Image {
     std::atomic<std::int64_t> consumed_;
     std::atomic<bool> end_of_stream_{false};
     std::atomic<bool> lacked_space_{false};
+    std::atomic<bool> is_deserted_{false};
 };
 
 }  // namespace fulmar::transport
