@@ -33,11 +33,6 @@ struct ClusterOptions {
     std::int32_t member = -1;
 };
 
-Result<std::vector<std::byte>> ask(const ClusterOptions& options, OperatorVerb verb) {
-    FULMAR_TRY(line, OperatorLine::open(options.common, "cluster", options.timeout_s));
-    return line.ask(verb, options.member);
-}
-
 nlohmann::ordered_json member_json(const sbe::Decoder<cluster::StatusAnswer>& status) {
     nlohmann::ordered_json members = nlohmann::ordered_json::array();
     for (const auto member : status.group<"members">()) {
@@ -96,7 +91,8 @@ void print(const sbe::Decoder<cluster::StatusAnswer>& status) {
 }
 
 Status run_status(const ClusterOptions& options) {
-    FULMAR_TRY(answer, ask(options, OperatorVerb::kStatus));
+    FULMAR_TRY(line, OperatorLine::open(options.common, "cluster", options.timeout_s));
+    FULMAR_TRY(answer, line.ask(OperatorVerb::kStatus, options.member));
     const auto status = sbe::Decoder<cluster::StatusAnswer>::decode(answer);
     if (!status) {
         return fail(ErrorCode::kGeneric, "the member is of another version: its answer cannot be read");
@@ -110,7 +106,11 @@ Status run_status(const ClusterOptions& options) {
 }
 
 Status run_verb(const ClusterOptions& options, OperatorVerb verb) {
-    FULMAR_TRY(bytes, ask(options, verb));
+    FULMAR_TRY(line, OperatorLine::open(options.common, "cluster", options.timeout_s));
+    if (verb != OperatorVerb::kShutdown) {
+        FULMAR_TRY_VOID(line.await_term_begun());
+    }
+    FULMAR_TRY(bytes, line.ask(verb, options.member));
     const auto answer = sbe::Decoder<cluster::OperatorAnswer>::decode(bytes);
     if (!answer) {
         return fail(ErrorCode::kGeneric, "the member is of another version: its answer cannot be read");

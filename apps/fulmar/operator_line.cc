@@ -8,6 +8,7 @@
 #include "apps/fulmar/stream_options.h"
 #include "base/bytes.h"
 #include "fulmar/fragment_assembler.h"
+#include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
 
 namespace fulmar::cli {
@@ -53,6 +54,19 @@ Result<std::vector<std::byte>> OperatorLine::ask(cluster::OperatorVerb verb, std
         }
     }
     return *std::move(answer);
+}
+
+Status OperatorLine::await_term_begun() {
+    const Instant end = client_->now() + nanoseconds(static_cast<std::int64_t>(timeout_s_ * 1e9));
+    while (client_->now() < end) {
+        FULMAR_TRY(answer, ask(cluster::OperatorVerb::kStatus, -1));
+        const auto status = sbe::Decoder<cluster::StatusAnswer>::decode(answer);
+        if (!status || status->get<"leaderId">() != status->get<"memberId">() ||
+            status->get<"isServing">() != 0) {
+            break;
+        }
+    }
+    return Done{};
 }
 
 }  // namespace fulmar::cli

@@ -21,6 +21,9 @@ class OperatorLine {
     /// Waits for the answer, which is returned as it came. member: whom the verb is about.
     /// errors: nobody answers in time, or a signal came.
     [[nodiscard]] Result<std::vector<std::byte>> ask(cluster::OperatorVerb verb, std::int32_t member);
+    /// A new leader takes commands only when the first event of its term is committed. This waits for that,
+    /// at most for the timeout.  errors: as for ask().
+    [[nodiscard]] Status await_term_begun();
 
   private:
     OperatorLine() = default;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "cluster/state_machine.h"
@@ -139,6 +140,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] Status on_sequencer(
         sbe::Encoder<SequencerAnswer>& answer, std::int32_t first, std::size_t room) override;
     [[nodiscard]] Status on_verb(OperatorVerb verb, std::int32_t member) override;
+    [[nodiscard]] std::string why_not_serving() const;
 
     void on_session(raft::MemberId member) override {
         former_.on_session(member);

@@ -89,16 +89,23 @@ Status Member::on_sequencer(sbe::Encoder<SequencerAnswer>& answer, std::int32_t 
     return Done{};
 }
 
+std::string Member::why_not_serving() const {
+    if (node_.leader() == raft::kNobody) {
+        return "there is no leader now: try again";
+    }
+    if (node_.leader() == options_.id) {
+        return "this member was elected but does not serve yet: see `fulmar cluster status`, and try again";
+    }
+    return "this member does not lead: ask member " + std::to_string(node_.leader());
+}
+
 Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
     if (verb == OperatorVerb::kShutdown) {
         is_shutdown_asked_ = true;
         return Done{};
     }
     if (!leadership_.is_ours) {
-        return fulmar::fail(ErrorCode::kGeneric,
-            node_.leader() == raft::kNobody
-                ? "there is no leader now: try again"
-                : "this member does not lead: ask member " + std::to_string(node_.leader()));
+        return fulmar::fail(ErrorCode::kGeneric, why_not_serving());
     }
     const auto append_action = [this](ClusterAction action) -> Status {
         return appender_.append_action(action)

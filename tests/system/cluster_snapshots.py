@@ -46,6 +46,17 @@ class ClusterSnapshots(ClusterTest):
             self.assertEqual(status['snapshot'], before['snapshot'])
             self.assertGreaterEqual(status['log_end'], before['commit'])
 
+    def test_a_leader_that_was_just_elected_takes_a_command(self):
+        # On slow disks the first event of a term takes long to commit, and the leader does not serve until then.
+        for member in MEMBERS:
+            self.launch(member, more='storage-fault = "slow:1,delay:40ms"')
+        for node in self.nodes.values():
+            node.await_line('ready: ', 30)
+        elected = await_that(lambda: next((status for status in self.all_status() if status['role'] == 'leader'), None),
+                             'an election', 30)
+        wish = self.verb(elected['member'], 'snapshot')
+        self.assertEqual(wish.returncode, 0, wish.output())
+
     def test_a_long_log_is_cut_by_itself(self):
         self.start_all(interval='512k')
         self.start_load()
