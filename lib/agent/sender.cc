@@ -166,12 +166,14 @@ int Sender::transmit(Instant now) {
 
 int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
     batch_.clear();
+    const std::int64_t position = publication.sender_position();
     publication.poll_transmit(now, batch_);
     if (batch_.size() > 1 || publication.is_flow_limited()) {
         next_costly_look_ = now;
     }
     if (batch_.empty()) {
-        return 0;
+        // Following spies is work as well: a sender that idled after each step would hold their publisher up.
+        return publication.sender_position() != position ? 1 : 0;
     }
     SendChannelEndpoint& endpoint = send_endpoint_of(Transport::of(*publication.options().binding));
     if (const auto& offset = endpoint.timestamps.channel_send) {

@@ -40,7 +40,7 @@ class Sender {
 
     /// One duty cycle; returns work done.
     int poll(Instant now);
-    /// The part of a duty cycle that sends, at the time of the last poll. Returns how many packets left.
+    /// The part of a duty cycle that sends, at the time of the last poll. Returns work done.
     int flush();
     /// When a status message last connected a publication.
     [[nodiscard]] Instant last_connection() const { return last_connection_; }

@@ -164,6 +164,20 @@ TEST_CASE(
     CHECK(s.limit.get_relaxed() == kTermLength / 2 + 4 * kFrame);
 }
 
+TEST_CASE("agent: a sender that follows a spy reports work, so that its thread does not go to sleep") {
+    Spied s("|ssc=true");
+    observe::Counter spy = s.add_spy(s.client);
+    s.run();
+    REQUIRE(s.offer());
+    s.run();
+    spy.set_release(kFrame);
+    const Instant now = s.world.clock.now();
+    s.driver->poll_conductor(now);
+    CHECK(s.driver->poll_sender(now) == 1);
+    CHECK(s.sent.get_relaxed() == kFrame);
+    CHECK(s.driver->poll_sender(now) == 0);
+}
+
 TEST_CASE("agent: a spy's nonsense position moves the sender by whole committed frames only") {
     Spied s("|ssc=true");
     observe::Counter spy = s.add_spy(s.client);
