@@ -75,7 +75,8 @@ TEST_CASE("feed: who comes late gets the beginning by a replay, and goes over to
     require_all_read(stage, audience, 2 * kMany);
     stage.write(10);
     require_all_read(stage, audience, 2 * kMany + 10);
-    CHECK(audience.reader->is_live());
+    // A replay may have overtaken the feeds, and the reader joins them when they have caught up.
+    CHECK(stage.run_until([&] { return audience.reader->is_live(); }, milliseconds(50)));
     CHECK(audience.reader->counts().replays >= 1);
     CHECK(stage.run_until(
         [&] { return stage.member(0).replays->size() + stage.member(1).replays->size() == 0; }, seconds(2)));
