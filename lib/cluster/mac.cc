@@ -5,7 +5,9 @@
 #include "cluster/mac.h"
 
 #include <algorithm>
+#include <cstring>
 #include <openssl/crypto.h>
+#include <sodium/crypto_shorthash_siphash24.h>
 
 namespace fulmar::cluster {
 namespace {
@@ -45,6 +47,25 @@ void MacKey::sign(std::span<const std::byte> message, std::span<std::byte, kMacB
 
 bool MacKey::is_signed(std::span<const std::byte> message, std::span<const std::byte, kMacBytes> mac) const {
     return CRYPTO_memcmp(sign(message).data(), mac.data(), kMacBytes) == 0;
+}
+
+ShortMacKey::ShortMacKey(const Secret& secret) {
+    static_assert(sizeof key_ == crypto_shorthash_siphashx24_KEYBYTES);
+    std::memcpy(key_.data(), secret.data(), key_.size());
+}
+
+void ShortMacKey::sign(std::span<const std::byte> message, std::span<std::byte, kMacBytes> mac) const {
+    static_assert(kMacBytes == crypto_shorthash_siphashx24_BYTES);
+    // This function has one implementation and no state, so it does not depend on sodium_init().
+    (void)crypto_shorthash_siphashx24(reinterpret_cast<unsigned char*>(mac.data()),
+        reinterpret_cast<const unsigned char*>(message.data()), message.size(), key_.data());
+}
+
+bool ShortMacKey::is_signed(
+    std::span<const std::byte> message, std::span<const std::byte, kMacBytes> mac) const {
+    std::array<std::byte, kMacBytes> right;
+    sign(message, right);
+    return CRYPTO_memcmp(right.data(), mac.data(), kMacBytes) == 0;
 }
 
 }  // namespace fulmar::cluster

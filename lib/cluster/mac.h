@@ -1,7 +1,5 @@
-/// HMAC-SHA-256 under one key, ready to be used many times.
-///
-/// What the key adds to the digest's state is kept, so that a short message costs the digest of itself and of
-/// one block more, and nothing is allocated. threads: values. source: RFC 2104; FIPS 180-4.
+/// Message authentication codes under one key, ready to be used many times. Nothing is allocated.
+/// threads: values.
 #pragma once
 
 #include <array>
@@ -17,6 +15,9 @@ using Secret = std::array<std::byte, kSecretBytes>;
 /// As many of the code's bytes as travel.
 inline constexpr std::size_t kMacBytes = 16;
 
+/// HMAC-SHA-256. What the key adds to the digest's state is kept, so that a short message costs the digest of
+/// itself and of one block more.
+/// source: RFC 2104; FIPS 180-4.
 class MacKey {
   public:
     using Code = std::array<std::byte, 32>;
@@ -33,6 +34,22 @@ class MacKey {
   private:
     SHA256_CTX inner_{};
     SHA256_CTX outer_{};
+};
+
+/// SipHash-2-4 with 128 bits of output. It is several times faster than MacKey for short messages, and needs
+/// no special instructions for that.
+class ShortMacKey {
+  public:
+    /// Takes the first half of the secret.
+    explicit ShortMacKey(const Secret& secret);
+
+    void sign(std::span<const std::byte> message, std::span<std::byte, kMacBytes> mac) const;
+    /// Takes the same time wherever they differ.
+    [[nodiscard]] bool is_signed(
+        std::span<const std::byte> message, std::span<const std::byte, kMacBytes> mac) const;
+
+  private:
+    std::array<unsigned char, kSecretBytes / 2> key_{};
 };
 
 }  // namespace fulmar::cluster

@@ -39,8 +39,13 @@ std::span<const std::byte> vouched_for(std::span<const std::byte> datagram) {
     return datagram.first(datagram.size() - kMacBytes);
 }
 
-bool is_signed(const MacKey& key, std::span<const std::byte> datagram) {
+template <class Key>
+bool is_signed(const Key& key, std::span<const std::byte> datagram) {
     return key.is_signed(vouched_for(datagram), datagram.last<kMacBytes>());
+}
+
+bool is_signed(const std::variant<MacKey, ShortMacKey>& key, std::span<const std::byte> datagram) {
+    return std::visit([datagram](const auto& chosen) { return is_signed(chosen, datagram); }, key);
 }
 
 }  // namespace
@@ -50,12 +55,17 @@ MemberAuth::Keys MemberAuth::keys_of(const Secret& key, const Direction& directi
     return {key_for("handshake", root, direction), key_for("session", root, direction)};
 }
 
-MacKey MemberAuth::session_key(const Keys& keys, std::uint64_t session, const Challenge& challenge) {
-    std::array<std::byte, 24> text{};
+MemberAuth::SessionKey MemberAuth::session_key(
+    const Keys& keys, std::uint64_t session, const Challenge& challenge, ProtocolVersion protocol) {
+    std::array<std::byte, 25> text{};
     base::store_le(text.data(), 0, session);
     base::store_le(text.data(), 8, challenge.life);
     base::store_le(text.data(), 16, challenge.number);
-    return MacKey(keys.sessions.sign(text));
+    // The two kinds of key come from texts of different lengths, so neither tells anything about the other.
+    if (protocol >= ProtocolVersion::kShortMac) {
+        return ShortMacKey(keys.sessions.sign(text));
+    }
+    return MacKey(keys.sessions.sign(std::span(text).first<24>()));
 }
 
 MemberAuth::MemberAuth(const Options& options, Instant now)
@@ -85,8 +95,11 @@ void MemberAuth::ask() {
 }
 
 ProtocolVersion MemberAuth::protocol() const {
-    const std::uint64_t theirs = sending_ ? sending_->challenge.number >> kProtocolShift : 0;
-    return std::min(protocol_, static_cast<ProtocolVersion>(theirs));
+    return sending_ ? common_protocol(sending_->challenge) : ProtocolVersion::kFirst;
+}
+
+ProtocolVersion MemberAuth::common_protocol(const Challenge& challenge) const {
+    return std::min(protocol_, static_cast<ProtocolVersion>(challenge.number >> kProtocolShift));
 }
 
 std::optional<raft::MemberId> MemberAuth::claimed_sender(std::span<const std::byte> datagram) {
@@ -109,7 +122,8 @@ std::size_t MemberAuth::seal(std::span<std::byte> buffer, std::size_t length) {
     header.set<"session">(sending_->session).set<"sequence">(++sending_->sequence);
     FULMAR_ASSERT(header.finish().has_value(), "a header has one length");
     const std::size_t end = kSealFront + length;
-    sending_->key.sign(buffer.first(end), buffer.subspan(end).first<kMacBytes>());
+    const auto mac = buffer.subspan(end).first<kMacBytes>();
+    std::visit([&](const auto& key) { key.sign(buffer.first(end), mac); }, sending_->key);
     return end + kMacBytes;
 }
 
@@ -182,21 +196,28 @@ Opened MemberAuth::open(std::span<const std::byte> datagram) {
     return opened;
 }
 
+bool MemberAuth::take_up(std::uint64_t session, std::span<const std::byte> datagram) {
+    for (const ProtocolVersion protocol : {protocol_, ProtocolVersion::kFirst}) {
+        const SessionKey key = session_key(in_keys_, session, challenge_, protocol);
+        if (is_signed(key, datagram)) {
+            receiving_.emplace(Receiving{session, key, {}});
+            // Never this one again: what was sealed with it in another session cannot come back.
+            ++challenge_.number;
+            return true;
+        }
+    }
+    return false;
+}
+
 Opened MemberAuth::on(const sbe::Decoder<SealedHeader>& header, std::span<const std::byte> datagram) {
     const std::uint64_t session = header.get<"session">();
     if (receiving_ && receiving_->session == session) {
         if (!is_signed(receiving_->key, datagram)) {
             return {AuthVerdict::kForged};
         }
-    } else {
-        const MacKey key = session_key(in_keys_, session, challenge_);
-        if (!is_signed(key, datagram)) {
-            not_known_ = session;
-            return {AuthVerdict::kUnknownSession};
-        }
-        receiving_.emplace(Receiving{session, key, {}});
-        // Never this one again: what was sealed with it in another session cannot come back.
-        ++challenge_.number;
+    } else if (!take_up(session, datagram)) {
+        not_known_ = session;
+        return {AuthVerdict::kUnknownSession};
     }
     switch (receiving_->window.admit(header.get<"sequence">())) {
         case ReplayWindow::Verdict::kNew: break;
@@ -228,7 +249,8 @@ Opened MemberAuth::on(const sbe::Decoder<SessionChallenge>& message, std::span<c
     const Challenge theirs{challenge.get<"life">(), challenge.get<"number">()};
     if (asked_ == session) {
         asked_.reset();
-        sending_.emplace(Sending{session, theirs, session_key(out_keys_, session, theirs)});
+        sending_.emplace(
+            Sending{session, theirs, session_key(out_keys_, session, theirs, common_protocol(theirs))});
     } else if (sending_ && sending_->session == session && sending_->challenge != theirs) {
         ask();
     }

@@ -16,7 +16,9 @@
 ///
 /// A challenge also tells which version of the protocol its receiver reads, in bits of the number that the
 /// first builds compare and never interpret. So a sender knows for each session what it may say in it, also
-/// when the other side comes back as an older build.
+/// when the other side comes back as an older build. From ProtocolVersion::kShortMac on, a sender seals with
+/// SipHash instead of HMAC. The receiver tries both on a session's first message, and keeps the one that
+/// fits.
 ///
 /// The owner hands in what arrives, sends what poll gives until it gives nothing, and calls again at
 /// deadline().
@@ -28,6 +30,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <variant>
 
 #include "cluster/mac.h"
 #include "cluster/replay_window.h"
@@ -104,15 +107,16 @@ class MemberAuth {
         std::uint64_t number = 0;
         bool operator==(const Challenge&) const = default;
     };
+    using SessionKey = std::variant<MacKey, ShortMacKey>;
     struct Sending {
         std::uint64_t session = 0;
         Challenge challenge;
-        MacKey key;
+        SessionKey key;
         std::uint64_t sequence = 0;
     };
     struct Receiving {
         std::uint64_t session = 0;
-        MacKey key;
+        SessionKey key;
         ReplayWindow window;
     };
     struct Keys {
@@ -121,8 +125,12 @@ class MemberAuth {
     };
 
     [[nodiscard]] static Keys keys_of(const Secret& key, const Direction& direction);
-    [[nodiscard]] static MacKey session_key(
-        const Keys& keys, std::uint64_t session, const Challenge& challenge);
+    [[nodiscard]] static SessionKey session_key(
+        const Keys& keys, std::uint64_t session, const Challenge& challenge, ProtocolVersion protocol);
+    /// The latest version that this member and the author of the challenge know.
+    [[nodiscard]] ProtocolVersion common_protocol(const Challenge& challenge) const;
+    /// Takes the session up if the datagram is sealed for the present challenge.
+    [[nodiscard]] bool take_up(std::uint64_t session, std::span<const std::byte> datagram);
     [[nodiscard]] std::uint64_t draw();
     void ask();
     template <class M, class Fill>

@@ -18,9 +18,10 @@ namespace fulmar::cluster {
 enum class ProtocolVersion : std::uint16_t {
     kFirst = 0,       ///< consensus, catch-up and snapshots
     kComparison = 1,  ///< and what members compare (comparison_schema.h)
+    kShortMac = 2,    ///< and sessions that are sealed with SipHash (member_auth.h)
 };
 /// Of this build.
-inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kComparison;
+inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kShortMac;
 
 struct MemberSchema : sbe::Schema<"fulmar.cluster.members", 7100, 1,
                           sbe::Description<"What members of a cluster say to each other.">> {

@@ -2,6 +2,7 @@
 #include "cluster/mac.h"
 
 #include <algorithm>
+#include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <string>
 #include <vector>
@@ -40,6 +41,24 @@ TEST_CASE("mac: RFC 4231, test cases 1, 2, 3 and 4") {
     }
     CHECK(code(counted, std::string(50, '\xcd')) ==
           "82558a389a443c0ea4cc819899f2083a85f0faa3e578f8077a2e3ff46729665b");
+}
+
+TEST_CASE("mac: the short code is OpenSSL's SipHash, and any flipped bit spoils it") {
+    base::Prng prng(2);
+    for (std::size_t length = 1; length < 200; ++length) {
+        Secret secret;
+        std::generate(secret.begin(), secret.end(), [&] { return static_cast<std::byte>(prng.next()); });
+        std::vector<std::byte> text(length);
+        std::generate(text.begin(), text.end(), [&] { return static_cast<std::byte>(prng.next()); });
+        std::array<std::byte, kMacBytes> theirs{};
+        REQUIRE(EVP_Q_mac(nullptr, "SIPHASH", nullptr, nullptr, nullptr, secret.data(), secret.size() / 2,
+                    reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+                    reinterpret_cast<unsigned char*>(theirs.data()), theirs.size(), nullptr) != nullptr);
+        const ShortMacKey key(secret);
+        CHECK(key.is_signed(text, theirs));
+        text[prng.below(length)] ^= std::byte{1} << prng.below(8);
+        CHECK_FALSE(key.is_signed(text, theirs));
+    }
 }
 
 TEST_CASE("mac: what OpenSSL says of the same") {

@@ -420,8 +420,10 @@ TEST_CASE(
         REQUIRE(two.speak());
     };
     CHECK(two.a.auth->protocol() == kFirst);  // nothing is known yet
-    for (const auto& [of_a, of_b] : {std::pair{kFirst, kFirst}, {kFirst, kLater}, {kLater, kLater},
-             {kLater, kFirst}, {kLatest, kLater}, {kLater, kLatest}, {kFirst, kLatest}}) {
+    for (const auto& [of_a, of_b] :
+        {std::pair{kFirst, kFirst}, {kFirst, kLater}, {kLater, kLater}, {kLater, kFirst}, {kLatest, kLater},
+            {kLater, kLatest}, {kFirst, kLatest}, {kOwnProtocol, kOwnProtocol}, {kOwnProtocol, kLater},
+            {kOwnProtocol, kLatest}, {kFirst, kOwnProtocol}}) {
         restart(two.a, of_a);
         restart(two.b, of_b);
         CHECK(two.a.auth->protocol() == std::min(of_a, of_b));
