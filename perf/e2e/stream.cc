@@ -107,6 +107,7 @@ class Publisher {
                 pacing.sent();
                 size = next_size();
             }
+            node_.flush();
         }
         return true;
     }
