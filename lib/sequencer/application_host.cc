@@ -66,7 +66,13 @@ void ApplicationHost::on_live() {
 }
 
 Status ApplicationHost::on(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages) {
+    const std::uint64_t before = order_.index();
     FULMAR_TRY_VOID(order_.apply(batch));
+    // Half of an order is what applications wrote, and a single application can take its own batch at once.
+    const bool passes_comparison = (before | compare_mask_) < order_.index();
+    if (replicas_.size() == 1 && !passes_comparison && replicas_.front()->confirm(batch, messages)) {
+        return Done{};
+    }
     if (!is_sound(messages, batch.get<"count">())) [[unlikely]] {
         // No leader writes one; all readers treat it alike.
         tell_refused(batch, explain(RefusalReason::kMalformed));

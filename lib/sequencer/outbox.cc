@@ -1,6 +1,7 @@
 #include "sequencer/outbox.h"
 
 #include <algorithm>
+#include <cstring>
 #include <limits>
 #include <utility>
 
@@ -65,6 +66,31 @@ bool Outbox::fill(Run& run, std::size_t length_max) {
     }
     run = {run.first, cause, static_cast<std::uint16_t>(number - run.first), behind - begin};
     return number < next_;
+}
+
+bool Outbox::equals(const Run& run, std::span<const std::byte> batch) const {
+    if (run.count == 0 || run.first < first_ || run.first >= next_ || run.count > next_ - run.first) {
+        return false;
+    }
+    constexpr int kCauseShift = kCauseAt * 8;
+    for (std::uint64_t number = run.first; number < run.first + run.count; ++number) {
+        const Entry& own = entry(number);
+        const std::byte* const place = buffer_.data() + own.at;
+        const std::size_t length = length_in_batch(base::load_le<std::uint32_t>(place, 0));
+        if (length > batch.size()) {
+            return false;
+        }
+        // The header's cause here counts from the batch that this replica made, which may be another one.
+        const auto head = base::load_le<std::uint64_t>(batch.data(), 0);
+        if ((head ^ base::load_le<std::uint64_t>(place, 0)) << (64 - kCauseShift) != 0 ||
+            own.cause != (run.cause == 0 ? 0 : run.cause + (head >> kCauseShift)) ||
+            std::memcmp(place + kMessageHeader, batch.data() + kMessageHeader, length - kMessageHeader) !=
+                0) {
+            return false;
+        }
+        batch = batch.subspan(length);
+    }
+    return batch.empty();
 }
 
 void Outbox::restart(std::uint64_t last) {

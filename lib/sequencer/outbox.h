@@ -57,6 +57,9 @@ class Outbox {
     [[nodiscard]] std::span<const std::byte> messages(const Run& run) const {
         return std::span(buffer_).subspan(run.count == 0 ? 0 : entry(run.first).at, run.length);
     }
+    /// Whether a batch's messages are exactly those of the run: bytes, recipients and causes. The batch need
+    /// not have been checked.
+    [[nodiscard]] bool equals(const Run& run, std::span<const std::byte> batch) const;
     /// What all messages up to this one add up to (output_sum.h); one that is kept, or the one before those.
     /// Only differences mean anything.
     [[nodiscard]] std::uint32_t sum(std::uint64_t number) const {

@@ -93,6 +93,20 @@ void Replica::compare(const Sequenced& logged) {
     differ_from(logged);
 }
 
+bool Replica::confirm(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages) {
+    const Outbox::Run run{
+        .first = batch.get<"sequence">(), .cause = batch.get<"cause">(), .count = batch.get<"count">()};
+    const std::int64_t last_ns = batch.get<"time">() + run.count - 1;
+    if (batch.get<"source">() != source_ || !may_write() || timers_.deadline() <= last_ns ||
+        !outbox_.equals(run, messages)) {
+        return false;
+    }
+    time_ns_ = last_ns;
+    own_.add({batch.get<"index">(), run.first, run.count});
+    outbox_.release(run.first + run.count - 1);
+    return true;
+}
+
 void Replica::differ_from(const Sequenced& logged) {
     Divergence divergence{.index = logged.index,
         .sequence = logged.sequence,

@@ -88,6 +88,9 @@ class Replica final : private Turn {
             tell(message);
         }
     }
+    /// Does what on_message() does for each message of a batch, if that is this group's own, equals what this
+    /// replica wrote, and passes no timer. False: nothing was done.
+    [[nodiscard]] bool confirm(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages);
     /// Messages of a source, from `first` on, are not in the order.
     void on_refused(const Sequenced& first, std::uint16_t count, std::string_view why);
     void on_source(const SourceState& source, SourceEvent event, std::uint64_t index);

@@ -59,3 +59,33 @@ TEST_CASE("outbox: it begins anew behind any number") {
     outbox.release(99);
     CHECK(outbox.first() == 43);
 }
+
+TEST_CASE("outbox: a batch equals its messages however it was cut, and no batch that differs in a bit does") {
+    Outbox outbox;
+    const std::vector<std::string> texts{"first", "", "a text of three words and more", "eight by"};
+    for (std::size_t i = 0; i < texts.size(); ++i) {
+        outbox.add(raw(texts[i]), static_cast<SourceId>(i), 100 + i);
+    }
+    Outbox::Run sent{.first = 1};
+    (void)outbox.fill(sent, 1'000);
+
+    // Another replica began its batch with the second message.
+    BatchBuilder other(1'000);
+    for (std::size_t i = 1; i < texts.size(); ++i) {
+        REQUIRE(other.add(raw(texts[i]), static_cast<SourceId>(i), 100 + i));
+    }
+    const Outbox::Run run{.first = 2, .cause = other.cause(), .count = other.count()};
+    std::vector<std::byte> batch(other.messages().begin(), other.messages().end());
+    CHECK(outbox.equals(run, batch));
+    CHECK_FALSE(outbox.equals({.first = 2, .cause = run.cause + 1, .count = 3}, batch));
+    CHECK_FALSE(outbox.equals({.first = 2, .cause = run.cause, .count = 2}, batch));
+    CHECK_FALSE(outbox.equals({.first = 2, .cause = run.cause, .count = 4}, batch));
+    CHECK_FALSE(outbox.equals(run, std::span(batch).first(batch.size() - 8)));
+    for (std::size_t bit = 0; bit < batch.size() * 8; ++bit) {
+        batch[bit / 8] ^= std::byte{1} << bit % 8;
+        CHECK_FALSE(outbox.equals(run, batch));
+        batch[bit / 8] ^= std::byte{1} << bit % 8;
+    }
+    outbox.release(2);
+    CHECK_FALSE(outbox.equals(run, batch));
+}
