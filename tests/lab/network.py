@@ -129,6 +129,8 @@ class Switch(Loopback):
         _run('ip', '-n', host.netns, 'addr', 'add', f'{host.address}/24', 'dev', 'eth0')
         _run('ip', '-n', host.netns, 'link', 'set', 'lo', 'up')
         _run('ip', '-n', host.netns, 'link', 'set', 'eth0', 'up')
+        # Linux earns one ICMP refusal a second for each peer, and a lab kills a host's process more often than that.
+        _run('ip', 'netns', 'exec', host.netns, 'sh', '-c', 'echo 0 >/proc/sys/net/ipv4/icmp_ratelimit')
         return host
 
     def cut(self, host):
