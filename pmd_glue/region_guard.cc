@@ -21,7 +21,6 @@ constexpr std::int64_t kWaitMax_ns = 2'000'000'000;
 
 std::array<std::atomic<RegionGuard*>, kGuardsMax> g_guards{};
 std::atomic<std::uint32_t> g_guard_count{0};
-std::atomic<std::uint64_t> g_waits{0};
 
 std::mutex& guards_mutex() {
     static auto* const mutex = new std::mutex;
@@ -51,7 +50,6 @@ void wait_for_bursts() {
     if (!any_inside()) {
         return;
     }
-    g_waits.fetch_add(1, std::memory_order_relaxed);
     const auto deadline = monotonic_ns() + kWaitMax_ns;
     while (any_inside() && monotonic_ns() < deadline) {
         ::sched_yield();
@@ -83,10 +81,6 @@ RegionGuard::~RegionGuard() {
             g_guard_count.fetch_sub(1, std::memory_order_release);
         }
     }
-}
-
-std::uint64_t unmap_wait_count() {
-    return g_waits.load(std::memory_order_relaxed);
 }
 
 /// True where the unmap below must wait.

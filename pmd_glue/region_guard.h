@@ -61,7 +61,4 @@ class BurstScope {
     RegionGuard* guard_;
 };
 
-/// How many unmaps had to wait for a burst; for tests and the event log.
-[[nodiscard]] std::uint64_t unmap_wait_count();
-
 }  // namespace fulmar::pmd_glue

@@ -26,20 +26,10 @@ int StorageHub::poll(int limit) {
         const Slot slot = slots_[index];
         slots_[index] = {};
         free_.push_back(index);
-        if (slot.user != nullptr) {
-            completion.token = slot.token;
-            slot.user->on_storage(completion);
-        }
+        completion.token = slot.token;
+        slot.user->on_storage(completion);
     }
     return count;
-}
-
-void StorageHub::forget(const StorageUser& user) {
-    for (Slot& slot : slots_) {
-        if (slot.user == &user) {
-            slot.user = nullptr;
-        }
-    }
 }
 
 }  // namespace fulmar::archive

@@ -12,7 +12,7 @@
 
 namespace fulmar::archive {
 
-/// Who asks. It outlives its requests; one that cannot wait is taken out with StorageHub::forget.
+/// Submits requests and takes their completions. It must outlive its requests.
 class StorageUser {
   public:
     StorageUser() = default;
@@ -35,8 +35,6 @@ class StorageHub {
     [[nodiscard]] bool submit(StorageUser& user, port::StorageRequest& request);
     /// Hands out up to `limit` completions. Returns how many.
     int poll(int limit);
-    /// What `user` has under way completes to nobody. Memory that its requests name stays in use until then.
-    void forget(const StorageUser& user);
     /// Requests under way, all users together.
     [[nodiscard]] std::size_t under_way() const { return storage_.under_way(); }
 
