@@ -24,7 +24,7 @@ class Handshake {
     using Opened = Session;
     using Failure = ArchiveError;
 
-    /// errors: a channel that is none, or options that cannot be.
+    /// errors: a channel or an option is invalid.
     static ArchiveResult<std::unique_ptr<Handshake>> create(Client& client, ArchiveClientOptions options);
     Handshake(Client& client, ArchiveClientOptions options, config::ChannelUri request_channel,
         config::ChannelUri response_channel);
@@ -51,7 +51,7 @@ class Handshake {
         kArchiveIdResponse,
         kDone,
     };
-    /// What answered the request that waits.
+    /// The archive's answer to the open request.
     struct Answer {
         bool is_challenge = false;
         std::int64_t control_session_id = -1;

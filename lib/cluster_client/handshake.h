@@ -26,7 +26,7 @@ class Handshake {
     using Opened = Session;
     using Failure = ClusterError;
 
-    /// errors: options that cannot be.
+    /// errors: an option is invalid.
     static ClusterResult<std::unique_ptr<Handshake>> create(Client& client, ClusterClientOptions options);
     Handshake(Client& client, ClusterClientOptions options, std::unique_ptr<Ingress> ingress,
         config::ChannelUri egress_channel);
@@ -63,11 +63,12 @@ class Handshake {
     Step step_ = Step::kSubscription;
     connecting::ReplyStream egress_;
 
-    IngressMember* asked_ = nullptr;        ///< whom the last request went to
-    std::optional<std::int32_t> redirect_;  ///< who leads, as somebody said
-    std::size_t turn_ = 0;                  ///< whom to ask next when nobody knows
+    IngressMember* asked_ = nullptr;        ///< the last request went to this member
+    std::optional<std::int32_t> redirect_;  ///< a member named this one as the leader
+    std::size_t turn_ = 0;                  ///< this member is asked next if no leader is known
     Instant ask_again_at_{};
-    /// Of all requests: who was too slow may answer yet. The last one counts where they contradict.
+    /// Holds all requests, since a slow member may still answer. If answers contradict, the last request
+    /// counts.
     std::vector<std::int64_t> correlation_ids_;
     SessionOpening opened_;
     std::optional<ClusterError> failure_;
