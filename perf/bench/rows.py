@@ -70,6 +70,14 @@ def _echo(programs: Programs, size: int, rate: int | None) -> Row:
         is_quick=rate is None or size == 32)
 
 
+def _among_idle(programs: Programs, name: str, pace: list[str]) -> Row:
+    arguments = ['--size', '32', *pace]
+    idle = [*arguments, '--idle', '1000']
+    return Row(f'{name} over memif, beside 1,000 idle streams each way', f'echo {" ".join(idle)}', True, {
+        FULMAR: functools.partial(_joined_by_memif, programs, 'echo', ('ping', 'pong'), idle),
+        'without them': functools.partial(_joined_by_memif, programs, 'echo', ('ping', 'pong'), arguments)})
+
+
 def _stream(programs: Programs, size: int) -> Row:
     arguments = ['--size', str(size), '--check', 'header']
     return Row(f'stream of {size} B over memif', f'stream {" ".join(arguments)}', False, {
@@ -126,6 +134,9 @@ def _alone(programs: Programs, name: str, is_latency: bool, arguments: list[str]
 
 def all_rows(programs: Programs) -> list[Row]:
     rows = [_echo(programs, 32, None), _echo(programs, 288, None), _echo(programs, 32, 50_000),
+            _among_idle(programs, 'round trip', []),
+            # At this rate the measured stream rests between two messages, too.
+            _among_idle(programs, 'round trip of a first message', ['--rate', '200']),
             *(_stream(programs, size) for size in (32, 288, 1344))]
     rows += [
         _beside_peer(programs, 'round trip of 32 B over kernel sockets', True, 'echo', ('ping', 'pong'),

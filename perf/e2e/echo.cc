@@ -7,6 +7,7 @@
 #include "base/prng.h"
 #include "fulmar/fragment_assembler.h"
 #include "perf/e2e/channels.h"
+#include "perf/e2e/idle_streams.h"
 #include "perf/e2e/node.h"
 #include "perf/e2e/pacing.h"
 #include "perf/e2e/port_counters.h"
@@ -33,11 +34,11 @@ class Ping {
           reader_(options.check),
           sizes_(1) {}
 
-    int run() {
-        if (!connected()) {
+    int run(const IdleStreams& idle) {
+        if (!connected(idle)) {
             fmt::print(stderr,
-                "fulmar-perf: no pong answered on {} within 20 s; is it running with the same --channel?\n",
-                options_.channel);
+                "fulmar-perf: no pong answered on {} within 20 s; is it running with the same --channel{}?\n",
+                options_.channel, options_.idle_streams > 0 ? " and --idle" : "");
             return 1;
         }
         exchange(options_.warmup, {}, 0);
@@ -64,6 +65,7 @@ class Ping {
         figures.rtt = &rtt_;
         nlohmann::ordered_json extra = driver_figures(node_.client().counters());
         extra["in_flight"] = options_.in_flight;
+        extra["idle_streams"] = options_.idle_streams;
         return report(figures, options_, extra);
     }
 
@@ -74,9 +76,9 @@ class Ping {
         Progress* progress = nullptr;
     };
 
-    bool connected() {
+    bool connected(const IdleStreams& idle) {
         const Instant give_up = Node::clock_now() + kConnectTimeout;
-        while (!publication_.is_connected() || !subscription_.is_connected()) {
+        while (!publication_.is_connected() || !subscription_.is_connected() || !idle.is_connected()) {
             node_.poll();
             if (node_.now() > give_up || stop_requested()) {
                 return false;
@@ -160,7 +162,12 @@ int run_ping(const Options& options, Node& node) {
     if (!publication) {
         return cannot_run(publication.error());
     }
-    return Ping(options, node, **publication, **subscription).run();
+    const auto idle =
+        IdleStreams::open(node.client(), options.idle_streams, options.channel, options.reply_channel);
+    if (!idle) {
+        return cannot_run(idle.error());
+    }
+    return Ping(options, node, **publication, **subscription).run(*idle);
 }
 
 /// Sends each message back on one reply publication per requester it currently hears; ends on SIGTERM or
@@ -172,6 +179,7 @@ int run_pong(const Options& options, Node& node) {
         return cannot_run(subscription.error());
     }
     std::unique_ptr<ExclusivePublication> reply;
+    IdleStreams idle;
     std::int64_t echoed = 0;
     std::int64_t served = 0;
     const auto send_back = [&reply, &echoed](std::span<const std::byte> body, const Header&) {
@@ -191,13 +199,19 @@ int run_pong(const Options& options, Node& node) {
         }
         Image& image = *(*subscription)->images().front();
         if (reply == nullptr || image.correlation_id() != served) {
-            auto added = node.client().add_exclusive_publication(
-                reply_channel_for(options, image.source_identity()), options.reply_stream);
+            served = image.correlation_id();
+            const std::string channel = reply_channel_for(options, image.source_identity());
+            auto added = node.client().add_exclusive_publication(channel, options.reply_stream);
             if (!added) {
                 return cannot_run(added.error());
             }
             reply = std::move(*added);
-            served = image.correlation_id();
+            auto opened = IdleStreams::open(node.client(), options.idle_streams, channel, options.channel);
+            if (!opened) {
+                return cannot_run(opened.error());
+            }
+            idle = std::move(*opened);
+            continue;  // The image may have ended meanwhile.
         }
         const int fragments = image.controlled_poll(assembler, kFragmentLimit);
         if (fragments > 0) {

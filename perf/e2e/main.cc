@@ -148,6 +148,9 @@ int main(int argc, char** argv) {
     raw->add_option("--burst", options.burst, "frames handed over at once (pub)")->capture_default_str();
     raw->add_flag("--copy", options.copy, "one copy from and to a 48 MiB ring on each side");
     echo->add_option("--role", arguments.role, "ping or pong")->required();
+    echo->add_option("--idle", options.idle_streams,
+            "also open so many idle publications and subscriptions; both ends need the same number")
+        ->check(CLI::Range(0, 10'000));
     stream->add_option("--role", arguments.role, "pub or sub")->required();
     ipc->add_option("--role", arguments.role, "ping, pong, pub or sub; without it both ends are started");
     auto* crowd = app.add_subcommand(

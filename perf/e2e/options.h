@@ -30,6 +30,7 @@ struct Options {
     double duration_s = 0;
     std::int64_t warmup = 10'000;
     int in_flight = 1;
+    int idle_streams = 0;  ///< echo: so many in each direction carry no message
     std::string hdr;
     bool json = false;
     bool copy = false;         ///< raw: one copy from and to a large ring on each side

@@ -199,6 +199,15 @@ class CommandLine(SystemTest):
                     await_that(lambda: os.path.exists(f'/dev/shm/fulmar-{process.pid}/cnc.dat'), 'the driver', process=process)
                     self.assertEqual(kilobytes(f'/proc/{process.pid}/status', 'HugetlbPages') > 0, takes_some)
 
+    def test_round_trips_are_measured_beside_idle_streams(self):
+        driver = self.driver()
+        common = ['--dir', driver.dir, '--idle', '5', '--warmup', '0', '--json']
+        self.start([PERF, 'echo', '--role', 'pong', *common])
+        ping = run([PERF, 'echo', '--role', 'ping', '--messages', '20', *common], 60)
+        self.assertEqual(ping.returncode, 0, ping.output())
+        figures = json_lines(ping.stdout)[-1]
+        self.assertEqual((figures['messages'], figures['idle_streams']), (20, 5))
+
     def test_hugepages_that_are_not_there(self):
         if kilobytes('/proc/meminfo', 'HugePages_Total') > 0:
             self.skipTest('this machine has hugepages')
