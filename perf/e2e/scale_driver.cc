@@ -67,8 +67,11 @@ class DriverSubject final : public ScaleSubject {
     }
 
     Status drain() override {
-        FULMAR_TRY_VOID(await_asleep("the driver to delete the logs",
-            [&] { return mapped_bytes(*client_) <= mapped_at_first_ && poll() == 0; }));
+        // A driver in another process deletes its logs when it likes, and its time is not counted.
+        if (driver_ != nullptr) {
+            FULMAR_TRY_VOID(await_asleep("the driver to delete the logs",
+                [&] { return mapped_bytes(*client_) <= mapped_at_first_ && poll() == 0; }));
+        }
         // A log's memory is free when its last client has unmapped it.
         busy_ = {};
         clients_.clear();
