@@ -206,8 +206,8 @@ def on_terminal(args, until):
 
 
 def json_lines(text):
-    whole = text[:text.rfind('\n') + 1]  # a process that still runs may be within a line
-    return [json.loads(line) for line in whole.splitlines()]
+    # A process that still runs may be within its last line. splitlines() would also cut at U+0085 inside a message.
+    return [json.loads(line) for line in text.split('\n')[:-1]]
 
 
 class Driver(Process):
