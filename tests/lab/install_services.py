@@ -51,9 +51,10 @@ trader fulmar sub --count 1 &
 echo hello | trader fulmar pub --timeout 60
 wait $!
 '''
+# An emulated processor may take longer to create a log of the default 192 MiB than a client waits for its driver.
 RECORD = '''
 in_archive archive record aeron:ipc 1001 --auto-stop --timeout 60 &
-echo kept | in_archive pub --channel aeron:ipc --timeout 60
+echo kept | in_archive pub --channel 'aeron:ipc?term-length=1m' --timeout 60
 wait $!
 '''
 UPGRADE = '''
