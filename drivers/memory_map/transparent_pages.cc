@@ -1,5 +1,6 @@
 #include "drivers/memory_map/transparent_pages.h"
 
+#include <cerrno>
 #include <cstdint>
 #include <fstream>
 #include <string>
@@ -22,6 +23,16 @@ bool are_transparent_pages_allowed() {
     std::ifstream file("/sys/kernel/mm/transparent_hugepage/enabled");
     std::string modes;
     return std::getline(file, modes) && modes.find("[never]") == std::string::npos;
+}
+
+void collapse(std::byte* address, std::size_t length) {
+    if (::madvise(address, length, kCollapse) == 0) {
+        return;
+    }
+    // Linux 6.1 may report EINVAL for a page that it has collapsed, and leaves the rest of the range then.
+    for (std::size_t offset = 0; offset < length && errno != ENOMEM; offset += kTransparentPage) {
+        (void)::madvise(address + offset, kTransparentPage, kCollapse);
+    }
 }
 
 }  // namespace
@@ -55,7 +66,7 @@ void take_transparent_pages(int fd, std::size_t length) {
     }
     void* const address = map_aligned(fd, whole, PROT_READ | PROT_WRITE, MAP_SHARED);
     if (address != MAP_FAILED) {
-        (void)::madvise(address, whole, kCollapse);
+        collapse(static_cast<std::byte*>(address), whole);
         (void)::munmap(address, whole);
     }
 }
