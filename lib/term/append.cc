@@ -105,7 +105,6 @@ std::int64_t ExclusiveAppender::claim(std::int64_t limit, std::int32_t payload_l
         .ids = ids_, .term_id = term_id_, .term_offset = frame_offset, .frame_length = frame_length};
     detail::store_negative_length(term_ + frame_offset, spec);
     detail::store_header_rest(term_ + frame_offset, spec);
-    detail::prefetch_ahead(term_ + frame_offset, frame_length);
     out = {term_ + frame_offset, frame_length};
     return position;
 }

@@ -280,6 +280,7 @@ inline std::int64_t ExclusiveAppender::take(
         return trip(required);
     }
     stop_readers_at(resulting_offset);
+    detail::prefetch_ahead(term_ + resulting_offset);
     // SYNC(term.tail): release; pairs with tail_acquire in LogBuffer::producer_position. Before the frame,
     // so that the driver never takes bytes for free which are being written.
     log_.tail_release(partition_, layout::RawTail::pack(term_id_, resulting_offset));
@@ -321,7 +322,6 @@ inline std::int64_t ExclusiveAppender::append_frame(
     fill(frame + wire::kDataHeaderLength);
     // SYNC(term.frame): release; pairs with wire::frame_length_acquire in read and scan.
     wire::frame_length_release(frame, frame_length);
-    detail::prefetch_ahead(frame, frame_length);
     return position;
 }
 

@@ -34,17 +34,11 @@ inline void copy_payload(std::byte* to, const std::byte* from, std::size_t lengt
     }
 }
 
-/// Fetches as much memory as a frame took, some way ahead of it, where later frames will be written. A log is
-/// larger than the caches, and a store that misses them holds up all stores behind it. A prefetch beyond the
-/// mapping does not fault.
-inline void prefetch_ahead(const std::byte* frame, std::int32_t length) {
-    constexpr std::int32_t kDistance = 2048;
-    constexpr std::int32_t kLine = 64;
-    std::int32_t at = 0;
-    do {
-        __builtin_prefetch(frame + kDistance + at, 1);
-        at += kLine;
-    } while (at < length);
+/// Fetches memory that a later frame will be written to. A log is larger than the caches, and a store that
+/// misses them holds up all stores behind it. A prefetch beyond the mapping does not fault.
+inline void prefetch_ahead(const std::byte* end) {
+    constexpr std::size_t kDistance = 512;
+    __builtin_prefetch(end + kDistance, 1);
 }
 
 }  // namespace fulmar::term::detail

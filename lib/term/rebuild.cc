@@ -16,7 +16,7 @@ void insert(std::byte* term, std::int32_t offset, const std::byte* packet, std::
     // SYNC(term.frame): release; pairs with wire::frame_length_acquire in read and scan. One store, so
     // that length, flags and type appear together and last.
     base::store_release(frame, 0, base::load_le<std::uint64_t>(packet, 0));
-    detail::prefetch_ahead(frame, length);
+    detail::prefetch_ahead(frame + length);
 }
 
 }  // namespace fulmar::term

@@ -17,7 +17,6 @@ namespace {
 constexpr int kRetransmitsPerPass = 16;
 /// Followed behind spies per duty cycle, at least one frame of any length: what costs is a header each.
 constexpr std::int32_t kSpiedBytesMax = 64 * 1024;
-constexpr std::ptrdiff_t kPacketsAhead = 8;
 constexpr Duration kReceiverExpiryInterval = milliseconds(100);
 }  // namespace
 
@@ -170,10 +169,6 @@ void NetworkPublication::add_data(Instant now, TransmitBatch& batch) {
             break;
         }
         const std::int32_t advance = scan.bytes + scan.padding;
-        if (position != sender_position_) {
-            // A sender that lags finds each header outside the caches, and packets tend to be equally long.
-            __builtin_prefetch(term + offset + kPacketsAhead * scan.bytes);
-        }
         batch.add(term + offset, scan.bytes, options_.binding, destination_,
             {position, advance, TransmitBatch::Kind::kData});
         position += advance;

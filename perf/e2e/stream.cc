@@ -107,7 +107,6 @@ class Publisher {
                 pacing.sent();
                 size = next_size();
             }
-            node_.flush();
         }
         return true;
     }
