@@ -56,7 +56,7 @@ if drivers_option.allowed()
     if dpdk_dep.found()
         # The bus of virtual devices is among DPDK's drivers, which libdpdk does not name.
         dpdk_libdir = dpdk_dep.get_variable('libdir')
-        dpdk_dep = declare_dependency(
+        dpdk_dep = declare_dependency(version: dpdk_dep.version(),
             dependencies: [dpdk_dep, cxx.find_library('rte_bus_vdev', dirs: dpdk_libdir)])
     endif
     hwloc_dep = dependency('hwloc', required: driver_required)
