@@ -18,7 +18,7 @@ services = {services}
 driver-dir = "{scratch}/driver{id}"
 log-term-length = "256k"
 segment-length = "256k"
-election-timeout = "500ms"
+election-timeout = "{election_timeout}"
 heartbeat-interval = "50ms"
 snapshot-interval = "{interval}"
 {more}
@@ -36,13 +36,13 @@ class ClusterTest(SystemTest):
     def directory(self, member):
         return f'{self.scratch}/node{member}'
 
-    def configure(self, member, interval=0, services=('kv',), members=MEMBERS, more=''):
+    def configure(self, member, interval=0, services=('kv',), members=MEMBERS, more='', election_timeout='500ms'):
         """Writes a member's configuration; returns its path."""
         path = os.path.join(self.scratch, f'node{member}.toml')
         addresses = '\n'.join(f'{other} = "127.0.0.1:{self.ports[other]}"' for other in members)
         with open(path, 'w') as config:
             config.write(CONFIG.format(id=member, scratch=self.scratch, members=addresses, interval=interval,
-                                       services=json.dumps(services), more=more))
+                                       services=json.dumps(services), more=more, election_timeout=election_timeout))
         return path
 
     def launch(self, member, **options):
