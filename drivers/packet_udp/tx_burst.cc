@@ -23,6 +23,17 @@ bool cannot_cut(int error) {
     return error == EINVAL || error == EMSGSIZE || error == EIO;
 }
 
+/// Returns what sendmmsg does. A single datagram takes the cheaper call, which has no headers to copy.
+int send_messages(int fd, std::span<mmsghdr> messages) {
+    const msghdr& first = messages.front().msg_hdr;
+    if (messages.size() > 1 || first.msg_iovlen > 1) {
+        return ::sendmmsg(fd, messages.data(), static_cast<unsigned>(messages.size()), MSG_DONTWAIT);
+    }
+    const ssize_t sent = ::sendto(fd, first.msg_iov->iov_base, first.msg_iov->iov_len, MSG_DONTWAIT,
+        static_cast<const sockaddr*>(first.msg_name), first.msg_namelen);
+    return sent < 0 ? -1 : 1;
+}
+
 }  // namespace
 
 TxBurst::TxBurst() {
@@ -106,8 +117,7 @@ TxBurst::Sent TxBurst::send(std::span<const port::TxPacket> packets) {
     std::size_t next = 0;
     bool retried = false;
     while (next < count_) {
-        const int taken =
-            ::sendmmsg(binding.fd(), &headers_[next], static_cast<unsigned>(count_ - next), MSG_DONTWAIT);
+        const int taken = send_messages(binding.fd(), std::span(headers_).subspan(next, count_ - next));
         if (taken > 0) {
             for (const std::size_t end = next + static_cast<std::size_t>(taken); next < end; ++next) {
                 sent.packets += messages_[next].packets;

@@ -77,14 +77,15 @@ void UdpQueue::release(std::span<const port::RxPacket> packets) {
     lent_ -= packets.size();
 }
 
-/// Each poll begins with the next socket, so that a busy one cannot starve the others.
+/// A poll ends at the first socket that has packets, so they do not wait for system calls that find nothing.
+/// The next poll begins behind that socket, so a busy one cannot starve the others.
 void UdpQueue::receive_in_turn(std::size_t wanted) {
     const auto total = bindings_.size();
-    if (total == 0) {
-        return;
-    }
-    turn_ = (turn_ + 1) % total;
-    for (std::size_t i = 0; i < total && rx_burst_.read(*bindings_[(turn_ + i) % total], wanted); ++i) {
+    for (std::size_t i = 0; i < total && rx_burst_.size() == 0; ++i) {
+        turn_ = (turn_ + 1) % total;
+        if (!rx_burst_.read(*bindings_[turn_], wanted)) {
+            return;
+        }
     }
 }
 
