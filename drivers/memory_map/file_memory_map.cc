@@ -136,8 +136,8 @@ std::string nearest_existing(const std::string& path) {
 }
 
 Result<std::unique_ptr<FileMapping>> map(
-    int fd, std::size_t length, int protection, int flags, const std::string& path) {
-    void* address = map_aligned(fd, length, protection, MAP_SHARED | flags);
+    int fd, std::size_t length, int protection, const std::string& path) {
+    void* address = map_aligned(fd, length, protection, MAP_SHARED);
     if (address == MAP_FAILED) {
         const int error = errno;
         // hugetlbfs answers ENOMEM when the pool has too few pages, which is a lack of space to our caller.
@@ -215,10 +215,12 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
         }
     }
     const bool populate = fs.in_memory && options_.populate_reserved;
-    auto mapping = map(fd.get(), static_cast<std::size_t>(file_length), PROT_READ | PROT_WRITE,
-        populate && space == Space::kAtOnce ? MAP_POPULATE : 0, path);
+    auto mapping = map(fd.get(), static_cast<std::size_t>(file_length), PROT_READ | PROT_WRITE, path);
     if (!mapping) {
         return drop_file(Unexpected<Error>{std::move(mapping).error()});
+    }
+    if (populate && space == Space::kAtOnce) {
+        (*mapping)->map_pages((*mapping)->bytes());
     }
     struct stat created {};
     if (::fstat(fd.get(), &created) != 0) {
@@ -246,7 +248,7 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::open(const std::string& pa
         return share_mapped(facts, std::move(known));
     }
     FULMAR_TRY(mapping, map(fd.get(), static_cast<std::size_t>(facts.st_size),
-                            writable ? PROT_READ | PROT_WRITE : PROT_READ, 0, path));
+                            writable ? PROT_READ | PROT_WRITE : PROT_READ, path));
     return writable ? share_mapped(facts, std::move(mapping))
                     : std::unique_ptr<port::Mapping>(std::move(mapping));
 }

@@ -55,8 +55,11 @@ void delete_file(port::MemoryMap& memory, ResourceTask& task) {
     }
 }
 
-bool is_about_file(const ResourceTask& task) {
-    return task.kind == ResourceTask::Kind::kCreateLog || task.kind == ResourceTask::Kind::kDeleteLog;
+/// A short log is made in less time than its way to a worker and back takes.
+bool needs_worker(const ResourceTask& task) {
+    constexpr std::int64_t kShortLogMax = std::int64_t{256} * 1024;
+    return task.kind == ResourceTask::Kind::kDeleteLog ||
+           (task.kind == ResourceTask::Kind::kCreateLog && task.length > kShortLogMax);
 }
 
 void execute_file(port::MemoryMap& memory, ResourceTask& task) {
@@ -96,7 +99,7 @@ void Resource::take(std::unique_ptr<ResourceTask> task) {
             return;
         }
         take_answer(*found, *task);
-    } else if (is_about_file(*task) && context_.workers != nullptr && !is_closing_) {
+    } else if (needs_worker(*task) && context_.workers != nullptr && !is_closing_) {
         hand_over(std::move(task));
         return;
     } else {

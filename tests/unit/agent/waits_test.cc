@@ -166,9 +166,10 @@ TEST_CASE("agent: a log file that takes long holds up only those who need one") 
 TEST_CASE("agent: a log file that takes long holds up its own client alone, whose commands stay in order") {
     SlowWorkers files;
     Waits waits(&files);
-    const std::int64_t slow = waits.first->add_publication(kIpc, kStream);
+    const std::string long_log = kIpc + "?term-length=1m";
+    const std::int64_t slow = waits.first->add_publication(long_log, kStream);
     const std::int64_t subscription = waits.first->add_subscription(kIpc, kStream);
-    const std::int64_t other = waits.second->add_publication(kIpc, kStream + 1);
+    const std::int64_t other = waits.second->add_publication(long_log, kStream + 1);
     waits.run();
     REQUIRE(files.jobs.size() == 2);
     files.finish(1);
@@ -181,6 +182,14 @@ TEST_CASE("agent: a log file that takes long holds up its own client alone, whos
     const auto ready =
         waits.second->await_as<layout::SubscriptionReady>(layout::EventType::kSubscriptionReady);
     CHECK(ready.correlation_id == subscription);
+}
+
+TEST_CASE("agent: a short log needs no worker") {
+    SlowWorkers files;
+    Waits waits(&files);
+    const std::int64_t added = waits.first->add_publication(kIpc + "?term-length=64k", kStream);
+    CHECK(waits.first->await_publication().correlation_id == added);
+    CHECK(files.jobs.empty());
 }
 
 TEST_CASE("agent: clients that add one channel at the same time share its publication and its socket") {
