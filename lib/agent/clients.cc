@@ -44,6 +44,7 @@ void Clients::on_close(std::int64_t client_id) {
     if (Client* client = find(client_id)) {
         client->heartbeat.set_release(0);
         client->is_closed = true;
+        ++closed_;
     }
 }
 

@@ -49,15 +49,17 @@ class Clients {
 
     ConductorServices& services_;
     std::vector<Client> clients_;
+    std::size_t closed_ = 0;  ///< clients that are closed and not released yet
 };
 
 template <class Release>
 int Clients::release_closed(Release&& release) {
     int count = 0;
-    for (std::size_t i = clients_.size(); i-- > 0;) {
+    for (std::size_t i = clients_.size(); closed_ > 0 && i-- > 0;) {
         if (clients_[i].is_closed && !services_.events.backlogged()) {
             release(clients_[i].id);
             forget(i);
+            --closed_;
             ++count;
         }
     }

@@ -12,8 +12,8 @@ namespace {
 constexpr int kClientCommandsPerPoll = 8;
 constexpr int kAgentEventsPerPoll = 16;
 constexpr std::int32_t kUnknownKeysCounterType = layout::counter_type::kFulmarFirst + 2;
-/// How often states are looked at that other agents or clients change.
-constexpr Duration kLifeCycleInterval = milliseconds(1);
+/// Many streams are checked in short steps, because packets may wait for the same thread.
+constexpr Duration kLifeCycleStep = microseconds(50);
 
 }  // namespace
 
@@ -52,7 +52,6 @@ int Conductor::poll(Instant now) {
     }
     work += network_publications_.update_limits() + ipc_publications_.update_limits();
     if (now >= next_life_cycle_) {
-        next_life_cycle_ = now + kLifeCycleInterval;
         work += poll_life_cycles(now);
     }
     if (now >= next_timer_) {
@@ -174,7 +173,10 @@ int Conductor::poll_agent_events() {
     return work;
 }
 
+/// Looks at the states that other agents or clients change.
 int Conductor::poll_life_cycles(Instant now) {
+    const std::size_t streams = network_publications_.size() + ipc_publications_.size() + images_.size();
+    next_life_cycle_ = now + (std::cmp_greater(streams, Turns::kFew) ? kLifeCycleStep : Turns::kPeriod);
     images_.report_losses();
     int work = clients_.release_closed([&](std::int64_t client_id) { release_client(now, client_id); });
     work += network_publications_.reap(now);
@@ -186,7 +188,7 @@ int Conductor::poll_life_cycles(Instant now) {
         send_endpoints_.look_up_silent(now);
         receive_endpoints_.look_up_silent(now);
     }
-    return work + send_endpoints_.reap() + receive_endpoints_.reap();
+    return work + send_endpoints_.reap(now) + receive_endpoints_.reap(now);
 }
 
 void Conductor::on_timer(Instant now) {

@@ -66,7 +66,7 @@ class EndpointTable {
     /// Looks at some endpoints in turn. It calls tend(endpoint) for each, close(endpoint) if nobody uses it,
     /// and free(endpoint) once its agent has let it go. Returns work done, including what tend returns.
     template <class Tend, class Close, class Free>
-    int reap(Tend&& tend, Close&& close, Free&& free);
+    int reap(Instant now, Tend&& tend, Close&& close, Free&& free);
 
     [[nodiscard]] std::size_t size() const { return endpoints_.size(); }
     [[nodiscard]] auto begin() const { return endpoints_.begin(); }
@@ -138,9 +138,9 @@ void EndpointTable<Endpoint>::end_opening(const PendingAdd& add) {
 
 template <class Endpoint>
 template <class Tend, class Close, class Free>
-int EndpointTable<Endpoint>::reap(Tend&& tend, Close&& close, Free&& free) {
+int EndpointTable<Endpoint>::reap(Instant now, Tend&& tend, Close&& close, Free&& free) {
     int work = 0;
-    turns_.take(endpoints_, [&](std::size_t i) {
+    turns_.take(now, endpoints_, [&](std::size_t i) {
         Endpoint& endpoint = *endpoints_[i];
         work += tend(endpoint);
         if (endpoint.references == 0 && !endpoint.closing) {

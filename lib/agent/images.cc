@@ -341,7 +341,7 @@ bool Images::advance(Instant now, ImageState& image) {
 
 int Images::reap(Instant now) {
     int work = 0;
-    turns_.take(images_, [&](std::size_t i) {
+    turns_.take(now, images_, [&](std::size_t i) {
         ImageState& image = *images_[i];
         if (!advance(now, image)) {
             return;

@@ -78,7 +78,7 @@ void IpcPublications::on_conductor_stall() {
 
 int IpcPublications::reap(Instant now) {
     int work = 0;
-    turns_.take(publications_, [&](std::size_t i) {
+    turns_.take(now, publications_, [&](std::size_t i) {
         IpcPublicationState& publication = *publications_[i];
         services_.report_space(publication.log, publication.core->lacks_space());
         publication.core->on_timer(now);

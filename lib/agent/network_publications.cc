@@ -236,7 +236,7 @@ void NetworkPublications::tell_sender(NetworkPublicationState& publication, Send
 
 int NetworkPublications::reap(Instant now) {
     int work = 0;
-    turns_.take(publications_, [&](std::size_t i) {
+    turns_.take(now, publications_, [&](std::size_t i) {
         NetworkPublicationState& publication = *publications_[i];
         services_.report_space(publication.log, publication.core->lacks_space());
         publication.core->on_timer(now);

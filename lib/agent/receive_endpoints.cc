@@ -213,7 +213,7 @@ int ReceiveEndpoints::reap_destinations(ReceiveChannelEndpoint& endpoint) {
     return work;
 }
 
-int ReceiveEndpoints::reap() {
+int ReceiveEndpoints::reap(Instant now) {
     const auto tend = [this](ReceiveChannelEndpoint& endpoint) { return reap_destinations(endpoint); };
     const auto close = [this](ReceiveChannelEndpoint& endpoint) {
         for (const auto& transport : endpoint.transports) {
@@ -239,7 +239,7 @@ int ReceiveEndpoints::reap() {
         services_.free_counter(endpoint.status.id());
         return true;
     };
-    return endpoints_.reap(tend, close, free);
+    return endpoints_.reap(now, tend, close, free);
 }
 
 void ReceiveEndpoints::drop_references() {

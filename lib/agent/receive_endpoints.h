@@ -47,7 +47,7 @@ class ReceiveEndpoints {
     bool on_resolved(const ResourceTask& task);
 
     /// Closes what nobody uses any more. Returns work done.
-    int reap();
+    int reap(Instant now);
     /// All subscriptions are gone at once; what images hold is counted anew by whoever has them.
     void drop_references();
 

@@ -95,9 +95,7 @@ int Receiver::poll_queues(Instant now) {
 
 int Receiver::transmit(Instant now) {
     int work = 0;
-    while (transport::Image* due = images_.next_due(now)) {
-        images_.wake(*due);
-    }
+    images_.wake_due(now);
     for (transport::Image* image : images_.active()) {
         if (now < image->turn.quiet_until) {
             continue;

@@ -115,7 +115,7 @@ Status SendEndpoints::add_destination_tracker(SendChannelEndpoint& endpoint, con
     return Done{};
 }
 
-int SendEndpoints::reap() {
+int SendEndpoints::reap(Instant now) {
     const auto tend = [this](SendChannelEndpoint& endpoint) { return destinations_.reap(endpoint); };
     const auto close = [this](SendChannelEndpoint& endpoint) {
         SenderCommand command;
@@ -134,7 +134,7 @@ int SendEndpoints::reap() {
         services_.free_counter(endpoint.status.id());
         return true;
     };
-    return endpoints_.reap(tend, close, free);
+    return endpoints_.reap(now, tend, close, free);
 }
 
 }  // namespace fulmar::agent

@@ -36,7 +36,7 @@ class SendEndpoints {
     bool on_resolved(const ResourceTask& task);
 
     /// Closes what nobody uses any more. Returns work done.
-    int reap();
+    int reap(Instant now);
 
   private:
     [[nodiscard]] Result<AddStep> open_binding_of(PendingAdd& add);

@@ -133,9 +133,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
 }
 
 int Sender::transmit(Instant now) {
-    while (transport::NetworkPublication* due = publications_.next_due(now)) {
-        publications_.wake(*due);
-    }
+    publications_.wake_due(now);
     const std::size_t count = publications_.active().size();
     if (count == 0) {
         return 0;

@@ -5,19 +5,30 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <utility>
 #include <vector>
+
+#include "fulmar/time.h"
 
 namespace fulmar::agent {
 
 class Turns {
   public:
-    /// Calls visit(index) for some, which may erase() that one. Each one's turn comes within kRound calls,
-    /// unless that would take more than kAtMost visits in a call.
+    /// So many objects all have a turn in each period.
+    static constexpr std::int64_t kFew = 16;
+    static constexpr Duration kPeriod = milliseconds(1);
+
+    /// Calls visit(index) for the objects whose turn has come since the last call, and visit may erase() that
+    /// one. Turns are evenly spaced in time, so frequent calls are short. No call takes more than one
+    /// period's.
     template <class Object, class Visit>
-    void take(const std::vector<Object>& objects, Visit&& visit) {
-        const std::size_t due = std::clamp(objects.size() / kRound + 1, kAtLeast, kAtMost);
-        for (std::size_t n = std::min(objects.size(), due); n > 0; --n) {
+    void take(Instant now, const std::vector<Object>& objects, Visit&& visit) {
+        const auto size = static_cast<std::int64_t>(objects.size());
+        const std::int64_t per_period = std::min(size, std::clamp(size / kPeriodsPerRound, kFew, kAtMost));
+        credit_ += std::min(now - called_, kPeriod).ns * per_period;
+        called_ = now;
+        for (; credit_ >= kPeriod.ns; credit_ -= kPeriod.ns) {
             next_ = next_ > 0 && next_ <= objects.size() ? next_ - 1 : objects.size() - 1;
             visit(next_);
         }
@@ -32,11 +43,13 @@ class Turns {
     }
 
   private:
-    static constexpr std::size_t kAtLeast = 16;
-    static constexpr std::size_t kAtMost = 64;
-    static constexpr std::size_t kRound = 10;
+    /// Each object has a turn within so many periods, unless that takes more than kAtMost turns in a period.
+    static constexpr std::int64_t kPeriodsPerRound = 100;
+    static constexpr std::int64_t kAtMost = 64;
 
-    std::size_t next_ = 0;  ///< the last one that had its turn
+    Instant called_;
+    std::int64_t credit_ = 0;  ///< a turn costs kPeriod.ns of it
+    std::size_t next_ = 0;     ///< the last one that had its turn
 };
 
 }  // namespace fulmar::agent

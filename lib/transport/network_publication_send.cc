@@ -212,6 +212,8 @@ void NetworkPublication::add_heartbeat(Instant now, TransmitBatch& batch) {
     write_heartbeat(options_.binding, destination_, flags, batch);
     heartbeat_delay_ = std::min(heartbeat_delay_ * 2, options_.heartbeat_interval);
     next_heartbeat_ = now + heartbeat_delay_;
+    // Receivers are checked in the same turn, which spares an idle publication a turn for that alone.
+    next_expiry_check_ = now;
 }
 
 void NetworkPublication::write_heartbeat(

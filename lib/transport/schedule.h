@@ -23,6 +23,10 @@ struct Turn {
 template <class Stream>
 class Schedule {
   public:
+    static constexpr std::size_t kFew = 16;
+    static constexpr Duration kWakeInterval = microseconds(20);
+    static constexpr Duration kLateMax = milliseconds(2);
+
     [[nodiscard]] std::size_t size() const { return count_; }
     /// All that a duty cycle serves; any order.
     [[nodiscard]] const std::vector<Stream*>& active() const { return active_; }
@@ -59,6 +63,22 @@ class Schedule {
     /// One that rests and is due; null: none.
     [[nodiscard]] Stream* next_due(Instant now) const {
         return resting_.empty() || now < resting_.front().due ? nullptr : resting_.front().stream;
+    }
+
+    /// Wakes the streams that are due. Among many, it wakes one at a time and the others at most kLateMax
+    /// later. A stream's next timer counts from its turn, so timers that coincided once do not stay together.
+    void wake_due(Instant now) {
+        if (next_due(now) == nullptr) [[likely]] {
+            return;
+        }
+        const bool is_paced = resting_.size() > kFew;
+        if (is_paced && now >= next_wake_) {
+            next_wake_ = now + kWakeInterval;
+            wake(*next_due(now));
+        }
+        while (Stream* due = next_due(is_paced ? now - kLateMax : now)) {
+            wake(*due);
+        }
     }
 
     template <class Visit>
@@ -125,6 +145,7 @@ class Schedule {
     }
 
     std::size_t count_ = 0;
+    Instant next_wake_;
     std::vector<Stream*> active_;
     std::vector<Resting> resting_;
 };

@@ -38,7 +38,7 @@ TEST_CASE("large tables: an index keeps the objects of a key in the order of the
 }
 
 TEST_CASE("large tables: a call takes few turns, and a round misses no object while others are erased") {
-    constexpr int kCalls = 100;
+    constexpr int kCalls = 200;
     std::vector<int> objects;
     objects.reserve(std::size_t{64} * kCalls);
     for (int i = 0; i < 64 * kCalls; ++i) {
@@ -47,7 +47,7 @@ TEST_CASE("large tables: a call takes few turns, and a round misses no object wh
     Turns turns;
     std::set<int> visited;
     for (int call = 0; call < kCalls; ++call) {
-        turns.take(objects, [&](std::size_t i) {
+        turns.take(Instant{} + Turns::kPeriod * (call + 1), objects, [&](std::size_t i) {
             REQUIRE(visited.insert(objects[i]).second);
             if (objects[i] % 2 == 0) {
                 Turns::erase(objects, i);
@@ -56,6 +56,22 @@ TEST_CASE("large tables: a call takes few turns, and a round misses no object wh
     }
     CHECK(visited.size() == 64 * kCalls);
     CHECK(objects.size() == 32 * kCalls);
+}
+
+TEST_CASE("large tables: frequent calls take one turn at most, and as many in all as rare calls") {
+    const std::vector<int> objects(1000);
+    const auto count_turns = [&objects](Duration step, int at_most) {
+        Turns turns;
+        int total = 0;
+        for (Instant now = Instant{} + step; now <= Instant{} + milliseconds(100); now = now + step) {
+            const int before = total;
+            turns.take(now, objects, [&total](std::size_t) { ++total; });
+            REQUIRE(total - before <= at_most);
+        }
+        return total;
+    };
+    CHECK(count_turns(microseconds(50), 1) == 1600);
+    CHECK(count_turns(milliseconds(1), 16) == 1600);
 }
 
 TEST_CASE_FIXTURE(

@@ -40,6 +40,36 @@ TEST_CASE("schedule: a stream rests until it is due or woken") {
     CHECK(schedule.next_due(Instant::never()) == nullptr);
 }
 
+TEST_CASE("schedule: many streams that are due together wake one by one, and none later than the bound") {
+    std::array<Stream, 1000> streams;
+    Schedule schedule;
+    const Instant due = Instant{} + seconds(1);
+    for (Stream& stream : streams) {
+        schedule.add(stream);
+        schedule.rest(stream, due);
+    }
+    schedule.wake_due(due - Duration{1});
+    CHECK(schedule.active().empty());
+    schedule.wake_due(due);
+    schedule.wake_due(due + Schedule::kWakeInterval / 2);
+    CHECK(schedule.active().size() == 1);
+    schedule.wake_due(due + Schedule::kWakeInterval);
+    CHECK(schedule.active().size() == 2);
+    schedule.wake_due(due + Schedule::kLateMax);
+    CHECK(schedule.active().size() == streams.size());
+}
+
+TEST_CASE("schedule: a few streams wake as soon as they are due") {
+    std::array<Stream, Schedule::kFew> streams;
+    Schedule schedule;
+    for (Stream& stream : streams) {
+        schedule.add(stream);
+        schedule.rest(stream, Instant{100});
+    }
+    schedule.wake_due(Instant{100});
+    CHECK(schedule.active().size() == streams.size());
+}
+
 TEST_CASE("schedule: whatever is done to it, those that are due come first and none is lost") {
     base::Prng prng(7);
     std::array<Stream, 50> streams;
