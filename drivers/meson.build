@@ -5,6 +5,7 @@ if cli11_dep.found()
     subdir('sequencer_runtime')
 endif
 if with_drivers
+    subdir('workers')
     subdir('packet_fault')
     subdir('port_owner')
     subdir('packet_udp')

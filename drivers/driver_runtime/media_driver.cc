@@ -16,9 +16,9 @@
 #include "drivers/driver_runtime/system_resolver.h"
 #include "drivers/driver_runtime/table_resolver.h"
 #include "drivers/driver_runtime/threading.h"
-#include "drivers/driver_runtime/worker_threads.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/workers/worker_threads.h"
 #include "fulmar/client.h"
 #include "pmd_glue/eal.h"
 

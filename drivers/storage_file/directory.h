@@ -1,5 +1,5 @@
 /// One directory, and everything done by name in it. Every call may block.
-/// threads: one owner.
+/// threads: one at a time.
 #pragma once
 
 #include <cstdint>

@@ -47,7 +47,7 @@ FileStorage::FileStorage(const Options& options, Directory directory, std::uniqu
       slots_(options.capacity),
       submitted_(options.capacity),
       finished_(options.capacity),
-      writer_(std::move(directory), std::move(engine), options.capacity, finished_) {
+      writer_(std::move(directory), std::move(engine), options.capacity, finished_, &workers_) {
     free_.reserve(slots_.size());
     for (auto index = slots_.size(); index > 0; --index) {
         free_.push_back(&slots_[index - 1]);
@@ -100,7 +100,7 @@ void FileStorage::run() {
         const auto count = submitted_.pop_burst(batch);
         if (count > 0) {
             writer_.carry_out(std::span(batch).first(count));
-        } else if (last && !writer_.is_syncing()) {
+        } else if (last && !writer_.is_busy()) {
             return;
         }
         const int work = static_cast<int>(count) + writer_.poll();

@@ -14,6 +14,7 @@
 
 #include "config/settings.h"
 #include "drivers/storage_file/writer.h"
+#include "drivers/workers/worker_threads.h"
 #include "fulmar/result.h"
 #include "port/storage.h"
 
@@ -63,6 +64,7 @@ class FileStorage final : public port::Storage {
     std::vector<StorageSlot*> free_;  // a stack, so that the same few stay in use
     SlotRing submitted_;
     SlotRing finished_;
+    WorkerThreads workers_;
     Writer writer_;
     std::atomic<bool> stop_{false};
     std::thread thread_;

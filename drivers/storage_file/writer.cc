@@ -20,15 +20,12 @@ SystemOutcome not_synced(int error) {
 
 }  // namespace
 
-void Writer::SlotList::push(StorageSlot& slot) {
-    slot.next = nullptr;
-    (first == nullptr ? first : last->next) = &slot;
-    last = &slot;
-}
-
-Writer::Writer(
-    Directory directory, std::unique_ptr<IoEngine> engine, std::size_t batch_max, SlotRing& finished)
-    : directory_(std::move(directory)), engine_(std::move(engine)), finished_(finished) {
+Writer::Writer(Directory directory, std::unique_ptr<IoEngine> engine, std::size_t batch_max,
+    SlotRing& finished, port::Workers* workers)
+    : directory_(std::move(directory)),
+      names_(directory_, workers),
+      engine_(std::move(engine)),
+      finished_(finished) {
     touched_.reserve(batch_max);
     parts_.reserve(batch_max);
     firsts_.reserve(batch_max);
@@ -38,7 +35,7 @@ Writer::Writer(
 }
 
 Writer::~Writer() {
-    FULMAR_ASSERT(!is_syncing(), "what was submitted is carried out before the end");
+    FULMAR_ASSERT(!is_busy(), "what was submitted is carried out before the end");
     for (const auto& [handle, file] : files_) {
         (void)::close(file.fd);
     }
@@ -49,6 +46,7 @@ void Writer::carry_out(std::span<StorageSlot* const> batch) {
     for (StorageSlot* slot : batch) {
         sort_in(*slot);
     }
+    (void)serve_names();
     transfer();
     for (File* file : touched_) {
         begin_sync(file->sync);
@@ -59,6 +57,12 @@ void Writer::carry_out(std::span<StorageSlot* const> batch) {
         close_if_asked(*file);
     }
     touched_.clear();
+}
+
+int Writer::poll() {
+    const int names = serve_names();
+    begin_sync(directory_sync_);
+    return names + (is_syncing() ? engine_->poll(*this) : 0);
 }
 
 void Writer::sort_in(StorageSlot& slot) {
@@ -79,8 +83,7 @@ void Writer::sort_in(StorageSlot& slot) {
         case Op::kZero:
         case Op::kResize:
         case Op::kSync: sort_in_on_file(slot); break;
-        case Op::kSyncDirectory: directory_sync_.asking.push(slot); break;
-        default: on_name(slot);
+        default: names_.push(slot);
     }
 }
 
@@ -109,37 +112,33 @@ void Writer::sort_in_on_file(StorageSlot& slot) {
     }
 }
 
-void Writer::on_name(StorageSlot& slot) {
-    const StorageRequest& request = slot.request;
-    switch (request.op) {
-        case Op::kOpen:
-        case Op::kCreate: open(slot); break;
-        case Op::kRename: finish(slot, directory_.rename(request.name, request.new_name)); break;
-        case Op::kReplace: finish(slot, directory_.replace(request.name, request.new_name)); break;
-        case Op::kRemove: finish(slot, directory_.remove(request.name)); break;
-        case Op::kList: finish(slot, directory_.list(slot.completion.entries)); break;
-        default: finish(slot, directory_.free_space(slot.completion.value));
+int Writer::serve_names() {
+    int served = 0;
+    for (; auto answer = names_.next(); ++served) {
+        StorageSlot& slot = *answer->slot;
+        if (slot.request.op == Op::kSyncDirectory) {
+            directory_sync_.asking.push(slot);
+            continue;
+        }
+        if (answer->file.fd >= 0) {
+            on_opened(slot, answer->file);
+        }
+        finish(slot, std::move(answer->outcome));
     }
+    return served;
 }
 
-void Writer::open(StorageSlot& slot) {
-    Directory::OpenFile opened;
-    const bool creates = slot.request.op == Op::kCreate;
-    SystemOutcome outcome = creates ? directory_.create_file(slot.request.name, slot.request.length, opened)
-                                    : directory_.open_file(slot.request.name, opened);
-    if (outcome.ok()) {
-        if (creates) {
-            unknown_inodes_.erase(opened.inode);  // the number of a file that is gone
-        }
-        File& file = files_[++last_handle_];
-        file.handle = last_handle_;
-        file.fd = opened.fd;
-        file.inode = opened.inode;
-        file.sync.job = {.kind = IoJob::Kind::kSyncData, .fd = opened.fd, .cookie = last_handle_};
-        slot.completion.file = port::FileHandle{last_handle_};
-        slot.completion.value = opened.length;
+void Writer::on_opened(StorageSlot& slot, const Directory::OpenFile& opened) {
+    if (slot.request.op == Op::kCreate) {
+        unknown_inodes_.erase(opened.inode);  // the number of a file that is gone
     }
-    finish(slot, std::move(outcome));
+    File& file = files_[++last_handle_];
+    file.handle = last_handle_;
+    file.fd = opened.fd;
+    file.inode = opened.inode;
+    file.sync.job = {.kind = IoJob::Kind::kSyncData, .fd = opened.fd, .cookie = last_handle_};
+    slot.completion.file = port::FileHandle{last_handle_};
+    slot.completion.value = opened.length;
 }
 
 void Writer::transfer() {

@@ -1,9 +1,9 @@
 /// What the thread of a FileStorage does with a batch of requests.
 ///
-/// Names first, in the order they came; then all reads and writes, those that lie side by side in a file as
-/// one; then one sync is begun for each file that asked, however often it did; then what is to be closed. A
-/// sync waits for the device while further batches are carried out, one at a time for a file: who asks
-/// meanwhile gets the next one, so that the slower the disk, the more goes into one sync.
+/// Names first, in the order they came (NameQueue); then all reads and writes, those that lie side by side in
+/// a file as one; then one sync is begun for each file that asked, however often it did; then what is to be
+/// closed. A sync waits for the device while further batches are carried out, one at a time for a file: who
+/// asks meanwhile gets the next one, so that the slower the disk, the more goes into one sync.
 /// threads: one owner. Reads, writes and syncs take no memory.
 #pragma once
 
@@ -19,41 +19,32 @@
 
 #include "drivers/storage_file/directory.h"
 #include "drivers/storage_file/io_engine.h"
+#include "drivers/storage_file/name_queue.h"
+#include "drivers/storage_file/slot.h"
 #include "port/storage.h"
-#include "ring/spsc_pointer_ring.h"
+#include "port/workers.h"
 
 namespace fulmar::drivers {
 
-/// A request on its way to the thread, and its completion on its way back.
-struct StorageSlot {
-    port::StorageRequest request;
-    port::StorageCompletion completion;
-    StorageSlot* next = nullptr;  ///< the writer's, in one of its lists
-};
-
-using SlotRing = ring::SpscPointerRing<StorageSlot*>;
-
 class Writer final : private IoSink {
   public:
-    /// `finished` holds a slot for each of `batch_max`.
-    Writer(Directory directory, std::unique_ptr<IoEngine> engine, std::size_t batch_max, SlotRing& finished);
+    /// `finished` holds a slot for each of `batch_max`. `workers` may be null, see NameQueue.
+    Writer(Directory directory, std::unique_ptr<IoEngine> engine, std::size_t batch_max, SlotRing& finished,
+        port::Workers* workers);
     ~Writer() override;
     Writer(const Writer&) = delete;
     Writer& operator=(const Writer&) = delete;
 
     void carry_out(std::span<StorageSlot* const> batch);
-    /// Goes on with what syncs have come to. Returns how many.
-    int poll() { return is_syncing() ? engine_->poll(*this) : 0; }
+    /// Goes on where a sync or a worker has finished. Returns work done.
+    int poll();
     /// Until a sync is done, or for `patience`.
     void wait(Duration patience) { engine_->wait(patience); }
     [[nodiscard]] bool is_syncing() const { return syncs_under_way_ > 0; }
+    /// Whether a request has not completed yet.
+    [[nodiscard]] bool is_busy() const { return is_syncing() || !names_.is_empty(); }
 
   private:
-    struct SlotList {
-        StorageSlot* first = nullptr;
-        StorageSlot* last = nullptr;
-        void push(StorageSlot& slot);
-    };
     /// Of one file, or of the directory.
     struct Sync {
         IoJob job;  ///< its cookie: the file's handle, or kDirectory
@@ -75,8 +66,8 @@ class Writer final : private IoSink {
 
     void sort_in(StorageSlot& slot);
     void sort_in_on_file(StorageSlot& slot);
-    void on_name(StorageSlot& slot);
-    void open(StorageSlot& slot);
+    int serve_names();
+    void on_opened(StorageSlot& slot, const Directory::OpenFile& opened);
     void transfer();
     void queue_writes(File& file);
     void queue(IoJob::Kind kind, int fd, std::uint64_t offset, std::span<iovec> parts, StorageSlot& first);
@@ -97,6 +88,7 @@ class Writer final : private IoSink {
     void touch(File& file);
 
     Directory directory_;
+    NameQueue names_;
     std::unique_ptr<IoEngine> engine_;
     SlotRing& finished_;
 

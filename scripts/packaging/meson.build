@@ -31,7 +31,8 @@ endif
 driver_links = []
 if with_drivers
     fulmar_driver_lib = static_library('fulmar_driver',
-        link_whole: [driver_runtime_lib, settings_lib, agent_lib, transport_lib, net_lib, packet_dpdk_lib, packet_fault_lib, packet_udp_lib, port_owner_lib, pmd_glue_lib],
+        link_whole: [driver_runtime_lib, settings_lib, agent_lib, transport_lib, net_lib, packet_dpdk_lib, packet_fault_lib, packet_udp_lib, port_owner_lib, pmd_glue_lib,
+            workers_lib],
         build_by_default: not is_part, install: not is_part)
     driver_links = run_command(find_program('pkg-config'), '--libs', 'libdpdk', 'hwloc', 'numa', 'fmt', check: true).stdout().strip().split(' ') + ['-lrte_bus_vdev']
     meson.override_dependency('fulmar-driver', declare_dependency(link_with: fulmar_driver_lib, link_args: driver_links, dependencies: fulmar_part))

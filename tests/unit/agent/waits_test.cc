@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "driver_harness.h"
+#include "tests/slow_workers.h"
 
 namespace fulmar::agent {
 namespace {
@@ -29,17 +30,6 @@ class SlowResolver final : public port::Resolver {
 
   private:
     static constexpr port::IpAddress kSecond = port::IpAddress::v4(10, 77, 0, 2);
-};
-
-/// Make files when a test lets them, in any order.
-class SlowWorkers final : public port::Workers {
-  public:
-    void run(std::function<void()> job) override { jobs.push_back(std::move(job)); }
-    void finish(std::size_t which) {
-        jobs.at(which)();
-        jobs.erase(jobs.begin() + static_cast<std::ptrdiff_t>(which));
-    }
-    std::vector<std::function<void()>> jobs;
 };
 
 /// Two clients of one driver.
@@ -164,7 +154,7 @@ TEST_CASE("agent: a log file that takes long holds up only those who need one") 
 }
 
 TEST_CASE("agent: a log file that takes long holds up its own client alone, whose commands stay in order") {
-    SlowWorkers files;
+    test::SlowWorkers files;
     Waits waits(&files);
     const std::string long_log = kIpc + "?term-length=1m";
     const std::int64_t slow = waits.first->add_publication(long_log, kStream);
@@ -185,7 +175,7 @@ TEST_CASE("agent: a log file that takes long holds up its own client alone, whos
 }
 
 TEST_CASE("agent: a short log needs no worker") {
-    SlowWorkers files;
+    test::SlowWorkers files;
     Waits waits(&files);
     const std::int64_t added = waits.first->add_publication(kIpc + "?term-length=64k", kStream);
     CHECK(waits.first->await_publication().correlation_id == added);

@@ -13,6 +13,7 @@
 #include <doctest/doctest.h>
 
 #include "drivers/storage_file/writer.h"
+#include "tests/slow_workers.h"
 #include "tests/temporary_directory.h"
 
 using namespace fulmar;
@@ -107,11 +108,12 @@ class ScriptedEngine final : public IoEngine {
 
 class Batches {
   public:
-    explicit Batches(const test::TemporaryDirectory& directory)
+    explicit Batches(const test::TemporaryDirectory& directory, port::Workers* workers = nullptr)
         : slots_(64),
           finished_(64),
           engine_(new ScriptedEngine),
-          writer_(*Directory::open(directory.path()), std::unique_ptr<IoEngine>(engine_), 64, finished_) {}
+          writer_(*Directory::open(directory.path()), std::unique_ptr<IoEngine>(engine_), 64, finished_,
+              workers) {}
 
     [[nodiscard]] ScriptedEngine& engine() { return *engine_; }
 
@@ -337,6 +339,35 @@ TEST_CASE("storage_file: transfers go on while a file is synced, and one sync se
     CHECK(batches.engine().seen.size() == 4);
 }
 
+TEST_CASE("storage_file: writes go on while a long file is made or removed, and names keep their order") {
+    const test::TemporaryDirectory directory;
+    test::SlowWorkers workers;
+    Batches batches(directory, &workers);
+    const auto a = batches.create("a");
+    const auto completed_tokens = [&batches] {
+        std::vector<std::uint64_t> tokens;
+        for (const auto& completion : batches.completed()) {
+            CHECK(completion.ok());
+            tokens.push_back(completion.token);
+        }
+        return tokens;
+    };
+    const Bytes one = block(1);
+    batches.begin({{.op = Op::kCreate, .token = 0, .length = 1 << 20, .name = "long"},
+        {.op = Op::kRename, .token = 1, .name = "long", .new_name = "renamed"},
+        {.op = Op::kRemove, .token = 2, .name = "renamed"}, {.op = Op::kSyncDirectory, .token = 3},
+        write(4, a, 0, one), {.op = Op::kSync, .token = 5, .file = a}});
+    CHECK(completed_tokens() == std::vector<std::uint64_t>{4, 5});
+
+    workers.finish(0);
+    batches.begin({write(6, a, 1'000, one)});
+    CHECK(completed_tokens() == std::vector<std::uint64_t>{0, 1, 6});
+
+    workers.finish(0);
+    CHECK(completed_tokens() == std::vector<std::uint64_t>{2, 3});
+    CHECK(workers.jobs.empty());
+}
+
 TEST_CASE("storage_file: whoever asks while a sync fails hears of it, by whatever handle") {
     const test::TemporaryDirectory directory;
     Batches batches(directory);
@@ -368,7 +399,8 @@ TEST_CASE("storage_file: more parts than a call takes become several calls") {
     const test::TemporaryDirectory directory;
     SlotRing finished(2'048);
     auto* engine = new ScriptedEngine;
-    Writer writer(*Directory::open(directory.path()), std::unique_ptr<IoEngine>(engine), 2'048, finished);
+    Writer writer(
+        *Directory::open(directory.path()), std::unique_ptr<IoEngine>(engine), 2'048, finished, nullptr);
     std::vector<StorageSlot> slots(1'500);
     slots[0].request = {.op = Op::kCreate, .length = 1, .name = "a"};
     StorageSlot* slot = slots.data();

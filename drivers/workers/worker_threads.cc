@@ -1,4 +1,4 @@
-#include "drivers/driver_runtime/worker_threads.h"
+#include "drivers/workers/worker_threads.h"
 
 #include <pthread.h>
 #include <system_error>

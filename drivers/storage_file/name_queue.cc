@@ -1,0 +1,61 @@
+#include "drivers/storage_file/name_queue.h"
+
+#include <utility>
+
+namespace fulmar::drivers {
+namespace {
+
+/// A short file is made in less time than its way to a worker and back takes. The length of a file that is to
+/// be removed is not known.
+bool may_take_long(const port::StorageRequest& request) {
+    using enum port::StorageRequest::Op;
+    constexpr std::uint64_t kShortFileMax = std::uint64_t{256} * 1024;
+    return request.op == kRemove || (request.op == kCreate && request.length > kShortFileMax);
+}
+
+}  // namespace
+
+std::optional<NameQueue::Answer> NameQueue::next() {
+    if (is_with_worker_) {
+        // SYNC(name_queue.answered): acquire; pairs with the worker's release below.
+        if (!is_answered_.load(std::memory_order_acquire)) {
+            return std::nullopt;
+        }
+        is_answered_.store(false, std::memory_order_relaxed);  // relaxed: the next job's start orders it
+        is_with_worker_ = false;
+        return std::move(workers_answer_);
+    }
+    if (waiting_.first == nullptr) {
+        return std::nullopt;
+    }
+    StorageSlot& slot = waiting_.pop();
+    if (workers_ == nullptr || !may_take_long(slot.request)) {
+        return carry_out(slot);
+    }
+    is_with_worker_ = true;
+    workers_->run([this, &slot] {
+        workers_answer_ = carry_out(slot);
+        // SYNC(name_queue.answered): release; pairs with the acquire above.
+        is_answered_.store(true, std::memory_order_release);
+    });
+    return std::nullopt;
+}
+
+NameQueue::Answer NameQueue::carry_out(StorageSlot& slot) const {
+    using enum port::StorageRequest::Op;
+    const port::StorageRequest& request = slot.request;
+    Answer answer{.slot = &slot};
+    switch (request.op) {
+        case kOpen: answer.outcome = directory_.open_file(request.name, answer.file); break;
+        case kCreate: answer.outcome = directory_.create_file(request.name, request.length, answer.file); break;
+        case kRename: answer.outcome = directory_.rename(request.name, request.new_name); break;
+        case kReplace: answer.outcome = directory_.replace(request.name, request.new_name); break;
+        case kRemove: answer.outcome = directory_.remove(request.name); break;
+        case kList: answer.outcome = directory_.list(slot.completion.entries); break;
+        case kFreeSpace: answer.outcome = directory_.free_space(slot.completion.value); break;
+        default: break;
+    }
+    return answer;
+}
+
+}  // namespace fulmar::drivers

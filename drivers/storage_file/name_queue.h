@@ -1,0 +1,47 @@
+/// Carries out the requests that concern a directory's names, in the order of their arrival.
+///
+/// Allocating or freeing a segment's blocks can take a tenth of a second. A worker does that, so that writes
+/// to open files go on meanwhile. Only later requests in this queue wait for it.
+/// threads: one owner, and at most one worker at a time.
+#pragma once
+
+#include <atomic>
+#include <optional>
+
+#include "drivers/storage_file/directory.h"
+#include "drivers/storage_file/slot.h"
+#include "port/workers.h"
+
+namespace fulmar::drivers {
+
+class NameQueue {
+  public:
+    struct Answer {
+        StorageSlot* slot = nullptr;
+        SystemOutcome outcome;
+        Directory::OpenFile file;  ///< of kOpen and kCreate
+    };
+
+    /// Both outlive the queue, which must be empty by then. Without workers the owner's thread does everything.
+    NameQueue(const Directory& directory, port::Workers* workers) : directory_(directory), workers_(workers) {}
+
+    /// A kSyncDirectory only waits for its turn here. The owner carries it out when next() returns it.
+    void push(StorageSlot& slot) { waiting_.push(slot); }
+    /// Returns the oldest request's answer. There is none while the queue is empty or a worker has the request.
+    [[nodiscard]] std::optional<Answer> next();
+    [[nodiscard]] bool is_empty() const { return waiting_.first == nullptr && !is_with_worker_; }
+
+  private:
+    [[nodiscard]] Answer carry_out(StorageSlot& slot) const;
+
+    const Directory& directory_;
+    port::Workers* workers_;
+    SlotList waiting_;
+    bool is_with_worker_ = false;
+    Answer workers_answer_;
+    /// SYNC(name_queue.answered): release by the worker as its last access to the queue and the slot; pairs
+    /// with the acquire in next().
+    std::atomic<bool> is_answered_{false};
+};
+
+}  // namespace fulmar::drivers

@@ -1,0 +1,4 @@
+workers_lib = static_library('fulmar_workers', 'worker_threads.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: [port_dep, threads_dep])
+workers_dep = declare_dependency(link_with: workers_lib, include_directories: [lib_inc, root_inc], dependencies: [port_dep, threads_dep])
