@@ -47,7 +47,9 @@ NameQueue::Answer NameQueue::carry_out(StorageSlot& slot) const {
     Answer answer{.slot = &slot};
     switch (request.op) {
         case kOpen: answer.outcome = directory_.open_file(request.name, answer.file); break;
-        case kCreate: answer.outcome = directory_.create_file(request.name, request.length, answer.file); break;
+        case kCreate:
+            answer.outcome = directory_.create_file(request.name, request.length, answer.file);
+            break;
         case kRename: answer.outcome = directory_.rename(request.name, request.new_name); break;
         case kReplace: answer.outcome = directory_.replace(request.name, request.new_name); break;
         case kRemove: answer.outcome = directory_.remove(request.name); break;

@@ -22,12 +22,15 @@ class NameQueue {
         Directory::OpenFile file;  ///< of kOpen and kCreate
     };
 
-    /// Both outlive the queue, which must be empty by then. Without workers the owner's thread does everything.
-    NameQueue(const Directory& directory, port::Workers* workers) : directory_(directory), workers_(workers) {}
+    /// Both outlive the queue, which must be empty by then. Without workers the owner's thread does
+    /// everything.
+    NameQueue(const Directory& directory, port::Workers* workers)
+        : directory_(directory), workers_(workers) {}
 
     /// A kSyncDirectory only waits for its turn here. The owner carries it out when next() returns it.
     void push(StorageSlot& slot) { waiting_.push(slot); }
-    /// Returns the oldest request's answer. There is none while the queue is empty or a worker has the request.
+    /// Returns the oldest request's answer. There is none while the queue is empty or a worker has the
+    /// request.
     [[nodiscard]] std::optional<Answer> next();
     [[nodiscard]] bool is_empty() const { return waiting_.first == nullptr && !is_with_worker_; }
 
