@@ -15,10 +15,13 @@ inline void copy_ends(std::byte* to, const std::byte* from, std::size_t length) 
     std::memcpy(to + length - kBytes, from + length - kBytes, kBytes);
 }
 
-/// memcpy with the short lengths inline. The ranges must not overlap.
+/// memcpy into a log, which also fetches the memory of later frames.
+void copy_long(std::byte* to, const std::byte* from, std::size_t length);
+
+/// memcpy into a log, with the short lengths inline. The ranges must not overlap.
 inline void copy_payload(std::byte* to, const std::byte* from, std::size_t length) {
     if (length > 64) {
-        std::memcpy(to, from, length);
+        copy_long(to, from, length);
     } else if (length >= 32) {
         copy_ends<32>(to, from, length);
     } else if (length >= 16) {

@@ -10,7 +10,7 @@ model_tests = {
     'checker': [[], [lib_inc], []],
     'ring': [[], [lib_inc], []],
     'shm': [files('../../lib/ring/shm_broadcast.cc', '../../lib/ring/shm_mpsc_ring.cc'), [shadow_inc, lib_inc], []],
-    'term': [files('../../lib/layout/log_buffer.cc', '../../lib/term/append.cc', '../../lib/term/clean.cc',
+    'term': [files('../../lib/layout/log_buffer.cc', '../../lib/term/append.cc', '../../lib/term/clean.cc', '../../lib/term/copy.cc',
             '../../lib/term/gap.cc', '../../lib/term/unblock.cc'), [shadow_inc, lib_inc], ['-DFULMAR_PLANT']],
 }
 foreach name, of : model_tests

@@ -1,0 +1,17 @@
+#include "term/copy.h"
+
+namespace fulmar::term::detail {
+
+void copy_long(std::byte* to, const std::byte* from, std::size_t length) {
+    // Processors fetch cache lines in pairs.
+    constexpr std::size_t kStep = 128;
+    constexpr std::size_t kDistance = 8192;
+    // A prefetch into the first level would hold one of the few buffers that the copy itself needs.
+    constexpr int kIntoSecondLevel = 2;
+    for (std::size_t at = 0; at < length; at += kStep) {
+        __builtin_prefetch(to + kDistance + at, 0, kIntoSecondLevel);
+    }
+    std::memcpy(to, from, length);
+}
+
+}  // namespace fulmar::term::detail
