@@ -283,7 +283,7 @@ void add_streams(SettingTable& table, DriverSettings& s) {
         Count{1, 255}, "Sends per poll for status messages while data flows.");
     table.add({"max-messages-per-send", "aeron.network.publication.max.messages.per.send"},
         s.packets_per_send, Count{1, 64},
-        "Datagrams of one publication per duty cycle. Aeron has 4; a burst of a poll-mode device holds more.");
+        "Datagrams of one publication in one turn. Aeron has 4; a burst of a poll-mode device holds more.");
     table.add({"stream-session-limit", "aeron.driver.stream.session.limit"}, s.stream_session_limit,
         Count{1, INT32_MAX}, "Images of one stream on one endpoint.");
     table.add({"resource-free-limit", "aeron.driver.resource.free.limit"}, s.resource_free_limit,

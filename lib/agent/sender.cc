@@ -13,6 +13,9 @@ using layout::SystemCounter;
 
 namespace {
 constexpr std::size_t kSenderCommandsPerPoll = 16;
+/// After turns that sent so many packets, the publications get another one until they have sent a full burst.
+constexpr int kLongTurn = 16;
+constexpr int kPacketsPerFlush = port::kBurstMax;
 constexpr Duration kDestinationCheckInterval = milliseconds(100);
 /// So many logs are checked for new claims whenever the queues are polled. That takes less time than a packet
 /// is on its way.
@@ -48,7 +51,13 @@ int Sender::poll(Instant now) {
 int Sender::flush() {
     claims_.answer_bell(
         [this](transport::NetworkPublication& publication) { publications_.wake(publication); });
-    return transmit(last_poll_);
+    int total = transmit(last_poll_);
+    // A producer on this thread may write more between two cycles than one turn sends. Its backlog would grow
+    // until the messages have left the cache.
+    for (int sent = total; sent >= kLongTurn && total < kPacketsPerFlush; total += sent) {
+        sent = transmit(last_poll_);
+    }
+    return total;
 }
 
 /// Finds resting publications whose producers write again but ring no bell, as stock clients do.

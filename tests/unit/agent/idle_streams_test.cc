@@ -31,12 +31,12 @@ struct IdleStreams {
         options.cnc_lengths.counter_metadata = 1024 * 1024 * layout::kCounterMetadataRatio;
         return world.make_driver(port, options);
     }
-    void offer(std::size_t which) {
-        const std::vector<std::byte> message(100, std::byte{7});
+    void offer(std::size_t which, std::int32_t length = 100) {
+        const std::vector<std::byte> message(static_cast<std::size_t>(length), std::byte{7});
         const std::span<const std::byte> part(message);
         const std::int64_t limit = counter_at(*sender, ready[which].publisher_limit_counter_id).get_acquire();
         REQUIRE(term::append_concurrent(logs[which].log, {ready[which].session_id, ready[which].stream_id},
-                    limit, {&part, 1}, 100, 0) > 0);
+                    limit, {&part, 1}, length, 0) > 0);
     }
     /// Duty cycles until the sender has sent all of that stream.
     int cycles_until_sent(std::size_t which) {
@@ -89,6 +89,17 @@ TEST_CASE("agent: a flush sends what was offered since the last duty cycle, and 
     streams.offer(0);
     CHECK(streams.sender->flush_inline() == 1);
     CHECK(streams.cycles_until_sent(0) == 0);
+}
+
+TEST_CASE("agent: a flush sends more packets than one turn holds") {
+    IdleStreams streams;
+    streams.offer(0);
+    (void)streams.cycles_until_sent(0);
+    const int packets = DriverOptions().packets_per_send + 4;
+    for (int i = 0; i < packets; ++i) {
+        streams.offer(0, 1000);
+    }
+    CHECK(streams.sender->flush_inline() == packets);
 }
 
 }  // namespace fulmar::agent
