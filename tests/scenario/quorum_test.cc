@@ -69,10 +69,11 @@ TEST_CASE("scenario: a stopped follower is left behind, and joins again where th
     Quorum quorum;
     World& world = *quorum.world;
     REQUIRE(world.run_until([&] { return quorum.position(3) >= 0; }, milliseconds(10)));
-    // At full speed the two that make the quorum may leave the third one behind, before it has stopped.
+    // At full speed the two that make the quorum may leave any other one behind, before one has stopped.
+    const auto all_have_all = [&] { return quorum.has_all(1) && quorum.has_all(2) && quorum.has_all(3); };
     while (quorum.position(3) < kManyTerms) {
         REQUIRE(quorum.publish(kSimTermLength / 4) > 0);
-        REQUIRE(world.run_until([&] { return quorum.has_all(3); }, milliseconds(10)));
+        REQUIRE(world.run_until(all_have_all, milliseconds(10)));
     }
     const std::int64_t before = quorum.position(3);
 
