@@ -8,6 +8,7 @@
 #include <hwloc.h>
 #include <memory>
 #include <numa.h>
+#include <numaif.h>
 #include <pthread.h>
 #include <sched.h>
 #include <system_error>
@@ -219,15 +220,11 @@ Status pin_this_thread(int cpu) {
     return Done{};
 }
 
-Status bind_memory(void* address, std::size_t bytes, int numa_node) {
-    if (numa_node < 0 || ::numa_available() < 0 || ::numa_max_node() == 0) {
-        return Done{};
+void prefer_memory_of(int numa_node) {
+    int policy = MPOL_DEFAULT;
+    if (numa_node >= 0 && ::get_mempolicy(&policy, nullptr, 0, nullptr, 0) == 0 && policy == MPOL_DEFAULT) {
+        ::numa_set_preferred(numa_node);
     }
-    if (numa_node > ::numa_max_node()) {
-        return fail(ErrorCode::kGeneric, fmt::format("there is no NUMA node {}", numa_node));
-    }
-    ::numa_tonode_memory(address, bytes, numa_node);
-    return Done{};
 }
 
 }  // namespace fulmar::pmd_glue

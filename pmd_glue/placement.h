@@ -59,7 +59,9 @@ struct Plan {
 /// errors: kGeneric when the system refuses.
 [[nodiscard]] Status pin_this_thread(int cpu);
 
-/// Asks for a node's memory behind a range not yet touched. Nothing to do, and success, on one node.
-[[nodiscard]] Status bind_memory(void* address, std::size_t bytes, int numa_node);
+/// Pages that this thread allocates from now on come from that node while it has any. Threads that it starts
+/// inherit this. Nothing changes for a negative node, under a policy of the user's such as numactl sets, or
+/// where the system refuses.
+void prefer_memory_of(int numa_node);
 
 }  // namespace fulmar::pmd_glue

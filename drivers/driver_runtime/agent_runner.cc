@@ -36,6 +36,7 @@ Status AgentRunner::prepare() const {
     if (options_.cpu >= 0) {
         FULMAR_TRY_VOID(pmd_glue::pin_this_thread(options_.cpu));
     }
+    pmd_glue::prefer_memory_of(options_.memory_node);
     if (options_.polls_devices && !pmd_glue::adopt_data_thread()) {
         return fail(ErrorCode::kGeneric, "too many threads poll devices in this process");
     }

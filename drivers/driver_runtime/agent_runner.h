@@ -17,8 +17,9 @@ namespace fulmar::drivers {
 class AgentRunner {
   public:
     struct Options {
-        std::string name;  ///< of the thread; the system cuts it to 15 characters
-        int cpu = -1;      ///< -1: wherever the scheduler likes
+        std::string name;      ///< of the thread; the system cuts it to 15 characters
+        int cpu = -1;          ///< -1: wherever the scheduler likes
+        int memory_node = -1;  ///< NUMA node of the pages that it allocates; -1: where it runs
         config::IdleStrategy idle = config::IdleStrategy::kBackoff;
         bool polls_devices = false;  ///< needs an identity in the device library
     };

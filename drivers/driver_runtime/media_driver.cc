@@ -212,6 +212,8 @@ Status RunningDriver::run(AgentRunner::Options options, AgentRunner::Poll poll) 
 Status RunningDriver::start_resource_thread() {
     AgentRunner::Options options;
     options.name = "fulmar-resource";
+    // This thread and its workers allocate the logs, and they may run on any node.
+    options.memory_node = ports_.numa_node;
     return run(std::move(options), [this](Instant now) { return core_->poll_resource(now); });
 }
 

@@ -1,5 +1,8 @@
 #include "pmd_glue/placement.h"
 
+#include <numaif.h>
+#include <thread>
+
 #include <doctest/doctest.h>
 
 using namespace fulmar;
@@ -11,6 +14,12 @@ namespace {
 /// Two nodes of two cores with two hyper-threads; the second core of node 1 is isolated.
 const std::vector<CpuInfo> kMachine = {{0, 0, 0, false}, {1, 1, 0, false}, {2, 2, 1, false}, {3, 3, 1, true},
     {4, 0, 0, false}, {5, 1, 0, false}, {6, 2, 1, false}, {7, 3, 1, true}};
+
+/// Of the calling thread; -1 where the system does not tell.
+int memory_policy() {
+    int policy = 0;
+    return ::get_mempolicy(&policy, nullptr, 0, nullptr, 0) == 0 ? policy : -1;
+}
 
 }  // namespace
 
@@ -80,4 +89,19 @@ TEST_CASE("dpdk placement: this machine has processors and lets us use one") {
     REQUIRE_FALSE(cpus->empty());
     CHECK(pmd_glue::pin_this_thread(cpus->front().cpu).has_value());
     CHECK_FALSE(pmd_glue::pin_this_thread(1023).has_value());
+}
+
+TEST_CASE("dpdk placement: a thread's workers inherit its NUMA node, and the user's own policy stays" *
+          doctest::skip(memory_policy() != MPOL_DEFAULT)) {
+    std::thread([] {
+        pmd_glue::prefer_memory_of(-1);
+        CHECK(memory_policy() == MPOL_DEFAULT);
+        pmd_glue::prefer_memory_of(0);
+        std::thread([] { CHECK(memory_policy() == MPOL_PREFERRED); }).join();
+
+        const unsigned long first_node = 1;
+        CHECK(::set_mempolicy(MPOL_BIND, &first_node, 2) == 0);
+        pmd_glue::prefer_memory_of(0);
+        CHECK(memory_policy() == MPOL_BIND);
+    }).join();
 }
