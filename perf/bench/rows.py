@@ -7,6 +7,7 @@ import os
 import tempfile
 from collections.abc import Callable, Mapping
 
+import disk
 import wires
 from programs import Figures, Programs
 
@@ -132,6 +133,15 @@ def _alone(programs: Programs, name: str, is_latency: bool, arguments: list[str]
     return Row(name, ' '.join(arguments), is_latency, {FULMAR: functools.partial(programs.measure, arguments)}, is_quick)
 
 
+def _durable_command(programs: Programs) -> Row:
+    def command(members: str) -> list[str]:
+        return ['cluster', '--members', members, '--memif', '--durability', 'quorum', '--duration', str(programs.seconds)]
+    return Row('a durable command over memif, one at a time', ' '.join(command('1|3')), True, {
+        'one member': functools.partial(programs.measure, command('1')),
+        'three members on one disk': functools.partial(programs.measure, command('3')),
+        'one write and sync of the disk': functools.partial(disk.write_and_sync, programs.out, programs.seconds)})
+
+
 def all_rows(programs: Programs) -> list[Row]:
     rows = [_echo(programs, 32, None), _echo(programs, 288, None), _echo(programs, 32, 50_000),
             _among_idle(programs, 'round trip', []),
@@ -154,6 +164,7 @@ def all_rows(programs: Programs) -> list[Row]:
     if wires.is_possible():
         rows += _over_veth(programs, 'af_packet') + _over_veth(programs, 'af_xdp')
     rows += [_Recording(programs, sync).row() for sync in ('none', 'batch')]
+    rows.append(_durable_command(programs))
     for medium in ('memif', 'udp'):
         by = ['--memif'] if medium == 'memif' else []
         members = ['--members', '3', *by, '--durability', 'memory', '--logs', programs.logs,

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/channel_uri.h"
 #include "fulmar/client.h"
 
 namespace fulmar::perf {
@@ -20,7 +21,9 @@ class IdleStreams {
     [[nodiscard]] static Result<IdleStreams> open(
         Client& client, int count, const std::string& out, const std::string& in) {
         constexpr std::int32_t kFirstStream = 100'000;
-        const std::string small = out + (out.find('?') == std::string::npos ? "?" : "|") + "term-length=64k";
+        FULMAR_TRY(uri, config::ChannelUri::parse(out));
+        uri.set("term-length", "64k");
+        const std::string small = uri.text();
         IdleStreams idle;
         for (std::int32_t stream = kFirstStream; stream < kFirstStream + count; ++stream) {
             FULMAR_TRY(subscription, client.add_subscription(in, stream));
