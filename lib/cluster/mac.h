@@ -36,8 +36,8 @@ class MacKey {
     SHA256_CTX outer_{};
 };
 
-/// SipHash-2-4 with 128 bits of output. It is several times faster than MacKey for short messages, and needs
-/// no special instructions for that.
+/// SipHash-2-4 with 128 bits of output. For short messages it is faster than MacKey on a processor
+/// without SHA instructions.
 class ShortMacKey {
   public:
     /// Takes the first half of the secret.
