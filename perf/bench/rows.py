@@ -136,7 +136,7 @@ def _alone(programs: Programs, name: str, is_latency: bool, arguments: list[str]
 def _durable_command(programs: Programs) -> Row:
     def command(members: str) -> list[str]:
         return ['cluster', '--members', members, '--memif', '--durability', 'quorum', '--duration', str(programs.seconds)]
-    return Row('a durable command over memif, one at a time', ' '.join(command('1|3')), True, {
+    return Row('a durable command over memif, one at a time', ' '.join(command('3')), True, {
         'one member': functools.partial(programs.measure, command('1')),
         'three members on one disk': functools.partial(programs.measure, command('3')),
         'one write and sync of the disk': functools.partial(disk.write_and_sync, programs.out, programs.seconds)})
