@@ -16,13 +16,11 @@ bool may_take_long(const port::StorageRequest& request) {
 }  // namespace
 
 std::optional<NameQueue::Answer> NameQueue::next() {
-    if (is_with_worker_) {
-        // SYNC(name_queue.answered): acquire; pairs with the worker's release below.
-        if (!is_answered_.load(std::memory_order_acquire)) {
+    if (job_) {
+        if (!job_->is_done()) {
             return std::nullopt;
         }
-        is_answered_.store(false, std::memory_order_relaxed);  // relaxed: the next job's start orders it
-        is_with_worker_ = false;
+        job_.reset();
         return std::move(workers_answer_);
     }
     if (waiting_.first == nullptr) {
@@ -32,12 +30,7 @@ std::optional<NameQueue::Answer> NameQueue::next() {
     if (workers_ == nullptr || !may_take_long(slot.request)) {
         return carry_out(slot);
     }
-    is_with_worker_ = true;
-    workers_->run([this, &slot] {
-        workers_answer_ = carry_out(slot);
-        // SYNC(name_queue.answered): release; pairs with the acquire above.
-        is_answered_.store(true, std::memory_order_release);
-    });
+    job_.emplace(*workers_, [this, &slot] { workers_answer_ = carry_out(slot); });
     return std::nullopt;
 }
 

@@ -5,11 +5,11 @@
 /// threads: one owner, and at most one worker at a time.
 #pragma once
 
-#include <atomic>
 #include <optional>
 
 #include "drivers/storage_file/directory.h"
 #include "drivers/storage_file/slot.h"
+#include "port/job.h"
 #include "port/workers.h"
 
 namespace fulmar::drivers {
@@ -32,7 +32,7 @@ class NameQueue {
     /// Returns the oldest request's answer. There is none while the queue is empty or a worker has the
     /// request.
     [[nodiscard]] std::optional<Answer> next();
-    [[nodiscard]] bool is_empty() const { return waiting_.first == nullptr && !is_with_worker_; }
+    [[nodiscard]] bool is_empty() const { return waiting_.first == nullptr && !job_; }
 
   private:
     [[nodiscard]] Answer carry_out(StorageSlot& slot) const;
@@ -40,11 +40,8 @@ class NameQueue {
     const Directory& directory_;
     port::Workers* workers_;
     SlotList waiting_;
-    bool is_with_worker_ = false;
-    Answer workers_answer_;
-    /// SYNC(name_queue.answered): release by the worker as its last access to the queue and the slot; pairs
-    /// with the acquire in next().
-    std::atomic<bool> is_answered_{false};
+    std::optional<port::Job> job_;
+    Answer workers_answer_;  ///< belongs to the worker until job_ is done
 };
 
 }  // namespace fulmar::drivers

@@ -109,35 +109,23 @@ void Resource::take(std::unique_ptr<ResourceTask> task) {
 }
 
 void Resource::hand_over(std::unique_ptr<ResourceTask> task) {
-    auto job = std::make_shared<FileJob>();
-    job->task = std::move(task);
-    files_.push_back(job);
-    context_.workers->run([job, memory = context_.memory] {
-        execute_file(*memory, *job->task);
-        // SYNC(file_job.is_done): release; see FileJob.
-        job->is_done.store(true, std::memory_order_release);
-        job->is_done.notify_one();
-    });
+    port::Job job(
+        *context_.workers, [memory = context_.memory, file = task.get()] { execute_file(*memory, *file); });
+    files_.push_back({std::move(task), std::move(job)});
 }
 
 int Resource::take_back_files() {
-    int work = 0;
-    for (auto& job : files_) {
-        // SYNC(file_job.is_done): acquire; see FileJob.
-        if (job->is_done.load(std::memory_order_acquire)) {
-            answer(std::move(job->task));
-            job.reset();
-            ++work;
+    for (FileJob& file : files_) {
+        if (file.job.is_done()) {
+            answer(std::move(file.task));
         }
     }
-    std::erase(files_, nullptr);
-    return work;
+    return static_cast<int>(std::erase_if(files_, [](const FileJob& file) { return file.task == nullptr; }));
 }
 
 void Resource::await_files() {
-    for (const auto& job : files_) {
-        // SYNC(file_job.is_done): acquire; see FileJob.
-        job->is_done.wait(false, std::memory_order_acquire);
+    for (const FileJob& file : files_) {
+        file.job.wait();
     }
 }
 

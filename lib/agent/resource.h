@@ -4,7 +4,6 @@
 /// over two SPSC queues. Whoever holds a task's pointer owns it.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -19,6 +18,7 @@
 #include "layout/log_pages.h"
 #include "port/clock.h"
 #include "port/endpoint.h"
+#include "port/job.h"
 #include "port/memory_map.h"
 #include "port/packet_port.h"
 #include "port/resolver.h"
@@ -100,9 +100,7 @@ class Resource {
     /// A log file in the hands of a worker.
     struct FileJob {
         std::unique_ptr<ResourceTask> task;
-        /// SYNC(file_job.is_done): release by the worker after its last access to the task; pairs with
-        /// acquire by this agent.
-        std::atomic<bool> is_done{false};
+        port::Job job;
     };
 
     void take(std::unique_ptr<ResourceTask> task);
@@ -120,7 +118,7 @@ class Resource {
 
     ResourceContext context_;
     std::vector<std::unique_ptr<ResourceTask>> look_ups_;  ///< that have no answer yet
-    std::vector<std::shared_ptr<FileJob>> files_;          ///< shared with the workers
+    std::vector<FileJob> files_;
     bool is_closing_ = false;
     std::uint32_t ports_tried_ = 0;  ///< of ranges, in turn, so that a port that was just given back rests
 };

@@ -8,6 +8,7 @@ shadow_inc = include_directories('shadow')
 # name: sources of the product, include directories, arguments
 model_tests = {
     'checker': [[], [lib_inc], []],
+    'job': [[], [lib_inc], []],
     'ring': [[], [lib_inc], []],
     'shm': [files('../../lib/ring/shm_broadcast.cc', '../../lib/ring/shm_mpsc_ring.cc'), [shadow_inc, lib_inc], []],
     'term': [files('../../lib/layout/log_buffer.cc', '../../lib/term/append.cc', '../../lib/term/clean.cc', '../../lib/term/copy.cc',

@@ -99,6 +99,8 @@ class SimAtomic {
         T& expected, T desired, std::memory_order order, std::memory_order, FULMAR_SITE_ARGS) {
         return ref().compare_exchange_strong(expected, desired, order, file, line);
     }
+    /// No fibre waits in the model.
+    void notify_one() const {}
 
   private:
     [[nodiscard]] SimAtomicRef<T> ref() const { return SimAtomicRef<T>(const_cast<T&>(value_)); }
