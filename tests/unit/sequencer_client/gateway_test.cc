@@ -1,0 +1,35 @@
+// A gateway gathers short messages until it is polled or flushed.
+#include "scripted_sequencer.h"
+#include "sequencer_client/gateway_core.h"
+
+TEST_CASE("gateway: a flush sends gathered messages without a poll, and nothing twice") {
+    fulmar::sequencer::test::Stage stage;
+    fulmar::sequencer::test::ScriptedSequencer sequencer(stage);
+    fulmar::GatewayOptions options;
+    options.sequencer.members = fulmar::cluster_client::test::kEndpoints;
+    options.sequencer.channel = fulmar::cluster_client::test::kEgressChannel;
+    options.name = "desk";
+    fulmar::Gateway::Core gateway(*stage.client, options);
+    const auto step = [&] {
+        stage.step();
+        stage.client->poll();
+    };
+    const auto deliver = [&] {
+        for (int round = 0; round < 20; ++round) {
+            step();
+        }
+        return sequencer.texts();
+    };
+    for (int round = 0; !gateway.writer().is_open(); ++round) {
+        REQUIRE(round < 1000);
+        step();
+        (void)gateway.begin(stage.now());
+    }
+
+    REQUIRE(gateway.send(std::as_bytes(std::span(std::string_view("buy")))).is_ok());
+    CHECK(deliver().empty());
+    CHECK(gateway.flush() > 0);
+    CHECK(deliver() == std::vector<std::string>{"desk: buy"});
+    CHECK(gateway.flush() == 0);
+    CHECK(deliver().size() == 1);
+}
