@@ -170,6 +170,7 @@ void DriverCore::create_network_agents() {
     ReceiverContext receiver;
     receiver.commands = &to_receiver_;
     receiver.requests = &image_requests_;
+    receiver.arrivals = files_.cnc.arrivals();
     receiver.system = system_;
     receiver.clock = parts_.clock;
     receiver.stall_threshold = parts_.options.stall_threshold;
@@ -195,7 +196,7 @@ int DriverCore::poll_conductor(Instant now) {
 
 int DriverCore::poll_sender(Instant now) {
     sender_cycle_.on_cycle(now);
-    return sender_->poll(now);
+    return sender_->poll(now, false);
 }
 
 int DriverCore::poll_receiver(Instant now) {
@@ -208,7 +209,9 @@ int DriverCore::poll_resource(Instant now) {
 }
 
 int DriverCore::poll_network(Instant now) {
-    return poll_sender(now) + poll_receiver(now);
+    sender_cycle_.on_cycle(now);
+    const int sent = sender_->poll(now, !receiver_->is_idle());
+    return sent + poll_receiver(now);
 }
 
 int DriverCore::poll_inline(Instant now, bool with_resource) {

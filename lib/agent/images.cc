@@ -176,6 +176,7 @@ void Images::create(Instant now, const PendingImage& pending, LogFile log_file) 
 
     image.untethered = UntetheredTimeouts::of(services_.options, subscription.params);
     const layout::LogBuffer log = create_log(image, pending, subscription);
+    log.set_rings_bell();
 
     const config::ChannelParams& asked = subscription.params;
     transport::ImageOptions options;

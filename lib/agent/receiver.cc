@@ -25,6 +25,10 @@ constexpr Duration kPendingCheckInterval = milliseconds(100);
     return stream.any_session > 0 || stream.sessions.find(key_of(session_id)) != nullptr;
 }
 
+[[nodiscard]] bool is_heartbeat(const port::RxPacket& packet) {
+    return base::load_le<std::int32_t>(packet.bytes, wire::field::kFrameLength) == 0;
+}
+
 [[nodiscard]] transport::PacketOrigin origin_of(
     const ReceiveTransport& transport, const port::RxPacket& packet) {
     return {packet.binding, transport.control.valid() ? transport.control : packet.source};
@@ -187,17 +191,21 @@ void Receiver::on_data(Instant now, ReceiveTransport& transport, const port::RxP
         if (endpoint.timestamps.media_receive || endpoint.timestamps.channel_receive) {
             write_timestamps(endpoint.timestamps, packet);
         }
-        images_.wake(*entry->image);
-        entry->image->on_data(
+        transport::Image& image = *entry->image;
+        images_.wake(image);
+        image.on_data(
             now, origin_of(transport, packet), packet.bytes, static_cast<std::int32_t>(packet.length));
+        if (image.log().is_resting() && !is_heartbeat(packet)) [[unlikely]] {
+            image.log().set_resting(false);
+            context_.arrivals.post(image.correlation_id());
+        }
         return;
     }
     if (entry != nullptr && (entry->state != SessionState::kPendingSetup || now < entry->deadline)) {
         return;
     }
     const auto flags = base::load_le<std::uint8_t>(packet.bytes, wire::field::kFlags);
-    const bool end_of_stream = base::load_le<std::int32_t>(packet.bytes, wire::field::kFrameLength) == 0 &&
-                               (flags & wire::flag::kEndOfStream) != 0;
+    const bool end_of_stream = is_heartbeat(packet) && (flags & wire::flag::kEndOfStream) != 0;
     if (end_of_stream || !is_interested(stream, session_id)) {
         return;
     }

@@ -12,6 +12,7 @@
 #include "agent/agent_commands.h"
 #include "agent/channel_endpoint.h"
 #include "fulmar/time.h"
+#include "layout/arrivals.h"
 #include "port/clock.h"
 #include "port/packet_port.h"
 #include "transport/image.h"
@@ -32,6 +33,7 @@ struct ReceiverContext {
     std::vector<port::PacketQueue*> queues;
     /// Set when sender and receiver share queues and thread: its datagrams go there.
     Sender* sender = nullptr;
+    layout::Arrivals arrivals;
     transport::SystemCounters system;
     port::Clock* clock = nullptr;  ///< for the times that channels want in their messages
     std::int32_t stream_session_limit = 0x7FFFFFFF;
@@ -44,6 +46,8 @@ class Receiver {
     explicit Receiver(ReceiverContext context);
 
     int poll(Instant now);
+    /// Whether every image rests.
+    [[nodiscard]] bool is_idle() const { return images_.active().empty(); }
 
     void on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
 

@@ -20,6 +20,8 @@ constexpr Duration kDestinationCheckInterval = milliseconds(100);
 /// So many logs are checked for new claims whenever the queues are polled. That takes less time than a packet
 /// is on its way.
 constexpr std::size_t kLogsPerLook = 64;
+/// A thread without an active stream checks more of them.
+constexpr std::size_t kLogsPerIdleLook = 256;
 /// After this time every CPU sees a tail that was moved before its producer could see that the log rests.
 constexpr Duration kSecondLook = microseconds(20);
 /// Sockets are asked for status messages this often. They are asked without a pause while bursts go out,
@@ -32,7 +34,7 @@ Sender::Sender(SenderContext context)
     copies_.reserve(port::kBurstMax);
 }
 
-int Sender::poll(Instant now) {
+int Sender::poll(Instant now, bool is_receiving) {
     check_for_stall(now);
     int work = drain_commands(now);
     const int sent = flush();
@@ -40,7 +42,7 @@ int Sender::poll(Instant now) {
     // What receivers say is rare beside the data, and looking for it costs a system call on sockets.
     if (sent == 0 || ++cycles_sent_ >= context_.status_poll_ratio) {
         cycles_sent_ = 0;
-        work += look_for_claims(now) + poll_queues(now);
+        work += look_for_claims(now, is_receiving) + poll_queues(now);
     }
     if (now >= next_destination_check_) {
         check_destinations(now);
@@ -61,14 +63,16 @@ int Sender::flush() {
 }
 
 /// Finds resting publications whose producers write again but ring no bell, as stock clients do.
-int Sender::look_for_claims(Instant now) {
+int Sender::look_for_claims(Instant now, bool is_receiving) {
+    const bool is_idle = !is_receiving && publications_.active().empty();
     int work = 0;
-    claims_.look_around(kLogsPerLook, [&](transport::NetworkPublication& publication) {
-        if (publication.turn.is_resting) {
-            publications_.wake(publication);
-            work += transmit(now, publication);
-        }
-    });
+    claims_.look_around(
+        is_idle ? kLogsPerIdleLook : kLogsPerLook, [&](transport::NetworkPublication& publication) {
+            if (publication.turn.is_resting) {
+                publications_.wake(publication);
+                work += transmit(now, publication);
+            }
+        });
     return work;
 }
 

@@ -38,8 +38,8 @@ class Sender {
   public:
     explicit Sender(SenderContext context);
 
-    /// One duty cycle; returns work done.
-    int poll(Instant now);
+    /// One duty cycle; returns work done. `is_receiving`: this thread also serves images that are active.
+    int poll(Instant now, bool is_receiving);
     /// The part of a duty cycle that sends, at the time of the last poll. Returns work done.
     int flush();
     /// When a status message last connected a publication.
@@ -54,7 +54,7 @@ class Sender {
     int poll_queues(Instant now);
     int transmit(Instant now);
     int transmit(Instant now, transport::NetworkPublication& publication);
-    int look_for_claims(Instant now);
+    int look_for_claims(Instant now, bool is_receiving);
     using Destinations = std::span<const transport::DestinationTracker::Destination>;
     std::size_t send_to_all(
         Instant now, SendChannelEndpoint& endpoint, std::span<const port::TxPacket> packets);

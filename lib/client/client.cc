@@ -174,6 +174,10 @@ const std::string& Client::dir() const {
     return conductor_->options().dir;
 }
 
+layout::Arrivals Client::arrivals() const {
+    return conductor_->arrivals();
+}
+
 CountersReader Client::counters() const {
     return conductor_->counters();
 }

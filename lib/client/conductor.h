@@ -83,6 +83,7 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     [[nodiscard]] std::optional<Error> terminal_error();
     [[nodiscard]] std::int64_t client_id() const { return client_id_; }
     [[nodiscard]] const ClientOptions& options() const { return options_; }
+    [[nodiscard]] layout::Arrivals arrivals() const { return link_.arrivals(); }
     [[nodiscard]] const CountersReader& counters() const { return link_.counters(); }
     [[nodiscard]] std::int64_t next_correlation_id() { return link_.next_correlation_id(); }
     [[nodiscard]] Instant now() const { return ports_.clock->now(); }

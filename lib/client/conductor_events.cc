@@ -137,6 +137,9 @@ Result<PublicationInit> Conductor::publication_init(
     init.mapping = std::move(log.mapping);
     init.log = log.log;
     init.bell = link_.bell();
+    if (pending.channel.starts_with("aeron:ipc")) {
+        init.arrivals = link_.arrivals();
+    }
     init.channel = pending.channel;
     init.registration_id = event.correlation_id;
     init.original_registration_id = event.registration_id;

@@ -60,6 +60,7 @@ class DriverLink {
     [[nodiscard]] const CountersReader& counters() const { return counters_; }
     /// A counter as its owner writes it; with id kNullCounterId when the id is out of range.
     [[nodiscard]] observe::Counter counter(std::int32_t id) const;
+    [[nodiscard]] layout::Arrivals arrivals() const { return cnc_.arrivals(); }
     [[nodiscard]] layout::Bell bell() const { return cnc_.bell(); }
     [[nodiscard]] std::span<std::byte> counter_metadata() const { return cnc_.counter_metadata(); }
     [[nodiscard]] Duration client_liveness_timeout() const { return {cnc_.client_liveness_timeout_ns()}; }

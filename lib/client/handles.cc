@@ -5,6 +5,14 @@ namespace fulmar {
 
 namespace client {
 
+void PublicationBase::wake_readers() const {
+    if (!init_.arrivals.valid()) {
+        return ring_bell();
+    }
+    init_.log.set_resting(false);
+    init_.arrivals.post(init_.original_registration_id);
+}
+
 void PublicationBase::close_with_flags(std::uint64_t flags) {
     mark_closed();
     init_.conductor->remove_publication(*this, flags);

@@ -13,6 +13,7 @@
 
 #include "fulmar/offer_result.h"
 #include "fulmar/result.h"
+#include "layout/arrivals.h"
 #include "layout/bell.h"
 #include "layout/log_buffer.h"
 #include "observe/counters.h"
@@ -31,6 +32,7 @@ struct PublicationInit {
     layout::LogBuffer log;
     observe::Counter limit;
     layout::Bell bell;
+    layout::Arrivals arrivals;  ///< valid for IPC, where readers take the place of the sender
     std::string channel;
     std::int64_t registration_id = 0;
     std::int64_t original_registration_id = 0;
@@ -114,16 +116,18 @@ class PublicationBase {
     [[nodiscard]] const layout::LogBuffer& log() const { return init_.log; }
     [[nodiscard]] term::StreamIds ids() const { return {init_.session_id, init_.stream_id}; }
     [[nodiscard]] std::int64_t limit() const { return init_.limit.get_acquire(); }
-    /// Returns the answer of an append, and rings the driver's bell if its sender does not look at the log.
+    /// Returns the answer of an append, and wakes the sender or the readers of a resting log.
     [[nodiscard]] OfferResult told(std::int64_t position) const {
         if (init_.log.is_resting()) [[unlikely]] {
-            ring_bell();
+            wake_readers();
         }
         return OfferResult(position);
     }
     void ring_bell() const { init_.bell.ring(init_.original_registration_id); }
 
   private:
+    void wake_readers() const;
+
     PublicationInit init_;
     std::int32_t payload_max_;
     std::int32_t message_max_;

@@ -1,101 +1,103 @@
-/// Polls subscriptions with thousands of images at the cost of those on which clients are sending.
+/// Polls thousands of images at the cost of those on which clients are sending.
 ///
-/// An image that has delivered lately is polled in each round. The others are polled in turn, kTurns in a
-/// round, so the first message of one among 10,000 quiet clients waits for up to 157 rounds.
-/// threads: the member's.
+/// An image that has delivered lately is polled in each round. A quiet one rests, and its writer posts its
+/// next frame to layout::Arrivals. A sweep polls kSweepStep images a round while that is not enough: for
+/// writers that do not post, after a missed post, and when more than kBusyMax clients are sending. A first
+/// message among 10,000 images then waits for up to 157 rounds.
+/// threads: the member's, which also runs the client's image handlers.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <unordered_map>
 #include <vector>
 
-#include "fulmar/subscription.h"
+#include "fulmar/image.h"
+#include "layout/arrivals.h"
 
 namespace fulmar::cluster {
 
 class BusyImages {
   public:
+    explicit BusyImages(const layout::Arrivals& arrivals) : arrivals_(arrivals) { busy_.reserve(kBusyMax); }
+
+    /// The image must not be a spy's, since the resting mark of that log belongs to the driver's sender.
+    void add(Image& image);
+    /// Must be called when an image becomes unavailable.
+    void forget(const Image& image);
+
     /// Busy and quiet images each deliver up to `limit` fragments, so that neither kind starves the other.
     template <class Handler>
-    int poll(Subscription& subscription, Handler& handler, int limit) {
-        if (subscription.image_count() <= kTurns) {
-            return subscription.controlled_poll(handler, limit);
+    int poll(Handler& handler, int limit) {
+        if (all_.size() <= kBusyMax) {
+            return poll_each(all_, handler, limit);
         }
-        const client::ImageSet::PollScope scope(subscription.image_set());
-        const auto images = subscription.images();
-        Watched& watched = watch(subscription);
-        int of_busy = 0;
-        for (std::size_t n = watched.busy.size(); n > 0 && of_busy < limit; --n) {
-            Busy& busy = watched.busy[++watched.busy_turn % watched.busy.size()];
-            const int fragments = busy.image->controlled_poll(handler, limit - of_busy);
-            busy.quiet_rounds = fragments > 0 ? 0 : busy.quiet_rounds + 1;
-            of_busy += fragments;
-        }
-        std::erase_if(watched.busy, [](const Busy& busy) { return busy.quiet_rounds > kQuietRounds; });
-        int of_quiet = 0;
-        for (std::size_t n = kTurns; n > 0 && of_quiet < limit; --n) {
-            watched.turn = watched.turn + 1 < images.size() ? watched.turn + 1 : 0;
-            Image& image = *images[watched.turn];
-            if (const int fragments = image.controlled_poll(handler, limit - of_quiet); fragments > 0) {
-                of_quiet += fragments;
-                watched.make_busy(image);
-            }
-        }
-        if (watched.newest != images.back()) {
-            watched.newest = images.back();
-            watched.make_busy(*watched.newest);  // Its client is about to ask for a session.
-        }
-        return of_busy + of_quiet;
+        read_arrivals();
+        const int fragments = poll_each(busy_, handler, limit);
+        rest_quiet_ones();
+        return fragments + sweep(handler, limit);
     }
 
-    /// Must be called when an image becomes unavailable.
-    void forget(const Image& image) {
-        for (Watched& watched : watched_) {
-            std::erase_if(watched.busy, [&](const Busy& busy) { return busy.image == &image; });
-            watched.newest = watched.newest == &image ? nullptr : watched.newest;
-        }
-    }
+    /// Whether rounds pay for a sweep.
+    [[nodiscard]] bool is_sweeping() const { return sweeps_left_ > 0; }
 
   private:
-    static constexpr std::size_t kTurns = 64;
     static constexpr std::size_t kBusyMax = 64;
-    static constexpr int kQuietRounds = 1000;
+    static constexpr std::size_t kSweepStep = 64;
 
-    struct Busy {
+    struct Entry {
         Image* image = nullptr;
-        int quiet_rounds = 0;
-    };
-    struct Watched {
-        const Subscription* subscription = nullptr;
-        std::vector<Busy> busy;
-        Image* newest = nullptr;
-        std::size_t busy_turn = 0;
-        std::size_t turn = 0;
-
-        /// In a full list the image replaces another one in turn, so that no client keeps an advantage.
-        void make_busy(Image& image) {
-            if (std::ranges::find(busy, &image, &Busy::image) != busy.end()) {
-                return;
-            }
-            if (busy.size() == kBusyMax) {
-                busy.erase(busy.begin());
-            }
-            busy.push_back({&image, 0});
-        }
+        std::size_t place = 0;  ///< in all_
+        std::uint32_t quiet_rounds = 0;
+        bool is_busy = false;
     };
 
-    Watched& watch(const Subscription& subscription) {
-        const auto known = std::ranges::find(watched_, &subscription, &Watched::subscription);
-        if (known != watched_.end()) {
-            return *known;
+    /// Each round begins with another image, so that the limit favours none.
+    template <class Handler>
+    int poll_each(const std::vector<Entry*>& entries, Handler& handler, int limit) {
+        first_ = first_ + 1 < entries.size() ? first_ + 1 : 0;
+        int total = 0;
+        for (std::size_t n = entries.size(), i = first_; n > 0 && total < limit; --n) {
+            Entry& entry = *entries[i];
+            const int fragments = entry.image->controlled_poll(handler, limit - total);
+            entry.quiet_rounds = fragments > 0 ? 0 : entry.quiet_rounds + 1;
+            total += fragments;
+            i = i + 1 < entries.size() ? i + 1 : 0;
         }
-        Watched& added = watched_.emplace_back();
-        added.subscription = &subscription;
-        added.busy.reserve(kBusyMax);
-        return added;
+        return total;
     }
 
-    std::vector<Watched> watched_;
+    /// Without a sweep one image a round is polled all the same, in case its writer has died before its post.
+    template <class Handler>
+    int sweep(Handler& handler, int limit) {
+        int total = 0;
+        for (std::size_t n = is_sweeping() ? kSweepStep : 1; n > 0 && total < limit; --n) {
+            Entry& entry = next_in_sweep();
+            if (const int fragments = entry.image->controlled_poll(handler, limit - total); fragments > 0) {
+                total += fragments;
+                make_busy(entry);
+            } else if (!entry.is_busy && !settle(*entry.image)) {
+                sweep_all();
+            }
+        }
+        return total;
+    }
+
+    void read_arrivals();
+    void rest_quiet_ones();
+    void make_busy(Entry& entry);
+    [[nodiscard]] Entry& next_in_sweep();
+    /// The sweep ends its present pass and makes a whole one.
+    void sweep_all() { sweeps_left_ = 2; }
+    [[nodiscard]] static bool settle(const Image& image);
+
+    layout::Arrivals::Reader arrivals_;
+    std::unordered_map<std::int64_t, Entry> entries_;  ///< by correlation id
+    std::vector<Entry*> all_;
+    std::vector<Entry*> busy_;  ///< the oldest first
+    std::size_t first_ = 0;
+    std::size_t swept_ = 0;  ///< the place that the sweep has polled last
+    int sweeps_left_ = 0;
 };
 
 }  // namespace fulmar::cluster

@@ -28,13 +28,17 @@ Ingress::Ingress(const MemberOptions& options, Client& client, ClientConnects& c
       log_(log),
       sequencer_(sequencer),
       batches_(sessions, sequencer, applied),
+      images_(client.arrivals()),
       subscriptions_(client) {
-    const auto forget = [this](Image& image) {
+    SubscriptionHandlers handlers;
+    handlers.on_available_image = [this](Image& image) { images_.add(image); };
+    handlers.on_unavailable_image = [this](Image& image) {
         assembler_.remove_session(image.session_id());
         images_.forget(image);
     };
-    subscriptions_.listen(own_addresses(options, &MemberAddress::ingress), options.ingress_stream_id, forget);
-    subscriptions_.listen_on("aeron:ipc", options.ingress_stream_id, forget);
+    subscriptions_.listen(
+        own_addresses(options, &MemberAddress::ingress), options.ingress_stream_id, handlers);
+    subscriptions_.listen_on("aeron:ipc", options.ingress_stream_id, handlers);
 }
 
 int Ingress::poll(Instant now, const Leadership& leadership, bool is_suspended) {
@@ -44,9 +48,8 @@ int Ingress::poll(Instant now, const Leadership& leadership, bool is_suspended) 
     if (options_.is_sequencer) {
         batches_.poll(now, leadership);
     }
-    return subscriptions_.open() + subscriptions_.poll([this](Subscription& subscription) {
-        return images_.poll(subscription, assembler_, options_.is_sequencer ? kBatchesMax : kCommandsMax);
-    });
+    return subscriptions_.open() +
+           images_.poll(assembler_, options_.is_sequencer ? kBatchesMax : kCommandsMax);
 }
 
 ControlledAction Ingress::on_message(std::span<const std::byte> message) {

@@ -1,23 +1,19 @@
 #include "cluster_member/subscription_group.h"
 
-#include <utility>
-
 #include "cluster_member/channels.h"
 
 namespace fulmar::cluster {
 
-void SubscriptionGroup::listen(const std::vector<std::string>& addresses, std::int32_t stream_id,
-    const ImageHandler& on_unavailable_image) {
+void SubscriptionGroup::listen(
+    const std::vector<std::string>& addresses, std::int32_t stream_id, const SubscriptionHandlers& handlers) {
     for (const std::string& address : addresses) {
-        listen_on(listen_channel(address), stream_id, on_unavailable_image);
+        listen_on(listen_channel(address), stream_id, handlers);
     }
 }
 
 void SubscriptionGroup::listen_on(
-    const std::string& channel, std::int32_t stream_id, const ImageHandler& on_unavailable_image) {
-    SubscriptionHandlers handlers;
-    handlers.on_unavailable_image = on_unavailable_image;
-    const Status asked = subscriptions_.emplace_back().ask(client_, channel, stream_id, std::move(handlers));
+    const std::string& channel, std::int32_t stream_id, const SubscriptionHandlers& handlers) {
+    const Status asked = subscriptions_.emplace_back().ask(client_, channel, stream_id, handlers);
     if (!asked && !error_) {
         error_ = asked.error();
     }

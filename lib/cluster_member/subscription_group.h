@@ -16,12 +16,12 @@ class SubscriptionGroup {
   public:
     explicit SubscriptionGroup(Client& client) : client_(client) {}
 
-    /// Asks the driver for one at each `host:port`. `on_unavailable_image` may be empty.
+    /// Asks the driver for one at each `host:port`.
     void listen(const std::vector<std::string>& addresses, std::int32_t stream_id,
-        const ImageHandler& on_unavailable_image = {});
+        const SubscriptionHandlers& handlers = {});
     /// Likewise, for one channel that has no address.
     void listen_on(
-        const std::string& channel, std::int32_t stream_id, const ImageHandler& on_unavailable_image = {});
+        const std::string& channel, std::int32_t stream_id, const SubscriptionHandlers& handlers = {});
     /// Takes what the driver has made since; returns how many.
     int open();
     void close();

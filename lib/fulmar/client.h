@@ -22,6 +22,7 @@
 #include "fulmar/result.h"
 #include "fulmar/subscription.h"
 #include "fulmar/time.h"
+#include "layout/arrivals.h"
 
 namespace fulmar {
 
@@ -172,6 +173,8 @@ class Client {
     /// Polled mode: one round of a wait, which polls and runs on_wait; true. With a thread of its own: false,
     /// and nothing is done.
     bool wait_step();
+    /// For libraries that read thousands of images: where writers post which of them have new frames.
+    [[nodiscard]] layout::Arrivals arrivals() const;
 
     [[nodiscard]] std::int64_t client_id() const;
     [[nodiscard]] const std::string& dir() const;

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "fulmar/result.h"
+#include "layout/arrivals.h"
 #include "layout/bell.h"
 
 namespace fulmar::layout {
@@ -43,7 +44,10 @@ inline constexpr std::size_t kClientLivenessTimeoutNs = 24;  // i64
 inline constexpr std::size_t kStartTimestampMs = 32;         // i64
 inline constexpr std::size_t kPid = 40;                      // i64
 inline constexpr std::size_t kFilePageSize = 48;             // i32
-inline constexpr std::size_t kBell = 120;                    // u64, ours: far behind what Aeron may add
+// Ours, far behind what Aeron may add:
+inline constexpr std::size_t kArrivals = 80;
+inline constexpr std::size_t kBell = 120;  // u64
+static_assert(kArrivals + Arrivals::kBytes <= kBell);
 }  // namespace cnc_field
 
 /// Section lengths, trailers included, in the order of the file.
@@ -97,6 +101,7 @@ class CncFile {
     [[nodiscard]] std::span<std::byte> counter_metadata() const;
     [[nodiscard]] std::span<std::byte> counter_values() const;
     [[nodiscard]] std::span<std::byte> error_log() const;
+    [[nodiscard]] Arrivals arrivals() const { return Arrivals(mapping_.data() + cnc_field::kArrivals); }
     [[nodiscard]] Bell bell() const { return Bell(mapping_.data() + cnc_field::kBell); }
 
     [[nodiscard]] std::int64_t client_liveness_timeout_ns() const {

@@ -210,12 +210,13 @@ class LogBuffer {
     [[nodiscard]] bool marks_end() const {
         return base::load_acquire<std::uint8_t>(metadata_, log_field::kMarksEnd) == 1;
     }
-    /// The log has one producer, which rings the bell where the log rests: the driver need not look at it.
+    /// The log has one writer, which tells of its next frame while the log rests. It rings the sender's bell
+    /// for a network publication, and posts to the arrivals for an image or an IPC publication.
     void set_rings_bell() const { base::store_release<std::uint8_t>(metadata_, log_field::kRingsBell, 1); }
     [[nodiscard]] bool rings_bell() const {
         return base::load_acquire<std::uint8_t>(metadata_, log_field::kRingsBell) == 1;
     }
-    /// The driver comes back to the log when it hears a bell, or sooner or later.
+    /// The sender or reader comes back to a resting log when it is told, or sooner or later.
     void set_resting(bool resting) const {
         // SYNC(log.resting): release; pairs with is_resting(). The sender looks at the tail once more when
         // every producer that did not see this has moved it.

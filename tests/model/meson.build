@@ -7,6 +7,7 @@ shadow_inc = include_directories('shadow')
 
 # name: sources of the product, include directories, arguments
 model_tests = {
+    'arrivals': [[], [shadow_inc, lib_inc], []],
     'checker': [[], [lib_inc], []],
     'job': [[], [lib_inc], []],
     'ring': [[], [lib_inc], []],

@@ -81,6 +81,40 @@ TEST_CASE("agent: the first message of an idle stream leaves at once, or within 
     }
 }
 
+TEST_CASE("agent: a sender without an active stream finds a first message in fewer cycles") {
+    IdleStreams streams;
+    for (std::size_t i = 0; i < kStreams; i += 37) {
+        streams.world.run({streams.sender.get(), streams.receiver.get()}, milliseconds(20));
+        streams.offer(i);
+        CHECK(streams.cycles_until_sent(i) == 1);
+    }
+}
+
+TEST_CASE("agent: the receiver posts data for a resting reader once, and no heartbeat") {
+    IdleStreams streams;
+    const auto image =
+        streams.subscriber.await_as<layout::AvailableImage>(layout::EventType::kAvailableImage);
+    const ClientLog resting = ClientLog::open(streams.world, image.log_file_name);
+    const auto found =
+        std::ranges::find(streams.ready, image.stream_id, &layout::PublicationReady::stream_id);
+    const auto which = static_cast<std::size_t>(found - streams.ready.begin());
+    REQUIRE(resting.log.rings_bell());
+    resting.log.set_resting(true);
+
+    layout::Arrivals::Reader reader(streams.receiver->cnc().arrivals());
+    const auto posts_within = [&](Duration length) {
+        streams.world.run({streams.sender.get(), streams.receiver.get()}, length);
+        std::vector<std::int64_t> posted;
+        CHECK(reader.read([&](std::int64_t log_id) { posted.push_back(log_id); }));
+        return posted;
+    };
+    CHECK(posts_within(milliseconds(250)).empty());
+    streams.offer(which);
+    CHECK(posts_within(milliseconds(5)) == std::vector{image.image_correlation_id});
+    streams.offer(which);
+    CHECK(posts_within(milliseconds(5)).empty());
+}
+
 TEST_CASE("agent: a flush sends what was offered since the last duty cycle, and nothing twice") {
     IdleStreams streams;
     streams.offer(0);

@@ -24,7 +24,9 @@ void expect_same(const std::string& golden, const layout::LogBuffer& log) {
     }
     for (std::size_t offset = field::kEntityTag; offset < layout::kLogMetadataLength; ++offset) {
         CAPTURE(offset);
-        CHECK(ours[offset] == stock[offset]);
+        // The receiver's promise to post to the arrivals is the only mark of ours in a new log.
+        const bool is_promise = offset == field::kRingsBell && golden == "log_image_metadata";
+        CHECK(ours[offset] == (is_promise ? std::byte{1} : stock[offset]));
     }
 }
 

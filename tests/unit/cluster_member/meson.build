@@ -4,5 +4,5 @@ unit_groups += {
         'with': files('desk_scene.cc'),
         'deps': [cluster_member_dep, agent_dep, memory_map_dep, packet_loop_dep],
     },
-    'cluster_member images': {'files': files('busy_images_test.cc'), 'deps': client_test_deps},
+    'cluster_member images': {'files': files('busy_images_test.cc'), 'deps': [cluster_member_dep] + client_test_deps},
 }
