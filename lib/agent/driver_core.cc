@@ -24,6 +24,8 @@ constexpr Duration kConductorIntervalBusy = microseconds(10);
 /// Fewer packets than this use up no publisher's window, so the conductor can wait longer between them.
 constexpr int kPacketsFew = 16;
 constexpr Duration kConductorIntervalFew = microseconds(50);
+/// A round trip over a kernel-bypass device takes less than this.
+constexpr Duration kAnswerWithin = microseconds(10);
 
 }  // namespace
 
@@ -196,11 +198,13 @@ int DriverCore::poll_conductor(Instant now) {
 
 int DriverCore::poll_sender(Instant now) {
     sender_cycle_.on_cycle(now);
+    sender_->wake_due(now);
     return sender_->poll(now, false);
 }
 
 int DriverCore::poll_receiver(Instant now) {
     receiver_cycle_.on_cycle(now);
+    receiver_->wake_due(now);
     return receiver_->poll(now);
 }
 
@@ -209,13 +213,26 @@ int DriverCore::poll_resource(Instant now) {
 }
 
 int DriverCore::poll_network(Instant now) {
-    sender_cycle_.on_cycle(now);
-    const int sent = sender_->poll(now, !receiver_->is_idle());
-    return sent + poll_receiver(now);
+    sender_->wake_due(now);
+    receiver_->wake_due(now);
+    return poll_active_streams(now);
 }
 
+int DriverCore::poll_active_streams(Instant now) {
+    sender_cycle_.on_cycle(now);
+    receiver_cycle_.on_cycle(now);
+    const int sent = sender_->poll(now, !receiver_->is_idle());
+    return sent + receiver_->poll(now);
+}
+
+/// Timers and the conductor run in the cycle after a flush, while its packets are on their way. Then they
+/// wait for kAnswerWithin, so that an answer does not find the thread busy with them.
 int DriverCore::poll_inline(Instant now, bool with_resource) {
-    int work = poll_network(now);
+    const bool expects_answer = !has_flushed_ && now < answer_expected_until_;
+    if (std::exchange(has_flushed_, false)) {
+        answer_expected_until_ = now + kAnswerWithin;
+    }
+    int work = expects_answer ? poll_active_streams(now) : poll_network(now);
     if (work > 0) {
         network_work_ += work;
         network_worked_ = now;
@@ -226,7 +243,7 @@ int DriverCore::poll_inline(Instant now, bool with_resource) {
                                           : kConductorIntervalBusy;
     // A program that sees its publication connected expects room for an offer, and the conductor grants that.
     const bool is_connecting = now - sender_->last_connection() < kConductorIntervalFew;
-    if (is_connecting || now - conductor_polled_ >= interval) {
+    if (is_connecting || (!expects_answer && now - conductor_polled_ >= interval)) {
         conductor_polled_ = now;
         network_work_ = 0;
         work += poll_conductor(now) + (with_resource ? poll_resource(now) : 0);

@@ -69,6 +69,7 @@ class DriverCore {
     int flush_inline() {
         const int sent = sender_->flush();
         network_work_ += sent;
+        has_flushed_ = has_flushed_ || sent > 0;
         return sent;
     }
 
@@ -91,6 +92,7 @@ class DriverCore {
     void register_system_counters();
     void label_time_counters();
     void create_network_agents();
+    int poll_active_streams(Instant now);
 
     DriverParts parts_;
     port::DirectoryHold hold_;
@@ -108,7 +110,9 @@ class DriverCore {
     observe::History history_;
     LossBridge losses_;
 
-    // poll_inline decides by these when the conductor runs.
+    // poll_inline decides by these when timers are served and when the conductor runs.
+    bool has_flushed_ = false;  ///< since the last cycle
+    Instant answer_expected_until_;
     Instant conductor_polled_;
     Instant network_worked_;
     std::int64_t network_work_ = 0;  ///< since the conductor ran

@@ -99,7 +99,6 @@ int Receiver::poll_queues(Instant now) {
 
 int Receiver::transmit(Instant now) {
     int work = 0;
-    images_.wake_due(now);
     for (transport::Image* image : images_.active()) {
         if (now < image->turn.quiet_until) {
             continue;

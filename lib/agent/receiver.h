@@ -46,6 +46,8 @@ class Receiver {
     explicit Receiver(ReceiverContext context);
 
     int poll(Instant now);
+    /// Wakes resting images whose timers are due, so that the next poll serves them.
+    void wake_due(Instant now) { images_.wake_due(now); }
     /// Whether every image rests.
     [[nodiscard]] bool is_idle() const { return images_.active().empty(); }
 

@@ -146,7 +146,6 @@ void Sender::execute(Instant now, const SenderCommand& command) {
 }
 
 int Sender::transmit(Instant now) {
-    publications_.wake_due(now);
     const std::size_t count = publications_.active().size();
     if (count == 0) {
         return 0;

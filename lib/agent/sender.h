@@ -40,6 +40,8 @@ class Sender {
 
     /// One duty cycle; returns work done. `is_receiving`: this thread also serves images that are active.
     int poll(Instant now, bool is_receiving);
+    /// Wakes resting publications whose timers are due, so that the next poll serves them.
+    void wake_due(Instant now) { publications_.wake_due(now); }
     /// The part of a duty cycle that sends, at the time of the last poll. Returns work done.
     int flush();
     /// When a status message last connected a publication.

@@ -10,8 +10,8 @@ constexpr int kStreams = 200;
 constexpr int kRound = kStreams / 64 + 2;
 
 struct IdleStreams {
-    IdleStreams() {
-        for (int i = 0; i < kStreams; ++i) {
+    explicit IdleStreams(int count = kStreams) {
+        for (int i = 0; i < count; ++i) {
             subscriber.add_subscription(kUdp, kStream + i);
             (void)subscriber.await(layout::EventType::kSubscriptionReady, {sender.get()});
             publisher.add_publication(kUdp, kStream + i);
@@ -134,6 +134,37 @@ TEST_CASE("agent: a flush sends more packets than one turn holds") {
         streams.offer(0, 1000);
     }
     CHECK(streams.sender->flush_inline() == packets);
+}
+
+TEST_CASE("agent: a heartbeat that falls due after a flush waits for the next flush, or for 10 us") {
+    IdleStreams streams(2);
+    DriverCore& sender = *streams.sender;
+    const auto heartbeats_after = [&](Duration pause) {
+        const auto& sent = sender.system_counters()[layout::SystemCounter::kHeartbeatsSent];
+        const std::int64_t before = sent.get_acquire();
+        streams.world.clock.advance(pause);
+        sender.poll_inline(streams.world.clock.now());
+        return sent.get_acquire() - before;
+    };
+    const auto flush_a_message = [&] {
+        streams.offer(0);
+        REQUIRE(sender.flush_inline() == 1);
+    };
+    const Duration interval = DriverOptions().heartbeat_interval;
+    REQUIRE(heartbeats_after(interval) == 2);
+    streams.offer(0);
+    REQUIRE(heartbeats_after(interval - microseconds(2)) == 0);
+    flush_a_message();
+    REQUIRE(heartbeats_after({}) == 0);
+
+    CHECK(heartbeats_after(microseconds(5)) == 0);
+    SUBCASE("another flush") {
+        flush_a_message();
+        CHECK(heartbeats_after({}) == 1);
+    }
+    SUBCASE("no answer") {
+        CHECK(heartbeats_after(microseconds(5)) == 1);
+    }
 }
 
 }  // namespace fulmar::agent
