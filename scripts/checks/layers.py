@@ -36,8 +36,8 @@ ALLOWED = {
     'cluster_client': {'cluster', 'connecting', 'client', 'config', 'base', 'fulmar'},
     'cluster': {'archive', 'base', 'fulmar', 'port', 'raft', 'sequencer', 'wire'},
     'cluster_services': {'base', 'fulmar'},
-    'cluster_member': {'sequencer', 'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'port',
-                       'raft', 'wire'},
+    'cluster_member': {'sequencer', 'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
+                       'port', 'raft', 'wire'},
     'metrics': {'archive_server', 'cluster_member', 'sequencer_client', 'observe', 'layout', 'base', 'fulmar'},
     'cluster_log': {'archive', 'base', 'cluster', 'fulmar', 'port', 'raft', 'wire'},
 }
