@@ -67,12 +67,13 @@ void fill_channels(Options& options) {
         options.reply_stream = options.stream + 1;
     }
     const std::string ip = own_ip(options);
+    const std::string own = ip.empty() ? "0.0.0.0" : ip;
     const std::string peer = memif_peer(ip);
     if (options.channel.empty()) {
         options.channel = options.ports.empty() && !options.dir.empty()
                               ? "aeron:ipc"
                               : fmt::format("aeron:udp?endpoint={}:{}",
-                                    is_requester(options.role) ? peer : ip, kDefaultRequestPort);
+                                    is_requester(options.role) ? peer : own, kDefaultRequestPort);
     }
     if (options.reply_channel.empty() && options.role == Role::kPing) {
         const std::string endpoint = endpoint_of(options.channel);

@@ -196,7 +196,8 @@ class CommandLine(SystemTest):
             for role in (['echo', '--role', 'pong'], ['stream', '--role', 'sub']):
                 with self.subTest(choice=choice, role=role):
                     process = self.start([PERF, *role, '--inline', '--port', 'ring:a', '--hugepages', choice])
-                    await_that(lambda: os.path.exists(f'/dev/shm/fulmar-{process.pid}/cnc.dat'), 'the driver', process=process)
+                    stat = [FULMAR, 'stat', '--dir', f'/dev/shm/fulmar-{process.pid}']
+                    await_that(lambda: 'rcv-channel' in run(stat).stdout, 'the subscription', process=process)
                     self.assertEqual(kilobytes(f'/proc/{process.pid}/status', 'HugetlbPages') > 0, takes_some)
 
     def test_round_trips_are_measured_beside_idle_streams(self):
