@@ -102,8 +102,11 @@ class Telemetry(SystemTest):
         def driver(name, *prefix):
             return self.driver('--port', f'memif:server:{self.dir}-{name}.sock', directory=f'{self.dir}-{name}', prefix=prefix)
         before = folders()
-        # In there the driver has an id that no process has here.
-        free = next(pid for pid in range(32_000, 300, -1) if not os.path.exists(f'/proc/{pid}'))
+        # In there the driver has an id that no process has here. The kernel hands ids out in rising order, so the
+        # drivers of this test cannot get one that lies below the test's own.
+        ids = [*range(os.getpid(), 300, -1), *range(32_000, 300, -1)]
+        free = next(pid for pid in ids
+                    if not os.path.exists(f'/proc/{pid}') and f'{runtime_folder()}/fulmar-{pid}' not in before)
         contained = driver('contained', 'unshare', '--pid', '--fork', '--kill-child', 'sh', '-c',
                            f'echo {free - 1} > /proc/sys/kernel/ns_last_pid; "$@"; :', 'sh')
         own, = folders() - before
