@@ -110,8 +110,12 @@ Status Rounds::play(int round) {
         FULMAR_TRY_VOID(begin(stream));
     }
     FULMAR_TRY_VOID(publish(milliseconds(draws_.between(30, 250))));
+    // A busy disk may not have synced anything yet, and such a round would have nothing to verify.
+    FULMAR_TRY_VOID(publish_until(
+        "an acknowledgement", [](const Stream& stream) { return stream.acknowledged > stream.verified; }));
     if (options_.power_cut && options_.sync != "none") {
-        FULMAR_TRY_VOID(publish_until_unsynced());
+        FULMAR_TRY_VOID(publish_until("bytes that are written and not yet durable",
+            [](const Stream& stream) { return stream.written > stream.acknowledged; }));
     }
     process_->end(SIGKILL);
     std::uint64_t behind = 0;

@@ -98,8 +98,8 @@ class Rounds {
     /// Records on, from where the recording ended.
     Status begin(Stream& stream);
     Status publish(Duration length);
-    /// Up to a moment when something is written that no sync has covered.
-    Status publish_until_unsynced();
+    /// Publishes until `holds` is true of some stream.
+    Status publish_until(const char* what, bool (*holds)(const Stream&));
     static int offer(Stream& stream);
     /// Keys: recording i64, session i32, length of the source i32, source, archive i64.
     static bool is_of_archive(std::span<const std::byte> key, std::int64_t archive_id);

@@ -60,15 +60,15 @@ Status Rounds::publish(Duration length) {
     return Done{};
 }
 
-Status Rounds::publish_until_unsynced() {
-    return wait("bytes that are written and not yet durable", [&] {
-        bool is_behind = false;
+Status Rounds::publish_until(const char* what, bool (*holds)(const Stream&)) {
+    return wait(what, [&] {
+        bool is_reached = false;
         for (Stream& stream : streams_) {
             (void)offer(stream);
             note_positions(stream);
-            is_behind = is_behind || stream.written > stream.acknowledged;
+            is_reached = is_reached || holds(stream);
         }
-        return is_behind;
+        return is_reached;
     });
 }
 
