@@ -20,7 +20,10 @@ class Names(private_names.NamesTest):
     def publish_until_heard(self, pub, sub):
         """Whoever joins late hears what is said from then on."""
         def said():
-            pub.send('hello\n')
+            try:
+                pub.send('hello\n')
+            except BrokenPipeError:
+                return True  # The publisher exits when its subscriber leaves, and it may be the first to exit.
             return sub.poll() is not None
         await_that(said, 'a message at the new address', 40)
         self.assertEqual(sub.wait(), 0, sub.output())
