@@ -12,7 +12,9 @@ subdir('fuzz')
 subdir('dpdk')
 subdir('lab')
 subdir('system')
-subdir('system/cluster')
+foreach topic : ['cluster', 'endings', 'monitoring', 'operators', 'readers', 'settings', 'writers']
+    subdir('system' / topic)
+endforeach
 subdir('release')
 subdir('install')
 subdir('lint')

@@ -1,0 +1,1 @@
+# Daemons that are stopped while clients are connected.

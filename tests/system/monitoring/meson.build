@@ -1,0 +1,1 @@
+# The status server, the metrics and the alert rules.

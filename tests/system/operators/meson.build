@@ -1,0 +1,1 @@
+# Operators' commands, and what the status tells them.

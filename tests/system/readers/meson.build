@@ -1,0 +1,1 @@
+# Gateways and replicas that are slow, early, or far from the members.

@@ -1,0 +1,1 @@
+# Files and settings as people write them.

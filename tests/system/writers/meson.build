@@ -1,0 +1,1 @@
+# What the leader of a sequencer does about its writers.
