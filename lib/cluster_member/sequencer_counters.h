@@ -1,0 +1,88 @@
+/// Counters that show whether a sequencer serves its users: its inputs, its applications and its gateways.
+///
+/// A key has the cluster's id and then this member's id, as in member_counters.h. The key of a counter about
+/// an application or a gateway goes on with that name. Only the leader knows most of the values. They are -1
+/// on every other member, so a member that has lost the leadership shows nothing stale.
+/// threads: the member's.  bounds: kApplicationsShownMax and kGatewaysShownMax.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace fulmar::cluster {
+
+namespace counter_type {
+// Every member of a sequencer has these counters.
+inline constexpr std::int32_t kSequencerIndex = 7260;  ///< the last index that this member has applied
+inline constexpr std::int32_t kInputs = 7261;          ///< an InputState, or -1
+/// Milliseconds since inputs were last taken: 0 while they are, or -1. Short holds are normal under load.
+inline constexpr std::int32_t kInputsStoppedMs = 7262;
+/// The messages that this process has refused in the log while it led. It never decreases.
+inline constexpr std::int32_t kMessagesRefused = 7263;
+inline constexpr std::int32_t kGatewaysOpen = 7264;  ///< or -1
+/// Gateways that have closed, died or been halted, or -1.
+inline constexpr std::int32_t kGatewaysGone = 7265;
+/// Applications and gateways that have no counters of their own because there are too many, or -1.
+inline constexpr std::int32_t kSourcesNotShown = 7266;
+/// The bytes of log that the application with the oldest snapshot, or with none, needs in order to start.
+inline constexpr std::int32_t kLogNeeded = 7267;
+/// This member keeps at most so many bytes of log for applications: `log-max`, or less on a full disk.
+inline constexpr std::int32_t kLogAllowed = 7268;
+
+// A member that leads, or has led, has these counters for each application. They are -1 unless it leads.
+inline constexpr std::int32_t kApplicationState = 7270;    ///< an ApplicationState
+inline constexpr std::int32_t kApplicationAwaited = 7271;  ///< 1 if inputs are held or refused for its sake
+inline constexpr std::int32_t kReplicasLive = 7272;        ///< They write and have caught up.
+inline constexpr std::int32_t kReplicasDiverged = 7273;
+inline constexpr std::int32_t kStandbys = 7274;  ///< They have caught up, and can be promoted.
+/// The lowest and the highest version among its replicas and standbys. They are -1 if none has told one.
+inline constexpr std::int32_t kVersionLowest = 7275;
+inline constexpr std::int32_t kVersionHighest = 7276;
+/// Milliseconds since the log was told of its newest snapshot. It is -1 if there is none.
+inline constexpr std::int32_t kApplicationSnapshotAgeMs = 7277;
+inline constexpr std::int32_t kApplicationLog = 7278;  ///< a LogClaim
+inline constexpr std::int32_t kApplicationLag = 7279;  ///< messages that its fastest replica has not handled
+
+/// A member that leads, or has led, has one for each gateway: a GatewayState, or -1 unless it leads.
+inline constexpr std::int32_t kGatewayState = 7280;
+}  // namespace counter_type
+
+/// A key has the length of the name here, as 32 bits, and then its characters. A longer name is cut.
+inline constexpr std::size_t kNameLengthInKey = 8;
+inline constexpr std::size_t kNameInKey = 12;
+inline constexpr std::size_t kNameInKeyMax = 100;
+
+inline constexpr std::size_t kApplicationsShownMax = 16;
+inline constexpr std::size_t kGatewaysShownMax = 64;
+
+/// What the leader does with gateways' messages.
+enum class InputState : std::uint8_t {
+    kTaken = 0,
+    kHeld = 1,       ///< They wait for an application.
+    kRefused = 2,    ///< An application has been away or held for longer than `away-max`.
+    kSuspended = 3,  ///< They wait for `fulmar cluster resume`.
+};
+
+enum class ApplicationState : std::uint8_t {
+    kRunning = 0,
+    kStarting = 1,  ///< A replica is connected, but none has caught up.
+    kBehind = 2,    ///< Its fastest replica is more than `lead-max` messages behind.
+    kAway = 3,      ///< It has no replica that can answer.
+    kHeld = 4,      ///< Its replicas disagree, and an operator has to decide.
+    kHalted = 5,    ///< An operator has ended it, and nobody waits for it.
+};
+
+/// Whether an application can start again from the log that this member has.
+enum class LogClaim : std::uint8_t {
+    kNone = 0,      ///< It has a snapshot and the log after it, or it needs no log.
+    kWholeLog = 1,  ///< It has no snapshot, so the members keep the whole log for it.
+    kLost = 2,      ///< The log that it needs is removed. Only a new snapshot lets it start again.
+};
+
+enum class GatewayState : std::uint8_t {
+    kOpen = 0,
+    kGone = 1,  ///< It has closed or died. The log does not tell these apart.
+    kHalted = 2,
+};
+
+}  // namespace fulmar::cluster
