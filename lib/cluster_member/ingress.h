@@ -100,8 +100,9 @@ class Ingress {
     BatchIntake batches_;
     FeedReplays* replays_ = nullptr;
     BusyImages images_;
-    SubscriptionGroup subscriptions_;
     ControlledFragmentAssembler<OnMessage> assembler_{OnMessage{this}};
+    /// Its handlers use the two members above, so it is destroyed before them.
+    SubscriptionGroup subscriptions_;
     std::deque<ClientRead> reads_;
     std::uint64_t last_read_ = 0;
     Counts counts_;
