@@ -33,10 +33,34 @@ inline constexpr std::int32_t kLeaderCommit = 7217;  ///< A follower's own log m
 inline constexpr std::int32_t kPeerAcknowledged = 7218;
 /// It is 1 if another member can be reached, 0 if it cannot, and -1 if it is not in the membership.
 inline constexpr std::int32_t kPeerLink = 7219;
+// The following counters show MemberHealth (member_health.h). Flags are 1 or 0.
+inline constexpr std::int32_t kStanding = 7230;      ///< a Standing
+inline constexpr std::int32_t kPeerStanding = 7231;  ///< the Standing of another member, as this one sees it
+inline constexpr std::int32_t kFailuresBearable = 7232;
+inline constexpr std::int32_t kNeedsRecovery = 7233;
+inline constexpr std::int32_t kSuspended = 7234;
+/// Another member's clock minus this member's, or 0 while it is not known.  units: ns
+inline constexpr std::int32_t kPeerClockDifference = 7235;
+inline constexpr std::int32_t kClockWrong = 7236;
+inline constexpr std::int32_t kTimeAhead = 7237;  ///< units: ns
+inline constexpr std::int32_t kDiskFree = 7238;   ///< It is -1 while it is not known.  units: bytes
+inline constexpr std::int32_t kDiskLow = 7239;
+/// The time since the newest snapshot on this member, or -1 if it has none.  units: ns
+inline constexpr std::int32_t kSnapshotAge = 7240;
+inline constexpr std::int32_t kSnapshotFailing = 7241;
+inline constexpr std::int32_t kFailedQueries = 7242;
+// A histogram has a counter for each bucket and one for the sum. Buckets are not cumulative. The key has the
+// bucket's upper bound at kBoundInKey, and the last bucket's is INT64_MAX. Times are sampled.  units: ns
+inline constexpr std::int32_t kCommitTimeBucket = 7243;  ///< from a leader's append to the commit
+inline constexpr std::int32_t kCommitTimeSum = 7244;
+inline constexpr std::int32_t kSyncTimeBucket = 7245;  ///< from the log's arrival until it is durable here
+inline constexpr std::int32_t kSyncTimeSum = 7246;
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.
 inline constexpr std::size_t kMemberIdInKey = 4;
+/// A bucket's key has its upper bound, a 64-bit number, at this offset.
+inline constexpr std::size_t kBoundInKey = 8;
 
 class ConsensusLinks;
 

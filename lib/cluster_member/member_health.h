@@ -1,0 +1,93 @@
+/// What a member knows about its own health and the cluster's. The status, the counters and the readiness
+/// probe all show this one value.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "fulmar/time.h"
+#include "raft/types.h"
+
+namespace fulmar::cluster {
+
+/// Whether the cluster can count on a member. The numbers are in counters and in messages between members.
+enum class Standing : std::uint8_t {
+    kVoter = 0,        ///< It votes, and has the committed log.
+    kCatchingUp = 1,   ///< It lacks a part of the committed log, or has not applied the log since its start.
+    kLearner = 2,      ///< The leader is taking it in. It votes when it has caught up.
+    kOtherDisk = 3,    ///< The log knows it by another disk. It needs `fulmar cluster replace`.
+    kUnreachable = 4,  ///< It does not answer.
+    kRemoved = 5,      ///< It is configured, but not in the membership.
+};
+
+[[nodiscard]] constexpr std::string_view to_string(Standing standing) {
+    switch (standing) {
+        case Standing::kVoter: return "voter";
+        case Standing::kCatchingUp: return "catching up";
+        case Standing::kLearner: return "learner";
+        case Standing::kOtherDisk: return "lost its disk";
+        case Standing::kUnreachable: return "unreachable";
+        case Standing::kRemoved: return "removed";
+    }
+    return "unknown";
+}
+
+/// A clock that is further than this from a quorum's clocks is wrong.
+inline constexpr Duration kClockDifferenceMax = seconds(1);
+/// The cluster's time raises an alarm when it is further ahead of the members' clocks than this.
+inline constexpr Duration kTimeAheadMax = milliseconds(10);
+
+struct PeerHealth {
+    raft::MemberId id = raft::kNobody;
+    Standing standing = Standing::kUnreachable;
+    /// That member's clock minus this member's. It is empty if the member is silent or of an older build.
+    std::optional<Duration> clock_difference;
+};
+
+struct MemberHealth {
+    Standing standing = Standing::kCatchingUp;
+    bool has_leader = false;
+    /// The other members of the configuration.
+    std::vector<PeerHealth> peers;
+    /// So many more voters may fail before the cluster stops. It is negative if too few are left already.
+    int failures_bearable = -1;
+    /// So many disks are lost that no leader can be elected. Only `fulmar cluster recover` helps.
+    bool needs_recovery = false;
+    bool is_suspended = false;
+
+    /// No quorum's clocks are within kClockDifferenceMax of this member's.
+    bool is_clock_wrong = false;
+    /// The cluster's time is so far ahead of the members' clocks, as it is after they were set back.
+    Duration time_ahead{};
+
+    /// The free space of the member's disk, or -1 while it is not known.  units: bytes
+    std::int64_t disk_free = -1;
+    /// The disk has less room than the log needs until its next snapshot.
+    bool is_disk_low = false;
+
+    /// The cluster's time at the newest snapshot on this member, or 0.  units: ns since 1970
+    std::int64_t snapshot_time_ns = 0;
+    /// Why this member's last snapshot failed. It is empty if none has, or a later one succeeded.
+    std::string snapshot_failure;
+    /// So many queries failed, because a service threw or its answer was too long.
+    std::int64_t failed_queries = 0;
+
+    /// Says why the next member should not be stopped yet. It is empty if this member is ready.
+    [[nodiscard]] constexpr std::string_view why_not_ready() const {
+        switch (standing) {
+            case Standing::kOtherDisk:
+                return "the member has lost its disk and has no vote: take it in with `fulmar cluster replace`";
+            case Standing::kRemoved: return "the member is not in the cluster's membership";
+            default: break;
+        }
+        return !has_leader                    ? "the member knows no leader"
+               : standing != Standing::kVoter ? "the member is catching up with the log"
+                                              : "";
+    }
+};
+
+}  // namespace fulmar::cluster
