@@ -1,6 +1,7 @@
 subdir('memory_map')
 subdir('client_runtime')
 subdir('secret_file')
+subdir('output')
 if cli11_dep.found()
     subdir('sequencer_runtime')
 endif

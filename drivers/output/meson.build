@@ -1,0 +1,5 @@
+# Standard output and standard error of programs that must not wait for their reader.
+output_lib = static_library('fulmar_output', 'line_writer.cc', 'output.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: threads_dep)
+output_dep = declare_dependency(link_with: output_lib, include_directories: [lib_inc, root_inc], dependencies: threads_dep)

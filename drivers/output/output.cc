@@ -1,0 +1,81 @@
+#include "drivers/output/output.h"
+
+#include <cerrno>
+#include <cstdlib>
+#include <optional>
+#include <string>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/printable.h"
+#include "drivers/output/line_writer.h"
+
+namespace fulmar::drivers {
+namespace {
+
+constexpr std::size_t kOutputCapacity = std::size_t{1} << 20;
+constexpr Duration kExitPatience = seconds(1);
+
+bool is_same_file(int one, int other) {
+    struct stat first {};
+    struct stat second {};
+    return ::fstat(one, &first) == 0 && ::fstat(other, &second) == 0 && first.st_dev == second.st_dev &&
+           first.st_ino == second.st_ino;
+}
+
+class StandardStreams {
+  public:
+    StandardStreams()
+        : errors_(STDERR_FILENO, kOutputCapacity,
+              [this](std::uint64_t lines) { report_dropped(lines, "this output"); }) {
+        // Lines for one terminal or pipe share one queue, and so keep their order.
+        if (!is_same_file(STDOUT_FILENO, STDERR_FILENO)) {
+            lines_.emplace(STDOUT_FILENO, kOutputCapacity,
+                [this](std::uint64_t lines) { report_dropped(lines, "standard output"); });
+        }
+    }
+
+    [[nodiscard]] LineWriter& lines() { return lines_ ? *lines_ : errors_; }
+    [[nodiscard]] LineWriter& errors() { return errors_; }
+
+    void flush() {
+        if (const std::uint64_t left = lines_ ? lines_->flush(kExitPatience) : 0; left > 0) {
+            report_dropped(left, "standard output");
+        }
+        (void)errors_.flush(kExitPatience);
+    }
+
+  private:
+    void report_dropped(std::uint64_t lines, const std::string& stream) {
+        errors_.write(std::string(program_invocation_short_name) + ": warning: " + std::to_string(lines) +
+                      " lines were dropped, because " + stream + " did not take them; check its reader");
+    }
+
+    LineWriter errors_;
+    std::optional<LineWriter> lines_;
+};
+
+/// It is never destroyed, because other threads may print while the program exits.
+StandardStreams& standard_streams() {
+    static auto* const streams = [] {
+        (void)std::atexit([] { standard_streams().flush(); });
+        return new StandardStreams();
+    }();
+    return *streams;
+}
+
+}  // namespace
+
+void start_output() {
+    (void)standard_streams();
+}
+
+void print_line(std::string_view line) {
+    standard_streams().lines().write(base::printable(line));
+}
+
+void print_error_line(std::string_view line) {
+    standard_streams().errors().write(base::printable(line));
+}
+
+}  // namespace fulmar::drivers

@@ -1,0 +1,21 @@
+/// Standard output and standard error of a program that runs until it is stopped. A reader that is slow,
+/// stopped or gone neither delays nor ends the program.
+///
+/// Each call prints one line, with its control characters escaped. When the program exits, it waits for its
+/// last lines for as long as the reader takes one a second.
+/// threads: any. A call takes a lock and allocates, so it is not for the hot path.
+/// bounds: 1 MiB waits for each reader. Further lines are dropped, and standard error gets their number.
+#pragma once
+
+#include <string_view>
+
+namespace fulmar::drivers {
+
+/// Starts the writing threads, which otherwise start with the first line. Call it before the calling thread
+/// is pinned to a core, since they inherit its cores.
+void start_output();
+
+void print_line(std::string_view line);
+void print_error_line(std::string_view line);
+
+}  // namespace fulmar::drivers
