@@ -1,0 +1,27 @@
+/// Paths as users write them. No shell expands the `~` of a configuration file, of a quoted word or of
+/// `--dir=~/x`, so the programs do.
+/// threads: any; blocks on the file system and the user database.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "fulmar/result.h"
+
+namespace fulmar::drivers {
+
+/// Replaces a leading `~` or `~user` with that home directory. The path stays as it is if there is no such
+/// user, or if the working directory really has it: earlier versions made a folder named `~` and stored data
+/// in it.
+/// errors: kGeneric, this user has no home directory.
+[[nodiscard]] Result<std::string> expand_home(std::string_view path);
+
+/// The form of a setting that is a path (config/setting_forms.h).
+struct UserPath {
+    [[nodiscard]] Result<std::string> parse(std::string_view text) const { return expand_home(text); }
+    [[nodiscard]] std::string show(const std::string& value) const { return value; }
+    [[nodiscard]] std::string limits() const { return {}; }
+    [[nodiscard]] std::string doubt(std::string_view text) const;
+};
+
+}  // namespace fulmar::drivers
