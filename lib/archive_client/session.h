@@ -47,7 +47,11 @@ class Session {
     static constexpr int kFragmentsPerPoll = 32;
 
     explicit Session(SessionInit init);
-    ~Session() { close(); }
+    /// Calls no handler, because its owner may be half destroyed.
+    ~Session() {
+        init_.options.on_error = nullptr;
+        close();
+    }
     Session(const Session&) = delete;
     Session& operator=(const Session&) = delete;
 

@@ -336,6 +336,7 @@ int Recordings::poll_subscribers() {
         for (const Signal& signal : subscriber.held_signals) {
             context_.sessions.signal(subscriber.asker, signal);
         }
+        subscriber.subscription = {};  // Closing it takes its images out through forget().
         it = subscribers_.erase(it);
         ++work;
     }

@@ -106,6 +106,7 @@ class Replication {
     Recordings& recordings_;
     State state_ = State::kConnecting;
     Instant deadline_;
+    std::string source_error_;  ///< that answers no request; outlives the client whose handler sets it
     std::unique_ptr<AsyncArchiveConnect> connecting_;
     std::unique_ptr<ArchiveClient> source_;
     std::int64_t asked_ = -1;
@@ -114,13 +115,11 @@ class Replication {
     std::int64_t position_ = 0;  ///< to begin at
     std::int64_t source_stop_ = -1;
     std::int64_t source_position_ = -1;
-    std::string source_error_;  ///< that answers no request
     std::int32_t replay_session_ = 0;
     std::int64_t source_replay_ = -1;
     std::int64_t subscription_ = -1;
     std::string replay_destination_;
     bool is_live_added_ = false;
-    bool has_image_ = false;
     bool keeps_recording_ = false;
 };
 

@@ -110,8 +110,8 @@ class Server {
     SegmentOps segments_;
     Replications replications_;
     Requests requests_;
-    std::vector<client::Requested<Subscription>> streams_;
     FragmentAssembler<OnFragment> assembler_{OnFragment{this}};
+    std::vector<client::Requested<Subscription>> streams_;  ///< their handlers use the members above
     Subscription* polled_ = nullptr;
     Space space_{*this};
     bool is_ready_ = false;

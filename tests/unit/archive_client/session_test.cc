@@ -395,3 +395,10 @@ TEST_CASE("archive client: too many open requests and too long ones are refused,
     CHECK(session.async_start_position(1).error().code == ErrorCode::kResourceTemporarilyUnavailable);
     CHECK(session.is_connected());
 }
+
+TEST_CASE("archive client: its destructor calls no handler") {
+    Stage at;
+    (void)at.connected();
+    at.session.reset();
+    CHECK(at.errors.empty());
+}
