@@ -113,7 +113,7 @@ void RecordingRecovery::conclude() {
     // touched.
     const bool known = std::none_of(faults_.begin(), faults_.end(),
         [this](const SegmentCheck::Fault& fault) { return fault.unreadable || !has_sidecars_; });
-    if (known) {
+    if (known && !subject_.is_dry_run) {
         begin_sync();
     } else {
         state_ = State::kDone;

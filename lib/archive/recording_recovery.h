@@ -33,6 +33,7 @@ class RecordingRecovery {
         std::vector<std::int64_t> bases{};  ///< of the segments that are there, from the start on, ascending
         bool checksum_frames = false;
         std::optional<std::int32_t> session_id{};  ///< as SegmentCheck has it
+        bool is_dry_run = false;                   ///< finds the stop position, and changes no file
     };
 
     RecordingRecovery(StorageHub& hub, Subject subject);
