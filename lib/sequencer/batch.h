@@ -6,6 +6,7 @@
 /// threads: one owner.  errors: a fault, by which the leader refuses a batch and readers skip it.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -28,6 +29,22 @@ inline constexpr std::size_t kBatchHeader = sbe::encoded_length<Batch>;
 /// What a message takes in a batch.  units: bytes
 [[nodiscard]] constexpr std::size_t length_in_batch(std::size_t length) {
     return base::align_up(kMessageHeader + length, kMessageAlignment);
+}
+
+/// The longest message that a log with such terms takes. A stream takes an eighth of its term, up to 16 MiB.
+/// units: bytes
+[[nodiscard]] constexpr std::size_t max_length_in_log(std::int32_t term_length) {
+    return std::min(static_cast<std::size_t>(term_length) / 8, kMessageLengthMax + 1) - kBatchHeader -
+           kMessageHeader;
+}
+
+/// A writer sends only the header of a message that the log cannot take, so that the leader refuses it in its
+/// place. Returns the length that the whole batch would have, if `messages` is such a header, and else 0.
+[[nodiscard]] inline std::size_t announced_length(std::span<const std::byte> messages) {
+    return messages.size() == kMessageHeader
+               ? kBatchHeader +
+                     length_in_batch(base::load_le<std::uint32_t>(messages.data(), 0) & kMessageLengthMax)
+               : 0;
 }
 
 struct BatchMessage {
