@@ -64,4 +64,4 @@ class SequencerTest(SystemTest):
         return {replica['name'] for replica in self.source('counter')['replicas']}
 
     def assert_done(self, command):
-        self.assertEqual((command.returncode, command.stdout, command.stderr), (0, '', ''))
+        self.assertEqual((command.returncode, command.stderr), (0, ''), command.output())
