@@ -58,7 +58,7 @@ struct OrderStatus {
     std::int64_t time_ns = 0;
     std::int64_t clock_ns = 0;
     double rate = 0;  ///< indexes a second
-    cluster::InputState inputs = cluster::InputState::kTaken;
+    cluster::InputVerdict inputs = cluster::InputVerdict::kTaken;
     std::string awaited;  ///< the application for which gateways wait
     std::vector<SourceStatus> sources;
 
@@ -196,10 +196,10 @@ void print(const OrderStatus& status) {
     }
     if (held != status.sources.end() && held->name == status.awaited) {
         fmt::print("gateways' messages {} meanwhile\n",
-            status.inputs == cluster::InputState::kHeld ? "wait" : "are refused");
-    } else if (status.inputs == cluster::InputState::kHeld) {
+            status.inputs == cluster::InputVerdict::kHeld ? "wait" : "are refused");
+    } else if (status.inputs == cluster::InputVerdict::kHeld) {
         fmt::print("gateways wait for {}\n", text_of(status.awaited));
-    } else if (status.inputs == cluster::InputState::kRefused) {
+    } else if (status.inputs == cluster::InputVerdict::kRefused) {
         fmt::print("gateways' messages are refused: {} is away; start it, or `fulmar sequencer halt` it\n",
             text_of(status.awaited));
     }

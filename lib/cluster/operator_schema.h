@@ -88,10 +88,10 @@ using SourceGroup = sbe::Group<"sources", 9, sbe::Field<"id", 10, std::uint16_t>
     sbe::Data<"name", 20, sbe::VarAscii>>;
 
 /// Whether the leader takes messages of gateways, holds them back or refuses them.
-enum class InputState : std::uint8_t { kTaken = 0, kHeld = 1, kRefused = 2 };
+enum class InputVerdict : std::uint8_t { kTaken = 0, kHeld = 1, kRefused = 2 };
 struct InputStateType
-    : sbe::Enum<"InputState", InputState, sbe::Value<"TAKEN", InputState::kTaken>,
-          sbe::Value<"HELD", InputState::kHeld>, sbe::Value<"REFUSED", InputState::kRefused>> {};
+    : sbe::Enum<"InputState", InputVerdict, sbe::Value<"TAKEN", InputVerdict::kTaken>,
+          sbe::Value<"HELD", InputVerdict::kHeld>, sbe::Value<"REFUSED", InputVerdict::kRefused>> {};
 
 /// A sequencer's order, as this member has applied it. clock: the member's, in nanoseconds since 1970.
 /// nextSource: with which to ask on, as an answer has room for so many; 0: that was the last. awaited: the

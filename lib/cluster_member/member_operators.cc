@@ -81,7 +81,7 @@ Status Member::on_sequencer(sbe::Encoder<SequencerAnswer>& answer, std::int32_t 
         .set<"isServing">(leadership_.is_ours ? 1 : 0);
     const InputGuard& guard = sequencer_.guard();
     if (leadership_.is_ours) {
-        answer.set<"inputs">(static_cast<InputState>(guard.verdict()));
+        answer.set<"inputs">(static_cast<InputVerdict>(guard.verdict()));
     }
     const std::string& awaited = leadership_.is_ours ? guard.awaited() : std::string();
     tell_sources(answer, state_.order(), sequencer_, static_cast<SourceId>(first), room - awaited.size());
