@@ -263,7 +263,8 @@ Status RunningArchive::start_server() {
         if (server_->error()) {
             return Unexpected{*server_->error()};
         }
-        if (clock_.now() > deadline) {
+        // A slow disk says nothing about the driver.
+        if (clock_.now() > deadline && !server_->is_ready() && hub.under_way() == 0) {
             return fail(ErrorCode::kGeneric,
                 "the control streams did not open in time: is the driver in " + client_->dir() + " alive?");
         }
@@ -352,15 +353,15 @@ void RunningArchive::close() {
         while (!server_->is_closed() && clock_.now() < deadline && !client_->is_closed()) {
             idle.idle(poll_all(clock_.now()));
         }
-        server_.reset();
     }
+    // A storage finishes its requests when it is destroyed, and they read and write the server's memory.
+    for (auto& storage : storages_) {
+        storage.reset();
+    }
+    server_.reset();
     client_.reset();
     if (driver_ != nullptr) {
         driver_->close();
-    }
-    for (std::size_t i = 0; i < storages_.size(); ++i) {
-        hubs_[i].reset();
-        storages_[i].reset();
     }
     mark_.reset();
     lock_.reset();
