@@ -71,7 +71,6 @@ if with_apps
     zlib_dep = dependency('zlib', required: true)
     crypto_dep = dependency('libcrypto', required: true)
     sodium_dep = dependency('libsodium', required: true)
-    http_dep = dependency('cpp-httplib', include_type: 'system', required: true)
     benchmark_dep = dependency('benchmark', required: get_option('benchmarks'))
 endif
 if with_tests

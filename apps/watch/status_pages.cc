@@ -93,7 +93,8 @@ void add_settings(config::SettingTable& table, HttpOptions& options) {
         .defaults_to("nowhere");
     table
         .add({"http-token-file"}, options.token_file, config::Text{},
-            "File with the word that readers of these pages have to send as `Authorization: Bearer TOKEN`")
+            "File with the word that readers of these pages have to send as `Authorization: Bearer TOKEN`. "
+            "The probes /healthz and /readyz need none")
         .defaults_to("none");
 }
 
@@ -153,8 +154,10 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
     for (const char* list : kOverviewLists) {
         pages[std::string("/api/") + list] = [monitor, list] { return api_page(*monitor, list); };
     }
-    FULMAR_TRY(server, drivers::StatusServer::start(
-                           {.address = options.address, .token = options.token, .open_path = "/"}, pages));
+    FULMAR_TRY(server,
+        drivers::StatusServer::start(
+            {.address = options.address, .token = options.token, .open_paths = {"/", "/healthz", "/readyz"}},
+            pages));
     std::printf("http://%s/ has a page, http://%s/metrics what Prometheus reads\n", server->address().c_str(),
         server->address().c_str());
     std::fflush(stdout);

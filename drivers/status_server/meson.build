@@ -1,6 +1,7 @@
-status_server_lib = static_library('fulmar_status_server', 'status_server.cc',
+status_server_deps = [config_dep, base_dep, port_owner_dep, threads_dep]
+status_server_lib = static_library('fulmar_status_server', 'connections.cc', 'http_text.cc', 'status_server.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: [config_dep, base_dep, http_dep, port_owner_dep],
+    dependencies: status_server_deps,
     override_options: ['optimization=1'])
 status_server_dep = declare_dependency(link_with: status_server_lib, include_directories: [lib_inc, root_inc],
-    dependencies: [config_dep, base_dep, http_dep, port_owner_dep])
+    dependencies: status_server_deps)

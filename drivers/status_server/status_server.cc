@@ -1,26 +1,25 @@
 #include "drivers/status_server/status_server.h"
 
-#include <algorithm>
-#include <atomic>
-#include <cerrno>
-#include <httplib.h>
-#include <system_error>
+#include <condition_variable>
+#include <deque>
+#include <exception>
+#include <mutex>
+#include <stop_token>
 #include <thread>
 #include <utility>
 
 #include "config/channel_values.h"
-#include "drivers/port_owner/port_owner.h"
+#include "drivers/status_server/connections.h"
 
 namespace fulmar::drivers {
 namespace {
 
-constexpr std::size_t kThreads = 2;
-constexpr std::size_t kRequestBytesMax = 4096;
-/// A reader that is slower than that loses its connection, and its thread serves others.
-constexpr time_t kPatienceSeconds = 5;
+constexpr std::size_t kWaitingMax = 16;
+static_assert(
+    kWaitingMax < Connections::kOpenMax, "a probe must always find a connection that it may replace");
 
-/// Takes as long for each text of this length.
-bool is_equal(const std::string& one, const std::string& other) {
+/// Takes the same time for all texts of one length.
+bool is_equal(std::string_view one, std::string_view other) {
     if (one.size() != other.size()) {
         return false;
     }
@@ -31,100 +30,102 @@ bool is_equal(const std::string& one, const std::string& other) {
     return difference == 0;
 }
 
+/// A page that fails must not end the daemon that serves it.
+StatusPage make_page(const std::function<StatusPage()>& make) {
+    try {
+        return make();
+    } catch (const std::exception& error) {
+        return {.status = 500, .text = std::string("The page could not be made: ") + error.what() + "\n"};
+    }
+}
+
 }  // namespace
 
 class StatusServer::Core {
   public:
-    Core(const StatusServerOptions& options, Pages pages)
-        : token_(options.token), open_path_(options.open_path), pages_(std::move(pages)) {
-        server_.new_task_queue = [] { return new httplib::ThreadPool(kThreads); };
-        server_.set_payload_max_length(kRequestBytesMax);
-        // An open connection occupies a thread, so two browsers would otherwise keep a scrape waiting.
-        server_.set_keep_alive_max_count(1);
-        server_.set_read_timeout(kPatienceSeconds);
-        server_.set_write_timeout(kPatienceSeconds);
-        // Two servers may not have one port, as each would get a part of the requests.
-        server_.set_socket_options([](socket_t socket) {
-            const int yes = 1;
-            setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-        });
-        server_.Get(".*", [this](const auto& request, auto& response) { answer(request, response); });
-    }
-    ~Core() {
-        if (thread_.joinable()) {
-            server_.stop();
-            thread_.join();
-        }
-    }
+    Core(StatusServerOptions options, Pages pages, std::unique_ptr<Connections> connections)
+        : options_(std::move(options)),
+          pages_(std::move(pages)),
+          connections_(std::move(connections)),
+          page_thread_([this](const std::stop_token& stop) { make_pages(stop); }),
+          socket_thread_([this] { connections_->run(std::bind_front(&Core::on_request, this)); }) {}
+    ~Core() { connections_->stop(); }
     Core(const Core&) = delete;
     Core& operator=(const Core&) = delete;
 
-    Status listen(const std::string& host, int port) {
-        errno = 0;
-        const int bound = port == 0                          ? server_.bind_to_any_port(host)
-                          : server_.bind_to_port(host, port) ? port
-                                                             : -1;
-        if (bound <= 0) {
-            const int error = errno;
-            const std::string owner =
-                error == EADDRINUSE ? port_owner("tcp", static_cast<std::uint16_t>(port)) : "";
-            const std::string why =
-                (error != 0 ? std::generic_category().message(error) : "the name has no address") +
-                (owner.empty() ? "" : " by " + owner);
-            return fail(ErrorCode::kGeneric, "cannot listen at " + host + ":" + std::to_string(port) + ": " +
-                                                 why + "; choose another address with --http HOST:PORT");
-        }
-        address_ =
-            (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + std::to_string(bound);
-        thread_ = std::thread([this] {
-            server_.listen_after_bind();
-            has_ended_ = true;
-        });
-        while (!server_.is_running() && !has_ended_) {
-            std::this_thread::yield();
-        }
-        return Done{};
-    }
-    [[nodiscard]] const std::string& address() const { return address_; }
-
   private:
-    void answer(const httplib::Request& request, httplib::Response& response) const {
-        StatusPage page{.status = 404};
-        if (!token_.empty() && request.path != open_path_ &&
-            !is_equal(request.get_header_value("Authorization"), "Bearer " + token_)) {
-            response.set_header("WWW-Authenticate", "Bearer");
-            page = {.status = 401, .text = "Send the token as 'Authorization: Bearer TOKEN'.\n"};
-        } else if (const auto found = pages_.find(request.path); found != pages_.end()) {
-            page = found->second();
-        } else {
-            page.text = "There are:";
-            for (const auto& [path, make] : pages_) {
-                page.text += " " + path;
-            }
-            page.text += "\n";
+    struct Job {
+        Connections::Id connection = 0;
+        const std::function<StatusPage()>* make = nullptr;
+        bool has_body = true;
+    };
+
+    std::optional<std::string> on_request(Connections::Id connection, std::string_view text) {
+        const auto request = parse_request(text);
+        if (!request) {
+            return http_answer({.status = 400, .text = "This is no HTTP/1 request.\n"});
         }
-        response.status = page.status;
-        // The library would compress a plain body for a browser with Brotli's slowest setting, which takes
-        // seconds for a thousand streams. It sends a provider's bytes as they are.
-        const std::size_t length = page.text.size();
-        response.set_content_provider(length, page.type.c_str(),
-            [text = std::move(page.text)](std::size_t offset, std::size_t count, httplib::DataSink& sink) {
-                // A Range header may ask for bytes behind the end.
-                return offset < text.size() &&
-                       sink.write(text.data() + offset, std::min(count, text.size() - offset));
-            });
+        const auto page = page_for(connection, *request);
+        return page ? std::optional(http_answer(*page, request->method != "HEAD")) : std::nullopt;
     }
 
-    const std::string token_;
-    const std::string open_path_;
+    /// Returns nothing if the other thread will make the page.
+    std::optional<StatusPage> page_for(Connections::Id connection, const HttpRequest& request) {
+        if (request.method != "GET" && request.method != "HEAD") {
+            return StatusPage{.status = 405, .text = "These pages are read only. Use GET.\n"};
+        }
+        const bool is_trusted = options_.token.empty() || is_equal(request.token, options_.token);
+        const auto found = pages_.find(std::string(request.path));
+        if (found != pages_.end() && options_.open_paths.contains(found->first)) {
+            StatusPage page = make_page(found->second);
+            if (page.status != 200 && !is_trusted) {
+                page.text = "Send the token to read the reason.\n";
+            }
+            return page;
+        }
+        if (!is_trusted) {
+            return StatusPage{.status = 401, .text = "Send the token as 'Authorization: Bearer TOKEN'.\n"};
+        }
+        if (found == pages_.end()) {
+            std::string paths;
+            for (const auto& [path, make] : pages_) {
+                paths += " " + path;
+            }
+            return StatusPage{.status = 404, .text = "There are:" + paths + "\n"};
+        }
+        const std::lock_guard lock(mutex_);
+        if (jobs_.size() == kWaitingMax) {
+            return StatusPage{.status = 503, .text = "Too many readers wait for a page. Try again.\n"};
+        }
+        jobs_.push_back({connection, &found->second, request.method != "HEAD"});
+        has_jobs_.notify_one();
+        return std::nullopt;
+    }
+
+    void make_pages(const std::stop_token& stop) {
+        std::unique_lock lock(mutex_);
+        while (has_jobs_.wait(lock, stop, [this] { return !jobs_.empty(); }) && !stop.stop_requested()) {
+            const Job job = jobs_.front();
+            jobs_.pop_front();
+            lock.unlock();
+            connections_->answer(job.connection, http_answer(make_page(*job.make), job.has_body));
+            lock.lock();
+        }
+    }
+
+    const StatusServerOptions options_;
     const Pages pages_;
-    httplib::Server server_;
-    std::string address_;
-    std::atomic<bool> has_ended_ = false;
-    std::thread thread_;
+    const std::unique_ptr<Connections> connections_;
+    std::mutex mutex_;
+    std::condition_variable_any has_jobs_;
+    std::deque<Job> jobs_;
+    // The threads come last, so that they end before anything that they use.
+    std::jthread page_thread_;
+    std::jthread socket_thread_;
 };
 
-StatusServer::StatusServer(std::unique_ptr<Core> core) : core_(std::move(core)) {}
+StatusServer::StatusServer(std::string address, std::unique_ptr<Core> core)
+    : address_(std::move(address)), core_(std::move(core)) {}
 StatusServer::~StatusServer() = default;
 
 Result<std::unique_ptr<StatusServer>> StatusServer::start(const StatusServerOptions& options, Pages pages) {
@@ -133,13 +134,16 @@ Result<std::unique_ptr<StatusServer>> StatusServer::start(const StatusServerOpti
     if (!read) {
         return fail(ErrorCode::kGeneric, "the address '" + options.address + "' " + read.error().message);
     }
-    auto core = std::make_unique<Core>(options, std::move(pages));
-    FULMAR_TRY_VOID(core->listen(read->host, read->port));
-    return std::unique_ptr<StatusServer>(new StatusServer(std::move(core)));
-}
-
-const std::string& StatusServer::address() const {
-    return core_->address();
+    const std::string host = read->host.find(':') == std::string::npos ? read->host : "[" + read->host + "]";
+    auto connections = Connections::listen(read->host, read->port);
+    if (!connections) {
+        return fail(ErrorCode::kGeneric, "cannot listen at " + host + ":" + std::to_string(read->port) +
+                                             ": " + connections.error().message +
+                                             "; choose another address with --http HOST:PORT");
+    }
+    std::string address = host + ":" + std::to_string((*connections)->port());
+    return std::unique_ptr<StatusServer>(new StatusServer(
+        std::move(address), std::make_unique<Core>(options, std::move(pages), std::move(*connections))));
 }
 
 }  // namespace fulmar::drivers

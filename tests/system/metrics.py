@@ -142,12 +142,15 @@ class Metrics(SystemTest):
         self.addCleanup(os.unlink, token_file)
         _, address = self.serve(driver, '--token-file', token_file)
         for token in (None, 'secre', 'secret2'):
-            for path in ('metrics', 'api/streams', 'readyz', 'none'):
+            for path in ('metrics', 'api/streams', 'none'):
                 self.assertEqual(read(f'{address}/{path}', token)[0], 401)
         status, page = read(f'{address}/')
         self.assertEqual(status, 200)
         self.assertNotIn(driver.dir, page)
         self.assertEqual(read(f'{address}/metrics', 'secret')[0], 200)
+        driver.stop()
+        self.assertEqual(read(f'{address}/readyz'), (503, 'Send the token to read the reason.\n'))
+        self.assertIn(driver.dir, read(f'{address}/readyz', 'secret')[1])
 
     def test_browsers_neither_keep_a_thread_nor_make_it_compress(self):
         _, address = self.serve(self.driver('--port', 'udp'))

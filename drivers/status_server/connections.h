@@ -1,0 +1,95 @@
+/// The connections of a status server. One thread serves them all without blocking, so an idle or slow reader
+/// delays nobody else.
+/// threads: run() has one; answer() and stop() may be called from any.
+/// bounds: see the constants. They apply before a request is looked at.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "fulmar/result.h"
+
+namespace fulmar::drivers {
+
+class Connections {
+  public:
+    /// A further connection closes the oldest idle one.
+    static constexpr std::size_t kOpenMax = 64;
+    static constexpr std::size_t kRequestBytesMax = std::size_t{16} * 1024;
+    /// A client has this long to send its whole request, however steadily it sends.
+    static constexpr std::chrono::seconds kRequestTime{5};
+    /// An answer has to be made and read within this time.
+    static constexpr std::chrono::seconds kAnswerTime{20};
+
+    using Id = std::uint64_t;
+    /// Returns the answer to a request, or nothing if it will be given to answer().
+    using Handler = std::function<std::optional<std::string>(Id, std::string_view request)>;
+
+    /// Port 0 is any that is free.
+    /// errors: kGeneric with the reason alone, such as `Address already in use by process 7 (fulmard)`.
+    [[nodiscard]] static Result<std::unique_ptr<Connections>> listen(
+        const std::string& host, std::uint16_t port);
+    [[nodiscard]] std::uint16_t port() const;
+
+    /// Serves until stop() is called.
+    void run(const Handler& handler);
+    /// The text is dropped if the connection has ended meanwhile.
+    void answer(Id id, std::string text);
+    void stop();
+
+  private:
+    using Clock = std::chrono::steady_clock;
+
+    class Descriptor {
+      public:
+        explicit Descriptor(int number) : number_(number) {}
+        Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
+        ~Descriptor();
+        [[nodiscard]] int get() const { return number_; }
+
+      private:
+        int number_;
+    };
+
+    struct Connection {
+        enum class Stage : std::uint8_t { kReading, kWaiting, kWriting, kEnded };
+
+        Descriptor socket;
+        Clock::time_point deadline;
+        Stage stage = Stage::kReading;
+        std::string text{};  ///< the request, and later the answer
+        std::size_t sent = 0;
+
+        void read(Id id, const Handler& handler);
+        void begin_answer(std::string answer);
+        void write();
+    };
+
+    Connections(Descriptor listener, Descriptor wake_up)
+        : listener_(std::move(listener)), wake_up_(std::move(wake_up)) {}
+
+    void accept();
+    /// Returns false after stop().
+    bool take_answers();
+
+    const Descriptor listener_;
+    const Descriptor wake_up_;
+    std::map<Id, Connection> open_;  // the oldest first
+    Id next_id_ = 0;
+
+    std::mutex mutex_;  // guards the two below
+    std::vector<std::pair<Id, std::string>> answers_;
+    bool is_stopped_ = false;
+};
+
+}  // namespace fulmar::drivers

@@ -1,0 +1,31 @@
+/// Reads the head of an HTTP/1 request, and writes an answer after which the connection closes.
+/// threads: pure functions.  source: RFC 9112.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace fulmar::drivers {
+
+struct StatusPage {
+    int status = 200;
+    std::string type = "text/plain; charset=utf-8";
+    std::string text;
+};
+
+/// The views point into the text that was parsed.
+struct HttpRequest {
+    std::string_view method;
+    std::string_view path;   ///< without the query
+    std::string_view token;  ///< from `Authorization: Bearer TOKEN`, or empty
+};
+
+/// Returns whether the text contains the empty line that ends the head of a request.
+[[nodiscard]] bool has_whole_head(std::string_view text);
+/// Returns nothing if the text does not begin with a request line.
+[[nodiscard]] std::optional<HttpRequest> parse_request(std::string_view text);
+/// The answer to a HEAD request has no body.
+[[nodiscard]] std::string http_answer(const StatusPage& page, bool has_body = true);
+
+}  // namespace fulmar::drivers
