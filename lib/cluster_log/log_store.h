@@ -83,6 +83,10 @@ class LogStore {
     /// Gives back an image's memory up to `applied`, or further where it lags too far behind (memory_lag),
     /// but nothing that is not written.
     void release(Image& image, std::int64_t applied) const;
+    /// Returns whether a write may still read from the image's memory.
+    [[nodiscard]] bool uses(const Image& image) const {
+        return !is_still() && image.correlation_id() == source_id_;
+    }
 
     /// Appends nothing more. Still when all that was taken is written and, but for Durability::kMemory,
     /// durable; the log ends at end() then. Ask for the last update() before the consensus hears of it.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster_log/log_store.h"
 #include "cluster_member/channels.h"
 
 namespace fulmar::cluster {
@@ -51,6 +52,22 @@ void LogFollower::stop() {
     term_ = 0;
     leader_ = raft::kNobody;
     reading_ = 0;
+}
+
+void LogFollower::discard(raft::Term term, const LogStore& log) {
+    const std::int32_t oldest_needed = log_session_id(term_ == 0 ? term : term_);
+    live_.for_each_image([&](Image& image) {
+        if (image.session_id() < oldest_needed && !log.uses(image)) {
+            discard_unread(image);
+        }
+    });
+    catchup_.for_each_image([&](Image& image) {
+        const bool is_abandoned = image.session_id() != catchup_session_ && !log.uses(image);
+        // The first request to stop may have been lost, and the leader would then go on for ever.
+        if (is_abandoned && discard_unread(image) && leader_ != raft::kNobody) {
+            send_stop(image.session_id());
+        }
+    });
 }
 
 /// The live image, where it has the log from `end` on.
@@ -134,10 +151,13 @@ void LogFollower::send_request(std::int64_t end, Instant now) {
     });
 }
 
+void LogFollower::send_stop(std::int32_t session_id) {
+    links_.send<CatchupStop>(leader_, [&](auto& stop) { stop.template set<"sessionId">(session_id); });
+}
+
 void LogFollower::end_catchup() {
     if (catchup_session_ != 0) {
-        links_.send<CatchupStop>(
-            leader_, [&](auto& stop) { stop.template set<"sessionId">(catchup_session_); });
+        send_stop(catchup_session_);
         catchup_session_ = 0;
     }
 }

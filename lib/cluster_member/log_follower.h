@@ -22,6 +22,8 @@
 
 namespace fulmar::cluster {
 
+class LogStore;
+
 class LogFollower {
   public:
     struct Counts {
@@ -47,6 +49,15 @@ class LogFollower {
     /// This member's own disk holds the stream back, so the silence until now says nothing about the leader.
     void on_disk_busy() { end_moved_ = watched_; }
 
+    /// Lets the driver free the catch-up streams that have ended, and the live streams of terms before
+    /// `term`.
+    void discard_abandoned(raft::Term term, const LogStore& log, Instant now) {
+        if (now >= discard_at_) [[unlikely]] {
+            discard_at_ = now + kDiscardInterval;
+            discard(term, log);
+        }
+    }
+
     [[nodiscard]] bool is_open() const { return live_.is_open() && catchup_.is_open(); }
     [[nodiscard]] bool is_catching_up() const { return catchup_session_ != 0; }
     [[nodiscard]] const std::optional<Error>& error() const {
@@ -55,12 +66,16 @@ class LogFollower {
     [[nodiscard]] const Counts& counts() const { return counts_; }
 
   private:
+    static constexpr Duration kDiscardInterval = milliseconds(100);
+
+    void discard(raft::Term term, const LogStore& log);
     void listen_live();
     [[nodiscard]] Image* join_live(std::int64_t end);
     /// For how long nothing has come, while we looked, although there is more to have.
     [[nodiscard]] Duration silence(std::int64_t end, Instant now);
     void ask_for_catchup(std::int64_t end, Instant now);
     void send_request(std::int64_t end, Instant now);
+    void send_stop(std::int32_t session_id);
     void end_catchup();
 
     const MemberOptions& options_;
@@ -77,6 +92,7 @@ class LogFollower {
 
     std::int32_t catchup_session_ = 0;  // 0: none
     Instant catchup_asked_;
+    Instant discard_at_;
 
     std::int64_t end_seen_ = -1;
     Instant looked_at_;

@@ -44,6 +44,11 @@ void SnapshotFetch::start(raft::MemberId from, Instant now) {
 
 int SnapshotFetch::poll(Instant now) {
     int work = subscriptions_.open();
+    subscriptions_.for_each_image([this](Image& image) {
+        if (state_ != State::kReceiving || image.session_id() != session_id_) {
+            discard_unread(image);
+        }
+    });
     switch (state_) {
         case State::kIdle:
         case State::kWhole: break;

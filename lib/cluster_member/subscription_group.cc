@@ -4,6 +4,10 @@
 
 namespace fulmar::cluster {
 
+bool discard_unread(Image& image) {
+    return image.block_poll([](std::span<const std::byte>, const BlockInfo&) {}, image.term_length()) > 0;
+}
+
 void SubscriptionGroup::listen(
     const std::vector<std::string>& addresses, std::int32_t stream_id, const SubscriptionHandlers& handlers) {
     for (const std::string& address : addresses) {

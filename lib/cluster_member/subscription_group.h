@@ -12,6 +12,10 @@
 
 namespace fulmar::cluster {
 
+/// Skips what has arrived in an image that nobody will read, and returns whether there was anything. A driver
+/// keeps an image and its memory until the subscribers have reached its end, also after the sender has gone.
+bool discard_unread(Image& image);
+
 class SubscriptionGroup {
   public:
     explicit SubscriptionGroup(Client& client) : client_(client) {}
@@ -41,6 +45,15 @@ class SubscriptionGroup {
             work += subscription != nullptr ? poll(*subscription) : 0;
         }
         return work;
+    }
+    template <class Visit>
+    void for_each_image(Visit&& visit) const {
+        poll([&visit](const Subscription& subscription) {
+            for (Image* image : subscription.images()) {
+                visit(*image);
+            }
+            return 0;
+        });
     }
 
   private:
