@@ -47,7 +47,7 @@ Client::Client(std::shared_ptr<Conductor> conductor, std::unique_ptr<client::Run
     : conductor_(std::move(conductor)), runner_(std::move(runner)) {}
 
 Client::~Client() {
-    close();
+    conductor_->destroy_client();
     runner_.reset();
 }
 

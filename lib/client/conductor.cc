@@ -160,6 +160,25 @@ void Conductor::close() {
     close_all();
 }
 
+void Conductor::destroy_client() {
+    const Guard guard(*this);
+    for (auto& [id, entry] : subscriptions_) {
+        entry.is_muted = is_quiet(entry.handlers);
+    }
+    if (options_.quiet_destruction && !is_closed()) {
+        options_.on_close = nullptr;
+    }
+    close();
+}
+
+void Conductor::destroy_subscription(Subscription& subscription) {
+    const Guard guard(*this);
+    if (const auto at = subscriptions_.find(subscription.registration_id()); at != subscriptions_.end()) {
+        at->second.is_muted = is_quiet(at->second.handlers);
+    }
+    remove_subscription(subscription);
+}
+
 void Conductor::terminate(Error error) {
     if (is_closed()) {
         return;
@@ -210,8 +229,10 @@ void Conductor::close_images(std::int64_t subscription_registration_id, Instant 
         }
         const std::int64_t image_id = images.owned().front()->correlation_id();
         Image* image = images.remove(image_id, now, options_.resource_linger);
-        const SubscriptionHandlers handlers = at->second.handlers;
-        tell_unavailable(handlers, *image);
+        if (!at->second.is_muted) {
+            const SubscriptionHandlers handlers = at->second.handlers;
+            tell_unavailable(handlers, *image);
+        }
     }
 }
 

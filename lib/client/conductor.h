@@ -47,6 +47,10 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     int poll(Instant now);
     int poll() { return poll(ports_.clock->now()); }
     void close();
+    /// For the destructors of the handles: they close, and call no handler that asked for a quiet
+    /// destruction.
+    void destroy_client();
+    void destroy_subscription(Subscription& subscription);
 
     // Requests; each answers the id to find the outcome by.
     Result<std::int64_t> add_publication(
@@ -94,6 +98,7 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     struct OpenSubscription {
         Subscription* subscription = nullptr;
         SubscriptionHandlers handlers;
+        bool is_muted = false;  ///< its handlers' owner may be half destroyed
     };
     struct Removal {
         layout::CommandType type;
@@ -151,6 +156,10 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     void reclaim(Instant now);
     void terminate(Error error);
     void close_all();
+    /// A subscription that has no handler of its own has the client's, and the client's option decides.
+    [[nodiscard]] bool is_quiet(const SubscriptionHandlers& handlers) const {
+        return options_.quiet_destruction || (handlers.quiet_destruction && handlers.on_unavailable_image);
+    }
     void close_images(std::int64_t subscription_registration_id, Instant now);
     void report(const Error& error);
     void tell_available(const SubscriptionHandlers& handlers, Image& image);

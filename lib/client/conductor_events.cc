@@ -239,7 +239,10 @@ void Conductor::on_available_image(const layout::AvailableImage& event) {
         return;
     }
     (*image)->mark_closed();
-    tell_unavailable(handlers, **image);
+    // The handler may have destroyed the subscription's owner, too.
+    if (!is_quiet(handlers)) {
+        tell_unavailable(handlers, **image);
+    }
     Lingering kept;
     kept.images.push_back(std::move(image).value());
     kept.free_after = now + options_.resource_linger;

@@ -103,6 +103,10 @@ void Counter::close() {
     }
 }
 
+Subscription::~Subscription() {
+    init_.conductor->destroy_subscription(*this);
+}
+
 void Subscription::close() {
     init_.conductor->remove_subscription(*this);
 }

@@ -1,5 +1,7 @@
 /// A publication or subscription from the moment that the driver is asked for it: null until it is there. Who
 /// drops it before has the driver remove what it may yet make.
+/// Its destructor calls no handler, so its owner may declare its members in any order. Assigning to it closes
+/// the subscription, which calls the handler of unavailable images.
 /// threads: the client's.
 #pragma once
 
@@ -21,7 +23,9 @@ class Requested {
     Requested() = default;
     Requested(Requested&& other) noexcept { swap(other); }
     Requested& operator=(Requested&& other) noexcept {
-        Requested(std::move(other)).swap(*this);
+        Requested former(std::move(other));
+        former.swap(*this);
+        former.close();
         return *this;
     }
     ~Requested() {
@@ -37,7 +41,8 @@ class Requested {
         Client& client, const std::string& channel, std::int32_t stream_id, More&&... more) {
         *this = {};
         if constexpr (std::is_same_v<T, Subscription>) {
-            FULMAR_TRY(id, client.async_add_subscription(channel, stream_id, std::forward<More>(more)...));
+            FULMAR_TRY(
+                id, client.async_add_subscription(channel, stream_id, quiet(std::forward<More>(more)...)));
             request_ = id;
         } else {
             FULMAR_TRY(
@@ -93,6 +98,19 @@ class Requested {
   private:
     static constexpr std::int64_t kNone = -1;
 
+    static SubscriptionHandlers quiet(SubscriptionHandlers handlers = {}) {
+        handlers.quiet_destruction = true;
+        return handlers;
+    }
+    void close() {
+        if constexpr (std::is_same_v<T, Subscription>) {
+            // The driver may have answered, and announced images, since the last look.
+            (void)look();
+            if (made_ != nullptr) {
+                made_->close();
+            }
+        }
+    }
     void swap(Requested& other) noexcept {
         std::swap(client_, other.client_);
         std::swap(request_, other.request_);

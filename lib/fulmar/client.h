@@ -83,12 +83,18 @@ struct ClientOptions {
     /// Polled mode: called while a waiting function waits, and must let time pass (an inline driver polls
     /// here, a simulation advances its clock). Default: nothing, the wait spins.
     std::function<void()> on_wait;
+    /// Destroying this client or one of its subscriptions calls no handler; only close() does. Set it when
+    /// the handlers use the object that owns the client, whose other members may be destroyed first.
+    bool quiet_destruction = false;
 };
 
 /// Instead of the client-wide handlers, for one subscription.
 struct SubscriptionHandlers {
     ImageHandler on_available_image;
     ImageHandler on_unavailable_image;
+    /// Destroying this subscription or its client calls neither of these handlers; only close() does. Set it
+    /// when the handlers use the object that owns the subscription.
+    bool quiet_destruction = false;
 };
 
 struct CounterSpec {
@@ -106,7 +112,8 @@ struct ClientPorts {
 /// FULMAR_DIR, else AERON_DIR, else /dev/shm/aeron-<user>.  (drivers/client_runtime)
 [[nodiscard]] std::string default_directory();
 
-/// Closing (or destroying) it closes all it made; handles that live on answer "closed".
+/// Closing (or destroying) it closes all it made; handles that live on answer "closed". Both call the
+/// handlers of unavailable images and on_close, unless ClientOptions::quiet_destruction is set.
 class Client {
   public:
     /// Real files, real clock, and the thread that options ask for. Waits for a driver up to driver_timeout.

@@ -34,7 +34,8 @@ struct SubscriptionInit {
 class Subscription final {
   public:
     explicit Subscription(client::SubscriptionInit init) : init_(std::move(init)) {}
-    ~Subscription() { close(); }
+    /// Does what close() does, but calls no handler if SubscriptionHandlers::quiet_destruction is set.
+    ~Subscription();
     Subscription(const Subscription&) = delete;
     Subscription& operator=(const Subscription&) = delete;
 

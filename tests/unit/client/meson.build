@@ -1,8 +1,8 @@
 client_test_deps = [client_dep, client_runtime_dep]
 unit_groups += {
     'client': {
-        'files': files('connect_test.cc', 'counters_test.cc', 'fragment_assembler_test.cc', 'image_test.cc', 'liveness_test.cc',
-            'publication_test.cc', 'subscription_test.cc'),
+        'files': files('connect_test.cc', 'counters_test.cc', 'destruction_test.cc', 'fragment_assembler_test.cc', 'image_test.cc',
+            'liveness_test.cc', 'publication_test.cc', 'subscription_test.cc'),
         'deps': client_test_deps,
     },
     'client steady': {'files': files('steady_state_test.cc'), 'deps': client_test_deps},
