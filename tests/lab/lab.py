@@ -9,6 +9,8 @@ import time
 import traceback
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(1, os.path.join(sys.path[0], '..', 'system'))
+from harness import REPORTS  # noqa: E402
 
 
 class Run:
@@ -53,7 +55,7 @@ def _end(which, _):
 
 
 def main(arguments, play):
-    """play(run) returns the result. Exit status: 0 passed, 1 a check failed, 2 usage."""
+    """play(run) returns the result. Exit status: 0 passed, 1 a check failed or a process crashed, 2 usage."""
     options = arguments.parse_args()
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, _end)
@@ -62,6 +64,8 @@ def main(arguments, play):
     except (AssertionError, OSError) as error:
         where = traceback.extract_tb(error.__traceback__)[-1]
         result = {'pass': False, 'why': str(error)[-4000:], 'where': f'{os.path.basename(where.filename)}:{where.lineno}'}
+    if crashes := REPORTS.take():
+        result.update({'pass': False, 'why': '\n'.join(filter(None, [crashes[:4000], result.get('why')]))})
     print(json.dumps(result), flush=True)
     sys.exit(0 if result['pass'] else 1)
 

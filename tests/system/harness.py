@@ -2,7 +2,8 @@
 
 The programs under test come from the environment (FULMARD, FULMAR, FULMAR_PERF). Slow builds (sanitizers) set
 FULMAR_TEST_SLOW to a factor for every time limit. A script ends with main(): exit status 0 passed, 1 failed,
-77 when every test in it was skipped, with the reasons.
+77 when every test in it was skipped, with the reasons. A test also fails if a sanitizer reports on one of its
+processes, or if one dies of a signal that the test did not send through Process.child.
 """
 import atexit
 import contextlib
@@ -40,9 +41,9 @@ KNOWN_LEAKS = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'dp
 MORE_OPTIONS = {'UBSAN': 'print_stacktrace=1', 'LSAN': f'suppressions={KNOWN_LEAKS}:print_suppressions=0'}
 
 
-class SanitizerReports:
-    """What sanitizers say about the children, whoever reads their stderr or exit status. Reports go to files that
-    any user can write, but for those of undefined behaviour, which stay in stderr."""
+class CrashReports:
+    """The children's crashes, and what sanitizers say about them, whoever reads their stderr or exit status. Reports go
+    to files that any user can write, but for those of undefined behaviour, which stay in stderr."""
 
     def __init__(self):
         self.dir = tempfile.mkdtemp(prefix='fulmar-sanitizer-')
@@ -57,10 +58,17 @@ class SanitizerReports:
         self._processes.append(process)
 
     def take(self):
-        """All reports since the last call, as one text. The children have ended."""
-        texts = [f'{process.args}: {process.stderr}' for process in self._processes
-                 if 'runtime error: ' in process.stderr or 'Sanitizer' in process.stderr]
-        self._processes.clear()
+        """All reports since the last call, as one text. A child that still runs stays under watch."""
+        texts, running = [], []
+        for process in self._processes:
+            has_ended = process.poll() is not None
+            if has_ended and process.returncode < 0 and -process.returncode not in process.child.signals:
+                texts.append(f'{process.args} died of {signal.Signals(-process.returncode).name}: {process.stderr[-2000:]}')
+            elif 'runtime error: ' in process.stderr or 'Sanitizer' in process.stderr:
+                texts.append(f'{process.args}: {process.stderr}')
+            elif not has_ended:
+                running.append(process)
+        self._processes = running
         for name in sorted(os.listdir(self.dir)):
             path = os.path.join(self.dir, name)
             with open(path, errors='replace') as report:
@@ -69,7 +77,7 @@ class SanitizerReports:
         return '\n'.join(texts)
 
 
-REPORTS = SanitizerReports()
+REPORTS = CrashReports()
 
 
 def await_that(condition, what, seconds=10, process=None):
@@ -86,6 +94,19 @@ def await_that(condition, what, seconds=10, process=None):
         time.sleep(0.005)
 
 
+class Child(subprocess.Popen):
+    """Remembers the signals that it was sent. A test adds to `signals` one that it causes in another way."""
+
+    def __init__(self, *args, **options):
+        self.signals = set()
+        super().__init__(*args, **options)
+
+    def send_signal(self, sig):
+        if self.poll() is None:
+            self.signals.add(sig)
+        super().send_signal(sig)
+
+
 class Process:
     """A child whose output is collected while it runs."""
 
@@ -98,8 +119,8 @@ class Process:
                        if not key.startswith(('AERON_', 'FULMAR_'))}
         environment.update(env or {})
         self._lines = {'stdout': [], 'stderr': []}
-        self.child = subprocess.Popen(args, stdin=stdin or subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                      stderr=subprocess.PIPE, text=True, errors='replace', env=environment)
+        self.child = Child(args, stdin=stdin or subprocess.DEVNULL, stdout=subprocess.PIPE,
+                           stderr=subprocess.PIPE, text=True, errors='replace', env=environment)
         self._readers = [threading.Thread(target=self._read, args=(name,), daemon=True)
                          for name in self._lines]
         for reader in self._readers:
@@ -323,7 +344,7 @@ class SystemTest(unittest.TestCase):
 
     def assert_no_reports(self):
         reports = REPORTS.take()
-        self.assertEqual(reports, '', f'a sanitizer reported:\n{reports}')
+        self.assertEqual(reports, '', f'a process crashed, or a sanitizer reported:\n{reports}')
 
     def assert_one_line(self, process, *words):
         """stderr is one line and says all of it."""
@@ -341,6 +362,9 @@ def main():
     """unittest's main with exit status 77 when nothing ran."""
     program = unittest.main(exit=False, verbosity=2)
     result = program.result
+    # The processes of a whole class of tests end after its last test.
+    if reports := REPORTS.take():
+        sys.exit(f'a process crashed, or a sanitizer reported:\n{reports}')
     if not result.wasSuccessful():
         sys.exit(1)
     for test, reason in result.skipped:
