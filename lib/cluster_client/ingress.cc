@@ -1,6 +1,7 @@
 #include "cluster_client/ingress.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "client/offer_again.h"
 #include "cluster_client/endpoints.h"
@@ -109,6 +110,18 @@ void Ingress::renew(IngressMember& member, Instant now) {
     if (member.publication != nullptr && now - member.connected_at >= kRenewAfter) {
         member.publication = {};
         open(member, now);
+    }
+}
+
+void Ingress::widen(std::size_t message_length) {
+    constexpr std::size_t kMessagesPerTerm = 8;
+    const std::string term_length = std::to_string(std::bit_ceil(message_length * kMessagesPerTerm));
+    common_.set("term-length", term_length);
+    for (const auto& member : members_) {
+        ChannelUri channel = ChannelUri::parse(member->channel).value();
+        channel.set("term-length", term_length);
+        member->channel = channel.text();
+        member->publication = {};
     }
 }
 

@@ -65,6 +65,8 @@ class Ingress {
     /// Begins a stream anew that has not been connected for long though its member is there. A member may
     /// have given up the old one for good.
     void renew(IngressMember& member, Instant now);
+    /// Replaces all streams by ones that take a message of this length.  units: bytes
+    void widen(std::size_t message_length);
     /// Adds the members that are not known. Those that are known keep their endpoint: it may be another one
     /// from here than the cluster says. Nothing to learn where all members share a channel.
     /// errors: a text that is none.

@@ -80,6 +80,22 @@ void SourceState::fence() {
     writers.clear();
 }
 
+const ReplicaSnapshot* SourceState::newest_snapshot() const {
+    const auto newest = std::ranges::max_element(snapshots, {}, &ReplicaSnapshot::position);
+    return newest == snapshots.end() || newest->position <= 0 ? nullptr : &*newest;
+}
+
+void Order::begin_epoch(SourceState& source, bool is_trial) const {
+    // No program has seen an epoch whose open() failed, so the one before it stays the previous one.
+    if (!source.is_on_trial()) {
+        source.previous = std::exchange(source.sequence, 0);
+        source.previous_index = source.index;
+    }
+    source.index = is_trial ? source.previous_index : index_;
+    ++source.epoch;
+    source.fence();
+}
+
 Status Order::apply(
     const sbe::Decoder<Opened>& event, const SourceState*& opened, std::span<const std::byte> principal) {
     opened = nullptr;
@@ -99,8 +115,10 @@ Status Order::apply(
         found = names_.emplace(name, sources_.back().id).first;
     }
     SourceState& source = sources_[found->second - 1U];
-    Writer writer{
-        event.get<"clusterSessionId">(), event.get<"openId">(), std::string(event.data<"replica">())};
+    const bool is_gateway = event.get<"kind">() == SourceKind::kGateway;
+    const std::string_view step = is_gateway ? event.data<"replica">() : "";
+    Writer writer{event.get<"clusterSessionId">(), event.get<"openId">(),
+        std::string(is_gateway ? "" : event.data<"replica">())};
     const auto same = std::find_if(source.writers.begin(), source.writers.end(),
         [&](const Writer& each) { return each.open_id == writer.open_id; });
     opened = &source;
@@ -109,13 +127,13 @@ Status Order::apply(
     }
     if (same != source.writers.end()) {
         same->session = writer.session;  // asked again, perhaps by another connection
+        if (step == gateway_step::kConfirm && source.is_on_trial()) {
+            source.index = index_;
+        }
     } else {
         // A gateway fences the one before; replicas write beside each other.
         if (source.kind == SourceKind::kGateway || source.epoch == 0 || FULMAR_PLANTED(kReplicaFences)) {
-            source.previous = std::exchange(source.sequence, 0);
-            source.previous_index = std::exchange(source.index, index_);
-            ++source.epoch;
-            source.fence();
+            begin_epoch(source, !step.empty());
         }
         // One that comes back takes its own place.
         std::erase_if(source.writers, [&](const Writer& each) { return each.replica == writer.replica; });
@@ -154,10 +172,11 @@ Status Order::apply(const sbe::Decoder<Snapshot>& event) {
     std::vector<ReplicaSnapshot>& snapshots = sources_[event.get<"source">() - 1U].snapshots;
     const std::string_view replica = event.data<"replica">();
     const auto known = std::ranges::find(snapshots, replica, &ReplicaSnapshot::replica);
-    if (known != snapshots.end()) {
-        known->position = std::max(known->position, event.get<"position">());
-    } else {
-        snapshots.push_back({std::string(replica), event.get<"position">()});
+    if (known == snapshots.end()) {
+        snapshots.push_back({std::string(replica), event.get<"position">(), time_ns_});
+    } else if (event.get<"position">() > known->position) {
+        known->position = event.get<"position">();
+        known->time_ns = time_ns_;
     }
     return Done{};
 }
@@ -187,6 +206,10 @@ Status Order::apply(const sbe::Decoder<Instruction>& event) {
 std::int64_t Order::needed_from() const {
     std::int64_t from = INT64_MAX;
     for (const SourceState& source : sources_) {
+        // A halted one counts too: operators halt an application in order to start it again.
+        if (source.kind == SourceKind::kGroup && source.snapshots.empty()) {
+            return 0;
+        }
         for (const ReplicaSnapshot& snapshot : source.snapshots) {
             from = std::min(from, snapshot.position);
         }

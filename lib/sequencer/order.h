@@ -35,7 +35,9 @@ struct Writer {
 /// A replica's newest snapshot.
 struct ReplicaSnapshot {
     std::string replica;
-    std::int64_t position = 0;  ///< of the log, from where on the replica needs it
+    std::int64_t position = 0;  ///< of the log, from where on the replica needs it; 0: it has none yet
+    /// When the log was told of it. A member's snapshot does not keep this, and gives its own time instead.
+    std::int64_t time_ns = 0;
 };
 
 struct SourceState {
@@ -48,7 +50,7 @@ struct SourceState {
     std::uint32_t epoch = 0;
     std::uint64_t sequence = 0;  ///< the last of this epoch
     std::uint64_t index = 0;     ///< where that is; of none: where the epoch began
-    std::uint64_t previous = 0;  ///< the last of the epoch before
+    std::uint64_t previous = 0;  ///< the last of the epoch before, leaving out those that stayed on trial
     std::uint64_t previous_index = 0;
     std::vector<Writer> writers;
     std::vector<ReplicaSnapshot> snapshots;  ///< one each of the replicas that take any
@@ -62,6 +64,14 @@ struct SourceState {
 
     /// Another gateway takes its writers' place.
     void fence();
+    /// The epoch's gateway has neither written nor confirmed its opening, so `index` has not moved on.
+    [[nodiscard]] bool is_on_trial() const { return sequence == 0 && index == previous_index; }
+    /// It is an application that has written, and that no operator has halted. Gateways wait for it.
+    [[nodiscard]] bool answers() const {
+        return kind == SourceKind::kGroup && !is_halted && (sequence > 0 || previous > 0);
+    }
+    /// The newest among its replicas' snapshots, or null.
+    [[nodiscard]] const ReplicaSnapshot* newest_snapshot() const;
     [[nodiscard]] bool has_writer(std::uint64_t open_id) const {
         return std::ranges::find(writers, open_id, &Writer::open_id) != writers.end();
     }
@@ -108,7 +118,8 @@ class Order {
     [[nodiscard]] Status apply(const sbe::Decoder<Snapshot>& event);
     [[nodiscard]] Status apply(const sbe::Decoder<Diverged>& event);
     [[nodiscard]] Status apply(const sbe::Decoder<Instruction>& event);
-    /// Where the log must begin for each replica to go on from its newest snapshot; INT64_MAX: there is none.
+    /// Where the log must begin for each replica to go on from its newest snapshot. It is 0 while an
+    /// application has no snapshot at all, and INT64_MAX if there is no application.
     [[nodiscard]] std::int64_t needed_from() const;
     /// A connection to the cluster has ended: of this only members know, so that it changes nothing of what
     /// later events do.
@@ -129,10 +140,14 @@ class Order {
     void restore_fenced(std::span<const std::byte> ids);
     /// A writer of the source that was restored last.
     void restore(Writer writer) { sources_.back().writers.push_back(std::move(writer)); }
-    void restore(ReplicaSnapshot snapshot) { sources_.back().snapshots.push_back(std::move(snapshot)); }
+    void restore(ReplicaSnapshot snapshot) {
+        snapshot.time_ns = time_ns_;
+        sources_.back().snapshots.push_back(std::move(snapshot));
+    }
     void restore(Dispute dispute) { sources_.back().dispute = std::move(dispute); }
 
   private:
+    void begin_epoch(SourceState& source, bool is_trial) const;
     [[nodiscard]] Status move(std::uint64_t index, std::int64_t time_ns, std::uint64_t count);
     [[nodiscard]] Status advance(
         SourceId id, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count);

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "fulmar/sbe/description.h"
 #include "fulmar/sbe/value.h"
@@ -50,6 +51,17 @@ struct SourceKindType : sbe::Enum<"SourceKind", SourceKind, sbe::Value<"GATEWAY"
 struct Opened : sbe::Message<SequencerSchema, "Opened", 2, TermField, IndexField, TimeField, SessionField,
                     sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"kind", 8, SourceKindType>,
                     sbe::Data<"name", 9, sbe::VarAscii>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
+
+/// A gateway has no replica, so that field of its Opened says which step of opening this is. Earlier builds
+/// leave the field empty, and ignore it. Their openings count at once.
+namespace gateway_step {
+/// open() may still fail. Without kConfirm or a message, the next gateway is told of the epoch before.
+inline constexpr std::string_view kTrial = "trial";
+/// open() succeeds, so this epoch is the next gateway's previous one.
+inline constexpr std::string_view kConfirm = "confirm";
+/// An open gateway has a new connection. The leader refuses this if it would begin another epoch.
+inline constexpr std::string_view kReturn = "return";
+}  // namespace gateway_step
 
 enum class GoneReason : std::uint8_t {
     kSilent = 0,  ///< the connection of its last writer has ended
@@ -145,6 +157,18 @@ struct ControlRequest : sbe::Message<SequencerSchema, "ControlRequest", 23, Sess
                             sbe::Field<"timeout", 8, std::int64_t>, sbe::Field<"verb", 9, ControlVerbType>,
                             sbe::Data<"name", 10, sbe::VarAscii>, sbe::Data<"replica", 11, sbe::VarAscii>> {};
 
+// The leader only shows what the next two say, and decides nothing by it. Earlier builds ignore them.
+
+/// The version of the application that a writing replica runs.
+struct ReplicaVersion : sbe::Message<SequencerSchema, "ReplicaVersion", 24, SessionField, SourceField,
+                            sbe::Field<"version", 7, std::uint32_t>> {};
+
+/// To every member, and without a session: a standby runs. applied: the last index that it has handled; 0
+/// while it catches up, and after it has diverged.
+struct Standby : sbe::Message<SequencerSchema, "Standby", 25, sbe::Field<"applied", 1, std::uint64_t>,
+                     sbe::Field<"version", 2, std::uint32_t>, sbe::Data<"application", 3, sbe::VarAscii>,
+                     sbe::Data<"replica", 4, sbe::VarAscii>> {};
+
 // ---- leader to writer
 
 /// refusal: why it is not done, one line; empty: it is done.
@@ -161,7 +185,22 @@ struct OpenAnswer
           sbe::Field<"previous", 9, std::uint64_t>, sbe::Field<"previousIndex", 10, std::uint64_t>,
           sbe::Field<"index", 11, std::uint64_t>, sbe::Field<"position", 12, std::int64_t>> {};
 
-/// The source is not opened, and asking again does not help. reason: one line.
+enum class DenialCause : std::uint8_t {
+    kFenced = 0,     ///< a newer gateway has opened the name
+    kHalted = 1,     ///< an operator has ended this gateway
+    kGone = 2,       ///< the log says that this gateway is gone
+    kNameTaken = 3,  ///< by a newer replica, another kind of source, or another principal
+};
+struct DenialCauseType
+    : sbe::Enum<"DenialCause", DenialCause, sbe::Value<"FENCED", DenialCause::kFenced>,
+          sbe::Value<"HALTED", DenialCause::kHalted>, sbe::Value<"GONE", DenialCause::kGone>,
+          sbe::Value<"NAME_TAKEN", DenialCause::kNameTaken>> {};
+
+/// It precedes an OpenRefusal, and tells a program what that one tells a person.
+struct Denial : sbe::Message<SequencerSchema, "Denial", 44, SessionField,
+                    sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"cause", 8, DenialCauseType>> {};
+
+/// The source is not opened, or no longer, and asking again does not help. reason: one line.
 struct OpenRefusal : sbe::Message<SequencerSchema, "OpenRefusal", 43, SessionField,
                          sbe::Field<"openId", 7, std::uint64_t>, sbe::Data<"reason", 8, sbe::VarUtf8>> {};
 

@@ -33,6 +33,14 @@ void ReplicaWriter::report(Instant now, std::uint64_t applied) {
         report_at_ = now + kReportInterval;
         told_applied_ = applied;
         told_deadline_ = deadline;
+        tell_version(now);
+    }
+}
+
+void ReplicaWriter::tell_version(Instant now) {
+    const auto fill = [this](auto& message) { message.template set<"version">(replica_.version()); };
+    if (now >= tell_version_at_ && writer_.say<ReplicaVersion>(fill)) {
+        tell_version_at_ = now + kVersionInterval;
     }
 }
 

@@ -17,6 +17,16 @@ constexpr std::size_t kNameMax = 255;
 /// For what a replica has to read before it sends to another leader.
 constexpr Duration kReadPatience = milliseconds(100);
 
+EndReason reason_of(const ClusterError& failed_connect) {
+    switch (failed_connect.cluster_code) {
+        case ClusterErrorCode::kTimeout: return EndReason::kTimedOut;
+        case ClusterErrorCode::kAuthenticationRejected: return EndReason::kAuthenticationRejected;
+        case ClusterErrorCode::kRefused: return EndReason::kRefused;
+        default: break;
+    }
+    return failed_connect.code == ErrorCode::kInvalidChannel ? EndReason::kInvalidOptions : EndReason::kOther;
+}
+
 }  // namespace
 
 /// Messages to this session; others may share the stream.
@@ -31,8 +41,14 @@ struct SourceWriter::Receiver {
     void operator()(const sbe::Decoder<OpenRefusal>& refusal) const {
         if (refusal.get<"clusterSessionId">() == writer->session_->id() &&
             refusal.get<"openId">() == writer->open_id_) {
-            writer->end({ErrorCode::kGeneric,
+            writer->end({writer->refusal_reason_,
                 "'" + writer->options_.name + "' cannot write: " + std::string(refusal.data<"reason">())});
+        }
+    }
+    void operator()(const sbe::Decoder<Denial>& denial) const {
+        if (denial.get<"clusterSessionId">() == writer->session_->id() &&
+            denial.get<"openId">() == writer->open_id_) {
+            writer->on_denial(denial.get<"cause">());
         }
     }
     void operator()(const sbe::Decoder<Progress>& progress) const {
@@ -58,6 +74,9 @@ int SourceWriter::poll(Instant now) {
         on_session_end();
     } else if (sender_) {
         sender_->watch(now);
+        if (confirmation_ == Confirmation::kAsked && now >= ask_at_) [[unlikely]] {
+            ask();
+        }
     } else if (now >= ask_at_) {
         ask();
     }
@@ -78,12 +97,13 @@ ClusterClientOptions SourceWriter::session_options() const {
 int SourceWriter::connect() {
     if (connector_ == nullptr) {
         if (options_.name.empty() || options_.name.size() > kNameMax || options_.replica.size() > kNameMax) {
-            end({ErrorCode::kGeneric, "a source's name has 1 to 255 characters, and so has a replica's"});
+            end({options_.name.empty() ? EndReason::kInvalidOptions : EndReason::kTooLong,
+                "a source's name has 1 to 255 characters, and so has a replica's"});
             return 0;
         }
         auto connector = cluster_client::Connector::create(client_, session_options());
         if (!connector) {
-            end(connector.error());
+            end({EndReason::kInvalidOptions, connector.error()});
             return 0;
         }
         connector_ = std::move(*connector);
@@ -91,16 +111,7 @@ int SourceWriter::connect() {
     auto session = connector_->poll();
     if (!session) {
         connector_.reset();
-        const ClusterError& why = session.error();
-        // Replicas come back whenever the cluster does.
-        const bool is_final = !opening_ || options_.kind == SourceKind::kGateway ||
-                              why.cluster_code == ClusterErrorCode::kAuthenticationRejected ||
-                              client_.is_closed();
-        if (is_final) {
-            end({why.code, "'" + options_.name + "' cannot write: " + why.message});
-        } else {
-            report(why);
-        }
+        on_connect_failure(session.error());
         return 0;
     }
     if (*session == nullptr) {
@@ -109,6 +120,7 @@ int SourceWriter::connect() {
     connector_.reset();
     session_ = std::move(*session);
     session_->set_companion(this);
+    unanswered_ = 0;
     if (open_id_ == 0) {
         // A cluster gives each session an id of its own, so that no other source has the same seed.
         open_id_ = base::Prng(static_cast<std::uint64_t>(session_->id()), static_cast<std::uint64_t>(now_.ns))
@@ -119,15 +131,50 @@ int SourceWriter::connect() {
     return 1;
 }
 
+void SourceWriter::on_connect_failure(const ClusterError& why) {
+    if (client_.is_closed()) {
+        return end(without_driver(client_));
+    }
+    const EndReason reason = reason_of(why);
+    // Replicas come back whenever the cluster does.
+    const bool tries_again = opening_ ? options_.kind == SourceKind::kGroup
+                                      : options_.waits_for_cluster && reason == EndReason::kTimedOut;
+    if (tries_again && reason != EndReason::kAuthenticationRejected) {
+        return report(why);
+    }
+    end({reason, Error{why.code, "'" + options_.name + "' cannot write: " + why.message}});
+}
+
+void SourceWriter::confirm() {
+    if (confirmation_ == Confirmation::kNotAsked) {
+        confirmation_ = Confirmation::kAsked;
+        ask_at_ = {};
+        if (sender_) {
+            ask();
+        }
+    }
+}
+
+std::string_view SourceWriter::replica_or_step() const {
+    if (options_.kind == SourceKind::kGroup) {
+        return options_.replica;
+    }
+    if (!opening_) {
+        return options_.needs_confirmation ? gateway_step::kTrial : "";
+    }
+    return sender_ ? gateway_step::kConfirm : gateway_step::kReturn;
+}
+
 void SourceWriter::ask() {
     std::array<std::byte, sbe::encoded_length<Opened> + 2 * kNameMax> buffer;
     sbe::Encoder<Opened> opening(buffer);
     opening.set<"clusterSessionId">(session_->id()).set<"openId">(open_id_).set<"kind">(options_.kind);
     opening.data<"name">(options_.name);
-    opening.data<"replica">(options_.replica);
+    opening.data<"replica">(replica_or_step());
     const std::span<const std::byte> bytes = *opening.finish();
     if (session_->offer_as_is({&bytes, 1}).is_ok()) {
         ask_at_ = now_ + kAskInterval;
+        unanswered_ += sender_ ? 0 : 1;
     }
 }
 
@@ -136,18 +183,35 @@ void SourceWriter::on_session_end() {
     session_.reset();
     sender_.reset();
     if (client_.is_closed()) {
-        return end(why);
+        return end(without_driver(client_));
     }
     report(why);
 }
 
 void SourceWriter::on_message(std::span<const std::byte> message) {
     // Later versions may say more to a writer than this one knows.
-    (void)sbe::dispatch<sbe::Messages<OpenAnswer, Progress, OpenRefusal>>(message, Receiver{this});
+    (void)sbe::dispatch<sbe::Messages<OpenAnswer, Progress, OpenRefusal, Denial>>(message, Receiver{this});
+}
+
+void SourceWriter::on_denial(DenialCause cause) {
+    switch (cause) {
+        case DenialCause::kFenced: return end(fenced(options_.name));
+        case DenialCause::kHalted: return end(halted(options_.name));
+        case DenialCause::kGone: return end(given_up(options_.name));
+        case DenialCause::kNameTaken: refusal_reason_ = EndReason::kNameTaken; break;
+    }
 }
 
 void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
-    if (answer.get<"openId">() != open_id_ || sender_) {
+    if (answer.get<"openId">() != open_id_ || error_) {
+        return;
+    }
+    if (unanswered_ > 0) {
+        --unanswered_;
+    } else if (sender_ && confirmation_ == Confirmation::kAsked) {
+        confirmation_ = Confirmation::kLogged;
+    }
+    if (sender_) {
         return;  // answered twice, as it was asked twice
     }
     const std::uint32_t epoch = answer.get<"epoch">();
@@ -159,7 +223,9 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
         opening_ = Opening{answer.get<"source">(), epoch, sequence, answer.get<"previous">(),
             answer.get<"previousIndex">(), answer.get<"index">(), answer.get<"position">()};
     }
-    max_length_ = session_->message_length() - length_in_batch(0) - kBatchHeader;
+    if (max_length_ == 0) {
+        max_length_ = session_->message_length() - length_in_batch(0) - kBatchHeader;
+    }
     sender_.emplace(outbox_, session_->frame_length());
     sender_->on_progress(sequence + 1, sequence, now_);
     read_until_ = sequence;
@@ -186,6 +252,8 @@ void SourceWriter::on_progress(const sbe::Decoder<Progress>& progress) {
 }
 
 void SourceWriter::on_new_leader() {
+    unanswered_ = 0;
+    ask_at_ = {};
     if (sender_) {
         sender_->on_new_leader(now_);
         if (session_->leader().leadership_term_id > told_term_) {
@@ -217,11 +285,9 @@ int SourceWriter::send(bool is_last_call) {
             .set<"count">(batch->count)
             .set<"epoch">(opening_->epoch);
         const std::array<std::span<const std::byte>, 2> pieces{*encoder.finish(), batch->messages};
-        const OfferResult result = session_->offer_as_is(pieces);
-        if (result.is_bad_length()) {
-            end({ErrorCode::kGeneric, "a message of '" + options_.name + "' has more than the " +
-                                          std::to_string(max_length_) + " bytes that the cluster takes"});
-            break;
+        OfferResult result = session_->offer_as_is(pieces);
+        if (result.is_bad_length()) [[unlikely]] {
+            result = offer_long(pieces[0], pieces[1]);
         }
         if (!result.is_ok()) {
             break;
@@ -232,6 +298,16 @@ int SourceWriter::send(bool is_last_call) {
     return sent;
 }
 
+/// Streams begin with short terms, which cost little memory. Few writers ever need longer ones.
+OfferResult SourceWriter::offer_long(std::span<const std::byte> head, std::span<const std::byte> message) {
+    if (message.size() <= length_in_batch(max_length_)) {
+        session_->widen(head.size() + message.size());
+        return OfferResult(OfferResult::kNotConnected);
+    }
+    const std::array<std::span<const std::byte>, 2> announcement{head, message.first(kMessageHeader)};
+    return session_->offer_as_is(announcement);
+}
+
 std::string_view SourceWriter::step() const {
     if (connector_ != nullptr) {
         return connector_->step();
@@ -239,9 +315,13 @@ std::string_view SourceWriter::step() const {
     return sender_ ? "nothing" : "the answer to the opening; is the cluster a sequencer?";
 }
 
-void SourceWriter::end(Error error) {
+void SourceWriter::end(const Ending& ending) {
+    if (error_) {
+        return;
+    }
     // The session may be what is calling; poll() drops it.
-    error_ = std::move(error);
+    error_ = static_cast<const Error&>(ending);
+    end_reason_ = ending.reason;
     sender_.reset();
     connector_.reset();
 }

@@ -17,6 +17,7 @@
 
 #include "cluster_client/connector.h"
 #include "fulmar/sequencer.h"
+#include "sequencer/ending.h"
 #include "sequencer/outbox.h"
 #include "sequencer/schema.h"
 #include "sequencer_client/batch_sender.h"
@@ -30,6 +31,10 @@ class SourceWriter final : private cluster_client::Companion {
         std::string name;
         SourceKind kind = SourceKind::kGateway;
         std::string replica;  ///< of a group
+        /// A connect that fails before the first opening is reported and tried again, like a later one.
+        bool waits_for_cluster = false;
+        /// A gateway's opening stays on trial until confirm(), as schema.h describes.
+        bool needs_confirmation = false;
     };
     /// What the log said when it had the opening.
     struct Opening {
@@ -56,6 +61,9 @@ class SourceWriter final : private cluster_client::Companion {
     /// A short message of type M about this source. False: not now.
     template <class M, class Fill>
     bool say(Fill&& fill);
+    /// The gateway's open() cannot fail any more. poll() tells the log so until is_confirmed(). Idempotent.
+    void confirm();
+    [[nodiscard]] bool is_confirmed() const { return confirmation_ == Confirmation::kLogged; }
 
     /// Its messages are taken now. While a session is replaced they are not.
     [[nodiscard]] bool is_open() const { return sender_.has_value(); }
@@ -68,14 +76,19 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
     /// Longest message; known when it was opened.  units: bytes
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
+    /// The log takes messages of this length. A longer one is refused in the log.  units: bytes
+    void set_max_length(std::size_t length) { max_length_ = length; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    /// It is kNone until error() is set.
+    [[nodiscard]] EndReason end_reason() const { return end_reason_; }
     /// What it waits for before it is open.
     [[nodiscard]] std::string_view step() const;
     /// Somebody else knows why this source may not write any more.
-    void end(Error error);
+    void end(const Ending& ending);
 
   private:
     struct Receiver;
+    enum class Confirmation : std::uint8_t { kNotAsked, kAsked, kLogged };
 
     // ---- Companion
     [[nodiscard]] std::uint16_t schema_id() const override { return SequencerSchema::kId; }
@@ -90,9 +103,15 @@ class SourceWriter final : private cluster_client::Companion {
     }
     void on_answer(const sbe::Decoder<OpenAnswer>& answer);
     void on_progress(const sbe::Decoder<Progress>& progress);
+    void on_denial(DenialCause cause);
     [[nodiscard]] int connect();
+    void on_connect_failure(const ClusterError& why);
     void on_session_end();
+    /// Deals with a message that the stream to the leader is too short for.
+    [[gnu::cold]] OfferResult offer_long(std::span<const std::byte> head, std::span<const std::byte> message);
     void ask();
+    /// What an opening says in the field of the replica's name.
+    [[nodiscard]] std::string_view replica_or_step() const;
     void report(const Error& error) const;
     [[nodiscard]] ClusterClientOptions session_options() const;
 
@@ -104,6 +123,10 @@ class SourceWriter final : private cluster_client::Companion {
     std::unique_ptr<cluster_client::Session> session_;
     std::uint64_t open_id_ = 0;
     Instant ask_at_{};
+    /// Openings other than confirmations that this leader has not answered. All answers look alike.
+    std::uint64_t unanswered_ = 0;
+    Confirmation confirmation_ = Confirmation::kNotAsked;
+    EndReason refusal_reason_ = EndReason::kRefused;
     std::optional<Opening> opening_;
     std::optional<BatchSender> sender_;
     std::int64_t told_term_ = 0;               ///< of the leader that told this writer last how far it is
@@ -112,6 +135,7 @@ class SourceWriter final : private cluster_client::Companion {
     std::uint64_t sequenced_ = 0;
     std::size_t max_length_ = 0;
     std::optional<Error> error_;
+    EndReason end_reason_ = EndReason::kNone;
 };
 
 template <class M, class Fill>
