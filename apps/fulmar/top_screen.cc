@@ -1,0 +1,1 @@
+// Makes the text that `fulmar top` shows.
