@@ -27,11 +27,13 @@ enum class ReplyCode : std::uint8_t {
     kFull = 2,       ///< not applied: the session's replies have to be acknowledged first
     kUnknown = 3,    ///< there is no such session any more: nobody can say what became of it
     kNotLeader = 4,  ///< of a read: ask the leader
+    kFailed = 5,     ///< of a read: it has no answer, and the reason follows as one line
 };
 struct ReplyCodeType
     : sbe::Enum<"ReplyCode", ReplyCode, sbe::Value<"OK", ReplyCode::kOk>,
           sbe::Value<"FORGOTTEN", ReplyCode::kForgotten>, sbe::Value<"FULL", ReplyCode::kFull>,
-          sbe::Value<"UNKNOWN", ReplyCode::kUnknown>, sbe::Value<"NOT_LEADER", ReplyCode::kNotLeader>> {};
+          sbe::Value<"UNKNOWN", ReplyCode::kUnknown>, sbe::Value<"NOT_LEADER", ReplyCode::kNotLeader>,
+          sbe::Value<"FAILED", ReplyCode::kFailed>> {};
 
 /// Leader to client: the answer to the command of this sequence. position: of the log, behind it.
 struct Reply : sbe::Message<CommandSchema, "Reply", 2, LeadershipTermId,

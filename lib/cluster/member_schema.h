@@ -19,9 +19,10 @@ enum class ProtocolVersion : std::uint16_t {
     kFirst = 0,       ///< consensus, catch-up and snapshots
     kComparison = 1,  ///< and what members compare (comparison_schema.h)
     kShortMac = 2,    ///< and sessions that are sealed with SipHash (member_auth.h)
+    kVitals = 3,      ///< and their clocks and standing (vitals_schema.h)
 };
 /// Of this build.
-inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kShortMac;
+inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kVitals;
 
 struct MemberSchema : sbe::Schema<"fulmar.cluster.members", 7100, 1,
                           sbe::Description<"What members of a cluster say to each other.">> {

@@ -1,23 +1,36 @@
 #include "cluster/snapshot_output.h"
 
+#include <utility>
+
 namespace fulmar::cluster {
 
 using Op = port::StorageRequest::Op;
 using Code = port::StorageCompletion::Code;
 
 void SnapshotOutput::write(std::span<const std::byte> bytes) {
-    if (!error()) {
+    if (!failure_) {
         coming_.insert(coming_.end(), bytes.begin(), bytes.end());
     }
 }
 
+void SnapshotOutput::abandon(Error error) {
+    coming_.clear();
+    if (!failure_) {
+        failure_ = std::move(error);
+    }
+}
+
 void SnapshotOutput::step() {
+    if (failure_) {
+        state_ = file_ == port::FileHandle::kNone ? State::kRemove : State::kClose;
+    }
     switch (state_) {
         case State::kRemoveOlder: return ask({.op = Op::kRemove, .name = name_});
         case State::kCreate: return ask({.op = Op::kCreate, .name = name_});
         case State::kWrite: return write_next();
         case State::kSync: return ask({.op = Op::kSync, .file = file_});
         case State::kClose: return ask({.op = Op::kClose, .file = file_});
+        case State::kRemove: return ask({.op = Op::kRemove, .name = name_});
     }
 }
 
@@ -35,18 +48,18 @@ void SnapshotOutput::write_next() {
 void SnapshotOutput::on_answer(port::StorageCompletion& completion) {
     const bool is_gone = state_ == State::kRemoveOlder && completion.code == Code::kNotFound;
     if (!completion.ok() && !is_gone) {
-        coming_.clear();
-        return fail(archive::storage_error(completion, "cannot write a snapshot"));
+        abandon(archive::storage_error(completion, "cannot write a snapshot"));
     }
     switch (state_) {
         case State::kRemoveOlder: state_ = State::kCreate; return;
         case State::kCreate:
-            file_ = completion.file;
+            file_ = completion.ok() ? completion.file : port::FileHandle::kNone;
             state_ = State::kWrite;
             return;
         case State::kWrite: written_ += writing_.size(); return;
         case State::kSync: state_ = State::kClose; return;
-        case State::kClose: return finish();
+        case State::kClose: file_ = port::FileHandle::kNone; return failure_ ? void() : finish();
+        case State::kRemove: return fail(failure_.value_or(Error{}));
     }
 }
 

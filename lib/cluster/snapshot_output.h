@@ -1,10 +1,12 @@
 /// A new file that is written from front to back while its bytes come, and is durable when done. Its name is
-/// one that whoever starts next removes.
-/// threads: as StorageTask.  errors: the storage's; what comes then is dropped.
+/// one that whoever starts next removes. A file that has failed is removed at once, since it may fill the
+/// disk.
+/// threads: as StorageTask.  errors: the storage's, or that of abandon(); what comes then is dropped.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -22,11 +24,13 @@ class SnapshotOutput final : public archive::StorageTask {
     void write(std::span<const std::byte> bytes);
     /// That was all.
     void end() { is_ended_ = true; }
+    /// The file is of no use. The task removes it and ends with this error.
+    void abandon(Error error);
 
     [[nodiscard]] const std::string& name() const { return name_; }
 
   private:
-    enum class State : std::uint8_t { kRemoveOlder, kCreate, kWrite, kSync, kClose };
+    enum class State : std::uint8_t { kRemoveOlder, kCreate, kWrite, kSync, kClose, kRemove };
     static constexpr std::size_t kWaitingMax = 256 * 1024;
 
     void step() override;
@@ -40,6 +44,7 @@ class SnapshotOutput final : public archive::StorageTask {
     std::vector<std::byte> writing_;
     std::uint64_t written_ = 0;
     bool is_ended_ = false;
+    std::optional<Error> failure_;
 };
 
 }  // namespace fulmar::cluster

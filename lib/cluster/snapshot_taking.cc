@@ -1,6 +1,7 @@
 #include "cluster/snapshot_taking.h"
 
 #include <algorithm>
+#include <exception>
 
 #include "archive/checksum.h"
 #include "base/assert.h"
@@ -49,8 +50,14 @@ class SnapshotTaking::ServiceWriter final : public SnapshotWriter {
   public:
     explicit ServiceWriter(SnapshotTaking& taking) : taking_(taking) {}
     void write(std::span<const std::byte> record) override {
-        FULMAR_ASSERT(
-            !record.empty() && record.size() <= kRecordMax, "a service's record has 1 to kRecordMax bytes");
+        if (record.empty() || record.size() > kRecordMax) {
+            taking_.fail_service("wrote a record of " + std::to_string(record.size()) +
+                                 " bytes: write records of 1 to " + std::to_string(kRecordMax) +
+                                 " bytes (SnapshotWriter::kRecordMax)");
+        }
+        if (!taking_.failure_.empty()) {
+            return;
+        }
         taking_.write<SnapshotServiceRecord>(
             [&](auto& to) { to.template set<"service">(static_cast<std::uint32_t>(taking_.service_)); },
             record);
@@ -69,6 +76,8 @@ bool SnapshotTaking::step(SnapshotWriter& writer, std::size_t bytes_wanted) {
     while (stage_ != Stage::kDone && (written_ == 0 || written_ < bytes_wanted)) {
         if (stage_ != Stage::kServices) {
             stage_ = write_next();
+        } else if (!failure_.empty() && (is_service_done_ || is_service_stuck())) {
+            stage_ = Stage::kDone;
         } else if (service_ == services_.size()) {
             stage_ = Stage::kEnd;
         } else if (!ask_service(bytes_wanted)) {
@@ -217,11 +226,25 @@ bool SnapshotTaking::write_order() {
 
 bool SnapshotTaking::ask_service(std::size_t bytes_wanted) {
     ServiceWriter writer(*this);
-    if (!services_[service_]->take_snapshot(writer, bytes_wanted - std::min(written_, bytes_wanted))) {
-        return false;
+    is_service_done_ = false;
+    try {
+        is_service_done_ =
+            services_[service_]->take_snapshot(writer, bytes_wanted - std::min(written_, bytes_wanted));
+    } catch (const std::exception& exception) {
+        ++throws_;
+        fail_service(std::string("threw: ") + exception.what());
+    } catch (...) {
+        ++throws_;
+        fail_service("threw something that is no std::exception");
     }
-    ++service_;
-    return true;
+    service_ += is_service_done_ ? 1 : 0;
+    return is_service_done_;
+}
+
+void SnapshotTaking::fail_service(const std::string& what) {
+    if (failure_.empty()) {
+        failure_ = "cluster service " + std::to_string(service_) + " " + what;
+    }
 }
 
 template <class M, class Fill>

@@ -1,12 +1,13 @@
 /// Writes the replicated state and its services as records, a step at a time; between steps nothing changes.
 /// One object for one snapshot.
-/// threads: one owner.  errors: what services throw goes through.
+/// threads: one owner.  errors: failure(); the snapshot is of no use then, and the state is unharmed.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "cluster/replicated_state.h"
@@ -22,12 +23,17 @@ class SnapshotTaking {
 
     /// Writes about `bytes_wanted`, at least one record. True: that was the last.
     [[nodiscard]] bool step(SnapshotWriter& writer, std::size_t bytes_wanted);
-    /// The one that has been asked last.
-    [[nodiscard]] const std::size_t& service() const { return service_; }
+    /// Says why the records are no snapshot. It is empty if they are one.
+    [[nodiscard]] const std::string& failure() const { return failure_; }
+    /// A service did not come to the end of its part, so its next part might begin in the middle.
+    [[nodiscard]] bool is_service_stuck() const { return throws_ >= kThrowsMax; }
 
   private:
     enum class Stage : std::uint8_t { kBegin, kSessions, kTimers, kOrder, kServices, kEnd, kDone };
     class ServiceWriter;
+    /// A service that throws is called again, so that it may finish its part. It is given up after so many
+    /// throws.
+    static constexpr int kThrowsMax = 3;
 
     /// Writes one record, if the stage has any left, and says which stage is next.
     [[nodiscard]] Stage write_next();
@@ -39,6 +45,7 @@ class SnapshotTaking {
     [[nodiscard]] bool write_order();
     /// False: it has written its part for this step, and has more.
     [[nodiscard]] bool ask_service(std::size_t bytes_wanted);
+    void fail_service(const std::string& what);
 
     /// The message that `fill` sets, with `payload` behind its block.
     template <class M, class Fill>
@@ -52,6 +59,9 @@ class SnapshotTaking {
     std::int64_t timer_ = 0;  // no timer before it is left
     std::size_t source_ = 0;  // sources that are written
     std::size_t service_ = 0;
+    std::string failure_;
+    int throws_ = 0;
+    bool is_service_done_ = false;  // with its part, after its last call
 
     SnapshotWriter* writer_ = nullptr;  // during a step
     std::size_t written_ = 0;           // in this step

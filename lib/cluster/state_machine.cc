@@ -409,18 +409,31 @@ void StateMachine::set_role(ClusterRole role) {
 // ---- snapshots
 
 Status StateMachine::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted, bool& is_whole) {
+    is_whole = true;
+    if (snapshots_stuck_) {
+        return Unexpected{*snapshots_stuck_};
+    }
     if (!taking_) {
         taking_.emplace(state_, services_);
     }
-    is_whole = false;
-    Status taken = guarded(taking_->service(), state_.position, [&]() -> Status {
-        is_whole = taking_->step(writer, bytes_wanted);
+    is_whole = taking_->step(writer, bytes_wanted);
+    if (!is_whole) {
         return Done{};
-    });
-    if (is_whole || !taken) {
-        taking_.reset();
     }
-    return keep_failure(std::move(taken));
+    const std::string failure = taking_->failure();
+    const bool is_stuck = taking_->is_service_stuck();
+    taking_.reset();
+    if (failure.empty()) {
+        return Done{};
+    }
+    Error error{ErrorCode::kGeneric, "the snapshot at log position " + std::to_string(state_.position) +
+                                         " has failed, because " + failure};
+    if (is_stuck) {
+        error.message +=
+            "; the service did not finish its part, so this member takes no snapshot until it is restarted";
+        snapshots_stuck_ = error;
+    }
+    return Unexpected{std::move(error)};
 }
 
 Status StateMachine::load_snapshot(std::span<const std::byte> record) {

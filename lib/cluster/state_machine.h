@@ -104,7 +104,9 @@ class StateMachine final : private ClusterServiceContext {
 
     /// A snapshot of all this, in steps of about `bytes_wanted`: called until `is_whole`; nothing may be
     /// applied between, so who gives one up still takes it to its end. The first call begins one.
-    /// units: records of 1 to kSnapshotRecordMax bytes.  errors: a service threw.
+    /// units: records of 1 to kSnapshotRecordMax bytes.
+    /// errors: a service threw, or wrote a record that is too long. The snapshot has ended then and is of no
+    /// use, but the machine goes on.
     [[nodiscard]] Status take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted, bool& is_whole);
     /// Into a machine that has applied nothing, record by record; position(), time and hash are the
     /// snapshot's after the last one. errors: a record that cannot be, or comes at the wrong place; the
@@ -172,6 +174,7 @@ class StateMachine final : private ClusterServiceContext {
     std::vector<Ended> ended_;
 
     std::optional<SnapshotTaking> taking_;
+    std::optional<Error> snapshots_stuck_;  // why no further snapshot can be trusted
     SnapshotLoad load_;
 };
 

@@ -9,7 +9,7 @@ namespace fulmar::cluster {
 namespace {
 
 template <class M>
-raft::DiskId disk_of(const sbe::Decoder<M>& message) {
+raft::DiskId disk_in(const sbe::Decoder<M>& message) {
     return {message.template get<"diskHigh">(), message.template get<"diskLow">()};
 }
 
@@ -60,11 +60,12 @@ bool FormerMembers::hears(raft::MemberId member, const raft::DiskId& disk) {
 }
 
 void FormerMembers::on(raft::MemberId from, const sbe::Decoder<OwnDisk>& own) {
-    (void)hears(from, disk_of(own));
+    disks_[from] = disk_in(own);
+    (void)hears(from, disk_in(own));
 }
 
 void FormerMembers::on(raft::MemberId from, const sbe::Decoder<DiskGivenUp>& given_up) {
-    if (disk_of(given_up) != node_.disk() || error_) {
+    if (disk_in(given_up) != node_.disk() || error_) {
         return;
     }
     const std::string who = "member " + std::to_string(from) + " has gone on without this member's disk, ";

@@ -35,6 +35,12 @@ class FormerMembers {
     /// Likewise, by the disk that it had last.
     [[nodiscard]] bool hears(raft::MemberId member) const { return !refused_.contains(member); }
 
+    /// Returns the disk that a member named when its last session began. The release d41944b names none.
+    [[nodiscard]] std::optional<raft::DiskId> disk_of(raft::MemberId member) const {
+        const auto found = disks_.find(member);
+        return found == disks_.end() ? std::nullopt : std::optional(found->second);
+    }
+
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
@@ -45,6 +51,7 @@ class FormerMembers {
     const raft::Node& node_;
     ConsensusLinks& links_;
     std::map<raft::MemberId, raft::DiskId> refused_;
+    std::map<raft::MemberId, raft::DiskId> disks_;
     std::optional<Error> error_;
 };
 

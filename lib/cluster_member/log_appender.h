@@ -24,6 +24,7 @@ class LogAppender {
     void open(ExclusivePublication& publication, raft::Term term) {
         publication_ = &publication;
         term_ = term;
+        time_ns_ = 0;
     }
     void close() { publication_ = nullptr; }
     [[nodiscard]] bool is_open() const { return publication_ != nullptr; }
@@ -38,7 +39,8 @@ class LogAppender {
     [[nodiscard]] std::size_t payload_max() const;
     [[nodiscard]] raft::Term term() const { return term_; }
 
-    /// The cluster's time of what is appended from now on; it does not go back.  units: ns since 1970
+    /// The cluster's time of what is appended from now on; it does not go back within a term.  units: ns
+    /// since 1970
     void set_time(std::int64_t time_ns) { time_ns_ = time_ns > time_ns_ ? time_ns : time_ns_; }
     [[nodiscard]] std::int64_t time_ns() const { return time_ns_; }
 

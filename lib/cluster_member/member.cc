@@ -69,13 +69,15 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       reader_(storage_, *log_, opening.log().facts().commit),
       snapshots_(
           {options_, client_, storage_, links_, node_, catchup_, *log_, state_}, opening, seed_of(init.draw)),
+      health_({options_, *ports.clock, storage_, links_, node_, former_, state_, snapshots_}),
       connects_(options_, client_, appender_),
       sessions_(options_, client_, appender_),
       sequencer_(sessions_, appender_, state_.order()),
       ingress_(options_, client_, connects_, sessions_, appender_, sequencer_, state_.order()),
       membership_(options_, node_, appender_, opening.log().disk()),
       desk_(client_),
-      counters_(options_, client_) {
+      counters_(options_, client_),
+      health_counters_(options_, client_) {
     if (options_.is_sequencer) {
         feed_.emplace(options_, client_, storage_, *log_);
         feed_replays_.emplace(options_, client_, storage_, *log_);
@@ -115,6 +117,7 @@ int Member::poll(Instant now) {
         return work;
     }
     comparison_.poll(now);
+    watch_health();
     publisher_.poll(now);
     work += follower_.poll();
     const int moved = move_messages();
@@ -163,6 +166,13 @@ int Member::do_chores() {
     return work;
 }
 
+void Member::watch_health() {
+    if (health_.poll(now_)) {
+        health_counters_.set(health(), health_.time().at(now_));
+        snapshots_.set_disk_free(health().disk_free);
+    }
+}
+
 /// What has come of the log goes to its files, and the consensus hears of it.
 int Member::take_log(bool polls_files) {
     int work = 0;
@@ -187,6 +197,7 @@ int Member::take_log(bool polls_files) {
     }
     if (const auto update = log_->update()) {
         node_.on_log(*update);
+        health_counters_.sync_times().watch(update->end, update->durable, now_);
         if (!update->memberships.empty() && order_.kind == raft::Order::Kind::kLead) {
             publisher_.set_members(node_.membership());
         }
@@ -211,6 +222,9 @@ int Member::run_consensus() {
     while (node_.ready(ready_)) {
         act(ready_);
         ++work;
+    }
+    if (leadership_.is_ours) {
+        health_counters_.commit_times().watch(node_.log_end(), node_.commit(), now_);
     }
     return work;
 }

@@ -23,6 +23,8 @@
 #include "cluster_member/feed_publisher.h"
 #include "cluster_member/feed_replays.h"
 #include "cluster_member/former_members.h"
+#include "cluster_member/health_counters.h"
+#include "cluster_member/health_watch.h"
 #include "cluster_member/ingress.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/log_follower.h"
@@ -72,6 +74,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
 
     [[nodiscard]] const raft::Node& consensus() const { return node_; }
     [[nodiscard]] const StateMachine& state() const { return state_; }
+    [[nodiscard]] const MemberHealth& health() const { return health_.health(); }
+    /// Returns this member's own wall clock.  units: ns since 1970
+    [[nodiscard]] std::int64_t clock_ns() const { return health_.clock_ns(now_); }
     /// Clients are served here.
     [[nodiscard]] bool is_serving() const { return leadership_.is_ours; }
     [[nodiscard]] const ClientSessions& sessions() const { return sessions_; }
@@ -90,6 +95,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     // Each returns how much it did.
     int move_messages();
     int do_chores();
+    void watch_health();
     [[nodiscard]] bool are_chores_due();
     int take_log(bool polls_files);
     int run_consensus();
@@ -116,6 +122,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     void fire_timers();
     void ask_reads();
     void answer_reads();
+    [[nodiscard]] ReplyCode answer_query(std::span<const std::byte> question);
     void hand_over();
     void on_opened(const SessionTable::Session& session) override;
     void on_closed(SessionId session, CloseReason why) override;
@@ -148,7 +155,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     }
     void on_consensus(const raft::Message& message) override;
     [[nodiscard]] bool on_comparison(const Direction& way, std::span<const std::byte> message) override {
-        return former_.on_message(way, message) || comparison_.on_message(way, message);
+        return former_.on_message(way, message) || comparison_.on_message(way, message) ||
+               health_.on_message(way, message);
     }
     void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRequest>& request) override;
     void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupStop>& stop) override;
@@ -187,6 +195,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     std::optional<FeedReplays> feed_replays_;
     SnapshotKeeper snapshots_;
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
+    HealthWatch health_;
 
     LogAppender appender_;
     ClientConnects connects_;
@@ -203,6 +212,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     MembershipSteps membership_;
     OperatorDesk desk_;
     MemberCounters counters_;
+    HealthCounters health_counters_;
     bool is_shutdown_asked_ = false;
     std::optional<Instant> leave_by_;  // when closing: whoever leads then
     bool has_left_ = false;            // and only its log is to be closed yet

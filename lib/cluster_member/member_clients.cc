@@ -14,6 +14,9 @@ void Member::update_leadership() {
     const Leadership now{node_.term(), node_.leader(), leads};
     if (now.is_ours != leadership_.is_ours || now.term != leadership_.term) {
         if (now.is_ours) {
+            health_.time().go_on_from(state_.time_ns(), now_);
+            appender_.set_time(health_.time().at(now_));
+            health_counters_.commit_times().forget();
             state_.forget_taken_timers();
             state_.set_role(ClusterRole::kLeader);
             sessions_.lead(now.term, state_.sessions(), now_);
@@ -49,7 +52,7 @@ void Member::hand_over() {
 }
 
 int Member::serve_clients() {
-    appender_.set_time(epoch_offset_ns_ + now_.ns);
+    appender_.set_time(health_.time().at(now_));
     appender_.hold(has_begun_term_ && node_.transfer_target() != raft::kNobody);
     if (order_.kind == raft::Order::Kind::kLead && !has_begun_term_) {
         begin_to_lead();
@@ -120,9 +123,12 @@ void Member::ask_reads() {
 
 namespace {
 
+/// A longer reason for a failed query is cut.  units: bytes
+constexpr std::size_t kReasonMax = 1024;
+
 class AnswerBuffer final : public QueryAnswer {
   public:
-    explicit AnswerBuffer(std::vector<std::byte>& bytes) : bytes_(bytes) { bytes_.clear(); }
+    explicit AnswerBuffer(std::vector<std::byte>& bytes) : bytes_(bytes) {}
     void write(std::span<const std::byte> bytes) override {
         bytes_.insert(bytes_.end(), bytes.begin(), bytes.end());
     }
@@ -133,19 +139,28 @@ class AnswerBuffer final : public QueryAnswer {
 
 }  // namespace
 
+/// Leaves the answer in answer_, or the reason why there is none. A query changes no state, so its failure
+/// concerns its client alone.
+ReplyCode Member::answer_query(std::span<const std::byte> question) {
+    AnswerBuffer answer(answer_);
+    const Status answered = state_.query(question, answer);
+    if (answered) {
+        return ReplyCode::kOk;
+    }
+    health_.on_failed_query(answered.error());
+    answer_.clear();
+    answer.write(std::as_bytes(std::span(std::string_view(answered.error().message).substr(0, kReasonMax))));
+    return ReplyCode::kFailed;
+}
+
 /// In the order of their questions, as soon as the state is new enough.
 void Member::answer_reads() {
     auto& reads = ingress_.reads();
     while (!reads.empty() && reads.front().is_answered &&
            (reads.front().position < 0 || state_.position() >= reads.front().position)) {
         const ClientRead& read = reads.front();
-        AnswerBuffer answer(answer_);
-        const bool is_known = read.position >= 0;
-        if (is_known) {
-            if (const Status answered = state_.query(read.question, answer); !answered) {
-                return fail(answered.error());
-            }
-        }
+        answer_.clear();
+        const ReplyCode code = read.position >= 0 ? answer_query(read.question) : ReplyCode::kNotLeader;
         sessions_.post<ReadReply>(
             read.session_id,
             [&](auto& reply) {
@@ -153,7 +168,7 @@ void Member::answer_reads() {
                     .template set<"clusterSessionId">(read.session_id)
                     .template set<"correlationId">(read.correlation_id)
                     .template set<"position">(state_.position())
-                    .template set<"code">(is_known ? ReplyCode::kOk : ReplyCode::kNotLeader);
+                    .template set<"code">(code);
             },
             answer_);
         reads.pop_front();
@@ -198,7 +213,7 @@ void Member::on_message(SessionId id, std::span<const std::byte> bytes) {
             [&](auto& header) {
                 header.template set<"leadershipTermId">(leadership_.term)
                     .template set<"clusterSessionId">(id)
-                    .template set<"timestamp">(state_.time_ns());
+                    .template set<"timestamp">(in_unit(options_.time_unit, state_.time_ns()));
             },
             bytes);
     }

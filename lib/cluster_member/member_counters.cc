@@ -19,16 +19,6 @@ client::PendingCounter counter(
     return {client, {.type_id = type_id, .key = key, .label = label}};
 }
 
-client::PendingCounter counter_about(raft::MemberId member, const MemberOptions& options, Client& client,
-    std::int32_t type_id, const std::string& name) {
-    std::array<std::byte, kMemberIdInKey + sizeof(std::int32_t)> key;
-    base::store_le<std::int32_t>(key.data(), 0, options.cluster_id);
-    base::store_le<std::int32_t>(key.data(), kMemberIdInKey, member);
-    const std::string label =
-        name + " - memberId=" + std::to_string(member) + " clusterId=" + std::to_string(options.cluster_id);
-    return {client, {.type_id = type_id, .key = key, .label = label}};
-}
-
 std::int64_t role_value(raft::Role role) {
     switch (role) {
         case raft::Role::kLearner:
@@ -41,6 +31,16 @@ std::int64_t role_value(raft::Role role) {
 }
 
 }  // namespace
+
+client::PendingCounter counter_about(raft::MemberId member, const MemberOptions& options, Client& client,
+    std::int32_t type_id, const std::string& name) {
+    std::array<std::byte, kMemberIdInKey + sizeof(std::int32_t)> key;
+    base::store_le<std::int32_t>(key.data(), 0, options.cluster_id);
+    base::store_le<std::int32_t>(key.data(), kMemberIdInKey, member);
+    const std::string label =
+        name + " - memberId=" + std::to_string(member) + " clusterId=" + std::to_string(options.cluster_id);
+    return {client, {.type_id = type_id, .key = key, .label = label}};
+}
 
 MemberCounters::MemberCounters(const MemberOptions& options, Client& client)
     : role_(counter(options, client, counter_type::kNodeRole, "Cluster node role")),

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "client/pending_counter.h"
@@ -61,6 +62,10 @@ inline constexpr std::int32_t kSyncTimeSum = 7246;
 inline constexpr std::size_t kMemberIdInKey = 4;
 /// A bucket's key has its upper bound, a 64-bit number, at this offset.
 inline constexpr std::size_t kBoundInKey = 8;
+
+/// Asks for a counter whose key and label name the cluster and a member.
+[[nodiscard]] client::PendingCounter counter_about(raft::MemberId member, const MemberOptions& options,
+    Client& client, std::int32_t type_id, const std::string& name);
 
 class ConsensusLinks;
 

@@ -14,6 +14,8 @@ void Member::obey(const raft::Order& order) {
             if (before == Kind::kLead) {
                 stop_leading();
             }
+            health_counters_.commit_times().forget();
+            health_counters_.sync_times().forget();
             follower_.stop();
             log_->stop();
             break;
@@ -53,7 +55,7 @@ void Member::answer_order() {
 /// The stream is there: the term begins with its first event, and clients' messages may follow.
 void Member::begin_to_lead() {
     ExclusivePublication* publication = publisher_.publication();
-    if (publication == nullptr) {
+    if (publication == nullptr || !health_.time().is_known()) {
         return;
     }
     if (!appender_.is_open()) {
@@ -62,6 +64,7 @@ void Member::begin_to_lead() {
         // first.
         sessions_.prepare(state_.sessions(), now_);
     }
+    appender_.set_time(health_.time().at(now_));
     has_begun_term_ = appender_.append_new_term(options_.id, order_.position);
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -37,6 +38,16 @@ enum class OnDivergence : std::uint8_t {
     kContinue = 0,  ///< it goes on by the order
     kHold = 1,      ///< it waits for an operator
 };
+
+enum class TimeUnit : std::uint8_t { kNanoseconds, kMicroseconds, kMilliseconds };
+/// As users write them, in the order of the values.
+inline constexpr std::array<std::string_view, 3> kTimeUnitNames{"ns", "us", "ms"};
+
+[[nodiscard]] constexpr std::int64_t in_unit(TimeUnit unit, std::int64_t ns) {
+    return unit == TimeUnit::kNanoseconds    ? ns
+           : unit == TimeUnit::kMicroseconds ? ns / 1'000
+                                             : ns / 1'000'000;
+}
 
 struct MemberOptions {
     std::int32_t cluster_id = 0;
@@ -82,6 +93,8 @@ struct MemberOptions {
     Duration session_timeout = seconds(10);
     /// Told to clients, which give a session up after twice this time without a leader.
     Duration announced_leader_timeout = seconds(5);
+    /// The unit of the timestamps that Aeron's clients get. The log and the services always have nanoseconds.
+    TimeUnit time_unit = TimeUnit::kNanoseconds;
     /// A leader opens no more sessions than this.
     std::size_t sessions_max = 4096;
     /// Of clients; null: everybody may come. Outlives the member.
@@ -98,6 +111,8 @@ struct MemberOptions {
         const std::string_view name(reinterpret_cast<const char*>(principal.data()), principal.size());
         return !name.empty() && std::find(admins.begin(), admins.end(), name) != admins.end();
     }
+    /// Returns the free space below which the disk is low, and applications lose their claims on the log.
+    [[nodiscard]] std::int64_t disk_reserve() const { return std::int64_t{segment_length} * 8; }
     [[nodiscard]] const MemberAddress* find(raft::MemberId member) const {
         for (const MemberAddress& address : members) {
             if (address.id == member) {

@@ -78,9 +78,13 @@ int SnapshotKeeper::poll(Instant now, const raft::Order& order) {
 
 void SnapshotKeeper::poll_shelf() {
     const bool was_busy = shelf_.is_busy();
+    const std::int64_t newest = shelf_.newest();
     shelf_.poll();
-    if (was_busy && !shelf_.is_busy() && shelf_.error() && options_.on_error) {
-        options_.on_error(*shelf_.error());
+    if (was_busy && !shelf_.is_busy() && shelf_.error()) {
+        note_failure(*shelf_.error());
+    } else if (shelf_.newest() > newest) {
+        newest_time_ns_ = action_time_ns_;
+        failure_.clear();
     }
 }
 
@@ -91,6 +95,7 @@ void SnapshotKeeper::load() {
     }
     const auto loaded = std::exchange(loading_, nullptr);
     if (!loaded->error() && state_.is_loaded()) {
+        newest_time_ns_ = action_time_ns_ = state_.time_ns();
         return;
     }
     const std::string why = loaded->error() ? loaded->error()->message : loaded->name() + " lacks its end";
@@ -103,6 +108,7 @@ void SnapshotKeeper::load() {
 
 void SnapshotKeeper::on_action(std::int64_t position) {
     last_action_ = position;
+    action_time_ns_ = state_.time_ns();
     const bool has_others = node_.membership().voters() > 1;
     is_wished_ = node_.role() != raft::Role::kLeader || !has_others;
 }
@@ -119,10 +125,10 @@ void SnapshotKeeper::begin_to_take() {
 /// The state is free again when all of it is in memory; the disk has it later. What cannot be written is
 /// taken all the same, to its end.
 void SnapshotKeeper::take() {
-    if (encoder_ != nullptr && (output_->has_room() || output_->error())) {
+    if (encoder_ != nullptr && output_->has_room()) {
         bool is_whole = false;
         if (const Status taken = state_.take_snapshot(*encoder_, kStepBytes, is_whole); !taken) {
-            return fail(taken.error());
+            output_->abandon(taken.error());
         }
         if (is_whole) {
             encoder_->end();
@@ -139,8 +145,15 @@ void SnapshotKeeper::put_taken() {
     const auto output = std::exchange(output_, nullptr);
     if (!output->error()) {
         shelf_.put(output->name(), taken_);
-    } else if (options_.on_error) {
-        options_.on_error(*output->error());
+    } else {
+        note_failure(*output->error());
+    }
+}
+
+void SnapshotKeeper::note_failure(const Error& error) {
+    failure_ = error.message;
+    if (options_.on_error) {
+        options_.on_error(error);
     }
 }
 
@@ -172,12 +185,18 @@ std::int64_t SnapshotKeeper::counted() {
     return positions_[node_.membership().quorum() - 1];
 }
 
+/// Returns where the log has to begin so that the disk has its reserve. Whole segments go, so it rounds up.
+std::int64_t SnapshotKeeper::begin_with_room() const {
+    const std::int64_t lack = disk_free_ < 0 ? 0 : options_.disk_reserve() - disk_free_;
+    return lack <= 0 ? 0 : begin_at_free_ + lack + options_.segment_length;
+}
+
 /// Neither who is catching up is cut off, nor who applies the log here.
 void SnapshotKeeper::tidy() {
     const std::int64_t all_before = counted();
     // A sequencer's applications begin from snapshots of their own.
     const std::int64_t needed =
-        std::max(state_.order().needed_from(), log_.end() - options_.sequencer_log_max);
+        std::max({state_.order().needed_from(), log_.end() - options_.sequencer_log_max, begin_with_room()});
     const std::int64_t begin = std::min({shelf_.log_begin(all_before), state_.position(), needed});
     if (begin > 0 && catchup_.size() == 0 && !log_.is_closed()) {
         log_.purge(begin);

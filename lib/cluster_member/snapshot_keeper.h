@@ -16,6 +16,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/snapshot_file.h"
@@ -82,6 +84,16 @@ class SnapshotKeeper {
 
     /// Of the newest on disk; -1: there is none.
     [[nodiscard]] std::int64_t newest() const { return shelf_.newest(); }
+    /// Returns the cluster's time at the newest snapshot, or 0.  units: ns since 1970
+    [[nodiscard]] std::int64_t newest_time_ns() const { return newest_time_ns_; }
+    /// Says why the last snapshot failed. It is empty if none has, or a later one is on the disk.
+    [[nodiscard]] const std::string& failure() const { return failure_; }
+    /// The log is kept for applications only while the disk has its reserve. -1: the space is not known.
+    void set_disk_free(std::int64_t bytes) {
+        if (std::exchange(disk_free_, bytes) != bytes) {
+            begin_at_free_ = log_.begin_position();
+        }
+    }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
@@ -91,9 +103,11 @@ class SnapshotKeeper {
     void begin_to_take();
     void take();
     void put_taken();
+    void note_failure(const Error& error);
     void poll_shelf();
     void tell(Instant now);
     [[nodiscard]] std::int64_t counted();
+    [[nodiscard]] std::int64_t begin_with_room() const;
     void tidy();
     [[nodiscard]] bool lacks(std::int64_t position) const;
     void fetch(Instant now, const raft::Order& order);
@@ -118,6 +132,11 @@ class SnapshotKeeper {
     std::int64_t last_action_;
     bool is_wished_ = false;  // to be taken, here
     std::int64_t taken_ = -1;
+    std::int64_t action_time_ns_ = 0;
+    std::int64_t newest_time_ns_ = 0;
+    std::string failure_;
+    std::int64_t disk_free_ = -1;
+    std::int64_t begin_at_free_ = 0;  // of the log, when disk_free_ was measured
     std::unique_ptr<SnapshotOutput> output_;
     std::unique_ptr<SnapshotEncoder> encoder_;
 

@@ -4,7 +4,8 @@
 /// Whatever a service does may depend on nothing but what it was told here: not on clocks, random numbers,
 /// addresses or other processes. What it answers leaves the cluster from the leader alone.
 /// threads: all from one, the member's: what takes long holds it up. Snapshots are taken in steps for that.
-/// errors: a service that throws has lost its state: its member ends with one line that says where.
+/// errors: a service that throws while it handles the log has lost its state: its member ends with one line
+/// that says where. A throw in query() fails that query, and one in take_snapshot() fails that snapshot.
 #pragma once
 
 #include <cstddef>
@@ -41,7 +42,7 @@ struct ClusterMessage {
 /// What a service can do; good during the call that it is given to.
 class ClusterServiceContext {
   public:
-    /// Of what is being handled: nanoseconds since 1970 by the leader's clock, never less than before.
+    /// Of what is being handled: nanoseconds since 1970 by the members' clocks, never less than before.
     [[nodiscard]] virtual std::int64_t time_ns() const = 0;
     /// Appends to the reply to the message being handled; outside on_message it does nothing. Where several
     /// services reply to one message, only the first one's reply is sent.
@@ -104,7 +105,9 @@ class ClusterService {
     }
 
     /// Writes a part of its state, about `bytes_wanted`; called again until it answers true, for all is
-    /// written. Between the calls nothing is applied.
+    /// written. Between the calls nothing is applied. A record that is empty or longer than
+    /// SnapshotWriter::kRecordMax fails the snapshot, and so does a throw. The calls then go on, so that the
+    /// service can finish. After three throws the member takes no snapshot until it is restarted.
     [[nodiscard]] virtual bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) = 0;
     /// A new service gets the records of a snapshot, before anything else.
     /// errors: what is wrong with a record; the member ends with it.

@@ -15,7 +15,8 @@ void Node::on_leader_unreachable() {
     const auto place = std::ranges::count_if(membership().members, [this](const Member& member) {
         return member.is_voter && member.id != leader_ && member.id <= options_.id;
     });
-    election_due_ = std::min(election_due_, now_ + options_.heartbeat_interval / 8 * place);
+    const std::int64_t yielded = campaigns_last_ ? std::ssize(membership().members) : 0;
+    election_due_ = std::min(election_due_, now_ + options_.heartbeat_interval / 8 * (place + yielded));
 }
 
 void Node::ask_for_votes(bool pre, bool transfer, Instant now) {

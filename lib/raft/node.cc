@@ -224,7 +224,8 @@ void Node::restart_election_timer(Instant now) {
     const bool is_hurried = is_leader_gone_ && now < leader_heard_ + options_.election_timeout;
     const Duration timeout = is_hurried ? options_.heartbeat_interval : options_.election_timeout;
     const auto jitter = prng_.below(static_cast<std::uint64_t>(timeout.ns) / 2);
-    election_due_ = now + timeout + Duration{static_cast<std::int64_t>(jitter)};
+    const Duration delay = campaigns_last_ ? timeout * 3 / 2 : timeout;
+    election_due_ = now + delay + Duration{static_cast<std::int64_t>(jitter)};
 }
 
 }  // namespace fulmar::raft

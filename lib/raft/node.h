@@ -127,6 +127,11 @@ class Node {
     /// campaigns and votes without waiting for the election timeout. A false report costs at most an
     /// election.
     void on_leader_unreachable();
+    /// Returns whether this member leads, or has heard from its leader within the election timeout.
+    [[nodiscard]] bool hears_leader() const { return hears_a_leader(now_); }
+    /// While this is set, the member waits longer than any other before it asks for votes. It still
+    /// campaigns, because it may be the only one that can win.
+    void campaign_last(bool is_last) { campaigns_last_ = is_last; }
     /// Of a log that was read from a snapshot on: the terms that begin before that, from `begin` on.
     void on_older_terms(std::int64_t begin, const std::vector<TermEntry>& older) {
         terms_.extend(begin, older);
@@ -282,6 +287,7 @@ class Node {
     Instant leader_heard_{};
     Instant election_due_{};
     bool is_leader_gone_ = false;  // it is late and unreachable
+    bool campaigns_last_ = false;
 
     // A candidate's.
     std::vector<MemberId> votes_;

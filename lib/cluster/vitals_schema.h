@@ -1,0 +1,27 @@
+/// Members ask each other for their wall clocks and their standing. The consensus does not depend on these
+/// messages, and older builds are not sent them (ProtocolVersion).
+/// threads: values.
+#pragma once
+
+#include "cluster/member_schema.h"
+
+namespace fulmar::cluster {
+
+struct VitalsSchema : sbe::Schema<"fulmar.cluster.vitals", 7109, 1,
+                          sbe::Description<"The clocks and the standing of a cluster's members.">> {
+    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kVitals;
+};
+
+/// askedAt: the sender's monotonic clock, which the answer repeats.
+struct VitalsQuestion : sbe::Message<VitalsSchema, "VitalsQuestion", 1, ClusterIdField, FromField, ToField,
+                            sbe::Field<"askedAt", 4, std::int64_t>> {};
+
+/// clock: the sender's wall clock, in nanoseconds since 1970. standing: a Standing (member_health.h).
+struct VitalsAnswer : sbe::Message<VitalsSchema, "VitalsAnswer", 2, ClusterIdField, FromField, ToField,
+                          sbe::Field<"askedAt", 4, std::int64_t>, sbe::Field<"clock", 5, std::int64_t>,
+                          sbe::Field<"standing", 6, std::uint8_t>> {};
+
+/// In the order of their template ids.
+using VitalsMessages = sbe::Messages<VitalsQuestion, VitalsAnswer>;
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,77 @@
+#include "cluster_member/health_counters.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "base/bytes.h"
+#include "cluster_member/member_counters.h"
+
+namespace fulmar::cluster {
+
+template <class Make>
+void HealthCounters::set_next(std::int64_t value, Make&& make) {
+    if (next_ == counters_.size()) {
+        counters_.push_back(make());
+    }
+    if (client::PendingCounter& counter = counters_[next_++]; counter.poll()) {
+        counter.set(value);
+    }
+}
+
+void HealthCounters::set_about(
+    raft::MemberId member, std::int32_t type_id, const char* name, std::int64_t value) {
+    set_next(value, [&] { return counter_about(member, options_, client_, type_id, name); });
+}
+
+void HealthCounters::set_histogram(
+    std::int32_t bucket_type, std::int32_t sum_type, const char* name, const TimeHistogram& times) {
+    for (std::size_t i = 0; i < TimeHistogram::kBounds.size(); ++i) {
+        set_next(times.counts()[i], [&] {
+            const std::int64_t bound = TimeHistogram::kBounds[i];
+            std::array<std::byte, kBoundInKey + sizeof bound> key{};
+            base::store_le<std::int32_t>(key.data(), 0, options_.cluster_id);
+            base::store_le<std::int32_t>(key.data(), kMemberIdInKey, options_.id);
+            base::store_le<std::int64_t>(key.data(), kBoundInKey, bound);
+            const std::string label =
+                std::string(name) +
+                (bound == INT64_MAX ? " beyond that" : " up to " + std::to_string(bound / 1'000) + " us") +
+                " - memberId=" + std::to_string(options_.id) +
+                " clusterId=" + std::to_string(options_.cluster_id);
+            return client::PendingCounter(client_, {.type_id = bucket_type, .key = key, .label = label});
+        });
+    }
+    set_next(times.sum().ns, [&] {
+        return counter_about(options_.id, options_, client_, sum_type, std::string(name) + " in all, ns");
+    });
+}
+
+void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
+    namespace type = counter_type;
+    next_ = 0;
+    const auto own = [this](std::int32_t type_id, const char* name, std::int64_t value) {
+        set_about(options_.id, type_id, name, value);
+    };
+    own(type::kStanding, "Cluster standing", static_cast<std::int64_t>(health.standing));
+    own(type::kFailuresBearable, "Cluster failures bearable", health.failures_bearable);
+    own(type::kNeedsRecovery, "Cluster needs recovery", health.needs_recovery ? 1 : 0);
+    own(type::kSuspended, "Cluster suspended", health.is_suspended ? 1 : 0);
+    own(type::kClockWrong, "Cluster clock wrong", health.is_clock_wrong ? 1 : 0);
+    own(type::kTimeAhead, "Cluster time ahead, ns", health.time_ahead.ns);
+    own(type::kDiskFree, "Cluster disk free, bytes", health.disk_free);
+    own(type::kDiskLow, "Cluster disk low", health.is_disk_low ? 1 : 0);
+    own(type::kSnapshotAge, "Cluster snapshot age, ns",
+        health.snapshot_time_ns == 0 ? -1 : std::max(time_ns - health.snapshot_time_ns, std::int64_t{0}));
+    own(type::kSnapshotFailing, "Cluster snapshot failing", health.snapshot_failure.empty() ? 0 : 1);
+    own(type::kFailedQueries, "Cluster failed queries", health.failed_queries);
+    for (const PeerHealth& peer : health.peers) {
+        set_about(
+            peer.id, type::kPeerStanding, "Cluster peer standing", static_cast<std::int64_t>(peer.standing));
+        set_about(peer.id, type::kPeerClockDifference, "Cluster peer clock difference, ns",
+            peer.clock_difference.value_or(Duration{}).ns);
+    }
+    set_histogram(type::kCommitTimeBucket, type::kCommitTimeSum, "Cluster commit times", commit_times_);
+    set_histogram(type::kSyncTimeBucket, type::kSyncTimeSum, "Cluster sync times", sync_times_);
+}
+
+}  // namespace fulmar::cluster

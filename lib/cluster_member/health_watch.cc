@@ -1,0 +1,162 @@
+#include "cluster_member/health_watch.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <string>
+#include <utility>
+
+#include "cluster/state_machine.h"
+#include "cluster_member/former_members.h"
+#include "cluster_member/snapshot_keeper.h"
+
+namespace fulmar::cluster {
+namespace {
+
+constexpr Duration kHealthInterval = milliseconds(20);
+/// A clock that is set again and again causes no more warnings than one in this time.
+constexpr Duration kClockWarningInterval = seconds(10);
+
+/// Returns a length of time such as "12 ms" or "3600 s".
+std::string rounded_time(Duration time) {
+    const std::int64_t ms = (std::abs(time.ns) + 500'000) / 1'000'000;
+    return ms < 10'000 ? std::to_string(ms) + " ms" : std::to_string((ms + 500) / 1'000) + " s";
+}
+
+}  // namespace
+
+HealthWatch::HealthWatch(const Parts& parts)
+    : parts_(parts), vitals_(parts.options, parts.links, parts.clock), disk_(parts.storage) {
+    for (const MemberAddress& member : parts.options.members) {
+        if (member.id != parts.options.id) {
+            health_.peers.push_back({.id = member.id});
+        }
+    }
+}
+
+bool HealthWatch::on_message(const Direction& way, std::span<const std::byte> message) {
+    if (!vitals_.on_message(way, message, health_.standing)) {
+        return false;
+    }
+    if (!time_.is_known()) {
+        look_at_ = {};
+    }
+    return true;
+}
+
+void HealthWatch::on_failed_query(const Error& error) {
+    if (health_.failed_queries++ == 0) {
+        warn("a query has failed, and its client was told; further failures are only counted: " +
+             error.message);
+    }
+}
+
+void HealthWatch::warn(std::string line) const {
+    if (parts_.options.on_error) {
+        parts_.options.on_error({ErrorCode::kGeneric, std::move(line)});
+    }
+}
+
+void HealthWatch::look(Instant now) {
+    look_at_ = now + (time_.is_known() ? kHealthInterval : parts_.options.heartbeat_interval / 4);
+    vitals_.poll(now, !time_.is_known());
+    look_at_members(now);
+    look_at_clocks(now);
+    look_at_disk(now);
+    health_.is_suspended = parts_.state.is_suspended();
+    health_.snapshot_time_ns = parts_.snapshots.newest_time_ns();
+    health_.snapshot_failure = parts_.snapshots.failure();
+}
+
+void HealthWatch::look_at_members(Instant now) {
+    const raft::Node& node = parts_.node;
+    const raft::Membership& membership = node.membership();
+    const bool leads = node.role() == raft::Role::kLeader;
+    // A follower that asks for votes still names the leader that it has lost.
+    health_.has_leader = node.leader() != raft::kNobody && (leads || node.hears_leader());
+
+    // A new leader's commit position is an old one until its term's first event is committed.
+    const std::int64_t leader_commit = leads ? node.commit() : node.leader_commit();
+    const bool has_term = node.terms().last_term() == node.term();
+    const bool is_current = !has_term || leader_commit > node.terms().entries().back().base;
+    catching_up_.look({.leader_commit = health_.has_leader && is_current ? leader_commit : 0,
+                          .commit = node.commit(),
+                          .applied = has_term ? parts_.state.position() : 0},
+        now);
+    const bool is_sound = catching_up_.is_caught_up() && node.missing_until() == 0;
+    health_.standing = standing_of({.id = parts_.options.id,
+                                       .disk = node.disk(),
+                                       .told = is_sound ? Standing::kVoter : Standing::kCatchingUp},
+        membership);
+
+    for (PeerHealth& peer : health_.peers) {
+        const bool lags = leads && node.acknowledged_by(peer.id) < 0;
+        const Standing told =
+            vitals_.told_standing(peer.id).value_or(lags ? Standing::kCatchingUp : Standing::kVoter);
+        peer.standing = standing_of(
+            {peer.id, vitals_.answers(peer.id, now), parts_.former.disk_of(peer.id), told}, membership);
+        peer.clock_difference = vitals_.clocks().difference(peer.id, now);
+    }
+    const bool needed_recovery = health_.needs_recovery;
+    count_failures(health_, parts_.options.id, membership, parts_.options.durability);
+    if (health_.needs_recovery && !needed_recovery) {
+        warn(
+            "no leader can be elected, because too many members have lost their disks: stop all members, and "
+            "run `fulmar cluster recover` on the directory that has the longest log");
+    }
+}
+
+void HealthWatch::look_at_clocks(Instant now) {
+    const QuorumClock::Verdict verdict = vitals_.clocks().judge(parts_.node.membership(), now);
+    if (verdict.offset) {
+        time_.aim_at(*verdict.offset);
+    }
+    time_.advance(now, parts_.node.role() == raft::Role::kLeader);
+    parts_.node.campaign_last(verdict.is_own_wrong);
+
+    const bool was_wrong = std::exchange(health_.is_clock_wrong, verdict.is_own_wrong);
+    const std::int64_t cluster_ns = std::max(time_.at(now), parts_.state.time_ns());
+    health_.time_ahead = Duration{time_.is_known() ? cluster_ns - time_.quorum_at(now) : 0};
+    const bool was_ahead = std::exchange(is_time_ahead_, health_.time_ahead > kTimeAheadMax);
+    if (now < clock_warning_at_) {
+        return;
+    }
+    if (health_.is_clock_wrong && !was_wrong) {
+        clock_warning_at_ = now + kClockWarningInterval;
+        warn("this member's clock is " + describe_clocks() +
+             ", so it campaigns last: check the time synchronisation of these machines");
+    }
+    if (is_time_ahead_ && !was_ahead) {
+        clock_warning_at_ = now + kClockWarningInterval;
+        warn(
+            "the cluster's time is " + rounded_time(health_.time_ahead) +
+            " ahead of the members' clocks, which were set back; it never decreases, and loses 1 ms a second "
+            "until they agree: check the time synchronisation");
+    }
+}
+
+std::string HealthWatch::describe_clocks() const {
+    std::string text;
+    for (const PeerHealth& peer : health_.peers) {
+        if (peer.clock_difference && std::abs(peer.clock_difference->ns) > kClockDifferenceMax.ns) {
+            text += (text.empty() ? "" : " and ") + rounded_time(*peer.clock_difference) +
+                    (peer.clock_difference->ns < 0 ? " ahead of member " : " behind member ") +
+                    std::to_string(peer.id) + "'s";
+        }
+    }
+    return text;
+}
+
+void HealthWatch::look_at_disk(Instant now) {
+    disk_.poll(now);
+    health_.disk_free = disk_.free();
+    const std::int64_t reserve = parts_.options.disk_reserve();
+    const bool is_low = health_.disk_free >= 0 && health_.disk_free < reserve;
+    if (!std::exchange(health_.is_disk_low, is_low) && is_low) {
+        warn(
+            "the member's disk has less than " + std::to_string(reserve >> 20) +
+            " MiB free, and the member ends when it is full: free some space, or run `fulmar cluster snapshot` "
+            "twice so that old log is removed");
+    }
+}
+
+}  // namespace fulmar::cluster

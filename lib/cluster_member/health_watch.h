@@ -1,0 +1,68 @@
+/// Keeps a member's MemberHealth and its time current, and warns when a trouble begins.
+/// threads: the member's.
+#pragma once
+
+#include <cstdint>
+#include <span>
+
+#include "cluster_member/disk_room.h"
+#include "cluster_member/leader_time.h"
+#include "cluster_member/member_health.h"
+#include "cluster_member/peer_vitals.h"
+#include "cluster_member/standings.h"
+#include "raft/node.h"
+
+namespace fulmar::cluster {
+
+class FormerMembers;
+class SnapshotKeeper;
+class StateMachine;
+
+class HealthWatch {
+  public:
+    /// All of these outlive the watch.
+    struct Parts {
+        const MemberOptions& options;
+        port::Clock& clock;
+        archive::StorageHub& storage;
+        ConsensusLinks& links;
+        raft::Node& node;
+        const FormerMembers& former;
+        const StateMachine& state;
+        const SnapshotKeeper& snapshots;
+    };
+    explicit HealthWatch(const Parts& parts);
+
+    /// Returns whether it has renewed the health, which it does every few milliseconds.
+    bool poll(Instant now) { return now >= look_at_ && (look(now), true); }
+    /// Returns false if the message is none of VitalsMessages.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
+    /// A query has failed. Only the first failure is reported, because clients choose how many there are.
+    void on_failed_query(const Error& error);
+
+    [[nodiscard]] const MemberHealth& health() const { return health_; }
+    [[nodiscard]] LeaderTime& time() { return time_; }
+    [[nodiscard]] const LeaderTime& time() const { return time_; }
+    /// Returns this member's own wall clock.  units: ns since 1970
+    [[nodiscard]] std::int64_t clock_ns(Instant now) const { return vitals_.clocks().own_offset() + now.ns; }
+
+  private:
+    void look(Instant now);
+    void look_at_clocks(Instant now);
+    void look_at_members(Instant now);
+    void look_at_disk(Instant now);
+    [[nodiscard]] std::string describe_clocks() const;
+    void warn(std::string line) const;
+
+    const Parts parts_;
+    PeerVitals vitals_;
+    LeaderTime time_;
+    CatchingUp catching_up_;
+    DiskRoom disk_;
+    MemberHealth health_;
+    Instant look_at_{};
+    Instant clock_warning_at_{};  // not earlier
+    bool is_time_ahead_ = false;
+};
+
+}  // namespace fulmar::cluster

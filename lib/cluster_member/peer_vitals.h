@@ -1,0 +1,51 @@
+/// Reads this member's wall clock and asks the other members for theirs and for their standing.
+/// threads: the member's.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+
+#include "cluster/vitals_schema.h"
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/member_health.h"
+#include "cluster_member/options.h"
+#include "cluster_member/quorum_clock.h"
+#include "port/clock.h"
+
+namespace fulmar::cluster {
+
+class PeerVitals {
+  public:
+    PeerVitals(const MemberOptions& options, ConsensusLinks& links, port::Clock& clock);
+
+    /// Asks whoever is due. is_urgent: the clocks are needed now, so it asks as often as leaders beat.
+    void poll(Instant now, bool is_urgent);
+    /// Answers with `own`, or takes an answer. Returns false if the message is none of VitalsMessages.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Standing own);
+
+    [[nodiscard]] const QuorumClock& clocks() const { return clocks_; }
+    /// Returns whether a member answers. For an older build, an open session counts as an answer.
+    [[nodiscard]] bool answers(raft::MemberId member, Instant now) const;
+    /// Returns what a member last said of itself. An older build says nothing.
+    [[nodiscard]] std::optional<Standing> told_standing(raft::MemberId member) const;
+
+  private:
+    struct Peer {
+        Instant heard{};
+        std::optional<Standing> standing;
+    };
+
+    void read_own_clock();
+    void on(raft::MemberId from, const sbe::Decoder<VitalsQuestion>& question, Standing own);
+    void on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answer, Standing own);
+
+    const MemberOptions& options_;
+    ConsensusLinks& links_;
+    port::Clock& clock_;
+    QuorumClock clocks_;
+    std::map<raft::MemberId, Peer> peers_;
+    std::optional<Instant> asked_;
+};
+
+}  // namespace fulmar::cluster
