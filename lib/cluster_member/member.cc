@@ -120,6 +120,7 @@ int Member::poll(Instant now) {
     watch_health();
     publisher_.poll(now);
     work += follower_.poll();
+    follower_.discard_abandoned(node_.term(), *log_, now);
     const int moved = move_messages();
     work += do_chores();
     // Chores that found work go on in the next turn.
