@@ -67,7 +67,7 @@ int ConsensusLinks::receive(Instant now, ConsensusHandler& handler) {
 }
 
 int ConsensusLinks::maintain(Instant now) {
-    int work = subscriptions_.open();
+    int work = subscriptions_.open() + backups_.poll(now);
     for (const auto& link : links_) {
         open(*link, now);
         if (now < link->auth.deadline() || !is_connected(link->way.to)) {
@@ -102,7 +102,7 @@ void ConsensusLinks::take(std::span<const std::byte> datagram, Instant now, Cons
     const auto claimed = MemberAuth::claimed_sender(datagram);
     Link* link = claimed ? find(*claimed) : nullptr;
     if (link == nullptr) {
-        ++counts_.refused;
+        counts_.refused += backups_.take(datagram, now) ? 0 : 1;
         return;
     }
     const Opened opened = link->auth.open(datagram);

@@ -18,6 +18,7 @@
 #include "cluster/catchup_messages.h"
 #include "cluster/consensus_messages.h"
 #include "cluster/member_auth.h"
+#include "cluster_member/backup_refusals.h"
 #include "cluster_member/options.h"
 #include "cluster_member/subscription_group.h"
 #include "fulmar/client.h"
@@ -118,6 +119,7 @@ class ConsensusLinks {
     Client& client_;
     std::vector<std::unique_ptr<Link>> links_;
     SubscriptionGroup subscriptions_;
+    BackupRefusals backups_{client_};
     std::array<std::byte, kMessageMax> buffer_{};
     Counts counts_;
 };
