@@ -185,18 +185,21 @@ std::int64_t SnapshotKeeper::counted() {
     return positions_[node_.membership().quorum() - 1];
 }
 
-/// Returns where the log has to begin so that the disk has its reserve. Whole segments go, so it rounds up.
-std::int64_t SnapshotKeeper::begin_with_room() const {
-    const std::int64_t lack = disk_free_ < 0 ? 0 : options_.disk_reserve() - disk_free_;
-    return lack <= 0 ? 0 : begin_at_free_ + lack + options_.segment_length;
+std::int64_t SnapshotKeeper::log_allowed() const {
+    if (disk_free_ < 0) {
+        return options_.sequencer_log_max;
+    }
+    // Only whole segments are removed, so one more may stay than is allowed.
+    const std::int64_t room =
+        length_at_free_ + disk_free_ - options_.disk_reserve() - options_.segment_length;
+    return std::min(options_.sequencer_log_max, std::max(room, std::int64_t{0}));
 }
 
 /// Neither who is catching up is cut off, nor who applies the log here.
 void SnapshotKeeper::tidy() {
     const std::int64_t all_before = counted();
     // A sequencer's applications begin from snapshots of their own.
-    const std::int64_t needed =
-        std::max({state_.order().needed_from(), log_.end() - options_.sequencer_log_max, begin_with_room()});
+    const std::int64_t needed = std::max(state_.order().needed_from(), log_.end() - log_allowed());
     const std::int64_t begin = std::min({shelf_.log_begin(all_before), state_.position(), needed});
     if (begin > 0 && catchup_.size() == 0 && !log_.is_closed()) {
         log_.purge(begin);

@@ -88,10 +88,12 @@ class SnapshotKeeper {
     [[nodiscard]] std::int64_t newest_time_ns() const { return newest_time_ns_; }
     /// Says why the last snapshot failed. It is empty if none has, or a later one is on the disk.
     [[nodiscard]] const std::string& failure() const { return failure_; }
+    /// Returns how much log is kept for applications at most: log-max, or less if the disk lacks the room.
+    [[nodiscard]] std::int64_t log_allowed() const;
     /// The log is kept for applications only while the disk has its reserve. -1: the space is not known.
     void set_disk_free(std::int64_t bytes) {
         if (std::exchange(disk_free_, bytes) != bytes) {
-            begin_at_free_ = log_.begin_position();
+            length_at_free_ = log_.end() - log_.begin_position();
         }
     }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
@@ -107,7 +109,6 @@ class SnapshotKeeper {
     void poll_shelf();
     void tell(Instant now);
     [[nodiscard]] std::int64_t counted();
-    [[nodiscard]] std::int64_t begin_with_room() const;
     void tidy();
     [[nodiscard]] bool lacks(std::int64_t position) const;
     void fetch(Instant now, const raft::Order& order);
@@ -136,7 +137,7 @@ class SnapshotKeeper {
     std::int64_t newest_time_ns_ = 0;
     std::string failure_;
     std::int64_t disk_free_ = -1;
-    std::int64_t begin_at_free_ = 0;  // of the log, when disk_free_ was measured
+    std::int64_t length_at_free_ = 0;  // of the log, when disk_free_ was measured
     std::unique_ptr<SnapshotOutput> output_;
     std::unique_ptr<SnapshotEncoder> encoder_;
 
