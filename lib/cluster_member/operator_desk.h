@@ -11,6 +11,8 @@
 
 #include "client/requested.h"
 #include "cluster/operator_schema.h"
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/sequencer_desk.h"
 #include "fulmar/client.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
@@ -34,8 +36,24 @@ class OperatorHandler {
 
 class OperatorDesk {
   public:
-    explicit OperatorDesk(Client& client);
+    /// The parts of the member that commands need. All outlive the desk.
+    struct Parts {
+        const MemberOptions& options;
+        ConsensusLinks& links;
+        const Leadership& leadership;
+        const LogAppender& log;
+        const StateMachine& state;
+        SequencerDesk& sequencer;
+    };
 
+    explicit OperatorDesk(Client& client);
+    OperatorDesk(Client& client, const Parts& /*parts*/) : OperatorDesk(client) {}
+
+    int poll(Instant /*now*/, OperatorHandler& handler) { return poll(handler); }
+    /// No other member sends the desk a message yet.
+    [[nodiscard]] static bool on_message(const Direction& /*way*/, std::span<const std::byte> /*message*/) {
+        return false;
+    }
     int poll(OperatorHandler& handler);
     [[nodiscard]] bool is_open() const { return requests_ != nullptr && answers_ != nullptr; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
