@@ -75,7 +75,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       sequencer_(sessions_, appender_, state_.order()),
       ingress_(options_, client_, connects_, sessions_, appender_, sequencer_, state_.order()),
       membership_(options_, node_, appender_, opening.log().disk()),
-      desk_(client_),
+      desk_(client_, {options_, links_, leadership_, appender_, state_, sequencer_}),
       counters_(options_, client_),
       health_counters_(options_, client_) {
     if (options_.is_sequencer) {
@@ -159,7 +159,7 @@ int Member::do_chores() {
         }
     }
     membership_.watch(now_);
-    work += catchup_.poll(now_) + desk_.poll(*this);
+    work += catchup_.poll(now_) + desk_.poll(now_, *this);
     counters_.set({node_.role(), node_.term(), log_->written(), log_->durable(), node_.commit(),
         links_.counts().refused, ingress_.counts().refused, comparison_.differences().size()});
     counters_.set_progress(now_, node_, links_, state_.position());

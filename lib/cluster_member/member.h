@@ -156,7 +156,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     void on_consensus(const raft::Message& message) override;
     [[nodiscard]] bool on_comparison(const Direction& way, std::span<const std::byte> message) override {
         return former_.on_message(way, message) || comparison_.on_message(way, message) ||
-               health_.on_message(way, message);
+               health_.on_message(way, message) || desk_.on_message(way, message);
     }
     void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRequest>& request) override;
     void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupStop>& stop) override;
