@@ -170,6 +170,7 @@ void XmlReader::schema(pugi::xml_node node) {
 void XmlReader::types(pugi::xml_node node) {
     XmlAttributes attributes(*this, node);
     static_cast<void>(attributes.find("package"));  // where generators of other languages put the types
+    static_cast<void>(attributes.find("description"));
     attributes.finish();
     for_each_child(node, [this](pugi::xml_node child) {
         const std::string_view name = local_name(child.name());

@@ -104,8 +104,11 @@ Status XmlSource::check_text(std::string_view text, const std::string& name) {
 Status XmlSource::check_tree(const std::string& name) {
     int roots = 0;
     for (const pugi::xml_node child : document_.children()) {
-        if (child.type() == pugi::node_doctype) {
-            return refuse(name, line_of(child.offset_debug()), "a document type definition is not accepted");
+        // A bare <!DOCTYPE xml> defines nothing. Entities and default attributes would change the schema.
+        if (child.type() == pugi::node_doctype &&
+            std::string_view(child.value()).find_first_of("[\"'") != std::string_view::npos) {
+            return refuse(name, line_of(child.offset_debug()),
+                "a document type definition is not accepted; remove it, and write out its entities");
         }
         if (child.type() == pugi::node_element && ++roots > 1) {
             return refuse(name, line_of(child.offset_debug()), "not well-formed XML: a second root element");

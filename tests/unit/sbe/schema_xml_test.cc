@@ -175,6 +175,12 @@ TEST_CASE("errors: file, line, element and what is wrong with it") {
     CHECK(has(xml_error(schema_of("", "<message name='M' id='1'>words</message>")), "it holds text"));
 }
 
+TEST_CASE("published schemas: a bare DOCTYPE and a description of the types are read") {
+    CHECK(read("<!DOCTYPE xml>\n" + schema_of("")).package == "p");
+    CHECK(read("<messageSchema package='p'><types description='common'/></messageSchema>").package == "p");
+    CHECK(has(xml_error("<!DOCTYPE m SYSTEM 'm.dtd'><messageSchema/>"), "document type definition"));
+}
+
 TEST_CASE("hostile text: no DTD, no foreign characters, no bottomless nesting") {
     CHECK(has(xml_error("<!DOCTYPE m [<!ENTITY a 'b'>]><messageSchema/>"), "document type definition"));
     CHECK(has(xml_error("<messageSchema description='\xC0\x80'/>"), "not UTF-8"));
