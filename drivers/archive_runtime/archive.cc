@@ -116,7 +116,12 @@ Status RunningArchive::read_credentials() {
         return Done{};
     }
     FULMAR_TRY(text, read_secret_file(path, Readers::kOwnerAndGroup));
-    auto credentials = archive::Credentials::parse(text);
+    auto credentials = archive::Credentials::parse(
+        text, [path, tell = options_.server.on_error](const std::string& warning) {
+            if (tell) {
+                tell({ErrorCode::kGeneric, "warning: " + path + ": " + warning});
+            }
+        });
     if (!credentials) {
         return fail(ErrorCode::kGeneric, path + ": " + credentials.error().message);
     }

@@ -6,8 +6,12 @@
 #include <cstddef>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <system_error>
 #include <unistd.h>
+
+#include "base/text_encoding.h"
+#include "drivers/memory_map/user_path.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -35,22 +39,43 @@ Unexpected<Error> unreadable(const std::string& path) {
     return fail(ErrorCode::kGeneric, "cannot read " + path + ": " + std::generic_category().message(errno));
 }
 
-}  // namespace
+bool is_on_read_only_mount(const File& file) {
+    struct statvfs mount {};
+    return ::fstatvfs(file.fd(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
+}
 
-Result<std::string> read_secret_file(const std::string& path, Readers readers) {
-    const File file(path);
+/// Kubernetes hands a secret to a process through one of the process's groups. systemd uses an access list,
+/// which shows as the permission of root's group. The process cannot write to either file.
+bool is_handed_over(const File& file, const struct stat& facts) {
+    const bool is_our_group = facts.st_gid == ::getegid() || ::group_member(facts.st_gid) != 0;
+    const bool is_writable =
+        (facts.st_mode & S_IWGRP) != 0 || (facts.st_uid == ::geteuid() && (facts.st_mode & S_IWUSR) != 0);
+    return (is_our_group || facts.st_gid == 0) && (!is_writable || is_on_read_only_mount(file));
+}
+
+Status check_readers(const File& file, const std::string& path, Readers readers) {
     struct stat facts {};
     // Of the file that is open: whatever takes its name meanwhile is another.
     if (file.fd() < 0 || ::fstat(file.fd(), &facts) != 0) {
         return unreadable(path);
     }
+    const auto refuse = [&](const std::string& who, const std::string& change) {
+        return fail(ErrorCode::kGeneric,
+            path + ": " + who + " can read the secrets; " +
+                (is_on_read_only_mount(file)
+                        ? "mount the file with mode 0440 and this program's group (Kubernetes: defaultMode and fsGroup)"
+                        : "chmod " + change + " " + path));
+    };
     if ((facts.st_mode & S_IROTH) != 0) {
-        return fail(ErrorCode::kGeneric, path + ": everybody can read the secrets; chmod " +
-                                             (readers == Readers::kOwner ? "go-r " : "o-r ") + path);
+        return refuse("everybody", readers == Readers::kOwner ? "go-r" : "o-r");
     }
-    if (readers == Readers::kOwner && (facts.st_mode & S_IRGRP) != 0) {
-        return fail(ErrorCode::kGeneric, path + ": its group can read the secrets; chmod g-r " + path);
+    if (readers == Readers::kOwner && (facts.st_mode & S_IRGRP) != 0 && !is_handed_over(file, facts)) {
+        return refuse("its group", "g-r");
     }
+    return Done{};
+}
+
+Result<std::string> read_to_end(const File& file, const std::string& path) {
     std::string text;
     for (std::array<char, 4096> part;;) {
         const ssize_t got = ::read(file.fd(), part.data(), part.size());
@@ -66,6 +91,20 @@ Result<std::string> read_secret_file(const std::string& path, Readers readers) {
                 path + " has more than " + std::to_string(kLengthMax) + " bytes, which are not secrets");
         }
     }
+}
+
+}  // namespace
+
+Result<std::string> read_secret_file(const std::string& path, Readers readers) {
+    FULMAR_TRY(expanded, expand_home(path));
+    const File file(expanded);
+    FULMAR_TRY_VOID(check_readers(file, expanded, readers));
+    FULMAR_TRY(bytes, read_to_end(file, expanded));
+    auto text = base::marked_to_utf8(bytes);
+    if (!text) {
+        return fail(ErrorCode::kGeneric, expanded + " " + text.error().message);
+    }
+    return text;
 }
 
 }  // namespace fulmar::drivers

@@ -9,10 +9,12 @@
 
 namespace fulmar::drivers {
 
-/// Who else may be able to read it.
+/// Who else may be able to read it. kOwner also allows a file that was handed to this process: one that the
+/// process cannot write to, and whose group is the process's or root's.
 enum class Readers : std::uint8_t { kOwner, kOwnerAndGroup };
 
-/// The whole file; a pipe, such as a shell makes of a command, until its end.
+/// The whole file as UTF-8, without a byte-order mark; a pipe, such as a shell makes of a command, until its
+/// end.
 /// errors: kGeneric, one line: others can read it, and the command that mends it; it cannot be read; it is
 /// too long.
 [[nodiscard]] Result<std::string> read_secret_file(const std::string& path, Readers readers);

@@ -17,6 +17,13 @@ bool is_same(std::string_view known, std::span<const std::byte> shown) {
     return difference == 0;
 }
 
+/// Older clients send the mark of their file as a part of the principal.
+std::span<const std::byte> without_byte_order_mark(std::span<const std::byte> shown) {
+    constexpr std::string_view kMark = "\xEF\xBB\xBF";
+    const bool has_mark = shown.size() >= kMark.size() && is_same(kMark, shown.first(kMark.size()));
+    return shown.subspan(has_mark ? kMark.size() : 0);
+}
+
 std::vector<std::byte> bytes_of(std::string_view text) {
     std::vector<std::byte> bytes(text.size());
     std::memcpy(bytes.data(), text.data(), text.size());
@@ -25,15 +32,31 @@ std::vector<std::byte> bytes_of(std::string_view text) {
 
 }  // namespace
 
-Result<std::unique_ptr<Credentials>> Credentials::parse(std::string_view text) {
+Result<std::unique_ptr<Credentials>> Credentials::parse(std::string_view text, OnWarning on_warning) {
     FULMAR_TRY(lines, parse_credential_lines(text));
     auto made = std::make_unique<Credentials>();
     made->entries_ = std::move(lines);
+    made->on_warning_ = std::move(on_warning);
+    if (made->entries_.empty() && made->on_warning_) {
+        made->on_warning_("no line names a client, so nobody can log in; write a line of PRINCIPAL SECRET");
+    }
     return made;
+}
+
+void Credentials::explain_if_cut(
+    const CredentialLine& entry, std::string_view known, std::span<const std::byte> shown) {
+    const std::size_t hash = known.find('#');
+    if (hash != std::string_view::npos && is_same(known.substr(0, hash), shown) && on_warning_ &&
+        explained_.insert(entry.number).second) {
+        on_warning_(
+            "line " + std::to_string(entry.number) + ": refused a client of '" + entry.principal +
+            "' that sent the secret only up to its #, as older clients do; update the client, or choose a secret without #");
+    }
 }
 
 Authenticator::Decision Credentials::on_connect(
     std::int64_t session_id, std::span<const std::byte> credentials, Instant /*now*/) {
+    credentials = without_byte_order_mark(credentials);
     std::optional<std::size_t> found;
     for (std::size_t i = 0; i < entries_.size(); ++i) {
         if (is_same(entries_[i].shown, credentials)) {
@@ -41,6 +64,9 @@ Authenticator::Decision Credentials::on_connect(
         }
     }
     if (!found) {
+        for (const CredentialLine& entry : entries_) {
+            explain_if_cut(entry, entry.shown, credentials);
+        }
         return {Decision::Kind::kReject, {}};
     }
     const CredentialLine& entry = entries_[*found];
@@ -59,8 +85,12 @@ Authenticator::Decision Credentials::on_challenge_response(
     }
     const CredentialLine& entry = entries_[found->second];
     challenged_.erase(found);
-    return is_same(entry.answered, credentials) ? Decision{Decision::Kind::kAccept, bytes_of(entry.principal)}
-                                                : Decision{Decision::Kind::kReject, {}};
+    credentials = without_byte_order_mark(credentials);
+    if (is_same(entry.answered, credentials)) {
+        return {Decision::Kind::kAccept, bytes_of(entry.principal)};
+    }
+    explain_if_cut(entry, entry.answered, credentials);
+    return {Decision::Kind::kReject, {}};
 }
 
 }  // namespace fulmar::archive

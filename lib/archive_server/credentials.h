@@ -1,6 +1,5 @@
-/// An Authenticator over a list of principals and their secrets, as text: one to a line, words apart by
-/// blanks,
-/// `#` begins a comment.
+/// An Authenticator over a list of principals and their secrets, as text: one to a line, with blanks
+/// between the words. A `#` begins a comment only at the start of a line or after a blank.
 ///
 ///     PRINCIPAL SECRET             accepts a client that shows PRINCIPAL:SECRET
 ///     PRINCIPAL SECRET RESPONSE    challenges it, and accepts it when it answers PRINCIPAL:RESPONSE
@@ -11,10 +10,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "archive/auth.h"
@@ -28,8 +29,14 @@ using config::parse_credential_lines;
 
 class Credentials final : public Authenticator {
   public:
+    /// Hears of a list that lets nobody in, and once for each line of a client that cut its secret at a `#`.
+    /// The client itself is not told, as that would confirm the beginning of a secret to somebody who
+    /// guesses.
+    using OnWarning = std::function<void(const std::string&)>;
+
     /// errors: kGeneric, naming the line.
-    [[nodiscard]] static Result<std::unique_ptr<Credentials>> parse(std::string_view text);
+    [[nodiscard]] static Result<std::unique_ptr<Credentials>> parse(
+        std::string_view text, OnWarning on_warning = {});
 
     [[nodiscard]] Decision on_connect(
         std::int64_t session_id, std::span<const std::byte> credentials, Instant now) override;
@@ -42,7 +49,12 @@ class Credentials final : public Authenticator {
     [[nodiscard]] std::size_t challenged_count() const { return challenged_.size(); }
 
   private:
+    void explain_if_cut(
+        const CredentialLine& entry, std::string_view known, std::span<const std::byte> shown);
+
     std::vector<CredentialLine> entries_;
+    OnWarning on_warning_;
+    std::unordered_set<std::size_t> explained_;                 // numbers of lines
     std::unordered_map<std::int64_t, std::size_t> challenged_;  // sessions, by their entries
 };
 

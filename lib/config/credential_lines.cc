@@ -7,12 +7,11 @@ namespace fulmar::config {
 namespace {
 
 constexpr std::size_t kLineMax = 4096;
-constexpr std::string_view kBlanks = " \t\r";
+constexpr std::string_view kBlanks = " \t";
 
 std::vector<std::string> words_of(std::string_view line) {
     std::vector<std::string> words;
-    line = line.substr(0, line.find('#'));
-    for (std::size_t at = line.find_first_not_of(kBlanks); at != std::string_view::npos;
+    for (std::size_t at = line.find_first_not_of(kBlanks); at != std::string_view::npos && line[at] != '#';
          at = line.find_first_not_of(kBlanks, at)) {
         const std::size_t end = std::min(line.find_first_of(kBlanks, at), line.size());
         words.emplace_back(line.substr(at, end - at));
@@ -27,9 +26,9 @@ Result<std::vector<CredentialLine>> parse_credential_lines(std::string_view text
     std::vector<CredentialLine> lines;
     std::size_t number = 0;
     while (!text.empty()) {
-        const std::size_t end = std::min(text.find('\n'), text.size());
+        const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
         const std::string_view line = text.substr(0, end);
-        text.remove_prefix(std::min(end + 1, text.size()));
+        text.remove_prefix(std::min(end + (text.substr(end).starts_with("\r\n") ? 2 : 1), text.size()));
         ++number;
         const std::vector<std::string> words = words_of(line);
         if (words.empty()) {
@@ -40,12 +39,17 @@ Result<std::vector<CredentialLine>> parse_credential_lines(std::string_view text
             return fail(ErrorCode::kGeneric, where + "more than " + std::to_string(kLineMax) + " characters");
         }
         if (words.size() < 2 || words.size() > 3) {
-            return fail(ErrorCode::kGeneric, where + "write PRINCIPAL SECRET or PRINCIPAL SECRET RESPONSE");
+            const bool has_comment = words.size() == 1 && line.find('#') != std::string_view::npos;
+            return fail(ErrorCode::kGeneric,
+                where + "write PRINCIPAL SECRET or PRINCIPAL SECRET RESPONSE" +
+                    (has_comment ? "; a # after a blank begins a comment, so a secret cannot begin with one"
+                                 : ""));
         }
         if (words[0].find(':') != std::string::npos) {
             return fail(ErrorCode::kGeneric, where + "a principal may not have a colon");
         }
-        CredentialLine entry{.principal = words[0], .shown = words[0] + ":" + words[1], .answered = ""};
+        CredentialLine entry{
+            .principal = words[0], .shown = words[0] + ":" + words[1], .answered = "", .number = number};
         if (words.size() == 3) {
             entry.answered = words[0] + ":" + words[2];
         }

@@ -1,8 +1,9 @@
 /// Files that say who may log in, and who does: `PRINCIPAL SECRET` or `PRINCIPAL SECRET RESPONSE` to a line,
-/// words apart by blanks, `#` begins a comment.
+/// with blanks between the words. A `#` begins a comment only at the start of a line or after a blank.
 /// threads: pure functions.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,7 +16,8 @@ namespace fulmar::config {
 struct CredentialLine {
     std::string principal;
     std::string shown;
-    std::string answered;  ///< empty: it is not challenged
+    std::string answered;    ///< empty: it is not challenged
+    std::size_t number = 0;  ///< of the line in its file, from 1
 };
 /// errors: kGeneric, naming the line.
 [[nodiscard]] Result<std::vector<CredentialLine>> parse_credential_lines(std::string_view text);

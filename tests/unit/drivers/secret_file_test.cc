@@ -82,3 +82,23 @@ TEST_CASE("secret file: a pipe is read to its end") {
     REQUIRE(read);
     CHECK(*read == "alice secret\n");
 }
+
+TEST_CASE("secret file: one that was handed to this process's group is read") {
+    const Place place;
+    place.write("key", 0440);
+    CHECK(place.refusal(Readers::kOwner).empty());
+    // Only root can give a file to a group that is not its own.
+    if (::chown(place.path.c_str(), ::geteuid(), 54'321) == 0) {
+        CHECK(place.refusal(Readers::kOwner).find("its group can read") != std::string::npos);
+    }
+}
+
+TEST_CASE("secret file: a byte-order mark is no part of the secret") {
+    const Place place;
+    for (const std::string& text : {std::string("\xEF\xBB\xBFkey"), std::string("\xFF\xFEk\0e\0y\0", 8)}) {
+        place.write(text, 0600);
+        const auto read = read_secret_file(place.path, Readers::kOwner);
+        REQUIRE(read);
+        CHECK(*read == "key");
+    }
+}
