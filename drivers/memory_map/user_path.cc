@@ -42,7 +42,7 @@ Result<std::string> expand_home(std::string_view path) {
     return literal;
 }
 
-std::string UserPath::doubt(std::string_view text) const {
+std::string UserPath::doubt(std::string_view text, bool /*is_aerons*/) const {
     if (const auto path = expand_home(text); path && path->starts_with('~')) {
         return "this is ./" + *path + " in the working directory, not a home directory; write the whole path";
     }

@@ -21,7 +21,7 @@ struct UserPath {
     [[nodiscard]] Result<std::string> parse(std::string_view text) const { return expand_home(text); }
     [[nodiscard]] std::string show(const std::string& value) const { return value; }
     [[nodiscard]] std::string limits() const { return {}; }
-    [[nodiscard]] std::string doubt(std::string_view text) const;
+    [[nodiscard]] std::string doubt(std::string_view text, bool is_aerons) const;
 };
 
 }  // namespace fulmar::drivers

@@ -2,7 +2,9 @@
 /// a SettingTable has one form; a program adds its own where none of these fits.
 ///
 /// A form has `parse` (errors: kGeneric, what the value must be, without the key), `show`, whose text parses
-/// back to the same value, and `limits`, which is empty where nothing limits a value.
+/// back to the same value, and `limits`, which is empty where nothing limits a value. It may have `doubt`,
+/// which says why a valid text is probably a mistake, or returns an empty text. Its second argument is true
+/// if the value came under one of Aeron's names.
 /// threads: values and pure functions.
 #pragma once
 
@@ -74,6 +76,8 @@ struct Time {
     [[nodiscard]] Result<Duration> parse(std::string_view text) const;
     [[nodiscard]] std::string show(Duration value) const;
     [[nodiscard]] std::string limits() const;
+    /// Doubts a number without a unit, except under Aeron's names, where nanoseconds are the custom.
+    [[nodiscard]] std::string doubt(std::string_view text, bool is_aerons) const;
 };
 
 /// The longest time that a setting takes: what 63 bits of nanoseconds hold.
@@ -118,6 +122,15 @@ struct Words {
     [[nodiscard]] std::string limits() const { return {}; }
 };
 
+template <class Form>
+[[nodiscard]] std::string doubt_of(const Form& form, std::string_view text, bool is_aerons) {
+    if constexpr (requires { form.doubt(text, is_aerons); }) {
+        return form.doubt(text, is_aerons);
+    } else {
+        return {};
+    }
+}
+
 /// A value that need not be there; `absent` says what then holds, and as a value takes it away again.
 template <class Form>
 struct Maybe {
@@ -137,6 +150,9 @@ struct Maybe {
         return value ? form.show(*value) : std::string(absent);
     }
     [[nodiscard]] std::string limits() const { return form.limits(); }
+    [[nodiscard]] std::string doubt(std::string_view text, bool is_aerons) const {
+        return doubt_of(form, text, is_aerons);
+    }
 };
 
 /// backoff, yield, spin, noop or sleep, or the class names that Aeron's Java driver takes.

@@ -43,6 +43,8 @@ struct SettingRow {
     /// Parses, checks and stores; lists append. errors: kGeneric, what the value must be, without the key.
     std::function<Status(std::string_view)> set;
     std::function<std::string()> show;
+    /// Says why a valid value is probably a mistake, as a form's `doubt` does. May be null.
+    std::function<std::string(std::string_view, bool)> doubt;
     std::function<void()> clear;  ///< of lists
     /// A value under Aeron's name that we cannot follow is unused, not an error: its own driver takes more.
     bool is_lenient = false;
@@ -77,6 +79,7 @@ class SettingTable {
             return Done{};
         };
         row.show = [form, &where] { return form.show(where); };
+        row.doubt = [form](std::string_view text, bool is_aerons) { return doubt_of(form, text, is_aerons); };
         row.default_text = row.show();
         return row;
     }

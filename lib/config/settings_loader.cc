@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/text_encoding.h"
 #include "config/property_lines.h"
 #include "config/text.h"
-#include "config/toml_keys.h"
 
 namespace fulmar::config {
 namespace {
@@ -54,6 +54,12 @@ std::string shown(const SettingRow& row, std::string_view value) {
            quoted(value.substr(equals + 1));
 }
 
+/// Takes `file NAME:LINE` of two values.
+bool are_in_one_file(const SettingOrigin& one, const SettingOrigin& other) {
+    return one.layer == SettingLayer::kFile && other.layer == SettingLayer::kFile &&
+           one.where.substr(0, one.where.rfind(':')) == other.where.substr(0, other.where.rfind(':'));
+}
+
 std::string nearest_of(std::string_view name, const std::vector<std::string>& known) {
     return suggestion(name, std::vector<std::string_view>(known.begin(), known.end()));
 }
@@ -62,7 +68,8 @@ std::string nearest_of(std::string_view name, const std::vector<std::string>& kn
 
 std::string variable_name(std::string_view prefix, std::string_view name) {
     std::string variable = std::string(prefix) + to_upper(name);
-    std::replace(variable.begin(), variable.end(), '-', '_');
+    std::replace_if(
+        variable.begin(), variable.end(), [](char c) { return c == '-' || c == '.'; }, '_');
     return variable;
 }
 
@@ -141,9 +148,28 @@ Status SettingsLoader::apply_toml(std::string_view text, std::string_view file, 
     FULMAR_TRY(keys, read_toml_keys(*decoded, file, section));
     for (const TomlKey& key : keys) {
         const std::string where = "file " + std::string(file) + ":" + std::to_string(key.line);
-        FULMAR_TRY_VOID(apply_name(key.name, key.value, SettingLayer::kFile, where));
+        if (key.kind == TomlKey::Kind::kValue) {
+            FULMAR_TRY_VOID(apply_name(key.name, key.value, SettingLayer::kFile, where));
+        } else {
+            note_empty(key, where);
+        }
     }
     return Done{};
+}
+
+void SettingsLoader::note_empty(const TomlKey& key, const std::string& where) {
+    const SettingRow* row = table_.find(key.name);
+    const bool is_table = std::any_of(table_.rows().begin(), table_.rows().end(),
+        [&key](const SettingRow& each) { return each.names.name.starts_with(key.name + "."); });
+    if (is_table) {
+        empty_tables_.emplace(key.name, where);
+    } else if (row == nullptr && !is_aeron_name(key.name + ".")) {
+        warnings_.push_back(
+            where + ": " + quoted(key.name) + " is not a setting" + nearest_of(key.name, own_names(false)));
+    } else if (row != nullptr && key.kind == TomlKey::Kind::kEmptyList && !row->show().empty()) {
+        unused_.push_back(
+            key.name + "=[] (" + where + "): an empty list leaves the default, " + quoted(row->show()));
+    }
 }
 
 Status SettingsLoader::apply_properties(std::string_view text, std::string_view file) {
@@ -164,17 +190,41 @@ Status SettingsLoader::apply_properties(std::string_view text, std::string_view 
         // A properties file is shared by everything that runs in its launcher; only Aeron's names are ours.
         if (is_aeron_name(lines.name())) {
             FULMAR_TRY_VOID(apply_name(lines.name(), lines.value(), SettingLayer::kFile, where));
+            if (table_.find_property(lines.name()) != nullptr &&
+                lines.value().find(" #") != std::string::npos) {
+                warnings_.push_back(where + ": the # is part of the value " + quoted(lines.value()) +
+                                    "; in a properties file, put a comment on a line of its own");
+            }
+        } else if (table_.find(lines.name()) != nullptr) {
+            warnings_.push_back(where + ": " + quoted(lines.name()) +
+                                " is ignored, because a properties file sets only aeron.* names; give a TOML "
+                                "file with --config");
         }
     }
 }
 
 const SettingRow* SettingsLoader::find_own_variable(std::string_view name) const {
+    std::string wanted(name);
+    std::replace(wanted.begin(), wanted.end(), '.', '_');
     const auto& rows = table_.rows();
     const auto found = std::find_if(rows.begin(), rows.end(), [&](const SettingRow& row) {
-        return variable_name(scope_.env_prefix, row.names.name) == name ||
-               (!row.names.alias.empty() && variable_name(scope_.env_prefix, row.names.alias) == name);
+        return variable_name(scope_.env_prefix, row.names.name) == wanted ||
+               (!row.names.alias.empty() && variable_name(scope_.env_prefix, row.names.alias) == wanted);
     });
     return found == rows.end() ? nullptr : &*found;
+}
+
+bool SettingsLoader::give_map_variable(
+    std::string_view name, std::string_view value, const std::string& where) {
+    const std::size_t last = name.find_last_of("_.");
+    const SettingRow* map =
+        last == std::string_view::npos ? nullptr : find_own_variable(name.substr(0, last));
+    if (map == nullptr || map->kind != SettingRow::Kind::kMap || !parse_int32(name.substr(last + 1))) {
+        return false;
+    }
+    give(*map, std::string(name.substr(last + 1)) + "=" + std::string(value), SettingLayer::kEnvironment,
+        where, false);
+    return true;
 }
 
 Status SettingsLoader::apply_variable(std::string_view name, std::string_view value) {
@@ -190,7 +240,7 @@ Status SettingsLoader::apply_variable(std::string_view name, std::string_view va
     }
     const bool is_anothers = std::any_of(kOtherPrefixes.begin(), kOtherPrefixes.end(),
         [&](std::string_view prefix) { return prefix != scope_.env_prefix && name.starts_with(prefix); });
-    if (is_anothers || !name.starts_with(scope_.env_prefix)) {
+    if (is_anothers || !name.starts_with(scope_.env_prefix) || give_map_variable(name, value, where)) {
         return Done{};
     }
     if (!scope_.environment_is_strict) {
@@ -231,28 +281,50 @@ Status SettingsLoader::finish() {
     std::stable_sort(
         given_.begin(), given_.end(), [](const Given& a, const Given& b) { return a.strength < b.strength; });
     for (const SettingRow& row : table_.rows()) {
-        int strength = -1;
+        const Given* before = nullptr;
         for (const Given& given : given_) {
-            if (given.row != &row) {
-                continue;
+            if (given.row == &row) {
+                FULMAR_TRY_VOID(store(given, std::exchange(before, &given)));
             }
-            if (row.takes_many() && given.strength != strength) {
-                row.clear();
-                strength = given.strength;
-            }
-            const Status status = row.set(given.value);
-            if (status) {
-                continue;
-            }
-            if (!row.is_lenient || !given.is_aerons) {
-                return refuse(
-                    given.origin.where + ": " + shown(row, given.value) + ": " + status.error().message);
-            }
-            unused_.push_back(
-                shown(row, given.value) + " (" + given.origin.where + "): " + status.error().message);
         }
     }
     return Done{};
+}
+
+/// `before` is the value that the same row got last, or null.
+Status SettingsLoader::store(const Given& given, const Given* before) {
+    const SettingRow& row = *given.row;
+    if (row.takes_many() && (before == nullptr || before->strength != given.strength)) {
+        row.clear();
+    }
+    const std::string place = given.origin.where + ": " + shown(row, given.value) + ": ";
+    if (const Status status = row.set(given.value); !status) {
+        if (!row.is_lenient || !given.is_aerons) {
+            return refuse(place + status.error().message);
+        }
+        unused_.push_back(
+            shown(row, given.value) + " (" + given.origin.where + "): " + status.error().message);
+        return Done{};
+    }
+    if (const std::string why = row.doubt ? row.doubt(given.value, given.is_aerons) : ""; !why.empty()) {
+        warnings_.push_back(place + why);
+    }
+    if (!row.takes_many() && before != nullptr && before->value != given.value &&
+        are_in_one_file(before->origin, given.origin)) {
+        warnings_.push_back(
+            place + "this replaces " + quoted(before->value) + " of the same file; keep only one");
+    }
+    return Done{};
+}
+
+std::string SettingsLoader::origin_of_table(std::string_view name) const {
+    if (const auto empty = empty_tables_.find(name); empty != empty_tables_.end()) {
+        return empty->second;
+    }
+    const std::string prefix = std::string(name) + ".";
+    const auto key = std::find_if(given_.begin(), given_.end(),
+        [&prefix](const Given& given) { return given.row->names.name.starts_with(prefix); });
+    return key == given_.end() ? "" : key->origin.where;
 }
 
 const SettingOrigin& SettingsLoader::origin(std::string_view name) const {

@@ -3,16 +3,19 @@
 /// where a stronger source would have replaced it.
 ///
 /// Our own names are strict: an unknown one is an error with the nearest known name. Names of Aeron's that
-/// the program does not use are kept in unused(), to be told once.
+/// the program does not use are kept in unused(), to be told once. A value that works but is probably a
+/// mistake is taken, and gets a line in warnings().
 /// threads: one owner.  Reads no file and no process environment; callers hand the text in.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "config/setting_table.h"
+#include "config/toml_keys.h"
 #include "fulmar/result.h"
 
 namespace fulmar::config {
@@ -63,10 +66,14 @@ class SettingsLoader {
     [[nodiscard]] const SettingTable& table() const { return table_; }
     /// Names that this program does not use, each with its source; in the order met, once each.
     [[nodiscard]] const std::vector<std::string>& unused() const { return unused_; }
+    /// One line for each doubtful value: where it is, what it does, and what to write instead.
+    [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
     /// Properties of files and of -D that are another program's, as `name=value`.
     [[nodiscard]] const std::vector<std::string>& others() const { return others_; }
     /// Of the value in force. Any time.
     [[nodiscard]] const SettingOrigin& origin(std::string_view name) const;
+    /// Where a TOML table such as `[sequencer]`, or one of its keys, was first given. Empty: nowhere.
+    [[nodiscard]] std::string origin_of_table(std::string_view name) const;
     /// `key = value  (origin)`, one line per setting in the table's order.
     [[nodiscard]] std::vector<std::string> print_config() const;
 
@@ -85,6 +92,10 @@ class SettingsLoader {
         std::string_view name, std::string_view value, SettingLayer layer, const std::string& where);
     Status apply_variable(std::string_view name, std::string_view value);
     [[nodiscard]] const SettingRow* find_own_variable(std::string_view name) const;
+    /// Takes `PREFIX_MEMBERS_0=value` as the entry 0 of the map `members`. False: the name is no such entry.
+    bool give_map_variable(std::string_view name, std::string_view value, const std::string& where);
+    void note_empty(const TomlKey& key, const std::string& where);
+    Status store(const Given& given, const Given* before);
     Status note_unused(std::string_view name, std::string_view value, const std::string& source);
     /// All names and aliases, as files or the environment write them.
     [[nodiscard]] std::vector<std::string> own_names(bool as_variables) const;
@@ -94,9 +105,12 @@ class SettingsLoader {
     std::vector<Given> given_;
     std::vector<std::string> unused_;
     std::vector<std::string> others_;
+    std::vector<std::string> warnings_;
+    std::map<std::string, std::string, std::less<>> empty_tables_;  // where each one is
 };
 
-/// `FULMAR_` and `mtu-length` as the environment writes them together: FULMAR_MTU_LENGTH.
+/// `FULMAR_` and `mtu-length` as the environment writes them together: FULMAR_MTU_LENGTH. A dot
+/// becomes `_` too.
 [[nodiscard]] std::string variable_name(std::string_view prefix, std::string_view name);
 
 }  // namespace fulmar::config

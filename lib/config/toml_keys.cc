@@ -22,12 +22,18 @@ Status flatten(
     const toml::node& node, const std::string& name, std::string_view file, std::vector<TomlKey>& out) {
     const auto line = node.source().begin.line;
     if (const auto* table = node.as_table()) {
+        if (table->empty() && !name.empty()) {
+            out.push_back({name, "", line, TomlKey::Kind::kEmptyTable});
+        }
         for (const auto& [key, value] : *table) {
             const std::string joined =
                 name.empty() ? std::string(key.str()) : name + "." + std::string(key.str());
             FULMAR_TRY_VOID(flatten(value, joined, file, out));
         }
     } else if (const auto* array = node.as_array()) {
+        if (array->empty()) {
+            out.push_back({name, "", line, TomlKey::Kind::kEmptyList});
+        }
         for (const auto& value : *array) {
             if (value.is_table() || value.is_array()) {
                 return refuse(file, line, name + " must be a list of plain values");

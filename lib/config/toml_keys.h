@@ -13,9 +13,12 @@
 namespace fulmar::config {
 
 struct TomlKey {
+    enum class Kind : std::uint8_t { kValue, kEmptyTable, kEmptyList };
+
     std::string name;
     std::string value;
     std::uint32_t line = 0;
+    Kind kind = Kind::kValue;
 };
 
 /// Keys in the order of their lines. section: read only this top-level table, its name left out.

@@ -308,3 +308,50 @@ TEST_CASE("config: the printed configuration names each value and its origin") {
     CHECK(has("port = udp  (default)"));
     CHECK(has("group-tag = none  (default)"));
 }
+
+TEST_CASE(
+    "settings: a time without a unit is taken as nanoseconds, with a warning unless the name is Aeron's") {
+    const auto warnings_of = [](const char* define) {
+        Duration linger;
+        SettingTable table;
+        table.add({"linger", "aeron.linger"}, linger, Time{{}, seconds(1)}, "A time.");
+        SettingsLoader loader(table);
+        REQUIRE(loader.apply_define(define));
+        REQUIRE(loader.finish());
+        CHECK(linger == microseconds(5));
+        return loader.warnings();
+    };
+    CHECK(
+        warnings_of("linger=5000") ==
+        std::vector<std::string>{
+            "-Dlinger: linger='5000': a number without a unit counts nanoseconds; write it with ns, us, ms or s"});
+    CHECK(warnings_of("linger=5us").empty());
+    CHECK(warnings_of("aeron.linger=5000").empty());
+    const auto too_short = Time{milliseconds(1), seconds(1)}.parse("500");
+    CHECK(too_short.error().message.find("counts nanoseconds") != std::string::npos);
+}
+
+TEST_CASE("settings: a line of a file that does not do what it seems to gets a warning") {
+    const auto warning_of = [](const char* text, bool is_toml) {
+        Loading loading;
+        SettingsLoader& loader = loading.loader;
+        REQUIRE((is_toml ? loader.apply_toml(text, "f") : loader.apply_properties(text, "f")));
+        REQUIRE(loader.finish());
+        return loader.warnings().empty() ? "" : loader.warnings().front();
+    };
+    CHECK(warning_of("[membres]", true) == "file f:1: 'membres' is not a setting, did you mean 'members'?");
+    CHECK(warning_of("dir = ['/a', '/b']", true).starts_with("file f:1: dir='/b': this replaces '/a'"));
+    CHECK(warning_of("mtu-length = 8k", false).starts_with("file f:1: 'mtu-length' is ignored"));
+    CHECK(warning_of("aeron.dir=/a # mine", false).starts_with("file f:1: the # is part of the value"));
+    CHECK(warning_of("port = ['a', 'b']\n[members]\n[aeron]", true).empty());
+    CHECK(warning_of("aeron.dir=/a#b\nlog4j.level=info", false).empty());
+}
+
+TEST_CASE("settings: an empty list leaves the default, and says so") {
+    Loading loading;
+    REQUIRE(loading.loader.apply_toml("port = []", "f"));
+    REQUIRE(loading.loader.finish());
+    CHECK(loading.options.ports == std::vector<std::string>{"udp"});
+    CHECK(loading.loader.unused() ==
+          std::vector<std::string>{"port=[] (file f:1): an empty list leaves the default, 'udp'"});
+}

@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/printable.h"
 #include "config/duration.h"
 #include "config/protocol_limits.h"
 #include "config/size.h"
@@ -122,4 +123,12 @@ TEST_CASE("config: the limits are those of the wire") {
     CHECK(config::kMtuMin == wire::kMtuMin);
     CHECK(config::kMtuMax == wire::kMtuMax);
     CHECK(config::kFrameAlignment == wire::kFrameAlignment);
+}
+
+TEST_CASE("printable: control characters are escaped, and other text stays") {
+    CHECK(base::printable("a\x1b[2J\r\n\x7f\tb") == "a\\x1b[2J\\x0d\\x0a\\x7f\tb");
+    CHECK(base::printable(std::string("a\0b", 3)) == "a\\x00b");
+    CHECK(base::printable("\xC2\x9BH") == "\\u009bH");
+    CHECK(base::printable("\xC2\xA3 Z\xC3\xBCrich \xE2\x82\xAC\xC2") ==
+          "\xC2\xA3 Z\xC3\xBCrich \xE2\x82\xAC\xC2");
 }
