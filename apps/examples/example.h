@@ -35,7 +35,7 @@ struct StreamFlags {
 
 /// Prints why and answers 1: the exit status of an example that cannot go on.
 inline int failed(const Error& error) {
-    std::fprintf(stderr, "%s: %s\n", std::string(to_string(error.code)).c_str(), error.message.c_str());
+    std::fprintf(stderr, "%s\n", error.message.c_str());
     return 1;
 }
 

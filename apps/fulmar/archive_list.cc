@@ -6,6 +6,7 @@
 #include "apps/fulmar/archive_session.h"
 #include "apps/fulmar/archive_text.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "base/printable.h"
 
 namespace fulmar::cli {
 
@@ -62,7 +63,7 @@ Status show(ArchiveSession& session, const ListOptions& options, const Recording
     } else {
         print_row(recording, end);
         if (!descriptor.damage.empty()) {
-            fmt::print("{:>8} {}\n", "", descriptor.damage);
+            fmt::print("{:>8} {}\n", "", base::printable(descriptor.damage));
         }
     }
     return Done{};

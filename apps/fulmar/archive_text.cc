@@ -5,6 +5,7 @@
 
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/command.h"
+#include "base/printable.h"
 
 namespace fulmar::cli {
 
@@ -30,7 +31,8 @@ std::string stop_text(const Recording& recording) {
 
 void print_row(const Recording& recording, std::int64_t end) {
     fmt::print("{:>8} {:>14} {:>14} {:>11} {:>8}  {}  {}\n", recording.id, recording.start_position, end,
-        recording.session_id, recording.stream_id, stop_text(recording), recording.original_channel);
+        recording.session_id, recording.stream_id, stop_text(recording),
+        base::printable(recording.original_channel));
 }
 
 void print_heading() {

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/printable.h"
 #include "fulmar/client.h"
 
 namespace fulmar::cli {
@@ -56,7 +57,7 @@ void add_common(CLI::App& verb, Common& common) {
 }
 
 int report(std::string_view verb, const Error& error, int status) {
-    fmt::print(stderr, "fulmar {}: {}\n", verb, error.message);
+    fmt::print(stderr, "fulmar {}: {}\n", verb, base::printable(error.message));
     return status;
 }
 

@@ -1,16 +1,28 @@
 // fulmar errors: what went wrong in a driver, each distinct error once, with its count.
+#include <algorithm>
 #include <fmt/core.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
+#include "base/printable.h"
 #include "cluster/error_file.h"
 #include "layout/error_log.h"
 
 namespace fulmar::cli {
 
 namespace {
+
+/// Indents every line, so that a stock driver's stack trace stays readable and a client's text cannot pass
+/// for another record.
+void print_indented(std::string_view text) {
+    do {
+        const std::size_t end = std::min(text.find('\n'), text.size());
+        fmt::print("  {}\n", base::printable(text.substr(0, end)));
+        text.remove_prefix(std::min(end + 1, text.size()));
+    } while (!text.empty());
+}
 
 /// Adds to `count`. False: the log is damaged behind what is shown.
 bool list_log(const Common& common, std::span<const std::byte> log, int& count) {
@@ -24,8 +36,9 @@ bool list_log(const Common& common, std::span<const std::byte> log, int& count) 
                 {"error", record.text}};
             print_json(line);
         } else {
-            fmt::print("{} times, first {}, last {}\n  {}\n", record.observation_count,
-                time_text(record.first_observation_ms), time_text(record.last_observation_ms), record.text);
+            fmt::print("{} times, first {}, last {}\n", record.observation_count,
+                time_text(record.first_observation_ms), time_text(record.last_observation_ms));
+            print_indented(record.text);
         }
     }
     return !cursor.corrupt();

@@ -7,6 +7,7 @@
 
 #include "apps/watch/history_cursor.h"
 #include "apps/watch/history_record.h"
+#include "base/printable.h"
 
 namespace fulmar::cli {
 
@@ -22,7 +23,7 @@ void show(const Common& common, const watch::HistoryRecord& record) {
     }
     constexpr std::int64_t kMillisecond = 1'000'000;
     fmt::print("{} {} {}{}\n", time_text(record.epoch_ns / kMillisecond), record.is_event ? "<" : ">",
-        record.what, watch::fields_text(record));
+        record.what, base::printable(watch::fields_text(record)));
 }
 
 void show_new(const Common& common, watch::HistoryCursor& cursor) {

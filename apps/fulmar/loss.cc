@@ -5,6 +5,7 @@
 
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
+#include "base/printable.h"
 #include "layout/loss_report.h"
 
 namespace fulmar::cli {
@@ -29,9 +30,9 @@ int list_losses(const Common& common) {
             print_json(line);
         } else {
             fmt::print("session {} stream {} from {}: {} B in {} losses, first {}, last {}\n  {}\n",
-                record.session_id, record.stream_id, record.source, record.total_bytes_lost,
+                record.session_id, record.stream_id, base::printable(record.source), record.total_bytes_lost,
                 record.observation_count, time_text(record.first_observation_ms),
-                time_text(record.last_observation_ms), record.channel);
+                time_text(record.last_observation_ms), base::printable(record.channel));
         }
     }
     if (!common.json) {

@@ -6,6 +6,7 @@
 
 #include "apps/fulmar/command.h"
 #include "config/text.h"
+#include "drivers/memory_map/user_path.h"
 
 namespace fulmar::cli {
 
@@ -47,6 +48,24 @@ std::string did_you_mean(const CLI::App& app) {
     return config::suggestion(word.substr(0, word.find('=')), views);
 }
 
+bool names_path(const CLI::Option& option) {
+    const std::string name = config::to_lower(option.get_name());
+    return name.ends_with("dir") || name.ends_with("file") || name == "--copy" || name == "--schema";
+}
+
+/// A shell leaves the `~` of `--dir=~/x` as it is.
+void expand_home_in_paths(CLI::App& verb) {
+    for (CLI::Option* option : verb.get_options([](CLI::Option* each) { return names_path(*each); })) {
+        option->transform([](const std::string& path) {
+            const auto expanded = drivers::expand_home(path);
+            return expanded ? *expanded : path;
+        });
+    }
+    for (CLI::App* inner : verb.get_subcommands([](CLI::App*) { return true; })) {
+        expand_home_in_paths(*inner);
+    }
+}
+
 int usage(const CLI::App& app, const CLI::ParseError& error) {
     const std::string command = level_of(app).command;
     const std::vector<std::string> unknown = app.remaining(true);
@@ -77,6 +96,7 @@ int main(int argc, char** argv) {
         {"pub", add_pub(app)}, {"sub", add_sub(app)}, {"ping", add_ping(app)}, {"pong", add_pong(app)},
         {"sbe", add_sbe(app)}, {"archive", add_archive(app)}, {"cluster", add_cluster(app)},
         {"sequencer", add_sequencer(app)}};
+    expand_home_in_paths(app);
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {

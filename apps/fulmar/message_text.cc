@@ -6,20 +6,12 @@
 #include <string_view>
 
 #include "apps/fulmar/command.h"
+#include "base/printable.h"
 
 namespace fulmar::cli {
 
 std::string printable(std::span<const std::byte> bytes) {
-    std::string out;
-    for (const std::byte each : bytes) {
-        const auto byte = std::to_integer<unsigned char>(each);
-        if ((byte >= 0x20 && byte != 0x7F) || byte == '\t') {
-            out += static_cast<char>(byte);
-        } else {
-            out += fmt::format("\\x{:02x}", byte);
-        }
-    }
-    return out;
+    return base::printable({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 void print_message(bool json, std::span<const std::byte> message, const Header& header) {

@@ -7,6 +7,7 @@
 
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
+#include "base/printable.h"
 #include "metrics/families.h"
 #include "metrics/units.h"
 
@@ -52,7 +53,7 @@ void print_once(const StatOptions& options, const watch::DriverView& driver) {
                 {"owner_id", counter.owner_id}, {"label", counter.label}};
             print_json(line);
         } else {
-            fmt::print("{:>5} {:>22}  {}{}\n", counter.id, counter.value, counter.label,
+            fmt::print("{:>5} {:>22}  {}{}\n", counter.id, counter.value, base::printable(counter.label),
                 counter.value > 0 ? unit_note(counter) : "");
         }
     });

@@ -9,6 +9,7 @@
 
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
+#include "base/printable.h"
 #include "layout/stream_counters.h"
 
 namespace fulmar::cli {
@@ -46,8 +47,8 @@ int run_streams(const Common& common) {
             line.update(positions);
             print_json(line);
         } else {
-            fmt::print("{:>3} stream {} session {}  {}\n    {}\n", direction, stream, session, channel,
-                positions.dump());
+            fmt::print("{:>3} stream {} session {}  {}\n    {}\n", direction, stream, session,
+                base::printable(channel), positions.dump());
         }
     }
     if (!common.json && streams.empty()) {
@@ -95,8 +96,8 @@ int run_channels(const Common& common) {
             }
             print_json(line);
         } else {
-            fmt::print("{:>7} {:>12}  {}  bound to {}{}\n", send ? "send" : "receive", status, channel,
-                local.empty() ? "-" : local,
+            fmt::print("{:>7} {:>12}  {}  bound to {}{}\n", send ? "send" : "receive", status,
+                base::printable(channel), local.empty() ? "-" : base::printable(local),
                 is_cast ? fmt::format(", {} destinations", sent_to->second) : "");
         }
     });

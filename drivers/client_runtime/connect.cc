@@ -8,6 +8,7 @@
 #include "drivers/client_runtime/conductor_thread.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/memory_map/user_path.h"
 #include "fulmar/client.h"
 #include "fulmar/idle.h"
 
@@ -42,7 +43,8 @@ std::string default_directory() {
     for (const char* variable : {"FULMAR_DIR", "AERON_DIR"}) {
         // NOLINTNEXTLINE(concurrency-mt-unsafe): as above
         if (const char* dir = std::getenv(variable); dir != nullptr && *dir != 0) {
-            return dir;
+            const auto expanded = drivers::expand_home(dir);
+            return expanded ? *expanded : dir;
         }
     }
     return "/dev/shm/aeron-" + user_name();
@@ -52,6 +54,8 @@ Result<std::unique_ptr<Client>> Client::connect(ClientOptions options) {
     if (options.dir.empty()) {
         options.dir = default_directory();
     }
+    FULMAR_TRY(dir, drivers::expand_home(options.dir));
+    options.dir = std::move(dir);
     if (!options.on_wait) {
         options.on_wait = [idle = BackoffIdle()]() mutable { idle.idle(0); };
     }
@@ -68,7 +72,8 @@ Result<std::unique_ptr<Client>> Client::connect(ClientOptions options) {
 Status request_driver_termination(const std::string& dir, std::span<const std::byte> token) {
     const auto ports = machine_ports();
     client::FirstSight sight{ports.clock, ClientOptions{}.driver_timeout, {}};
-    FULMAR_TRY(link, client::DriverLink::open(dir, *ports.memory_map, sight));
+    FULMAR_TRY(path, drivers::expand_home(dir));
+    FULMAR_TRY(link, client::DriverLink::open(path, *ports.memory_map, sight));
     layout::TerminateDriver command;
     command.client_id = link.next_correlation_id();
     command.correlation_id = link.next_correlation_id();
