@@ -4,6 +4,7 @@
 
 #include "config/protocol_limits.h"
 #include "drivers/driver_runtime/driver_settings.h"
+#include "drivers/memory_map/user_path.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -94,9 +95,9 @@ struct Ports {
 };
 
 void add_directory(SettingTable& table, DriverSettings& s) {
-    table.add({"dir", "aeron.dir"}, s.dir, Text{}, "Directory shared with clients, a new one each start.")
+    table.add({"dir", "aeron.dir"}, s.dir, UserPath{}, "Directory shared with clients, a new one each start.")
         .defaults_to("/dev/shm/aeron-<user>");
-    table.add({"log-dir"}, s.log_dir, Text{},
+    table.add({"log-dir"}, s.log_dir, UserPath{},
         "Directory for the logs, such as a hugetlbfs mount. Empty: below dir.");
     table.add({"dir-warn-if-exists", "aeron.dir.warn.if.exists"}, s.dir_warn_if_exists, Switch{},
         "Say so when dir exists at start.");

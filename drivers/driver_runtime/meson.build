@@ -9,7 +9,7 @@ driver_runtime_deps = [agent_dep, settings_dep, port_dep, memory_map_dep, packet
     packet_dpdk_dep, pmd_glue_dep, client_runtime_dep, workers_dep, threads_dep]
 # Meson 1.0 loses a unity file of a library that others take whole when its sources are just a multiple of 12.
 driver_runtime_lib = static_library('fulmar_driver_runtime',
-    'agent_runner.cc', 'bypass_port.cc', 'driver_setting_table.cc', 'driver_settings.cc', 'driver_telemetry.cc', 'loss_interceptors.cc', 'media_driver.cc',
+    'agent_runner.cc', 'bypass_port.cc', 'driver_setting_table.cc', 'driver_settings.cc', 'driver_telemetry.cc', 'inline_directory.cc', 'loss_interceptors.cc', 'media_driver.cc',
     'port_factory.cc', 'privileges.cc', 'signals.cc', 'small_memory.cc', 'system_resolver.cc', 'table_resolver.cc', 'threading.cc',
     driver_version,
     cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"',
