@@ -1,7 +1,6 @@
 #include "apps/daemon/invocation.h"
 
 #include <CLI/CLI.hpp>
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -10,6 +9,8 @@
 #include <vector>
 
 #include "drivers/driver_runtime/version.h"
+#include "drivers/memory_map/user_path.h"
+#include "drivers/output/output.h"
 
 namespace fulmar::daemon {
 namespace {
@@ -64,7 +65,8 @@ void add_options(CLI::App& app, const config::SettingTable& table, CommandLine& 
     }
 }
 
-Result<std::string> read_file(const std::string& path) {
+Result<std::string> read_file(const std::string& written) {
+    FULMAR_TRY(path, drivers::expand_home(written));
     // Opening a directory succeeds, and reading it throws.
     std::error_code unknown;
     std::ifstream file(path, std::ios::binary);
@@ -146,12 +148,18 @@ Result<Invocation> read_invocation(const Program& program, int argc, const char*
     return invocation;
 }
 
+void print_warnings(std::string_view program, const std::vector<std::string>& warnings) {
+    for (const std::string& warning : warnings) {
+        drivers::print_error_line(std::string(program) + ": warning: " + warning);
+    }
+}
+
 void print_config(const config::SettingsLoader& loader) {
     for (const std::string& name : loader.unused()) {
-        std::printf("unused setting: %s\n", name.c_str());
+        drivers::print_line("unused setting: " + name);
     }
     for (const std::string& setting : loader.print_config()) {
-        std::printf("%s\n", setting.c_str());
+        drivers::print_line(setting);
     }
 }
 

@@ -5,6 +5,8 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "config/settings_loader.h"
 #include "fulmar/result.h"
@@ -26,6 +28,9 @@ struct Invocation {
 /// errors: kGeneric, one line, for exit code 2.
 [[nodiscard]] Result<Invocation> read_invocation(const Program& program, int argc, const char* const* argv,
     const char* const* environment, config::SettingsLoader& loader);
+
+/// Prints `PROGRAM: warning: TEXT` on standard error for each.
+void print_warnings(std::string_view program, const std::vector<std::string>& warnings);
 
 /// A line each on stdout, for --print-config: unused names, then every setting with its value and origin.
 void print_config(const config::SettingsLoader& loader);

@@ -1,17 +1,16 @@
 // fulmar-archive: an archive as a process. Runs until a signal ends it.
 #include <cerrno>
-#include <cstdio>
 #include <mutex>
 #include <system_error>
 #include <utility>
 
 #include "apps/daemon/invocation.h"
-#include "apps/daemon/notice.h"
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmar-archive/settings.h"
 #include "apps/watch/status_pages.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
+#include "drivers/output/output.h"
 #include "fulmar/idle.h"
 
 extern char** environ;
@@ -29,7 +28,7 @@ int report(const Error& error, int code) {
     static std::string last;
     const std::scoped_lock lock(mutex);
     if (std::exchange(last, error.message) != error.message) {
-        std::fprintf(stderr, "fulmar-archive: %s\n", error.message.c_str());
+        drivers::print_error_line("fulmar-archive: " + error.message);
     }
     return code;
 }
@@ -61,25 +60,24 @@ int run(
     const bool is_inline = options.threading == drivers::ArchiveOptions::Threading::kInline;
     options.server.on_error = [](const Error& error) { (void)report(error, 0); };
     options.driver.on_error = [](const Error& error) { (void)report(error, 0); };
-    options.driver.on_notice = daemon::print_notice;
+    options.driver.on_notice = drivers::print_line;
     const std::string archive_dir = options.archive_dir;
     auto archive = drivers::Archive::start(std::move(options));
     if (!archive) {
         return report(archive.error(), kExitFailed);
     }
-    std::printf("fulmar-archive %s\n", drivers::version_text().c_str());
+    drivers::print_line("fulmar-archive " + drivers::version_text());
     for (const std::string& name : unused) {
-        std::printf("unused setting: %s\n", name.c_str());
+        drivers::print_line("unused setting: " + name);
     }
     for (const std::string& line : (*archive)->description()) {
-        std::printf("%s\n", line.c_str());
+        drivers::print_line(line);
     }
     const auto pages = watch::serve_pages(http, (*archive)->driver_dir());
     if (!pages) {
         return report(pages.error(), kExitFailed);
     }
-    std::printf("ready in %s\n", archive_dir.c_str());
-    std::fflush(stdout);
+    drivers::print_line("ready in " + archive_dir);
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
     if (is_inline) {
@@ -97,11 +95,12 @@ int run(
     if (error) {
         return report(*error, kExitFailed);
     }
-    std::printf("ended: signal\n");
+    drivers::print_line("ended: signal");
     return 0;
 }
 
 int main_of(int argc, char** argv) {
+    drivers::start_output();
     drivers::ArchiveOptions options;
     options.archive_dir = "aeron-archive";
     options.driver.threading = MediaDriverOptions::Threading::kAuto;
@@ -124,6 +123,7 @@ int main_of(int argc, char** argv) {
     if (invocation->exit_code) {
         return *invocation->exit_code;
     }
+    daemon::print_warnings("fulmar-archive", loader.warnings());
     if (invocation->prints_config) {
         daemon::print_config(loader);
         return 0;

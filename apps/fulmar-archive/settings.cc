@@ -6,6 +6,7 @@
 
 #include "config/channel_uri.h"
 #include "config/duration.h"
+#include "drivers/memory_map/user_path.h"
 #include "wire/frame.h"
 
 namespace fulmar::archived {
@@ -24,12 +25,15 @@ using config::Time;
 using config::Word;
 using config::Words;
 using drivers::ArchiveOptions;
+using drivers::UserPath;
 using Engine = drivers::FileStorage::Engine;
 using Threading = ArchiveOptions::Threading;
 using Shape = config::LengthShape;
 
 constexpr std::int64_t kKib = 1024;
 constexpr std::int64_t kGib = 1024 * 1024 * kKib;
+
+constexpr std::string_view kWithTime = "interval:";
 
 constexpr Count kStreamId{INT32_MIN, INT32_MAX};
 constexpr Count kSessions{0, 10'000};
@@ -60,7 +64,6 @@ struct Channel {
 };
 
 Status set_sync(std::string_view text, archive::WriterOptions& writer) {
-    constexpr std::string_view kWithTime = "interval:";
     // Aeron's levels: 0 never syncs; 1 and 2 sync with each write, which is what batch promises.
     if (text == "batch" || text == "1" || text == "2") {
         writer.sync = SyncPolicy::kBatch;
@@ -89,17 +92,18 @@ std::string show_sync(const archive::WriterOptions& writer) {
 }
 
 void add_places(SettingTable& table, ArchiveOptions& o) {
-    table.add(
-        {"archive-dir", "aeron.archive.dir"}, o.archive_dir, Text{}, "Where recordings and the catalog are");
+    table.add({"archive-dir", "aeron.archive.dir"}, o.archive_dir, UserPath{},
+        "Where recordings and the catalog are");
     table
-        .add({"mark-file-dir", "aeron.archive.mark.file.dir"}, o.mark_file_dir, Text{},
+        .add({"mark-file-dir", "aeron.archive.mark.file.dir"}, o.mark_file_dir, UserPath{},
             "Where the mark file is, if not beside the recordings")
         .defaults_to("as archive-dir");
     table
-        .add({"dir", "aeron.dir"}, o.driver.dir, Text{}, "The media driver's directory, of the driver inside")
+        .add({"dir", "aeron.dir"}, o.driver.dir, UserPath{},
+            "The media driver's directory, of the driver inside")
         .defaults_to("as fulmard's");
-    table.add(
-        {"attach"}, o.attach_to, Text{}, "Use the driver that runs in this directory instead of one inside");
+    table.add({"attach"}, o.attach_to, UserPath{},
+        "Use the driver that runs in this directory instead of one inside");
     table.add_list({"port"}, o.driver.ports, "A port of the driver inside, as for fulmard; may be repeated")
         .defaults_to("udp");
     table.add_list({"driver"}, o.driver.settings,
@@ -140,11 +144,14 @@ void add_channels(SettingTable& table, ArchiveOptions& o) {
 
 void add_recording(SettingTable& table, ArchiveOptions& o) {
     ServerOptions& s = o.server;
-    table.add_custom(
+    config::SettingRow& sync = table.add_custom(
         {"sync", "aeron.archive.file.sync.level", "sync-level"},
         [&s](std::string_view text) { return set_sync(text, s.writer); },
         [&s] { return show_sync(s.writer); },
         "When recorded bytes are synced: batch, interval:TIME or none; or Aeron's level: 0 is none, 1 and 2 are batch");
+    sync.doubt = [](std::string_view text, bool /*is_aerons*/) {
+        return text.starts_with(kWithTime) ? kTimeout.doubt(text.substr(kWithTime.size()), false) : "";
+    };
     table.add({"segment-file-length", "aeron.archive.segment.file.length"}, s.segment_file_length,
         Bytes{wire::kTermLengthMin, kGib, Shape::kPowerOfTwo}, "Of the files of new recordings");
     table.add({"file-io-max-length", "aeron.archive.file.io.max.length"}, s.file_io_max_length,
@@ -175,7 +182,7 @@ void add_recording(SettingTable& table, ArchiveOptions& o) {
 void add_sessions(SettingTable& table, ArchiveOptions& o) {
     ServerOptions& s = o.server;
     table
-        .add({"credentials-file"}, o.credentials_file, Text{},
+        .add({"credentials-file"}, o.credentials_file, UserPath{},
             "Who may connect: lines of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]")
         .defaults_to("everybody");
     table.add({"connect-timeout", "aeron.archive.connect.timeout"}, s.connect_timeout, kTimeout,

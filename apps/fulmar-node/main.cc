@@ -1,16 +1,15 @@
 // fulmar-node: one member of a cluster as a process. Runs until a signal ends it.
 #include <atomic>
-#include <cstdio>
 #include <sys/prctl.h>
 
 #include "apps/daemon/invocation.h"
-#include "apps/daemon/notice.h"
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmar-node/settings.h"
 #include "apps/watch/status_pages.h"
 #include "drivers/driver_runtime/idle.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
+#include "drivers/output/output.h"
 
 extern char** environ;
 
@@ -21,7 +20,7 @@ constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
 
 int report(const Error& error, int code) {
-    std::fprintf(stderr, "fulmar-node: %s\n", error.message.c_str());
+    drivers::print_error_line("fulmar-node: " + error.message);
     return code;
 }
 
@@ -43,13 +42,13 @@ Role role_of(const cluster::Member& member) {
 
 void tell(const Role& role) {
     if (role == Role()) {
-        std::printf("has no leader\n");
+        drivers::print_line("has no leader");
     } else if (role.leads) {
-        std::printf("leads in term %lld\n", static_cast<long long>(role.term));
+        drivers::print_line("leads in term " + std::to_string(role.term));
     } else {
-        std::printf("follows member %d in term %lld\n", role.leader, static_cast<long long>(role.term));
+        drivers::print_line(
+            "follows member " + std::to_string(role.leader) + " in term " + std::to_string(role.term));
     }
-    std::fflush(stdout);
 }
 
 /// Looks for signals between rounds, more rarely while there is work.
@@ -79,7 +78,7 @@ int run(
     drivers::NodeOptions options, const watch::HttpOptions& http, const std::vector<std::string>& unused) {
     options.member.on_error = [](const Error& error) { (void)report(error, 0); };
     options.driver.on_error = [](const Error& error) { (void)report(error, 0); };
-    options.driver.on_notice = daemon::print_notice;
+    options.driver.on_notice = drivers::print_line;
     const int signal_fd = drivers::watch_signals();
     const std::int32_t id = options.member.id;
     const config::IdleStrategy idle = options.idle;
@@ -89,12 +88,12 @@ int run(
     if (!node) {
         return report(node.error(), kExitFailed);
     }
-    std::printf("fulmar-node %s\n", drivers::version_text().c_str());
+    drivers::print_line("fulmar-node " + drivers::version_text());
     for (const std::string& name : unused) {
-        std::printf("unused setting: %s\n", name.c_str());
+        drivers::print_line("unused setting: " + name);
     }
     for (const std::string& line : (*node)->description()) {
-        std::printf("%s\n", line.c_str());
+        drivers::print_line(line);
     }
     std::atomic<bool> has_leader = false;
     const auto pages = watch::serve_pages(http, (*node)->driver_dir(),
@@ -102,8 +101,7 @@ int run(
     if (!pages) {
         return report(pages.error(), kExitFailed);
     }
-    std::printf("ready: member %d\n", id);
-    std::fflush(stdout);
+    drivers::print_line("ready: member " + std::to_string(id));
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
     poll_until_signal(**node, signal_fd, idle, supervisor, has_leader);
@@ -112,11 +110,13 @@ int run(
         return report(*(*node)->error(), kExitFailed);
     }
     (*node)->close();
-    std::printf("ended: %s\n", (*node)->member().is_shutdown_asked() ? "an operator's word" : "signal");
+    drivers::print_line(
+        (*node)->member().is_shutdown_asked() ? "ended: an operator's word" : "ended: signal");
     return 0;
 }
 
 int main_of(int argc, char** argv) {
+    drivers::start_output();
     drivers::NodeOptions options;
     options.services = {"echo"};
     options.driver.use_environment = true;
@@ -135,6 +135,7 @@ int main_of(int argc, char** argv) {
     if (invocation->exit_code) {
         return *invocation->exit_code;
     }
+    daemon::print_warnings("fulmar-node", warnings(loader, options));
     if (invocation->prints_config) {
         daemon::print_config(loader);
         return 0;

@@ -4,7 +4,9 @@
 #include <array>
 
 #include "cluster_member/member_addresses.h"
+#include "config/protocol_limits.h"
 #include "config/text.h"
+#include "drivers/memory_map/user_path.h"
 
 namespace fulmar::noded {
 namespace {
@@ -21,15 +23,38 @@ using config::Time;
 using config::Word;
 using config::Words;
 using drivers::NodeOptions;
+using drivers::UserPath;
 using raft::Durability;
 using Shape = config::LengthShape;
 
-constexpr std::int64_t kGib = std::int64_t{1} << 30;
 constexpr int kPortsBehind = 3;  // of a member's first one
 constexpr int kFeedBehind = 4;   // where it is a sequencer
 
 constexpr Time kInterval{nanoseconds(1), config::kTimeMax};
-constexpr Bytes kBuffer{1024, kGib, Shape::kPowerOfTwo};
+constexpr Bytes kBuffer{config::kTermLengthMin, config::kTermLengthMax, Shape::kPowerOfTwo};
+
+/// No election ends within 100 us, so such a number without a unit was meant as milliseconds or seconds.
+struct ElectionTimeout : Time {
+    [[nodiscard]] Result<Duration> parse(std::string_view text) const {
+        FULMAR_TRY(value, Time::parse(text));
+        if (config::parse_int64(text) && value < microseconds(100)) {
+            return fail(ErrorCode::kGeneric,
+                "a number without a unit counts nanoseconds, and no leader is elected so fast; write " +
+                    std::string(text) + "ms if you mean milliseconds");
+        }
+        return value;
+    }
+};
+
+/// An amount of log. A few bytes were meant as seconds or as gigabytes.
+struct LogAmount : Bytes {
+    LogAmount() : Bytes{0, INT64_MAX} {}
+
+    [[nodiscard]] std::string doubt(std::string_view text, bool /*is_aerons*/) const {
+        const std::int64_t bytes = config::parse_int64(text).value_or(0);
+        return bytes > 0 && bytes < 4096 ? "this counts bytes of log; write it with k, m or g" : "";
+    }
+};
 
 constexpr std::array kDurabilityWords{Word<Durability>{raft::kDurabilityNames[0], Durability{0}},
     Word<Durability>{raft::kDurabilityNames[1], Durability{1}},
@@ -118,7 +143,7 @@ void add_members(SettingTable& table, NodeOptions& o) {
                 return Done{};
             },
             [&m] { return show_addresses(m.members); },
-            "N = \"host:port\" each: where clients reach member N instead")
+            "N = \"host:port\" each: where clients reach member N instead; a sequencer's feed is four ports after it")
         .becomes_list([&m] { reset_ingress(m); }, SettingRow::Kind::kMap)
         .defaults_to("as members do");
 }
@@ -127,7 +152,7 @@ void add_identity(SettingTable& table, NodeOptions& o) {
     MemberOptions& m = o.member;
     table.add({"id"}, m.id, Count{}, "Which of the members this one is").defaults_to("needed");
     table
-        .add({"dir"}, o.dir, Text{},
+        .add({"dir"}, o.dir, UserPath{},
             "Its log and what it has promised; nobody else's, and never put back from a copy: a member without one is "
             "taken in again")
         .defaults_to("needed");
@@ -154,11 +179,11 @@ void add_identity(SettingTable& table, NodeOptions& o) {
             "host:port where it listens besides: one for each peer on point-to-point devices")
         .becomes_list([&m] { m.further_own.clear(); });
     table
-        .add({"key-file"}, o.key_file, Text{},
+        .add({"key-file"}, o.key_file, UserPath{},
             "The key by which members authenticate each other: 64 hexadecimal digits")
         .defaults_to("none");
     table
-        .add({"credentials-file"}, o.credentials_file, Text{},
+        .add({"credentials-file"}, o.credentials_file, UserPath{},
             "Clients that may connect, a line each. On a sequencer, a name belongs to the one that writes under it first")
         .defaults_to("everybody may");
     table
@@ -170,7 +195,7 @@ void add_identity(SettingTable& table, NodeOptions& o) {
 
 void add_behaviour(SettingTable& table, NodeOptions& o) {
     MemberOptions& m = o.member;
-    table.add({"election-timeout"}, m.election_timeout, kInterval,
+    table.add({"election-timeout"}, m.election_timeout, ElectionTimeout{kInterval},
         "A leader that is not heard for this long is replaced");
     table.add({"heartbeat-interval"}, m.heartbeat_interval, kInterval,
         "How often a leader without commands is heard");
@@ -179,10 +204,10 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
     table.add({"max-sessions"}, m.sessions_max, Count{1}, "Clients at a time");
     table.add({"log-term-length"}, m.log_term_length, kBuffer,
         "Of the log's term buffers; the same for all members, for ever");
-    table.add({"log-mtu"}, m.log_mtu, Bytes{1024, kGib},
+    table.add({"log-mtu"}, m.log_mtu, Bytes{1024, config::kMtuMax, Shape::kMultipleOf32},
         "Longest packet of the log; the same for all members, for ever");
     table.add({"segment-length"}, m.segment_length, kBuffer, "Of the log's files");
-    table.add({"snapshot-interval"}, m.snapshot_interval, Bytes{0, INT64_MAX},
+    table.add({"snapshot-interval"}, m.snapshot_interval, LogAmount(),
         "After so much log a snapshot is taken, and what lies before the last two is removed; 0: when an operator says "
         "so");
     table.add({"idle"}, o.idle, config::idle_strategy_words(),
@@ -195,7 +220,7 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
     table.add({"sequencer.enabled"}, o.member.is_sequencer, config::Switch{},
         "Gateways and applications write one order of messages and follow it at the fourth port behind each member's; the "
         "same on all members, for ever");
-    table.add({"sequencer.log-max"}, o.member.sequencer_log_max, Bytes{0, INT64_MAX},
+    table.add({"sequencer.log-max"}, o.member.sequencer_log_max, LogAmount(),
         "So much log is kept for applications that begin from an older snapshot");
     table.add({"sequencer.lead-max"}, o.member.sequencer_lead_max, Count{},
         "Gateways wait while an application that writes is so many messages behind; 0: they do not");
@@ -208,13 +233,13 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
         "(continue), or waits for an operator (hold), as one does of which more differ; the same on all members");
 }
 
-/// A sequencer's readers come to the port behind the others.
+/// A sequencer's readers are clients: they find its feed four ports after the ingress.
 void set_feeds(MemberOptions& member) {
     for (auto* addresses : {&member.members, &member.further_own}) {
         for (MemberAddress& address : *addresses) {
-            const std::size_t colon = address.consensus.rfind(':') + 1;
-            const std::int32_t port = config::parse_int32(address.consensus.substr(colon)).value_or(1);
-            address.feed = address.consensus.substr(0, colon) + std::to_string(port - 1 + kFeedBehind);
+            const std::size_t colon = address.ingress.rfind(':') + 1;
+            const std::int32_t port = config::parse_int32(address.ingress.substr(colon)).value_or(0);
+            address.feed = address.ingress.substr(0, colon) + std::to_string(port + kFeedBehind);
         }
     }
 }
@@ -224,7 +249,8 @@ void add_driver(SettingTable& table, NodeOptions& o) {
         .add_list(
             {"port"}, o.driver.ports, "A port of the media driver inside, as for fulmard; several as a list")
         .defaults_to("udp");
-    table.add({"driver-dir"}, o.driver.dir, Text{}, "Where clients on this machine find the driver inside")
+    table
+        .add({"driver-dir"}, o.driver.dir, UserPath{}, "Where clients on this machine find the driver inside")
         .defaults_to("/dev/shm/fulmar-<pid>");
     table.add_list({"driver-settings"}, o.driver.settings, "NAME=VALUE each, as fulmard takes them");
 }
@@ -279,6 +305,23 @@ config::SettingScope setting_scope() {
         .property_prefix = "aeron.cluster.",
         .environment_is_weakest = true,
         .environment_is_strict = false};
+}
+
+std::vector<std::string> warnings(const config::SettingsLoader& loader, const NodeOptions& options) {
+    const auto is_given = [&loader](std::string_view name) {
+        return loader.origin(name).layer != config::SettingLayer::kDefault;
+    };
+    std::vector<std::string> lines = loader.warnings();
+    if (!is_given("id") && !options.dir.empty() && options.member.find(0) != nullptr) {
+        lines.emplace_back("id is missing, so this is member 0; give each member its own id");
+    }
+    if (const std::string where = loader.origin_of_table("sequencer");
+        !where.empty() && !is_given("sequencer.enabled")) {
+        lines.push_back(where +
+                        ": [sequencer] does nothing without enabled = true, so this member is no "
+                        "sequencer; add that line, or remove the table");
+    }
+    return lines;
 }
 
 Status complete(const config::SettingsLoader& loader, NodeOptions& options) {

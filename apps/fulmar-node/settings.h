@@ -13,6 +13,9 @@
 /// threads: start-up.
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "config/settings_loader.h"
 #include "drivers/node_runtime/node.h"
 #include "fulmar/result.h"
@@ -22,6 +25,10 @@ namespace fulmar::noded {
 [[nodiscard]] config::SettingTable setting_table(drivers::NodeOptions& options);
 /// Whose names a member reads, and that its environment stands below file and flags.
 [[nodiscard]] config::SettingScope setting_scope();
+
+/// Returns the loader's warnings, and those about keys that are missing.
+[[nodiscard]] std::vector<std::string> warnings(
+    const config::SettingsLoader& loader, const drivers::NodeOptions& options);
 
 /// Once all is loaded: what the driver inside is told, and what can only be judged together.
 /// errors: kGeneric, one line.

@@ -7,6 +7,9 @@
 #include <utility>
 
 #include "apps/watch/history_record.h"
+#include "base/printable.h"
+#include "drivers/memory_map/user_path.h"
+#include "drivers/output/output.h"
 
 namespace fulmar::fulmard {
 
@@ -20,7 +23,7 @@ void add_settings(config::SettingTable& table, EventLogOptions& options) {
             "Leave these events out of the event log")
         .defaults_to("none");
     table
-        .add({"event-log-filename", "aeron.event.log.filename"}, options.file, config::Text{},
+        .add({"event-log-filename", "aeron.event.log.filename"}, options.file, drivers::UserPath{},
             "Append the event log to this file")
         .defaults_to("standard output");
 }
@@ -61,19 +64,23 @@ Status EventLog::follow(const std::string& dir) {
 
 void EventLog::write_new(watch::HistoryCursor& history) const {
     constexpr std::int64_t kSecond = 1'000'000'000;
-    std::string lines;
+    const auto write = [this](const std::string& line) {
+        if (file_ == nullptr) {
+            drivers::print_line(line);
+        } else {
+            std::fprintf(file_.get(), "%s\n", base::printable(line).c_str());
+        }
+    };
     history.read(
         [&](const watch::HistoryRecord& record) {
             if (const auto event = events_.find(record.type); event != events_.end()) {
-                lines += fmt::format("[{}.{:09}] DRIVER: {}{}\n", record.epoch_ns / kSecond,
-                    record.epoch_ns % kSecond, event->second, watch::fields_text(record));
+                write(fmt::format("[{}.{:09}] DRIVER: {}{}", record.epoch_ns / kSecond,
+                    record.epoch_ns % kSecond, event->second, watch::fields_text(record)));
             }
         },
-        [&lines](std::uint64_t missed) { lines += fmt::format("event log: {} events were lost\n", missed); });
-    if (!lines.empty()) {
-        std::FILE* out = file_ != nullptr ? file_.get() : stdout;
-        std::fputs(lines.c_str(), out);
-        std::fflush(out);
+        [&](std::uint64_t missed) { write(fmt::format("event log: {} events were lost", missed)); });
+    if (file_ != nullptr) {
+        std::fflush(file_.get());
     }
 }
 

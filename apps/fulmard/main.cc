@@ -1,13 +1,11 @@
 // fulmard: the media driver as a process. Runs until a signal, or a client that may, ends it.
 #include <cerrno>
-#include <cstdio>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <system_error>
 #include <unistd.h>
 
 #include "apps/daemon/invocation.h"
-#include "apps/daemon/notice.h"
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmard/event_log.h"
 #include "apps/fulmard/pulse.h"
@@ -18,6 +16,7 @@
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/small_memory.h"
 #include "drivers/driver_runtime/version.h"
+#include "drivers/output/output.h"
 #include "fulmar/client.h"
 
 extern char** environ;
@@ -29,7 +28,7 @@ constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
 
 int report(const Error& error, int code) {
-    std::fprintf(stderr, "fulmard: %s\n", error.message.c_str());
+    drivers::print_error_line("fulmard: " + error.message);
     return code;
 }
 
@@ -83,7 +82,7 @@ const char* poll_until_end(
 
 void print_lines(const std::vector<std::string>& lines) {
     for (const std::string& line : lines) {
-        std::printf("%s\n", line.c_str());
+        drivers::print_line(line);
     }
 }
 
@@ -99,13 +98,13 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
     drivers::DriverCallbacks callbacks;
     callbacks.on_error = [](const Error& error) { (void)report(error, 0); };
     callbacks.on_terminate = request_stop;
-    callbacks.on_notice = daemon::print_notice;
+    callbacks.on_notice = drivers::print_line;
     EventLog event_log(events, settings.notes);
     auto driver = drivers::start_driver(std::move(settings), std::move(callbacks), is_polled);
     if (!driver) {
         return report(driver.error(), kExitFailed);
     }
-    std::printf("fulmard %s\n", drivers::version_text().c_str());
+    drivers::print_line("fulmard " + drivers::version_text());
     print_lines((*driver)->description());
     const auto pages = watch::serve_pages(http, (*driver)->dir());
     if (!pages) {
@@ -114,19 +113,19 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
     if (const Status logs = event_log.follow((*driver)->dir()); !logs) {
         (void)report({logs.error().code, "event log: " + logs.error().message}, 0);
     }
-    std::printf("ready in %s\n", (*driver)->dir().c_str());
-    std::fflush(stdout);
+    drivers::print_line("ready in " + (*driver)->dir());
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
     const char* why = is_polled ? poll_until_end(**driver, idle, signal_fd, supervisor)
                                 : wait_for_end(signal_fd, (*driver)->dir(), supervisor);
     supervisor.tell_ending();
     (*driver)->close();
-    std::printf("ended: %s\n", why);
+    drivers::print_line(std::string("ended: ") + why);
     return 0;
 }
 
 int main_of(int argc, char** argv) {
+    drivers::start_output();
     drivers::DriverSettings settings;
     settings.dir = default_directory();
     config::SettingTable table = drivers::driver_setting_table(settings);
@@ -152,6 +151,7 @@ int main_of(int argc, char** argv) {
     if (const Status sound = drivers::check(settings); !sound) {
         return report(sound.error(), kExitUsage);
     }
+    daemon::print_warnings("fulmard", loader.warnings());
     if (settings.print_configuration) {
         daemon::print_config(loader);
     }

@@ -6,6 +6,7 @@
 #include <sys/random.h>
 #include <system_error>
 
+#include "archive/catalog.h"
 #include "archive/storage_hub.h"
 #include "archive_server/credentials.h"
 #include "cluster/member_key.h"
@@ -25,6 +26,7 @@ namespace {
 /// Of an image that ended: longer than any disk should hold up what is on its way.
 constexpr Duration kImageLinger = seconds(10);
 constexpr Duration kCloseTimeout = seconds(5);
+constexpr const char* kNoKey = "members: no key, anybody on the network may speak for one";
 
 std::string_view to_string(raft::Durability durability) {
     switch (durability) {
@@ -90,8 +92,10 @@ class RunningNode final : public Node {
     Status open_storage();
     Status open_driver();
     Status open_errors();
+    Status check_log_mtu();
     Status open_member();
     Status reopen_member();
+    void warn(const std::string& text) const;
 
     NodeOptions options_;
     SystemClock clock_;
@@ -119,12 +123,39 @@ Status RunningNode::start() {
     FULMAR_TRY_VOID(open_directory());
     FULMAR_TRY_VOID(open_driver());
     FULMAR_TRY_VOID(open_errors());
+    FULMAR_TRY_VOID(check_log_mtu());
     return open_member();
+}
+
+void RunningNode::warn(const std::string& text) const {
+    if (options_.member.on_error) {
+        options_.member.on_error({ErrorCode::kGeneric, "warning: " + text});
+    }
+}
+
+/// A new log keeps its MTU for ever. Only the driver knows whether its port, windows and buffers allow that
+/// MTU, so it is asked first, with a publication that has no destination.
+Status RunningNode::check_log_mtu() {
+    const cluster::MemberOptions& member = options_.member;
+    if (member.log_mtu <= cluster::MemberOptions().log_mtu ||
+        memory_.exists(options_.dir + "/" + archive::kCatalogFileName)) {
+        return Done{};
+    }
+    const std::string mtu = std::to_string(member.log_mtu);
+    const auto trial = client_->add_exclusive_publication(
+        "aeron:udp?control-mode=manual|linger=0|term-length=" + std::to_string(member.log_term_length) +
+            "|mtu=" + mtu,
+        member.log_stream_id);
+    if (!trial) {
+        return fail(trial.error().code,
+            "log-mtu = " + mtu + " does not work here; lower it: " + trial.error().message);
+    }
+    return Done{};
 }
 
 Status RunningNode::read_secrets() {
     if (options_.key_file.empty()) {
-        description_.emplace_back("members: no key, anybody on the network may speak for one");
+        description_.emplace_back(kNoKey);
     } else {
         FULMAR_TRY(text, read_secret_file(options_.key_file, Readers::kOwner));
         auto key = cluster::parse_member_key(text);
@@ -132,11 +163,18 @@ Status RunningNode::read_secrets() {
             return fail(ErrorCode::kGeneric, options_.key_file + ": " + key.error().message);
         }
         options_.member.key = *key;
-        description_.push_back("members: vouched for by " + options_.key_file);
+        if (*key == cluster::Secret{}) {
+            warn(options_.key_file +
+                 ": the key is all zeros, which switches authentication off, so anybody on the "
+                 "network may speak for a member; make a key with: openssl rand -hex 32");
+        }
+        description_.push_back(
+            *key == cluster::Secret{} ? kNoKey : "members: vouched for by " + options_.key_file);
     }
     if (!options_.credentials_file.empty()) {
         FULMAR_TRY(text, read_secret_file(options_.credentials_file, Readers::kOwnerAndGroup));
-        auto credentials = archive::Credentials::parse(text);
+        auto credentials = archive::Credentials::parse(
+            text, [this](const std::string& warning) { warn(options_.credentials_file + ": " + warning); });
         if (!credentials) {
             return fail(ErrorCode::kGeneric, options_.credentials_file + ": " + credentials.error().message);
         }

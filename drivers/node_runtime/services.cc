@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 
 #include "cluster_services/builtin.h"
+#include "drivers/memory_map/user_path.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -53,7 +54,8 @@ Result<std::unique_ptr<ClusterService>> make_service(const std::string& name) {
     const std::string which = name.substr(0, query);
     const std::string settings = query == std::string::npos ? "" : name.substr(query + 1);
     if (which.find('/') != std::string::npos) {
-        return load(which, settings);
+        FULMAR_TRY(path, expand_home(which));
+        return load(path, settings);
     }
     auto service = cluster_services::make_builtin_service(which);
     if (!service) {

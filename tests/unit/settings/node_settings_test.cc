@@ -23,6 +23,20 @@ struct Member {
     }
 };
 
+/// The error of a member whose file begins with `keys`, or else its warnings, one to a line.
+std::string said_about(const std::string& keys) {
+    Member node;
+    REQUIRE(node.loader.apply_toml("dir = '/d'\n" + keys + "\n[members]\n0 = 'a:20000'", "f").has_value());
+    if (const Status loaded = node.load(); !loaded) {
+        return "error: " + loaded.error().message;
+    }
+    std::string lines;
+    for (const std::string& warning : noded::warnings(node.loader, node.options)) {
+        lines += warning + "\n";
+    }
+    return lines;
+}
+
 }  // namespace
 
 TEST_CASE("node settings: each changes what the member is started from") {
@@ -53,4 +67,45 @@ TEST_CASE("node settings: the environment stands below the file") {
     CHECK(node.options.member.sessions_max == 7);
     CHECK(node.loader.unused() ==
           std::vector<std::string>{"FULMAR_NODE_NO_SUCH (env)", "AERON_CLUSTER_NO_SUCH (env)"});
+}
+
+TEST_CASE("node settings: the environment names keys of tables with underscores, or with dots") {
+    for (const char* enabled : {"FULMAR_NODE_SEQUENCER_ENABLED=true", "FULMAR_NODE_SEQUENCER.ENABLED=true"}) {
+        Member node;
+        const char* environment[] = {enabled, "FULMAR_NODE_DIR=/d", "FULMAR_NODE_MEMBERS_0=a:20000",
+            "FULMAR_NODE_MEMBERS_1=b:20000", "FULMAR_NODE_INGRESS_1=public:30000", nullptr};
+        REQUIRE(node.loader.apply_environment(environment).has_value());
+        REQUIRE(node.load().has_value());
+        CHECK(node.loader.unused().empty());
+        CHECK(node.options.member.is_sequencer);
+        REQUIRE(node.options.member.members.size() == 2);
+        CHECK(node.options.member.members[0].feed == "a:20004");
+        CHECK(node.options.member.members[1].feed == "public:30004");
+    }
+}
+
+TEST_CASE("node settings: a doubtful file is taken, with a warning") {
+    CHECK(said_about("id = 0").empty());
+    CHECK(said_about("").starts_with("id is missing"));
+    CHECK(
+        said_about("id = 0\n[sequencer]").starts_with("file f:3: [sequencer] does nothing without enabled"));
+    CHECK(
+        said_about("id = 0\n[sequencer]\nlog-max = '1g'").starts_with("file f:4: [sequencer] does nothing"));
+    CHECK(said_about("id = 0\n[sequencer]\nenabled = false").empty());
+    CHECK(said_about("id = 0\nelection-timeout = 75000000")
+              .starts_with("file f:3: election-timeout='75000000': a number"));
+    CHECK(said_about("id = 0\nsnapshot-interval = 60")
+              .starts_with("file f:3: snapshot-interval='60': this counts bytes"));
+    CHECK(said_about("id = 0\nkey-file = '$HOME/key'")
+              .starts_with("file f:3: key-file='$HOME/key': variables are not"));
+}
+
+TEST_CASE("node settings: a value that cannot work is refused before anything is stored") {
+    const std::string bare = said_about("election-timeout = 1000\nheartbeat-interval = 100");
+    CHECK(bare.starts_with("error: file f:2: election-timeout='1000': "));
+    CHECK(bare.find("write 1000ms") != std::string::npos);
+    CHECK(said_about("log-mtu = 1500") ==
+          "error: file f:2: log-mtu='1500': must be 1k to 65504, a multiple of 32");
+    CHECK(said_about("log-term-length = '4k'")
+              .starts_with("error: file f:2: log-term-length='4k': must be 64k"));
 }
