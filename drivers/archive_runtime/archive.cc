@@ -216,6 +216,7 @@ Status RunningArchive::open_driver() {
     client.dir = options_.attach_to;
     client.name = "fulmar-archive";
     client.own_thread = false;
+    client.quiet_destruction = true;
     client.resource_linger = kImageLinger;
     if (options_.attach_to.empty()) {
         options_.driver.threading = options_.threading == Threading::kInline

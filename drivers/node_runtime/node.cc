@@ -238,6 +238,7 @@ Status RunningNode::open_driver() {
     client.name = "fulmar-node " + std::to_string(options_.member.id);
     client.own_thread = false;
     client.has_inline_driver = true;
+    client.quiet_destruction = true;
     client.resource_linger = kImageLinger;
     client.on_wait = [this] { (void)driver_->poll(); };
     FULMAR_TRY(connected, Client::connect(std::move(client), {&memory_, &clock_}));
