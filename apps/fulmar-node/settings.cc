@@ -14,6 +14,7 @@ namespace {
 using cluster::MemberAddress;
 using cluster::MemberOptions;
 using cluster::OnDivergence;
+using cluster::TimeUnit;
 using config::Bytes;
 using config::Count;
 using config::SettingRow;
@@ -59,6 +60,10 @@ struct LogAmount : Bytes {
 constexpr std::array kDurabilityWords{Word<Durability>{raft::kDurabilityNames[0], Durability{0}},
     Word<Durability>{raft::kDurabilityNames[1], Durability{1}},
     Word<Durability>{raft::kDurabilityNames[2], Durability{2}}};
+
+constexpr std::array kTimeUnitWords{Word<TimeUnit>{cluster::kTimeUnitNames[0], TimeUnit{0}},
+    Word<TimeUnit>{cluster::kTimeUnitNames[1], TimeUnit{1}},
+    Word<TimeUnit>{cluster::kTimeUnitNames[2], TimeUnit{2}}};
 
 constexpr std::array kDivergenceWords{
     Word<OnDivergence>{"continue", OnDivergence::kContinue}, Word<OnDivergence>{"hold", OnDivergence::kHold}};
@@ -201,6 +206,8 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
         "How often a leader without commands is heard");
     table.add(
         {"session-timeout"}, m.session_timeout, kInterval, "A client that is silent for longer has left");
+    table.add({"time-unit"}, m.time_unit, Words<TimeUnit>{kTimeUnitWords},
+        "The unit of the timestamps that Aeron's clients get: ns, us or ms. Stock Aeron's default is ms");
     table.add({"max-sessions"}, m.sessions_max, Count{1}, "Clients at a time");
     table.add({"log-term-length"}, m.log_term_length, kBuffer,
         "Of the log's term buffers; the same for all members, for ever");
