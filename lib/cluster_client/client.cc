@@ -85,6 +85,10 @@ std::size_t ClusterClient::max_length() const {
     return session_->max_length();
 }
 
+std::size_t ClusterClient::max_reply_length() const {
+    return session_->max_reply_length();
+}
+
 std::size_t ClusterClient::open_commands() const {
     return session_->open_commands();
 }
@@ -95,6 +99,10 @@ OfferResult ClusterClient::offer(std::span<const std::byte> message) {
 
 bool ClusterClient::is_open() const {
     return session_->is_open();
+}
+
+EndReason ClusterClient::end_reason() const {
+    return session_->end_reason();
 }
 
 std::int64_t ClusterClient::cluster_session_id() const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/semantic_version.h"
+#include "cluster/session_details.h"
 #include "config/text.h"
 #include "connecting/connector.h"
 #include "fulmar/sbe/dispatch.h"
@@ -18,6 +19,14 @@ namespace {
 constexpr Duration kAnswerWithin = seconds(1);
 
 using Received = sbe::Messages<cluster::SessionEvent, cluster::Challenge>;
+
+/// Stock members and those of earlier builds do not say what their log takes.
+std::size_t told_command_max(std::string_view detail) {
+    constexpr std::string_view kKey = cluster::session_detail::kCommandMax;
+    const auto told =
+        detail.starts_with(kKey) ? config::parse_int64(detail.substr(kKey.size())) : std::nullopt;
+    return told && *told > 0 ? static_cast<std::size_t>(*told) : SIZE_MAX;
+}
 
 }  // namespace
 
@@ -181,7 +190,8 @@ void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
         IngressMember* opener = is_last ? asked_ : ingress_->find(leader.member_id);
         opened_ = {event.get<"clusterSessionId">(), leader,
             nanoseconds(event.get<"leaderHeartbeatTimeoutNs">().value_or(0)),
-            opener != nullptr && opener->publication != nullptr ? opener : asked_};
+            opener != nullptr && opener->publication != nullptr ? opener : asked_,
+            told_command_max(event.data<"detail">())};
         step_ = Step::kDone;
         const std::int32_t version = event.get<"version">().value_or(0);
         if (version >> 16 != cluster::kClientProtocolVersion >> 16) {
@@ -253,8 +263,11 @@ ClusterError Handshake::timeout_error(std::string text) const {
 }
 
 std::unique_ptr<Session> Handshake::finish() {
+    auto egress = egress_.take();
+    opened_.egress_term_length =
+        egress->has_no_images() ? options_.term_length : egress->images().back()->term_length();
     return std::make_unique<Session>(
-        SessionInit{&client_, std::move(options_), std::move(ingress_), egress_.take(), opened_});
+        SessionInit{&client_, std::move(options_), std::move(ingress_), std::move(egress), opened_});
 }
 
 }  // namespace fulmar::cluster_client

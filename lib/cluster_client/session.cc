@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <array>
 
-#include "config/text.h"
+#include "base/printable.h"
+#include "cluster/session_details.h"
 #include "fulmar/sbe/dispatch.h"
+#include "term/append.h"
 
 namespace fulmar::cluster_client {
 
@@ -82,7 +84,8 @@ Session::Session(SessionInit init)
       id_(init_.opening.session_id),
       leader_(init_.opening.leader),
       to_leader_(init_.opening.member) {
-    max_length_ = static_cast<std::size_t>(to_leader_->publication->max_message_length()) - kHeaderMax;
+    stream_max_ = static_cast<std::size_t>(to_leader_->publication->max_message_length()) - kHeaderMax;
+    max_length_ = std::min(stream_max_, init_.opening.command_max);
     frame_length_ = static_cast<std::size_t>(to_leader_->publication->max_payload_length());
     const Instant now = init_.client->now();
     watched_at_ = well_at_ = said_at_ = now;
@@ -92,6 +95,12 @@ Session::~Session() {
     if (!ended_) {
         say_goodbye();
     }
+}
+
+std::size_t Session::max_reply_length() const {
+    static_assert(sbe::encoded_length<cluster::ReadReply> <= sbe::encoded_length<cluster::Reply>);
+    return static_cast<std::size_t>(term::message_length_max(init_.opening.egress_term_length)) -
+           sbe::encoded_length<cluster::Reply>;
 }
 
 int Session::poll(Instant now) {
@@ -113,7 +122,8 @@ SendResult Session::say(OpenMessages& messages, std::span<const std::byte> messa
     if (ended_) {
         return SendResult::closed();
     }
-    if (message.size() > max_length_) {
+    // A question takes no place in the log.
+    if (message.size() > max_length_ && (&messages == &commands_ || message.size() > stream_max_)) {
         return SendResult::bad_length();
     }
     if (messages.is_full()) {
@@ -221,7 +231,7 @@ void Session::on_message(std::span<const std::byte> message) {
 void Session::on_reply(const sbe::Decoder<cluster::Reply>& reply, std::span<const std::byte> bytes) {
     const ReplyCode code = reply.get<"code">();
     if (code == ReplyCode::kUnknown) {
-        return end({ClusterErrorCode::kNotConnected, "the cluster does not know this session any more"});
+        return end_as_unknown();
     }
     heard_of(reply.get<"leadershipTermId">());
     const std::uint64_t number = reply.get<"sequence">();
@@ -251,22 +261,33 @@ void Session::on_reply(const sbe::Decoder<cluster::Reply>& reply, std::span<cons
 void Session::on_answer(const sbe::Decoder<cluster::ReadReply>& answer, std::span<const std::byte> bytes) {
     const ReplyCode code = answer.get<"code">();
     if (code == ReplyCode::kUnknown) {
-        return end({ClusterErrorCode::kNotConnected, "the cluster does not know this session any more"});
+        return end_as_unknown();
     }
     const auto number = static_cast<std::uint64_t>(answer.get<"correlationId">());
-    if (code != ReplyCode::kOk || !questions_.is_open(number)) {
+    if ((code != ReplyCode::kOk && code != ReplyCode::kFailed) || !questions_.is_open(number)) {
         return;  // of who does not lead: as if nobody had answered
     }
     heard_of(answer.get<"leadershipTermId">());
     questions_.settle(number);
-    deliver(questions_, {number, ClusterOutcome::kOk, answer.get<"position">(), bytes});
+    const ClusterOutcome outcome = code == ReplyCode::kOk ? ClusterOutcome::kOk : ClusterOutcome::kFailed;
+    deliver(questions_, {number, outcome, answer.get<"position">(), bytes});
 }
 
 void Session::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
-    if (event.get<"code">() == cluster::EventCode::kClosed) {
-        end({ClusterErrorCode::kNotConnected,
-            "the cluster ended the session: " + config::quoted(event.data<"detail">())});
+    if (event.get<"code">() != cluster::EventCode::kClosed) {
+        return;
     }
+    const std::string_view detail = event.data<"detail">();
+    const EndReason reason = detail == cluster::session_detail::kTimeout ? EndReason::kDeclaredGone
+                             : detail.starts_with(cluster::session_detail::kTooLong) ? EndReason::kTooLong
+                                                                                     : EndReason::kRefused;
+    end(reason, {ClusterErrorCode::kNotConnected,
+                    "the cluster ended the session: '" + base::printable(detail) + "'"});
+}
+
+void Session::end_as_unknown() {
+    end(EndReason::kDeclaredGone,
+        {ClusterErrorCode::kNotConnected, "the cluster does not know this session any more"});
 }
 
 void Session::on_new_leader(const sbe::Decoder<cluster::NewLeaderEvent>& event) {

@@ -28,8 +28,10 @@ namespace fulmar::cluster_client {
 struct SessionOpening {
     std::int64_t session_id = -1;
     ClusterLeader leader;
-    Duration leader_timeout{};        ///< how long it may have none; 0: it did not say
-    IngressMember* member = nullptr;  ///< who opened it, and leads
+    Duration leader_timeout{};           ///< how long it may have none; 0: it did not say
+    IngressMember* member = nullptr;     ///< who opened it, and leads
+    std::size_t command_max = SIZE_MAX;  ///< what its log takes, if it said so
+    std::int32_t egress_term_length = 0;
 };
 
 /// A protocol of another schema on a session's streams, such as that of a sequencer's writers. The session
@@ -90,12 +92,14 @@ class Session {
     void heard_of(std::int64_t leadership_term_id);
     /// What fits into one frame to the leader, and the longest message to it.  units: bytes
     [[nodiscard]] std::size_t frame_length() const { return frame_length_; }
-    [[nodiscard]] std::size_t message_length() const { return max_length_ + kHeaderMax; }
+    [[nodiscard]] std::size_t message_length() const { return stream_max_ + kHeaderMax; }
     /// Why it ended.
     [[nodiscard]] const std::optional<ClusterError>& error() const { return ended_; }
+    [[nodiscard]] EndReason end_reason() const { return end_reason_; }
 
     [[nodiscard]] bool is_open() const { return !ended_.has_value(); }
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
+    [[nodiscard]] std::size_t max_reply_length() const;
     [[nodiscard]] std::size_t open_commands() const { return commands_.size(); }
     [[nodiscard]] std::int64_t id() const { return id_; }
     [[nodiscard]] ClusterLeader leader() const { return leader_; }
@@ -144,7 +148,9 @@ class Session {
     void watch(Instant now);
     void ask_around(Instant now, Duration silence);
     [[nodiscard]] Duration silence_max() const;
-    void end(ClusterError why);
+    void end(EndReason reason, ClusterError why);
+    /// The cluster does not know this session.
+    void end_as_unknown();
     void report(const ClusterError& error);
     template <class Handler, class Argument>
     void call_handler(const Handler& handler, const Argument& argument) {
@@ -157,7 +163,8 @@ class Session {
 
     SessionInit init_;
     std::int64_t id_;
-    std::size_t max_length_ = 0;
+    std::size_t stream_max_ = 0;  ///< the longest question
+    std::size_t max_length_ = 0;  ///< the longest command
     std::size_t frame_length_ = 0;
     Companion* companion_ = nullptr;
     ClusterLeader leader_;
@@ -178,6 +185,7 @@ class Session {
     bool has_said_ = false;   ///< the same
 
     std::optional<ClusterError> ended_;
+    EndReason end_reason_ = EndReason::kNone;
     /// While waiting; short pauses, since a reply is a few of them away.
     BackoffIdle idle_{microseconds(1), microseconds(100)};
     bool is_in_handler_ = false;

@@ -1,4 +1,5 @@
 // Waiting for one reply while everything else goes on.
+#include "base/printable.h"
 #include "cluster_client/session.h"
 
 namespace fulmar::cluster_client {
@@ -18,11 +19,18 @@ ClusterResult<ClusterAnswer> Session::await(OpenMessages& messages, std::span<co
         }
         wait_step();
     }
+    const std::vector<std::byte>& bytes = awaited_.answer.bytes;
+    const auto reason = [&bytes] {
+        return base::printable({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+    };
     switch (*awaited_.outcome) {
         case ClusterOutcome::kOk: return std::move(awaited_.answer);
+        case ClusterOutcome::kFailed:
+            return fail(ClusterErrorCode::kRefused, "the question has no answer: " + reason());
         case ClusterOutcome::kForgotten:
             return fail(ClusterErrorCode::kUnknownOutcome,
-                "the command was applied, but the cluster no longer has its reply");
+                "the command was applied, but " +
+                    (bytes.empty() ? "the cluster no longer has its reply" : reason()));
         case ClusterOutcome::kUnknown: break;
     }
     return fail(ClusterErrorCode::kUnknownOutcome, "nobody can say what became of it: " + ended_->message);
@@ -41,7 +49,8 @@ ClusterResult<std::uint64_t> Session::say_until(
         if (sent.is_bad_length()) {
             return fail(ClusterErrorCode::kClient,
                 std::to_string(message.size()) + " bytes are more than the " + std::to_string(max_length_) +
-                    " that a message may have; raise term_length");
+                    " that a message may have; raise " +
+                    (max_length_ < stream_max_ ? "the members' log-term-length" : "term_length"));
         }
         if (init_.client->now() >= deadline) {
             return fail(

@@ -26,8 +26,9 @@ void Session::watch(Instant now) {
     watch_at_ = now + kWatchInterval;
     if (init_.client->is_closed()) {
         const auto why = init_.client->terminal_error();
-        return end({ClusterErrorCode::kClient,
-            "the media driver's client was closed" + (why ? ": " + why->message : std::string())});
+        return end(why ? EndReason::kDriverGone : EndReason::kClosed,
+            {ClusterErrorCode::kClient,
+                "the media driver's client was closed" + (why ? ": " + why->message : std::string())});
     }
     init_.ingress->poll(now);
     if (to_leader_ != nullptr) {
@@ -45,9 +46,10 @@ void Session::watch(Instant now) {
     }
     const Duration silence = now - well_at_;
     if (silence >= silence_max()) {
-        return end({ClusterErrorCode::kNotConnected,
-            "the cluster was silent for " + std::to_string(silence.ns / 1'000'000) +
-                " ms; has it a leader that takes requests on " + init_.ingress->text() + "?"});
+        return end(EndReason::kTimedOut,
+            {ClusterErrorCode::kNotConnected,
+                "the cluster was silent for " + std::to_string(silence.ns / 1'000'000) +
+                    " ms; has it a leader that takes requests on " + init_.ingress->text() + "?"});
     }
     if (to_leader_ == nullptr || silence >= kSilence) {
         if (now >= ask_at_) {
@@ -99,7 +101,7 @@ Duration Session::silence_max() const {
 void Session::close() {
     if (!ended_) {
         say_goodbye();
-        end({ClusterErrorCode::kNotConnected, "the session with the cluster was closed"});
+        end(EndReason::kClosed, {ClusterErrorCode::kNotConnected, "the session with the cluster was closed"});
     }
 }
 
@@ -112,7 +114,8 @@ void Session::say_goodbye() {
     }
 }
 
-void Session::end(ClusterError why) {
+void Session::end(EndReason reason, ClusterError why) {
+    end_reason_ = reason;
     ended_ = std::move(why);
     while (!commands_.is_empty()) {
         if (commands_.has_reply()) {

@@ -1,6 +1,12 @@
 #include "cluster_member/egress.h"
 
+#include <algorithm>
+
 #include "client/offer_again.h"
+#include "cluster/command_schema.h"
+#include "cluster/messages.h"
+#include "cluster/session_details.h"
+#include "fulmar/sbe/decoder.h"
 
 namespace fulmar::cluster {
 
@@ -40,14 +46,39 @@ bool Egress::offer(std::span<const std::byte> head, std::span<const std::byte> p
     }
     const std::array<std::span<const std::byte>, 2> pieces{head, payload};
     const OfferResult result = client::offer_again([&] { return publication_->offer(pieces); });
-    if (result.is_bad_length()) {
-        trouble_ = "an answer of " + std::to_string(head.size() + payload.size()) +
-                   " bytes does not fit its response channel, which takes " +
-                   std::to_string(publication_->max_message_length()) + ": give that a longer term-length";
-        return true;
+    if (result.is_bad_length()) [[unlikely]] {
+        return offer_too_long(head, head.size() + payload.size());
     }
     is_broken_ = is_broken_ || result.is_max_position_exceeded() || result.is_closed();
     return result.is_ok();
+}
+
+bool Egress::offer_too_long(std::span<const std::byte> head, std::size_t length) {
+    if (sbe::Decoder<Reply>::decode(head)) {
+        return offer_failure<Reply>(head, length);
+    }
+    if (sbe::Decoder<ReadReply>::decode(head)) {
+        return offer_failure<ReadReply>(head, length);
+    }
+    trouble_ = std::string(session_detail::kTooLong) +
+               explain_length(length, sbe::encoded_length<SessionMessageHeader>);
+    return true;
+}
+
+template <class M>
+bool Egress::offer_failure(std::span<const std::byte> head, std::size_t length) {
+    std::array<std::byte, sbe::encoded_length<M>> failure;
+    std::copy_n(head.begin(), failure.size(), failure.begin());
+    failure[sbe::header_length<M> + sbe::offset_of<M, "code">] = static_cast<std::byte>(ReplyCode::kFailed);
+    const std::string reason = explain_length(length, failure.size());
+    return offer(failure, std::as_bytes(std::span(reason)));
+}
+
+std::string Egress::explain_length(std::size_t length, std::size_t header) const {
+    const std::size_t room = static_cast<std::size_t>(publication_->max_message_length()) - header;
+    return "an answer of " + std::to_string(length - header) +
+           " bytes does not fit the response channel, which takes " + std::to_string(room) +
+           ": give that a longer term-length";
 }
 
 }  // namespace fulmar::cluster

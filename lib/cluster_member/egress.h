@@ -58,6 +58,12 @@ class Egress {
 
     /// Whether it is off our hands.
     [[nodiscard]] bool offer(std::span<const std::byte> head, std::span<const std::byte> payload);
+    /// The same for a message that is too long. A reply fails its request, and any other ends the session.
+    [[nodiscard]] bool offer_too_long(std::span<const std::byte> head, std::size_t length);
+    /// head: begins with a reply of type M.
+    template <class M>
+    [[nodiscard]] bool offer_failure(std::span<const std::byte> head, std::size_t length);
+    [[nodiscard]] std::string explain_length(std::size_t length, std::size_t header) const;
 
     client::Requested<ExclusivePublication> publication_;
     std::deque<std::vector<std::byte>> waiting_;

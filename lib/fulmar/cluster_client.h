@@ -26,6 +26,7 @@
 #include "fulmar/client.h"
 #include "fulmar/cluster/options.h"
 #include "fulmar/cluster/send_result.h"
+#include "fulmar/end_reason.h"
 
 namespace fulmar {
 
@@ -97,9 +98,14 @@ class ClusterClient {
     /// that any client had a reply to when it was asked.
     SendResult read(std::span<const std::byte> question);
     /// The same, and waits for the answer, which does not go to on_answer.
+    /// errors: kRefused: the service failed at it, or the answer is too long. The session goes on.
     [[nodiscard]] ClusterResult<ClusterAnswer> query(std::span<const std::byte> question);
-    /// Longest command or question.  units: bytes
+    /// Longest command or question: the lesser of what term_length and the cluster's log allow.
+    /// units: bytes
     [[nodiscard]] std::size_t max_length() const;
+    /// Longest reply, answer or message of a service. A longer reply or answer fails its request, and a
+    /// longer message ends the session. term_length raises it.  units: bytes
+    [[nodiscard]] std::size_t max_reply_length() const;
     /// Commands without a reply.
     [[nodiscard]] std::size_t open_commands() const;
 
@@ -113,6 +119,9 @@ class ClusterClient {
 
     /// False once it has ended.
     [[nodiscard]] bool is_open() const;
+    /// It is kNone while the session is open. Then it is kClosed, kTimedOut (the cluster was silent),
+    /// kDeclaredGone (the cluster heard nothing from this client), kTooLong, kDriverGone or kRefused.
+    [[nodiscard]] EndReason end_reason() const;
     [[nodiscard]] std::int64_t cluster_session_id() const;
     /// The last that is known.
     [[nodiscard]] ClusterLeader leader() const;

@@ -105,11 +105,11 @@ def play_second_process(cluster):
 
 
 def play_too_long(cluster):
-    """Its session ends, and it hears why."""
+    """The client knows what the log takes, and sends nothing longer."""
     client = Process([PERF, 'cluster', '--inline', '--ingress', cluster.ingress(), '--egress',
                       cluster.network.egress(cluster.leader()), '--size', TOO_LONG, '--duration', 1])
     assert client.wait(30) not in (0, None), 'a message is taken which the log cannot have'
-    return last_line(client, "does not fit the cluster's log")
+    return last_line(client, 'a command has at most')
 
 
 def play(run):

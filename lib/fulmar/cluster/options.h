@@ -49,10 +49,14 @@ using ClusterStatus = ClusterResult<Done>;
 /// What became of a command or a question.
 enum class ClusterOutcome : std::uint8_t {
     kOk,
-    /// The command was applied, but the cluster no longer has the reply.
+    /// The command was applied, but the cluster no longer has the reply, or cannot send it. If the reply is
+    /// longer than ClusterClient::max_reply_length(), the bytes say so, as text.
     kForgotten,
     /// The session ended first: a command may have been applied or not, a question was not answered.
     kUnknown,
+    /// The question has no answer, because the service failed at it or the answer is too long. The bytes say
+    /// why, as text.
+    kFailed,
 };
 
 /// To the command or question of this number. The bytes end with the call of the handler.

@@ -75,7 +75,8 @@ class ScriptedCluster {
     std::function<bool(const Heard&)> script;
     /// Neither hears nor speaks, though its streams are there: what a killed process looks like for a while.
     std::array<bool, kMembers> is_dead{};
-    bool is_mute = false;  ///< nobody says anything, though all hear
+    bool is_mute = false;        ///< nobody says anything, though all hear
+    std::string opening_detail;  ///< of the event that opens a session
     std::vector<Heard> heard;
     std::vector<std::string> applied;  ///< commands and messages, in the order of the log
     cluster::SessionTable sessions{{}};
@@ -192,7 +193,7 @@ class ScriptedCluster {
     void open_session(std::int64_t correlation_id, const std::string& channel) {
         const cluster::SessionId id = next_session_++;
         REQUIRE(sessions.open({.id = id, .response_channel = channel}, 0));
-        send_raw(leader, channel, event(correlation_id, id, cluster::EventCode::kOk, ""));
+        send_raw(leader, channel, event(correlation_id, id, cluster::EventCode::kOk, opening_detail));
         for (std::size_t i = 0; i < kMembers; ++i) {
             (void)egress(i, channel);  // so that whoever leads next can speak at once
         }

@@ -251,10 +251,69 @@ TEST_CASE("cluster client: a session that the cluster gave up ends, and open com
     CHECK(at.replies[1].outcome == ClusterOutcome::kUnknown);
     REQUIRE(at.errors.size() == 1);
     CHECK(at.errors[0].message == why);
+    CHECK(to_string(session.end_reason()) == "DECLARED_GONE");
     CHECK(session.send(bytes_of("three")).is_closed());
     CHECK(session.offer(bytes_of("three")).is_closed());
     CHECK(session.call(bytes_of("three")).error().message == why);
     CHECK(at.cluster.applied.empty());
+}
+
+TEST_CASE("cluster client: a request that fails says why, and the session goes on") {
+    Stage at;
+    ClusterClient& session = at.connected();
+    const cluster::SessionId id = session.cluster_session_id();
+    at.cluster.script = [&](const Heard& message) {
+        if (message.is<cluster::Command>()) {
+            at.cluster.reply(id, 1, cluster::ReplyCode::kFailed, "its reply is too long");
+        } else if (message.is<cluster::Read>()) {
+            at.cluster.send<cluster::ReadReply>(
+                id,
+                [&](auto& to) {
+                    to.template set<"leadershipTermId">(at.cluster.term)
+                        .template set<"clusterSessionId">(id)
+                        .template set<"correlationId">(message.as<cluster::Read>().get<"correlationId">())
+                        .template set<"code">(cluster::ReplyCode::kFailed);
+                },
+                "the service threw");
+        }
+        return true;
+    };
+    CHECK(session.call(bytes_of("one")).error().message ==
+          "the command was applied, but its reply is too long");
+    CHECK(session.query(bytes_of("what")).error().message == "the question has no answer: the service threw");
+    REQUIRE(session.read(bytes_of("what")).is_ok());
+    REQUIRE(at.run_until([&] { return !at.answers.empty(); }));
+    CHECK(at.answers[0].outcome == ClusterOutcome::kFailed);
+    CHECK(at.answers[0].text == "the service threw");
+    CHECK(to_string(session.end_reason()) == "NONE");
+}
+
+TEST_CASE("cluster client: it knows the limits of the log and of its replies") {
+    Stage at;
+    at.cluster.opening_detail = "command-max=1000";
+    ClusterClient& session = at.connected();
+    CHECK(session.max_length() == 1000);
+    CHECK(session.max_reply_length() ==
+          static_cast<std::size_t>(at.options.term_length) / 8 - sbe::encoded_length<cluster::Reply>);
+    const std::vector<std::byte> too_long(1001);
+    CHECK(session.call(too_long).error().message.ends_with("raise the members' log-term-length"));
+    CHECK(session.query(too_long));
+    CHECK(session.call(std::span(too_long).first(1000)));
+}
+
+TEST_CASE("cluster client: it waits for as long as the leader says that it lives") {
+    Stage at;
+    ClusterClient& session = at.connected();
+    at.cluster.script = [](const Heard& message) { return message.is<cluster::Command>(); };
+    at.send("waits");
+    for (std::int64_t waited_ms = 0; waited_ms < 3 * kLeaderTimeoutMs; waited_ms += 100) {
+        at.cluster.reply(session.cluster_session_id(), 0, cluster::ReplyCode::kOk, "");
+        at.run(milliseconds(100));
+    }
+    CHECK(session.is_open());
+    CHECK(at.replies.empty());
+    REQUIRE(at.run_until([&] { return !session.is_open(); }));
+    CHECK(to_string(session.end_reason()) == "TIMED_OUT");
 }
 
 TEST_CASE("cluster client: closing tells the cluster, and answers what is open") {
