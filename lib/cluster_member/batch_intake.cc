@@ -35,7 +35,7 @@ void BatchIntake::look_around() {
         }
         if (source.kind == SourceKind::kGateway) {
             gateways += source.is_connected() ? 1 : 0;
-        } else if (source.sequence > 0 || source.previous > 0) {
+        } else if (source.answers()) {
             if (count == applications_.size() || applications_[count].id != source.id) {
                 applications_.insert(applications_.begin() + static_cast<std::ptrdiff_t>(count), {source.id});
             }
@@ -80,10 +80,7 @@ ControlledAction BatchIntake::on_batch(std::span<const std::byte> message, Insta
     // Who is held back or refused for an application's sake hears so from the desk.
     if (desk_.guard().verdict() == InputGuard::Verdict::kTake &&
         !shares_.has_room(now, *source, desk_.last_taken(*source), handled_)) {
-        if (ClientSessions::Session* session = sessions_.find(batch->get<"time">())) {
-            session->heard = now;  // its keep-alives wait behind this
-        }
-        return ControlledAction::kAbort;
+        return desk_.leave(message, now);
     }
     return desk_.on_message(message, now);
 }

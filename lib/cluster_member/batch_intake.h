@@ -11,7 +11,6 @@
 #include <span>
 #include <vector>
 
-#include "cluster_member/client_sessions.h"
 #include "cluster_member/gateway_shares.h"
 #include "cluster_member/sequencer_desk.h"
 #include "fulmar/controlled_action.h"
@@ -20,8 +19,7 @@ namespace fulmar::cluster {
 
 class BatchIntake {
   public:
-    BatchIntake(ClientSessions& sessions, SequencerDesk& desk, const sequencer::Order& applied)
-        : sessions_(sessions), desk_(desk), applied_(applied) {}
+    BatchIntake(SequencerDesk& desk, const sequencer::Order& applied) : desk_(desk), applied_(applied) {}
 
     void poll(Instant now, const Leadership& leadership);
     /// kAbort: not now; it comes again.
@@ -35,7 +33,6 @@ class BatchIntake {
     void look_around();
     void on_answers(SourceId application, std::uint64_t cause);
 
-    ClientSessions& sessions_;
     SequencerDesk& desk_;
     const sequencer::Order& applied_;
     raft::Term term_ = 0;

@@ -3,18 +3,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/session_details.h"
+
 namespace fulmar::cluster {
 namespace {
 
 constexpr Duration kCheckInterval = milliseconds(10);
 /// Bounds the time of one check. Each of 10,000 sessions has its turn in less than a second.
 constexpr std::size_t kSessionsPerCheck = 128;
+/// A check that is so late shows that the member stood still.
+constexpr Duration kStandstill = milliseconds(200);
+constexpr Duration kAssureHeldInterval = milliseconds(100);
 
 std::string_view to_text(CloseReason why) {
     switch (why) {
         case CloseReason::kClientAction: return "CLIENT_ACTION";
         case CloseReason::kServiceAction: return "SERVICE_ACTION";
-        case CloseReason::kTimeout: return "TIMEOUT";
+        case CloseReason::kTimeout: return session_detail::kTimeout;
     }
     return "";
 }
@@ -83,6 +88,8 @@ void ClientSessions::tell_open(SessionId id, Session& session) {
             .template set<"code">(EventCode::kOk)
             .template set<"version">(kClientProtocolVersion)
             .template set<"leaderHeartbeatTimeoutNs">(options_.announced_leader_timeout.ns);
+        event.template data<"detail">(
+            std::string(session_detail::kCommandMax) + std::to_string(log_.payload_max()));
     });
 }
 
@@ -133,11 +140,28 @@ bool ClientSessions::attend(SessionId id, Session& session) {
     return session.is_told && session.egress->is_clear() && session.is_ending == session.is_logged;
 }
 
+bool ClientSessions::hold(Session& session, Instant now) {
+    session.held = now;
+    if (now - session.heard < kAssureHeldInterval || now < session.assure_at || !session.egress->is_clear()) {
+        return false;
+    }
+    session.assure_at = now + kAssureHeldInterval;
+    return true;
+}
+
+void ClientSessions::excuse(Duration pause, Instant now) {
+    for (auto& [id, session] : sessions_) {
+        session.heard = std::min(session.heard + pause, now);
+    }
+}
+
 void ClientSessions::check(Session& session, Instant now) {
     if (session.is_ending) {
         return;
     }
-    if (now - session.heard > options_.session_timeout) {
+    const bool is_waiting =
+        session.held && now - *session.held <= options_.session_timeout && session.egress->is_connected();
+    if (now - session.heard > options_.session_timeout && !is_waiting) {
         end(session, CloseReason::kTimeout);
     } else if (session.egress->is_broken() || !session.egress->trouble().empty()) {
         end(session, CloseReason::kServiceAction, session.egress->trouble());
@@ -145,6 +169,9 @@ void ClientSessions::check(Session& session, Instant now) {
 }
 
 void ClientSessions::check(Instant now) {
+    if (now - next_check_ > kStandstill) {
+        excuse(now - next_check_, now);
+    }
     next_check_ = now + kCheckInterval;
     unchecked_ = unchecked_ > 0 ? unchecked_ : checked_.size();
     for (std::size_t n = std::min(unchecked_, kSessionsPerCheck); n > 0; --n) {

@@ -1,10 +1,14 @@
 /// A leader's side of the sessions that the log has opened: the way back to each client, and when it was last
 /// heard of. Nothing here outlives its leadership; the next leader makes its own, and tells each client so.
+///
+/// A client times out only if the leader could have heard it. While its next message waits in its stream, its
+/// keep-alives wait too, and it counts as alive for as long as it listens on its response channel.
 /// threads: the member's.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <unordered_map>
@@ -26,9 +30,12 @@ class ClientSessions {
         std::unique_ptr<Egress> egress;
         std::int64_t correlation_id = 0;  ///< of the request that opened it
         std::vector<std::byte> principal;
-        Instant heard;
-        bool is_told = false;    ///< who leads; or it knows by itself
-        bool is_ending = false;  ///< the log is to close it, or was told to
+        Instant heard;                ///< when a message of it was last consumed
+        std::optional<Instant> held;  ///< when a message of it was last left in its stream
+        Instant assure_at;
+        bool sends_requests = false;  ///< It has sent a command or a question, so it is no stock client.
+        bool is_told = false;         ///< who leads; or it knows by itself
+        bool is_ending = false;       ///< the log is to close it, or was told to
         CloseReason reason = CloseReason::kTimeout;
         std::string detail;      ///< for the client, where there is more to say than the reason
         bool is_logged = false;  ///< so it was
@@ -58,6 +65,9 @@ class ClientSessions {
         const auto found = sessions_.find(id);
         return found == sessions_.end() ? nullptr : &found->second;
     }
+    /// The client's next message stays in its stream for now. Returns true when the caller is to tell it that
+    /// the leader lives, so that it does not give the session up.
+    [[nodiscard]] static bool hold(Session& session, Instant now);
     /// It shall end, by way of the log.
     void end(Session& session, CloseReason why, std::string detail = {}) {
         session.is_ending = true;
@@ -99,6 +109,8 @@ class ClientSessions {
     /// Returns whether nothing is left to do for it.
     [[nodiscard]] bool attend(SessionId id, Session& session);
     void check(Instant now);
+    /// This member has read nothing for so long, which does not count as its clients' silence.
+    void excuse(Duration pause, Instant now);
     void check(Session& session, Instant now);
 
     const MemberOptions& options_;

@@ -47,8 +47,8 @@ std::string describe_dispute(const SourceState& application, bool is_held) {
         }
     }
     const std::string outcome =
-        is_held ? "it is held until an operator decides: `fulmar sequencer continue` lets it go on by the "
-                  "order, `fulmar sequencer halt` ends it"
+        is_held ? "it is held until an operator decides: `fulmar sequencer continue " + application.name +
+                      "` lets it go on by the order, `fulmar sequencer halt " + application.name + "` ends it"
         : application.dispute.verdict() == Dispute::Verdict::kNone
             ? "who differs writes no more"
             : "who differs writes no more; no majority says who is right, and by `sequencer.on-divergence` "

@@ -1,5 +1,6 @@
 #include "cluster_member/ingress.h"
 
+#include "cluster/session_details.h"
 #include "cluster_member/channels.h"
 #include "cluster_member/feed_replays.h"
 #include "cluster_member/sequencer_control.h"
@@ -27,7 +28,7 @@ Ingress::Ingress(const MemberOptions& options, Client& client, ClientConnects& c
       sessions_(sessions),
       log_(log),
       sequencer_(sequencer),
-      batches_(sessions, sequencer, applied),
+      batches_(sequencer, applied),
       images_(client.arrivals()),
       subscriptions_(client) {
     SubscriptionHandlers handlers;
@@ -82,11 +83,12 @@ ControlledAction Ingress::on_sequencer(std::span<const std::byte> message) {
     if (template_id == sequencer::ControlRequest::kId) {
         return obey(message, {options_, sessions_, sequencer_, now_});
     }
-    if (is_suspended_) {
-        return ControlledAction::kAbort;
+    if (template_id != sequencer::Batch::kId) {
+        return sequencer_.on_message(message, now_);
     }
-    return template_id == sequencer::Batch::kId ? batches_.on_batch(message, now_)
-                                                : sequencer_.on_message(message, now_);
+    // A suspension stops only messages. Writers still open, and replicas still report.
+    return is_suspended_ && leadership_.is_ours ? sequencer_.leave(message, now_)
+                                                : batches_.on_batch(message, now_);
 }
 
 /// Any member replays its log, whoever leads.
@@ -101,15 +103,23 @@ ControlledAction Ingress::on_replay(std::span<const std::byte> message) {
     return ControlledAction::kContinue;
 }
 
-ClientSessions::Session* Ingress::sender(SessionId id, bool& must_wait) {
+ClientSessions::Session* Ingress::sender(SessionId id) {
     ClientSessions::Session* session = leadership_.is_ours ? sessions_.find(id) : nullptr;
-    if (session == nullptr || session->is_ending) {
-        return nullptr;
+    return session == nullptr || session->is_ending ? nullptr : session;
+}
+
+ControlledAction Ingress::leave(ClientSessions::Session& session) {
+    // A client that waits for a reply gives up on a silent leader. No command has the number 0, so it takes
+    // this one only as a sign of life.
+    if (ClientSessions::hold(session, now_) && session.sends_requests) {
+        sessions_.post<Reply>(session.id, [&](auto& reply) {
+            reply.template set<"leadershipTermId">(leadership_.term)
+                .template set<"clusterSessionId">(session.id)
+                .template set<"sequence">(0)
+                .template set<"code">(ReplyCode::kOk);
+        });
     }
-    session->heard = now_;
-    // Who reads no answers gets none to wait for.
-    must_wait = is_suspended_ || !session->egress->has_room();
-    return session;
+    return ControlledAction::kAbort;
 }
 
 ControlledAction Ingress::on_session_message(std::span<const std::byte> message) {
@@ -117,15 +127,13 @@ ControlledAction Ingress::on_session_message(std::span<const std::byte> message)
     if (!header || header->get<"leadershipTermId">() != leadership_.term) {
         return refuse();
     }
-    bool must_wait = false;
     const SessionId id = header->get<"clusterSessionId">();
     const auto payload = message.subspan(header->encoded_length());
-    ClientSessions::Session* session = sender(id, must_wait);
+    ClientSessions::Session* session = sender(id);
     if (session == nullptr || is_too_long(*session, payload)) {
         return refuse();
     }
-    return !must_wait && log_.append_message(id, payload) ? ControlledAction::kContinue
-                                                          : ControlledAction::kAbort;
+    return may_append(*session) && log_.append_message(id, payload) ? take(*session) : leave(*session);
 }
 
 ControlledAction Ingress::on_command(std::span<const std::byte> message) {
@@ -134,14 +142,13 @@ ControlledAction Ingress::on_command(std::span<const std::byte> message) {
     if (!command || !leadership_.is_ours) {
         return refuse();
     }
-    bool must_wait = false;
     const auto payload = message.subspan(command->encoded_length());
-    ClientSessions::Session* session = sender(command->get<"clusterSessionId">(), must_wait);
+    ClientSessions::Session* session = sender(command->get<"clusterSessionId">());
     if (session == nullptr || is_too_long(*session, payload)) {
         return refuse();
     }
-    return !must_wait && log_.append_command(*command, payload) ? ControlledAction::kContinue
-                                                                : ControlledAction::kAbort;
+    session->sends_requests = true;
+    return may_append(*session) && log_.append_command(*command, payload) ? take(*session) : leave(*session);
 }
 
 /// The log would never take it, and the client would wait for ever.
@@ -150,38 +157,42 @@ bool Ingress::is_too_long(ClientSessions::Session& session, std::span<const std:
         return false;
     }
     sessions_.end(session, CloseReason::kServiceAction,
-        "a message of " + std::to_string(payload.size()) +
+        std::string(session_detail::kTooLong) + "a message of " + std::to_string(payload.size()) +
             " bytes does not fit the cluster's log, which takes " + std::to_string(log_.payload_max()));
     return true;
 }
 
 ControlledAction Ingress::on_read(std::span<const std::byte> message) {
     const auto read = sbe::Decoder<Read>::decode(message);
-    bool must_wait = false;
-    ClientSessions::Session* session = read ? sender(read->get<"clusterSessionId">(), must_wait) : nullptr;
-    if (session == nullptr || reads_.size() >= kReadsMax) {
+    ClientSessions::Session* session = read ? sender(read->get<"clusterSessionId">()) : nullptr;
+    if (session == nullptr) {
         return refuse();
     }
+    session->sends_requests = true;
+    if (reads_.size() >= kReadsMax) {
+        (void)refuse();
+        return take(*session);
+    }
     if (!session->egress->has_room()) {
-        return ControlledAction::kAbort;
+        return leave(*session);
     }
     const auto question = message.subspan(read->encoded_length());
     reads_.push_back({.id = ++last_read_,
         .session_id = read->get<"clusterSessionId">(),
         .correlation_id = read->get<"correlationId">(),
         .question = {question.begin(), question.end()}});
-    return ControlledAction::kContinue;
+    return take(*session);
 }
 
 /// Answered as by a stock member: who is authorised to nothing hears so, and what was begun is answered
 /// before it is done.
 bool Ingress::on_admin_request(const sbe::Decoder<AdminRequest>& request) {
-    bool must_wait = false;
     const SessionId id = request.get<"clusterSessionId">();
-    ClientSessions::Session* session = sender(id, must_wait);
+    ClientSessions::Session* session = sender(id);
     if (session == nullptr || request.get<"leadershipTermId">() != leadership_.term) {
         return false;
     }
+    session->heard = now_;
     const AdminAction wanted = request.get<"requestType">();
     AdminResponseCode code = AdminResponseCode::kOk;
     std::string_view message;
@@ -216,9 +227,11 @@ void Ingress::on_other(std::span<const std::byte> message) {
         } else if constexpr (std::is_same_v<M, ChallengeResponse>) {
             connects_.on_challenge_response(other, now_);
         } else if constexpr (std::is_same_v<M, SessionKeepAlive> || std::is_same_v<M, SessionCloseRequest>) {
-            bool must_wait = false;
-            ClientSessions::Session* session = sender(other.template get<"clusterSessionId">(), must_wait);
+            ClientSessions::Session* session = sender(other.template get<"clusterSessionId">());
             is_known = session != nullptr;
+            if (is_known) {
+                session->heard = now_;
+            }
             if (is_known && other.template get<"leadershipTermId">() < leadership_.term) {
                 sessions_.tell_again(*session);
             }

@@ -83,8 +83,19 @@ class Ingress {
     [[nodiscard]] ControlledAction on_read(std::span<const std::byte> message);
     void on_other(std::span<const std::byte> message);
     [[nodiscard]] bool on_admin_request(const sbe::Decoder<AdminRequest>& request);
-    /// A session that may put something into the log now. Null: refuse; `must_wait`: later.
-    [[nodiscard]] ClientSessions::Session* sender(SessionId id, bool& must_wait);
+    /// The open session with this id, if this member leads. Null: refuse.
+    [[nodiscard]] ClientSessions::Session* sender(SessionId id);
+    /// A client that reads no answers gets no more of them to wait for.
+    [[nodiscard]] bool may_append(const ClientSessions::Session& session) const {
+        return !is_suspended_ && session.egress->has_room();
+    }
+    /// The client's message is consumed.
+    [[nodiscard]] ControlledAction take(ClientSessions::Session& session) {
+        session.heard = now_;
+        return ControlledAction::kContinue;
+    }
+    /// The client's message stays in its stream.
+    [[nodiscard]] ControlledAction leave(ClientSessions::Session& session);
     /// It is told so, and ends.
     [[nodiscard]] bool is_too_long(ClientSessions::Session& session, std::span<const std::byte> payload);
     [[nodiscard]] ControlledAction refuse() {

@@ -4,18 +4,23 @@
 
 namespace fulmar::cluster {
 
-using sequencer::SourceKind;
 using sequencer::SourceState;
 
 void InputGuard::begin(Instant now) {
-    begin_ = now;
+    begin_ = taken_at_ = now;
     seen_.clear();
     verdict_ = Verdict::kTake;
     awaited_.clear();
 }
 
-InputGuard::Verdict InputGuard::judge(
-    Instant now, const SourceState& application, std::uint64_t committed, const ReplicaReports& reports) {
+ApplicationState InputGuard::state_of(
+    const SourceState& application, std::uint64_t committed, const ReplicaReports& reports) const {
+    if (application.is_halted) {
+        return ApplicationState::kHalted;
+    }
+    if (holds(application)) {
+        return ApplicationState::kHeld;
+    }
     std::uint64_t fastest = 0;
     bool is_any_coming = false;
     for (const sequencer::Writer& replica : application.writers) {
@@ -23,28 +28,31 @@ InputGuard::Verdict InputGuard::judge(
         is_any_coming = is_any_coming || report == nullptr;
         fastest = std::max(fastest, report == nullptr ? 0 : report->applied);
     }
-    Instant& seen_at = seen(application.id);
-    if (holds(application)) {
-        return now - seen_at < options_.sequencer_away_max ? Verdict::kHold : Verdict::kRefuse;
-    }
     if (fastest == 0) {
-        // One that is connected and slow is no reason to refuse anything.
-        seen_at = is_any_coming ? now : seen_at;
-        return now - seen_at < options_.sequencer_away_max ? Verdict::kHold : Verdict::kRefuse;
+        return is_any_coming ? ApplicationState::kStarting : ApplicationState::kAway;
     }
-    seen_at = now;
     const bool is_far_behind = options_.sequencer_lead_max > 0 &&
                                committed > fastest + static_cast<std::uint64_t>(options_.sequencer_lead_max);
-    return is_far_behind ? Verdict::kHold : Verdict::kTake;
+    return is_far_behind ? ApplicationState::kBehind : ApplicationState::kRunning;
+}
+
+InputGuard::Verdict InputGuard::judge(
+    Instant now, const SourceState& application, std::uint64_t committed, const ReplicaReports& reports) {
+    const ApplicationState state = state_of(application, committed, reports);
+    Instant& seen_at = seen(application.id);
+    if (state == ApplicationState::kHeld || state == ApplicationState::kAway) {
+        return now - seen_at < options_.sequencer_away_max ? Verdict::kHold : Verdict::kRefuse;
+    }
+    // One that is connected and slow is no reason to refuse anything.
+    seen_at = now;
+    return state == ApplicationState::kRunning ? Verdict::kTake : Verdict::kHold;
 }
 
 void InputGuard::look(Instant now, const sequencer::Order& applied, const ReplicaReports& reports) {
     verdict_ = Verdict::kTake;
     const SourceState* awaited = nullptr;
     for (const SourceState& source : applied.sources()) {
-        const bool answers = source.kind == SourceKind::kGroup && !source.is_halted &&
-                             (source.sequence > 0 || source.previous > 0);
-        if (!answers) {
+        if (!source.answers()) {
             continue;
         }
         if (const Verdict verdict = judge(now, source, applied.index(), reports); verdict > verdict_) {
@@ -53,6 +61,7 @@ void InputGuard::look(Instant now, const sequencer::Order& applied, const Replic
         }
     }
     if (awaited == nullptr) {
+        taken_at_ = now;
         awaited_.clear();
     } else if (awaited_ != awaited->name) {
         awaited_ = awaited->name;

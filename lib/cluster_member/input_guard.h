@@ -14,6 +14,7 @@
 
 #include "cluster_member/options.h"
 #include "cluster_member/replica_reports.h"
+#include "cluster_member/sequencer_counters.h"
 #include "fulmar/application.h"
 #include "fulmar/time.h"
 #include "sequencer/order.h"
@@ -37,6 +38,11 @@ class InputGuard {
     void look(Instant now, const sequencer::Order& applied, const ReplicaReports& reports);
 
     [[nodiscard]] Verdict verdict() const { return verdict_; }
+    /// When the verdict was last kTake.
+    [[nodiscard]] Instant taken_at() const { return taken_at_; }
+    /// committed: the order's last index.
+    [[nodiscard]] ApplicationState state_of(const sequencer::SourceState& application,
+        std::uint64_t committed, const ReplicaReports& reports) const;
     /// Whether what this application writes has to wait.
     [[nodiscard]] bool holds(const sequencer::SourceState& application) const {
         using Dispute = sequencer::Dispute::Verdict;
@@ -59,6 +65,7 @@ class InputGuard {
 
     const MemberOptions& options_;
     Instant begin_{};
+    Instant taken_at_{};
     std::vector<Instant> seen_;  // by source: when it had a replica that could answer, last
     Verdict verdict_ = Verdict::kTake;
     std::string awaited_;

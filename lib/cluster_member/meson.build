@@ -6,8 +6,9 @@ cluster_member_sources = files(
     'member_clients.cc', 'member_comparison.cc', 'member_counters.cc', 'member_opening.cc', 'member_operators.cc',
     'member_orders.cc', 'member_snapshots.cc', 'membership_steps.cc', 'operator_desk.cc', 'peer_vitals.cc',
     'quorum_clock.cc', 'replica_instructions.cc', 'sequencer_answers.cc', 'sequencer_batches.cc', 'sequencer_control.cc',
-    'sequencer_desk.cc', 'sequencer_openings.cc', 'sequencer_status.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc',
-    'snapshot_server.cc', 'standings.cc', 'state_hashes.cc', 'subscription_group.cc')
+    'sequencer_desk.cc', 'sequencer_health.cc', 'sequencer_monitor.cc', 'sequencer_notices.cc', 'sequencer_openings.cc',
+    'sequencer_status.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc', 'snapshot_server.cc', 'standings.cc',
+    'state_hashes.cc', 'subscription_group.cc')
 cluster_member_deps = [cluster_log_dep, cluster_dep, archive_streams_dep, raft_dep, client_dep]
 cluster_member_lib = static_library('fulmar_cluster_member', cluster_member_sources,
     include_directories: lib_inc,

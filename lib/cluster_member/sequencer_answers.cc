@@ -28,6 +28,18 @@ void SequencerDesk::answer_opening(
     });
 }
 
+void SequencerDesk::deny(SessionId session, std::uint64_t open_id, const WriterDenial& denial) {
+    sessions_.post<sequencer::Denial>(session, [&](auto& message) {
+        message.template set<"clusterSessionId">(session)
+            .template set<"openId">(open_id)
+            .template set<"cause">(denial.cause);
+    });
+    sessions_.post<sequencer::OpenRefusal>(session, [&](auto& refusal) {
+        refusal.template set<"clusterSessionId">(session).template set<"openId">(open_id);
+        refusal.template data<"reason">(denial.reason);
+    });
+}
+
 void SequencerDesk::tell_soon(SourceId source) {
     if (source >= told_.size()) {
         told_.resize(source + std::size_t{1});

@@ -19,7 +19,7 @@ constexpr std::size_t kBatchBlockAt = sbe::header_length<Batch>;
 
 }  // namespace
 
-ControlledAction SequencerDesk::on_batch(std::span<const std::byte> message, Instant now) {
+ControlledAction SequencerDesk::on_batch(std::span<const std::byte> message) {
     const auto batch = sbe::Decoder<Batch>::decode(message);
     const std::uint16_t count = batch ? batch->get<"count">() : 0;
     if (count == 0) {
@@ -52,7 +52,7 @@ ControlledAction SequencerDesk::on_batch(std::span<const std::byte> message, Ins
     const bool is_gateway = from->kind == sequencer::SourceKind::kGateway;
     if (is_gateway ? guard_.verdict() != InputGuard::Verdict::kTake
                    : guard_.holds(*from) && !FULMAR_PLANTED(kHeldWrites)) [[unlikely]] {
-        return hold(*batch, is_gateway, now);
+        return hold(*batch, is_gateway);
     }
     const auto messages = message.subspan(batch->encoded_length());
     const std::optional<std::uint16_t> last_cause = sequencer::last_cause(messages, count);
@@ -60,11 +60,12 @@ ControlledAction SequencerDesk::on_batch(std::span<const std::byte> message, Ins
     if (!is_gateway && answered > applied_.index() && answered <= order_->index() &&
         !FULMAR_PLANTED(kHeldWrites)) {
         // Its replica has read more than this member has applied, which may say that replicas differ.
-        return hold(*batch, is_gateway, now);
+        return hold(*batch, is_gateway);
     }
     const bool is_sound = last_cause && (is_gateway || answered <= order_->index());
     if (!is_sound && !FULMAR_PLANTED(kMalformedTaken)) {
-        return refuse_batch(*batch, RefusalReason::kMalformed);
+        const bool is_too_long = log_.is_open() && sequencer::announced_length(messages) > log_.message_max();
+        return refuse_batch(*batch, is_too_long ? RefusalReason::kTooLong : RefusalReason::kMalformed);
     }
     if (log_.is_open() && message.size() > log_.message_max()) {
         return refuse_batch(*batch, RefusalReason::kTooLong);
@@ -139,12 +140,10 @@ ControlledAction SequencerDesk::refuse_stranger(const sbe::Decoder<Batch>& batch
     return refuse();
 }
 
-ControlledAction SequencerDesk::hold(const sbe::Decoder<Batch>& batch, bool is_gateway, Instant now) {
+ControlledAction SequencerDesk::hold(const sbe::Decoder<Batch>& batch, bool is_gateway) {
     if (is_gateway && guard_.verdict() == InputGuard::Verdict::kRefuse) {
         return refuse_batch(batch, RefusalReason::kAway);
     }
-    // Its keep-alives wait behind this.
-    (void)hear(batch.get<"time">(), now);
     return ControlledAction::kAbort;
 }
 
@@ -165,6 +164,7 @@ ControlledAction SequencerDesk::refuse_batch(const sbe::Decoder<Batch>& batch, R
         return ControlledAction::kAbort;
     }
     order_->on_taken(source, count);
+    counts_.refused_in_log += count;
     if (const SourceState* from = applied_.find(source); from->kind == sequencer::SourceKind::kGroup) {
         order_->copies(source).begin(order_->next(source) - 1);
     }

@@ -30,6 +30,7 @@ inline constexpr std::int32_t kLogNeeded = 7267;
 inline constexpr std::int32_t kLogAllowed = 7268;
 
 // A member that leads, or has led, has these counters for each application. They are -1 unless it leads.
+// Every member has the first two, and sets them while the log says that it is away, held or halted.
 inline constexpr std::int32_t kApplicationState = 7270;    ///< an ApplicationState
 inline constexpr std::int32_t kApplicationAwaited = 7271;  ///< 1 if inputs are held or refused for its sake
 inline constexpr std::int32_t kReplicasLive = 7272;        ///< They write and have caught up.
@@ -47,7 +48,8 @@ inline constexpr std::int32_t kApplicationLag = 7279;  ///< messages that its fa
 inline constexpr std::int32_t kGatewayState = 7280;
 }  // namespace counter_type
 
-/// A key has the length of the name here, as 32 bits, and then its characters. A longer name is cut.
+/// A key has the length of the name here, as 32 bits, and then its characters. A longer name is cut, and
+/// `?` stands for a character that is not printable ASCII.
 inline constexpr std::size_t kNameLengthInKey = 8;
 inline constexpr std::size_t kNameInKey = 12;
 inline constexpr std::size_t kNameInKeyMax = 100;

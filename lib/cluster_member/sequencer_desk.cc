@@ -23,11 +23,21 @@ constexpr std::size_t kHead = kTimeAt + sizeof(std::int64_t);
 constexpr Duration kTellInterval = milliseconds(1);
 constexpr Duration kSilentInterval = milliseconds(5);
 constexpr Duration kGuardInterval = milliseconds(1);
-/// Writers that are held back hear so often that the leader lives.
-constexpr Duration kAssureInterval = milliseconds(100);
 /// In a log where nothing happens time passes so often.
 constexpr std::int64_t kQuietNs = 1'000'000'000;
-constexpr std::int64_t kCatchUpShare = 1'000;
+
+/// The session that a writer's message names, or -1.
+SessionId sender_of(std::span<const std::byte> message) {
+    std::size_t at = kHead;
+    switch (base::load_le<std::uint16_t>(message.data(), kTemplateIdAt)) {
+        case Batch::kId: at = kTimeAt; break;
+        case sequencer::Report::kId:
+        case sequencer::ReplicaVersion::kId: at = kBlockAt; break;
+        case sequencer::Standby::kId: return -1;
+        default: break;
+    }
+    return message.size() < at + sizeof(SessionId) ? -1 : base::load_le<SessionId>(message.data(), at);
+}
 
 }  // namespace
 
@@ -36,32 +46,53 @@ ControlledAction SequencerDesk::refuse() {
     return ControlledAction::kContinue;
 }
 
-ClientSessions::Session* SequencerDesk::hear(SessionId id, Instant now) {
+ClientSessions::Session* SequencerDesk::open_session(SessionId id) {
     ClientSessions::Session* session = sessions_.find(id);
-    if (session == nullptr || session->is_ending) {
-        return nullptr;
-    }
-    session->heard = now;
-    return session;
+    return session == nullptr || session->is_ending ? nullptr : session;
 }
 
 ControlledAction SequencerDesk::on_message(std::span<const std::byte> message, Instant now) {
     if (!order_) {
         return refuse();
     }
+    if (dispatch(message, now) == ControlledAction::kAbort) {
+        return leave(message, now);
+    }
+    // A writer that keeps its stream full finds no room there for a keep-alive.
+    if (ClientSessions::Session* session = sessions_.find(sender_of(message))) {
+        session->heard = now;
+    }
+    return ControlledAction::kContinue;
+}
+
+ControlledAction SequencerDesk::leave(std::span<const std::byte> message, Instant now) {
+    ClientSessions::Session* session = open_session(sender_of(message));
+    if (session != nullptr && ClientSessions::hold(*session, now) && order_) {
+        const auto batch = sbe::Decoder<Batch>::decode(message);
+        const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
+        if (source != nullptr && source->has_session(session->id)) {
+            tell_writer(session->id, *source);
+        }
+    }
+    return ControlledAction::kAbort;
+}
+
+ControlledAction SequencerDesk::dispatch(std::span<const std::byte> message, Instant now) {
     switch (base::load_le<std::uint16_t>(message.data(), kTemplateIdAt)) {
-        case Batch::kId: return on_batch(message, now);
-        case sequencer::Opened::kId: return on_opening(message, now);
-        case sequencer::StateHash::kId: return on_word<sequencer::StateHash>(message, now);
-        case sequencer::Diverged::kId: return on_word<sequencer::Diverged>(message, now);
-        case sequencer::Snapshot::kId: return on_word<sequencer::Snapshot>(message, now);
-        case sequencer::Report::kId: on_report(message, now); return ControlledAction::kContinue;
+        case Batch::kId: return on_batch(message);
+        case sequencer::Opened::kId: return on_opening(message);
+        case sequencer::StateHash::kId: return on_word<sequencer::StateHash>(message);
+        case sequencer::Diverged::kId: return on_word<sequencer::Diverged>(message);
+        case sequencer::Snapshot::kId: return on_word<sequencer::Snapshot>(message);
+        case sequencer::Report::kId: return on_report(message);
+        case sequencer::ReplicaVersion::kId: return on_version(message);
+        case sequencer::Standby::kId: return on_standby(message, now);
         default: return refuse();
     }
 }
 
 bool SequencerDesk::append(std::span<std::byte> head, std::span<const std::byte> rest, std::uint16_t count) {
-    sequencer::Stamp stamp = order_->stamp(clock_ns());
+    sequencer::Stamp stamp = order_->stamp(log_.time_ns());
     if (FULMAR_PLANTED(kTimeGivenTwice) && stamp.time_ns == order_->time_ns() + 1) {
         --stamp.time_ns;
     }
@@ -78,10 +109,9 @@ bool SequencerDesk::append(std::span<std::byte> head, std::span<const std::byte>
     return true;
 }
 
-ControlledAction SequencerDesk::on_opening(std::span<const std::byte> message, Instant now) {
+ControlledAction SequencerDesk::on_opening(std::span<const std::byte> message) {
     const auto opening = sbe::Decoder<sequencer::Opened>::decode(message);
-    const SessionId id = opening ? opening->get<"clusterSessionId">() : -1;
-    const ClientSessions::Session* session = hear(id, now);
+    const ClientSessions::Session* session = open_session(sender_of(message));
     if (!opening || session == nullptr || !sbe::known<sequencer::SourceKindType>(opening->get<"kind">())) {
         return refuse();
     }
@@ -89,22 +119,14 @@ ControlledAction SequencerDesk::on_opening(std::span<const std::byte> message, I
     if (name.empty() || name.size() > kNameMax || opening->data<"replica">().size() > kNameMax) {
         return refuse();
     }
-    if (order_->is_opening(name)) {
-        return ControlledAction::kAbort;  // what that one changes decides about this one
-    }
     const SourceState* source = applied_.find(name);
-    if (source != nullptr && source->is_fenced(opening->get<"openId">())) {
-        // One that had no answer yet reads no feed either, which would tell it.
-        return refuse_opening(*opening,
-            "another gateway has opened it meanwhile and has taken its place; give them different names if both "
-            "shall run");
+    const bool is_going = source != nullptr && !source->is_gone && !order_->is_open(source->id);
+    if (order_->is_opening(name) || is_going) {
+        return ControlledAction::kAbort;  // what the log has about this name decides, once it is applied
     }
-    // Without authentication all clients are alike.
-    if (sessions_.options().authenticator != nullptr && source != nullptr &&
-        !source->may_open(session->principal)) {
-        return refuse_opening(*opening,
-            "the name belongs to another principal: log in as that one, or have an admin free it by `fulmar "
-            "sequencer halt`");
+    if (const auto denial = source ? openings_.judge(*opening, *source, session->principal) : std::nullopt) {
+        deny(session->id, opening->get<"openId">(), *denial);
+        return refuse();
     }
     std::array<std::byte, kHead> head;
     std::copy_n(message.begin(), head.size(), head.begin());
@@ -112,23 +134,16 @@ ControlledAction SequencerDesk::on_opening(std::span<const std::byte> message, I
         return ControlledAction::kAbort;
     }
     order_->on_opening(name, source);
+    if (const sequencer::Writer* replaced = source ? openings_.replace(*opening, *source) : nullptr) {
+        deny(replaced->session, replaced->open_id, SequencerOpenings::replaced(replaced->replica));
+    }
     return ControlledAction::kContinue;
 }
 
-ControlledAction SequencerDesk::refuse_opening(
-    const sbe::Decoder<sequencer::Opened>& opening, std::string_view why) {
-    const SessionId id = opening.get<"clusterSessionId">();
-    sessions_.post<sequencer::OpenRefusal>(id, [&](auto& refusal) {
-        refusal.template set<"clusterSessionId">(id).template set<"openId">(opening.get<"openId">());
-        refusal.template data<"reason">(why);
-    });
-    return refuse();
-}
-
 template <class M>
-ControlledAction SequencerDesk::on_word(std::span<const std::byte> message, Instant now) {
+ControlledAction SequencerDesk::on_word(std::span<const std::byte> message) {
     const auto word = sbe::Decoder<M>::decode(message);
-    if (!word || hear(word->template get<"clusterSessionId">(), now) == nullptr ||
+    if (!word || open_session(word->template get<"clusterSessionId">()) == nullptr ||
         word->template data<"replica">().size() > kNameMax || !writes(*word)) {
         return refuse();
     }
@@ -139,14 +154,48 @@ ControlledAction SequencerDesk::on_word(std::span<const std::byte> message, Inst
                : ControlledAction::kAbort;
 }
 
-void SequencerDesk::on_report(std::span<const std::byte> message, Instant now) {
+ControlledAction SequencerDesk::on_report(std::span<const std::byte> message) {
     const auto report = sbe::Decoder<sequencer::Report>::decode(message);
-    const SessionId id = report ? report->get<"clusterSessionId">() : -1;
-    if (!report || hear(id, now) == nullptr || !writes(*report)) {
-        (void)refuse();
-        return;
+    ClientSessions::Session* session = open_session(sender_of(message));
+    if (!report || session == nullptr) {
+        return refuse();
     }
-    reports_.take({id, report->get<"applied">(), report->get<"deadline">()});
+    if (writes(*report)) {
+        reports_.take({session->id, report->get<"applied">(), report->get<"deadline">()});
+        return ControlledAction::kContinue;
+    }
+    // A replica has missed that another one took its name. It opens again, and one of the two is denied.
+    if (const SourceState* source = applied_.find(report->get<"source">()); source && !source->is_gone) {
+        sessions_.end(
+            *session, CloseReason::kServiceAction, "it is no replica of '" + source->name + "' any more");
+    }
+    return refuse();
+}
+
+ControlledAction SequencerDesk::on_version(std::span<const std::byte> message) {
+    const auto told = sbe::Decoder<sequencer::ReplicaVersion>::decode(message);
+    if (!told || !writes(*told)) {
+        return refuse();
+    }
+    roster_.set_version(told->get<"clusterSessionId">(), told->get<"version">());
+    return ControlledAction::kContinue;
+}
+
+ControlledAction SequencerDesk::on_standby(std::span<const std::byte> message, Instant now) {
+    const auto standby = sbe::Decoder<sequencer::Standby>::decode(message);
+    if (!standby || standby->data<"replica">().size() > kNameMax) {
+        return refuse();
+    }
+    // The order knows no application of which only standbys have run.
+    const SourceState* source = applied_.find(standby->data<"application">());
+    if (source != nullptr && source->kind == sequencer::SourceKind::kGroup) {
+        roster_.take({.application = source->id,
+            .name = std::string(standby->data<"replica">()),
+            .version = standby->get<"version">(),
+            .applied = standby->get<"applied">(),
+            .heard = now});
+    }
+    return ControlledAction::kContinue;
 }
 
 void SequencerDesk::on_source(
@@ -167,13 +216,12 @@ int SequencerDesk::poll(Instant now, const Leadership& leadership) {
             order_.reset();
         }
         reports_.clear();
+        roster_.clear();
         instructions_.clear();
         return 0;
     }
     if (!order_) {
         order_.emplace(applied_);
-        begin_ns_ = log_.time_ns();
-        ahead_ns_ = std::max(applied_.time_ns() - begin_ns_, std::int64_t{0});
         moved_.clear();
         told_.clear();
         reports_.clear();
@@ -211,21 +259,6 @@ void SequencerDesk::look_around(Instant now) {
         guard_at_ = now + kGuardInterval;
         guard_.look(now, applied_, reports_);
         notices_.look(applied_, guard_);
-    }
-    if (guard_.verdict() != InputGuard::Verdict::kTake && now >= assure_at_) {
-        assure_at_ = now + kAssureInterval;
-        assure_held();
-    }
-}
-
-void SequencerDesk::assure_held() {
-    for (const SourceState& source : applied_.sources()) {
-        const bool is_held = source.kind == sequencer::SourceKind::kGateway
-                                 ? guard_.verdict() == InputGuard::Verdict::kHold
-                                 : guard_.holds(source);
-        if (is_held) {
-            tell(source);
-        }
     }
 }
 
@@ -270,19 +303,15 @@ void SequencerDesk::end_silent() {
             return;
         }
     }
-    reports_.keep([this](SessionId session) { return sessions_.find(session) != nullptr; });
-}
-
-/// Time goes on at real pace where the clock before was ahead, and comes back to ours by a thousandth.
-std::int64_t SequencerDesk::clock_ns() const {
-    const std::int64_t own = log_.time_ns();
-    return own + std::max(ahead_ns_ - (own - begin_ns_) / kCatchUpShare, std::int64_t{0});
+    const auto is_open = [this](SessionId session) { return sessions_.find(session) != nullptr; };
+    reports_.keep(is_open);
+    roster_.keep(now_, is_open);
 }
 
 /// A message carries time; where none comes, a tick does.
 void SequencerDesk::tick() {
     const std::int64_t last = order_->time_ns();
-    const std::int64_t clock = clock_ns();
+    const std::int64_t clock = log_.time_ns();
     if (order_->index() == 0 || clock <= last) {
         return;
     }

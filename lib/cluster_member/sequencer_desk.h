@@ -20,6 +20,8 @@
 #include "cluster_member/log_appender.h"
 #include "cluster_member/replica_instructions.h"
 #include "cluster_member/replica_reports.h"
+#include "cluster_member/replica_roster.h"
+#include "cluster_member/sequencer_openings.h"
 #include "fulmar/controlled_action.h"
 #include "sequencer/leader_order.h"
 
@@ -31,9 +33,10 @@ class SequencerDesk {
     static constexpr std::size_t kNameMax = 255;
 
     struct Counts {
-        std::uint64_t batches = 0;   ///< put into the log
-        std::uint64_t repeated = 0;  ///< that it had already
-        std::uint64_t refused = 0;   ///< of nobody who may write, or that cannot be read
+        std::uint64_t batches = 0;         ///< put into the log
+        std::uint64_t repeated = 0;        ///< that it had already
+        std::uint64_t refused = 0;         ///< of nobody who may write, or that cannot be read
+        std::uint64_t refused_in_log = 0;  ///< messages in whose place the log has a refusal
     };
 
     /// applied: the replicated order of this member.
@@ -43,16 +46,21 @@ class SequencerDesk {
           applied_(applied),
           guard_(sessions.options()),
           notices_(sessions.options()),
+          openings_(sessions.options()),
           instructions_(sessions, log, applied, guard_) {}
 
     /// One of sequencer/schema.h's messages of writers. kAbort: not now; it comes again.
     [[nodiscard]] ControlledAction on_message(std::span<const std::byte> message, Instant now);
+    /// Leaves a writer's message in its stream. The writer is not silent meanwhile, and hears that the leader
+    /// lives. Returns kAbort.
+    [[nodiscard]] ControlledAction leave(std::span<const std::byte> message, Instant now);
     /// An operator ends the writers of a source. Nothing: not now, ask again.
     [[nodiscard]] std::optional<Status> halt(std::string_view name);
     /// An operator wants something of replicas, and is answered when they have done it.
     void instruct(const sbe::Decoder<sequencer::ControlRequest>& request, Instant now) {
         instructions_.take(request, now);
     }
+    [[nodiscard]] ReplicaInstructions& instructions() { return instructions_; }
     /// The log has come to an opening.
     void on_source(SessionId session, std::uint64_t open_id, const sequencer::SourceState* source,
         std::int64_t position);
@@ -60,6 +68,7 @@ class SequencerDesk {
     [[nodiscard]] const Counts& counts() const { return counts_; }
     /// While this member leads; else there are none.
     [[nodiscard]] const ReplicaReports& reports() const { return reports_; }
+    [[nodiscard]] const ReplicaRoster& roster() const { return roster_; }
     /// Whether gateways wait for an application.
     [[nodiscard]] const InputGuard& guard() const { return guard_; }
     /// The last message of a source that the log has, be it committed or not; who does not lead knows of
@@ -71,22 +80,20 @@ class SequencerDesk {
     [[nodiscard]] std::uint64_t answered() const { return answered_; }
 
   private:
-    [[nodiscard]] ControlledAction on_batch(std::span<const std::byte> message, Instant now);
+    [[nodiscard]] ControlledAction dispatch(std::span<const std::byte> message, Instant now);
+    [[nodiscard]] ControlledAction on_batch(std::span<const std::byte> message);
     /// The writers of a source hear at once from where on its messages are taken.
     [[nodiscard]] ControlledAction send_back(SourceId source);
     /// A batch that the guard does not let pass.
-    [[nodiscard]] ControlledAction hold(
-        const sbe::Decoder<sequencer::Batch>& batch, bool is_gateway, Instant now);
+    [[nodiscard]] ControlledAction hold(const sbe::Decoder<sequencer::Batch>& batch, bool is_gateway);
     void look_around(Instant now);
-    /// Writers that are held back hear that the leader lives.
-    void assure_held();
-    [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message, Instant now);
-    [[nodiscard]] ControlledAction refuse_opening(
-        const sbe::Decoder<sequencer::Opened>& opening, std::string_view why);
-    void on_report(std::span<const std::byte> message, Instant now);
+    [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message);
+    [[nodiscard]] ControlledAction on_report(std::span<const std::byte> message);
+    [[nodiscard]] ControlledAction on_version(std::span<const std::byte> message);
+    [[nodiscard]] ControlledAction on_standby(std::span<const std::byte> message, Instant now);
     /// What a replica says of itself.
     template <class M>
-    [[nodiscard]] ControlledAction on_word(std::span<const std::byte> message, Instant now);
+    [[nodiscard]] ControlledAction on_word(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction refuse_version(SessionId session);
     /// Refuses a batch whose sender may not write for the source that it names, or no longer.
     [[nodiscard]] ControlledAction refuse_stranger(
@@ -96,7 +103,8 @@ class SequencerDesk {
     [[nodiscard]] ControlledAction refuse();
     /// Nobody writes for a source any more. False: the log takes nothing now.
     [[nodiscard]] bool give_up(const sequencer::SourceState& source, sequencer::GoneReason reason);
-    [[nodiscard]] ClientSessions::Session* hear(SessionId session, Instant now);
+    /// Null: there is no such session, or it is ending.
+    [[nodiscard]] ClientSessions::Session* open_session(SessionId id);
 
     /// Puts an event into the log, with term, index and time in place of what is there. `head`: with the
     /// message's header and its first three fields.
@@ -120,6 +128,7 @@ class SequencerDesk {
     // sequencer_answers.cc
     void answer_opening(SessionId session, std::uint64_t open_id, const sequencer::SourceState& source,
         std::int64_t position);
+    void deny(SessionId session, std::uint64_t open_id, const WriterDenial& denial);
     /// The writers of a source hear how far it is, now or with the next poll that tells.
     void tell_soon(SourceId source);
     void tell(const sequencer::SourceState& source);
@@ -127,25 +136,22 @@ class SequencerDesk {
     void tell_moved();
     void end_silent();
     void tick();
-    /// The clock of the order: this member's, but for a new leader whose clock is behind the one before.
-    [[nodiscard]] std::int64_t clock_ns() const;
 
     ClientSessions& sessions_;
     LogAppender& log_;
     const sequencer::Order& applied_;
     /// While this member leads.
     std::optional<sequencer::LeaderOrder> order_;
-    std::int64_t begin_ns_ = 0;  ///< of leading, by this member's clock
-    std::int64_t ahead_ns_ = 0;  ///< of which the order's time was by so much
     std::vector<SourceId> moved_;
     std::vector<std::uint64_t> told_;  // by source; kMoved: it is in moved_
     ReplicaReports reports_;
+    ReplicaRoster roster_;
     InputGuard guard_;
     DisputeNotices notices_;
+    SequencerOpenings openings_;
     ReplicaInstructions instructions_;
     std::uint64_t answered_ = 0;
     Instant guard_at_;
-    Instant assure_at_;
     Instant now_;  // of the last poll
     Instant tell_at_;
     Instant look_at_;

@@ -1,9 +1,25 @@
-// A leader serves and times out each session, although one check looks only at some of them.
+// A leader times out the sessions that are silent, and no others.
 #include <set>
 
 #include "tests/unit/cluster_member/desk_scene.h"
 
 namespace fulmar::cluster::test {
+namespace {
+
+MemberOptions impatient() {
+    MemberOptions options;
+    options.is_sequencer = true;
+    options.session_timeout = milliseconds(400);
+    return options;
+}
+
+Bytes first_command(SessionId session) {
+    return encode<Command>([&](auto& command) {
+        command.template set<"clusterSessionId">(session).template set<"sequence">(1);
+    });
+}
+
+}  // namespace
 
 TEST_CASE("client sessions: each of many is told who leads, and times out once") {
     MemberOptions options;
@@ -31,6 +47,108 @@ TEST_CASE("client sessions: each of many is told who leads, and times out once")
     for (const SessionId id : open) {
         CHECK(scene.heard<NewLeaderEvent>(id) == 1);
     }
+}
+
+TEST_CASE("client sessions: a gateway that sends only messages is not silent") {
+    DeskScene at(impatient());
+    const DeskWriter gateway = at.open("gate");
+    for (std::uint64_t sequence = 1; sequence <= 10; ++sequence) {
+        at.offer(gateway, sequence, "order");
+        at.run(milliseconds(100));
+    }
+    CHECK(at.is_open(gateway.session));
+    at.run(milliseconds(400));
+    CHECK_FALSE(at.is_open(gateway.session));
+}
+
+TEST_CASE("client sessions: a suspension ends only the gateways that are dead") {
+    DeskScene at(impatient());
+    const DeskWriter living = at.open("living");
+    const DeskWriter dying = at.open("dying");
+    at.is_suspended = true;
+    at.offer(living, 1, "waits");
+    at.offer(dying, 1, "waits");
+    at.run(seconds(1));
+    CHECK(at.is_open(dying.session));
+    at.stop_listening(dying.session);
+    at.run(milliseconds(200));
+    CHECK_FALSE(at.is_open(dying.session));
+    CHECK(at.is_open(living.session));
+    CHECK(at.heard<sequencer::Progress>(living.session) >= 10);
+    CHECK(at.texts().empty());
+    at.disconnect(dying.session);
+    at.is_suspended = false;
+    at.run(milliseconds(10));
+    CHECK(at.texts() == std::vector<std::string>{"living: waits"});
+}
+
+TEST_CASE("client sessions: a dead gateway is noticed while an application holds it back") {
+    DeskScene at(impatient());
+    at.options.sequencer_away_max = seconds(60);
+    const DeskWriter replica = at.open("engine", sequencer::SourceKind::kGroup, "a");
+    at.write(replica, 1, {"first"});
+    const DeskWriter gateway = at.open("gate");
+    at.offer(gateway, 1, "waits");
+    at.run(seconds(1));
+    REQUIRE(at.texts().size() == 1);
+    CHECK(at.is_open(gateway.session));
+    at.stop_listening(gateway.session);
+    at.run(milliseconds(200));
+    CHECK_FALSE(at.is_open(gateway.session));
+}
+
+TEST_CASE("client sessions: a client whose command waits hears that the leader lives, until it dies") {
+    DeskScene at(impatient());
+    const SessionId ours = at.connect();
+    const SessionId stock = at.connect();
+    at.is_suspended = true;
+    at.offer(ours, first_command(ours));
+    at.offer(stock, encode<SessionMessageHeader>([&](auto& header) {
+        header.template set<"leadershipTermId">(1).template set<"clusterSessionId">(stock);
+    }));
+    at.run(seconds(1));
+    CHECK(at.last<Reply>(ours).get<"sequence">() == 0);
+    CHECK(at.heard<Reply>(ours) >= 5);
+    CHECK(at.heard<Reply>(stock) == 0);
+    CHECK(at.is_open(ours));
+    CHECK(at.is_open(stock));
+    at.stop_listening(ours);
+    at.run(milliseconds(200));
+    CHECK_FALSE(at.is_open(ours));
+}
+
+TEST_CASE("client sessions: time in which the leader stood still is no silence") {
+    DeskScene at(impatient());
+    const SessionId session = at.connect();
+    at.freeze(seconds(1));
+    at.run(milliseconds(200));
+    CHECK(at.is_open(session));
+    at.run(milliseconds(300));
+    CHECK_FALSE(at.is_open(session));
+}
+
+TEST_CASE("client sessions: a reply that is too long fails its request and keeps the session") {
+    DeskScene at;
+    const SessionId session = at.connect();
+    CHECK(at.last<SessionEvent>(session).data<"detail">().starts_with("command-max="));
+    const Bytes too_long(Egress::kHeldMax / 2 + 1);
+    at.sessions().post<Reply>(
+        session, [](auto& reply) { reply.template set<"sequence">(7); }, too_long);
+    at.run(milliseconds(20));
+    const auto reply = at.last<Reply>(session);
+    CHECK(reply.get<"sequence">() == 7);
+    CHECK((reply.get<"code">() == ReplyCode::kFailed));
+    CHECK(at.rest_of_last<Reply>().starts_with("an answer of 8388609 bytes does not fit"));
+    at.sessions().post<ReadReply>(
+        session, [](auto&) {}, too_long);
+    at.run(milliseconds(20));
+    CHECK((at.last<ReadReply>(session).get<"code">() == ReplyCode::kFailed));
+    CHECK(at.is_open(session));
+    // A service's own message belongs to no request.
+    at.sessions().post<SessionMessageHeader>(
+        session, [](auto&) {}, too_long);
+    at.run(milliseconds(20));
+    CHECK(at.end_of(session).starts_with("TOO_LONG: an answer of 8388609 bytes"));
 }
 
 }  // namespace fulmar::cluster::test

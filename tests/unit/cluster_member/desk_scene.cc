@@ -11,7 +11,7 @@ void DeskScene::apply(std::span<const std::byte> message, std::int64_t position)
     log_end = position;
     (void)sbe::dispatch<LogEvents>(message, [&]<class M>(const sbe::Decoder<M>& event) {
         Status done = Done{};
-        if constexpr (std::is_same_v<M, Opened>) {
+        if constexpr (std::is_same_v<M, sequencer::Opened>) {
             const SourceState* source = nullptr;
             const SessionId id = event.template get<"clusterSessionId">();
             const ClientSessions::Session* session = sessions_.find(id);

@@ -16,6 +16,7 @@
 
 #include "cluster_member/batch_intake.h"
 #include "cluster_member/client_sessions.h"
+#include "cluster_member/ingress.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/sequencer_control.h"
 #include "cluster_member/sequencer_desk.h"
@@ -70,6 +71,7 @@ class DeskScene {
     sequencer::Order applied;
     std::vector<Bytes> log;
     std::int64_t log_end = 0;  ///< of the log, as far as it is applied
+    bool is_suspended = false;
 
     void lead(raft::Term term) {
         appender_.open(*log_out_, term);
@@ -95,6 +97,22 @@ class DeskScene {
         sessions_.close(session, CloseReason::kTimeout);
         applied.on_session_end(session);
     }
+
+    /// The client's process has died, and its driver has noticed.
+    void stop_listening(SessionId session) { egress_.erase(session); }
+    /// Puts a message into a client's stream, from which the leader takes it when it can.
+    void offer(SessionId session, std::span<const std::byte> message) {
+        auto& stream = ingress_streams_[session];
+        if (stream == nullptr) {
+            stream = client_->add_exclusive_publication("aeron:ipc", options.ingress_stream_id).value();
+            run(milliseconds(5));
+        }
+        REQUIRE(stream->offer(message).is_ok());
+    }
+    /// The member's process stands still.
+    void freeze(Duration duration) { world_.clock.advance(duration); }
+    [[nodiscard]] Client& client() { return *client_; }
+    [[nodiscard]] ClientSessions& sessions() { return sessions_; }
 
     ControlledAction say(std::span<const std::byte> message) {
         switch (sbe::read_header<sequencer::SequencerSchema>(message)->template_id) {
@@ -138,7 +156,17 @@ class DeskScene {
     }
     ControlledAction write_raw(const DeskWriter& writer, std::uint64_t sequence, std::uint16_t count,
         std::span<const std::byte> messages, std::uint64_t cause = 0) {
-        return say(encode<sequencer::Batch>(
+        return say(batch_of(writer, sequence, count, messages, cause));
+    }
+    /// A batch of one message, by way of the writer's stream.
+    void offer(const DeskWriter& writer, std::uint64_t sequence, std::string_view text) {
+        sequencer::BatchBuilder builder(1000);
+        REQUIRE(builder.add(bytes_of(text), 0, 0));
+        offer(writer.session, batch_of(writer, sequence, 1, builder.messages(), 0));
+    }
+    static Bytes batch_of(const DeskWriter& writer, std::uint64_t sequence, std::uint16_t count,
+        std::span<const std::byte> messages, std::uint64_t cause) {
+        return encode<sequencer::Batch>(
             [&](auto& batch) {
                 batch.template set<"time">(writer.session)
                     .template set<"sequence">(sequence)
@@ -147,7 +175,7 @@ class DeskScene {
                     .template set<"count">(count)
                     .template set<"epoch">(writer.epoch);
             },
-            messages));
+            messages);
     }
     void report(const DeskWriter& replica, std::uint64_t handled) {
         REQUIRE(say(encode<sequencer::Report>([&](auto& report) {
@@ -186,6 +214,16 @@ class DeskScene {
             }
         }
         return last_.empty() ? std::nullopt : std::optional(*sbe::Decoder<M>::decode(last_));
+    }
+    /// What follows the block of the message that last() has returned.
+    template <class M>
+    [[nodiscard]] std::string rest_of_last() const {
+        return {reinterpret_cast<const char*>(last_.data()) + sbe::encoded_length<M>,
+            last_.size() - sbe::encoded_length<M>};
+    }
+    [[nodiscard]] bool is_open(SessionId session) {
+        const ClientSessions::Session* found = sessions_.find(session);
+        return found != nullptr && !found->is_ending;
     }
     /// Why the cluster ends a client's session; empty: it does not.
     [[nodiscard]] std::string end_of(SessionId session) {
@@ -230,6 +268,7 @@ class DeskScene {
         }
         desk.poll(now(), leadership_);
         intake_.poll(now(), leadership_);
+        (void)ingress_.poll(now(), leadership_, is_suspended);
         (void)sessions_.poll(now());
         for (auto& [id, egress] : egress_) {
             FragmentAssembler hear([&told = egress.told](std::span<const std::byte> message, const Header&) {
@@ -251,13 +290,16 @@ class DeskScene {
     SessionId next_session_ = 1;
     std::uint64_t last_open_id_ = 0;
     std::map<SessionId, Egress> egress_;
+    std::map<SessionId, std::unique_ptr<ExclusivePublication>> ingress_streams_;
     Bytes last_;
 
   public:
     SequencerDesk desk{sessions_, appender_, applied};
 
   private:
-    BatchIntake intake_{sessions_, desk, applied};
+    BatchIntake intake_{desk, applied};
+    ClientConnects connects_{options, *client_, appender_};
+    Ingress ingress_{options, *client_, connects_, sessions_, appender_, desk, applied};
 };
 
 }  // namespace fulmar::cluster::test

@@ -206,7 +206,10 @@ TEST_CASE("disputes: replicas that are held hear that the leader lives") {
     at.differ(at.replicas[2], 0x99);
     at.run(seconds(2));
     (void)at.heard<sequencer::Progress>(at.replicas[0].session);
-    at.run(milliseconds(500));
+    for (int turn = 0; turn < 50; ++turn) {
+        REQUIRE(at.write(at.replicas[0], 2, {"waits"}) == ControlledAction::kAbort);
+        at.run(milliseconds(10));
+    }
     CHECK(at.heard<sequencer::Progress>(at.replicas[0].session) >= 4);
 }
 

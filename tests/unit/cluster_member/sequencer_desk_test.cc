@@ -60,6 +60,52 @@ TEST_CASE("sequencer desk: a gateway whose name another one has opened learns it
     CHECK(at.end_of(next.session).empty());
 }
 
+TEST_CASE("sequencer desk: of two replicas with one name the newer writes and the older is denied") {
+    using sequencer::Denial;
+    DeskScene at;
+    const DeskWriter old = at.open("engine", SourceKind::kGroup, "main");
+    const std::uint64_t old_id = at.applied.find("engine")->writers.front().open_id;
+    const DeskWriter other = at.open("engine", SourceKind::kGroup, "other");
+    const DeskWriter next = at.open("engine", SourceKind::kGroup, "main");
+    CHECK(at.last<sequencer::OpenRefusal>(old.session).data<"reason">().find("'main'") != std::string::npos);
+    CHECK((at.last<Denial>(old.session).get<"cause">() == sequencer::DenialCause::kNameTaken));
+    CHECK(at.heard<Denial>(other.session) == 0);
+    // If it has missed that, its next report makes it open again, and it is told again.
+    at.report(old, 1);
+    CHECK_FALSE(at.is_open(old.session));
+    const SessionId again = at.connect();
+    CHECK(at.say_open(again, "engine", old_id, SourceKind::kGroup, "main") == ControlledAction::kContinue);
+    at.run(milliseconds(5));
+    CHECK(at.heard<Denial>(again) == 1);
+    CHECK(at.heard<Denial>(next.session) == 0);
+    CHECK(at.applied.find("engine")->has_session(next.session));
+}
+
+TEST_CASE("sequencer desk: a gateway that is gone does not fence its successor by coming back") {
+    DeskScene at;
+    const DeskWriter old = at.open("gate");
+    const std::uint64_t old_id = at.applied.find("gate")->writers.front().open_id;
+    at.disconnect(old.session);
+    at.run(milliseconds(10));
+    const DeskWriter next = at.open("gate");
+    const SessionId again = at.connect();
+    at.say_open(again, "gate", old_id, SourceKind::kGateway, sequencer::gateway_step::kReturn);
+    at.run(milliseconds(5));
+    CHECK((at.last<sequencer::Denial>(again).get<"cause">() == sequencer::DenialCause::kGone));
+    CHECK(at.applied.find("gate")->epoch == next.epoch);
+}
+
+TEST_CASE("sequencer desk: a gateway cannot open an application's name") {
+    DeskScene at;
+    (void)at.open("engine", SourceKind::kGroup, "a");
+    const SessionId session = at.connect();
+    at.say_open(session, "engine", 77);
+    at.run(milliseconds(5));
+    CHECK(at.last<sequencer::OpenRefusal>(session).data<"reason">().starts_with(
+        "the name belongs to an application"));
+    CHECK(at.applied.find("engine")->writers.size() == 1);
+}
+
 TEST_CASE("sequencer desk: a malformed batch is refused in the log, and its writer goes on behind it") {
     DeskScene at;
     const DeskWriter writer = at.open("gate");

@@ -47,6 +47,43 @@ TEST_CASE("order: a gateway's opening begins an epoch, a replica's joins its gro
     CHECK(order.index() == 7);
 }
 
+TEST_CASE("order: an opening that stayed on trial does not hide the gateway before it") {
+    OrderLog log;
+    Order order;
+    const auto open = [&](std::uint64_t open_id, std::string_view step) {
+        REQUIRE(fault_of<Opened>(order, log.open("gate", SourceKind::kGateway, open_id, step)).empty());
+    };
+    open(7, gateway_step::kTrial);
+    REQUIRE(fault_of<Batch>(order, log.batch(1, 1, {{"x"}, {"y"}})).empty());
+    open(8, gateway_step::kTrial);
+    REQUIRE(fault_of<Gone>(order, log.gone(1, 2)).empty());
+    open(9, gateway_step::kTrial);
+    open(9, gateway_step::kTrial);
+    open(10, gateway_step::kTrial);
+    const SourceState& gate = *order.find("gate");
+    CHECK(gate.epoch == 4);
+    CHECK(gate.previous == 2);
+    CHECK(gate.previous_index == 3);
+    // This one opens and gets no message into the order. Its successor must not take the 2 for its count.
+    open(10, gateway_step::kConfirm);
+    open(11, gateway_step::kTrial);
+    CHECK(gate.previous == 0);
+    CHECK(gate.previous_index == 9);
+}
+
+TEST_CASE("order: an application without a snapshot needs the whole log") {
+    OrderLog log;
+    Order order;
+    REQUIRE(fault_of<Opened>(order, log.open("gate")).empty());
+    CHECK(order.needed_from() == INT64_MAX);
+    REQUIRE(fault_of<Opened>(order, log.open("engine", SourceKind::kGroup, 8, "a")).empty());
+    CHECK(order.needed_from() == 0);
+    REQUIRE(fault_of<Gone>(order, log.halted(2)).empty());
+    CHECK(order.needed_from() == 0);
+    order.restore(ReplicaSnapshot{"a", 4096});
+    CHECK(order.needed_from() == 4096);
+}
+
 TEST_CASE("order: an opening that is asked for again changes nothing, even by a new connection") {
     OrderLog log;
     Order member;

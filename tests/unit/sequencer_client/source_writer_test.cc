@@ -183,6 +183,47 @@ TEST_CASE("source writer: a gateway whose end the log has does not go on") {
     CHECK(at.sequencer.texts().empty());
 }
 
+TEST_CASE("source writer: only a gateway that has confirmed its opening is the next one's previous") {
+    Writing at;
+    at.options.needs_confirmation = true;
+    at.open();
+    at.add(7);
+    CHECK(at.is_sequenced());
+    // Two opens fail: one without its answer, and one after it.
+    at.sequencer.is_mute = true;
+    at.begin();
+    REQUIRE(at.run_until([&] { return at.sequencer.order.find("desk")->epoch == 2; }));
+    at.sequencer.is_mute = false;
+    at.begin();
+    at.open();
+    at.begin();
+    at.open();
+    CHECK(at.writer->opening()->previous == 7);
+    at.sequencer.is_deaf = true;
+    at.writer->confirm();
+    at.run(milliseconds(100));
+    CHECK_FALSE(at.writer->is_confirmed());
+    at.sequencer.is_deaf = false;
+    REQUIRE(at.run_until([&] { return at.writer->is_confirmed(); }));
+    at.begin();
+    at.open();
+    CHECK(at.writer->opening()->previous == 0);
+}
+
+TEST_CASE("source writer: a gateway that comes back too late does not hide its messages from the next one") {
+    Writing at;
+    at.open();
+    at.add(7);
+    CHECK(at.is_sequenced());
+    at.sequencer.give_up(*at.sequencer.order.find("desk"));
+    at.lose_session("silent");
+    REQUIRE(at.run_until([&] { return at.writer->error().has_value(); }));
+    CHECK(to_string(at.writer->end_reason()) == "DECLARED_GONE");
+    at.begin();
+    at.open();
+    CHECK(at.writer->opening()->previous == 7);
+}
+
 TEST_CASE("source writer: a replica comes back into its group") {
     Writing at("engine", SourceKind::kGroup);
     at.open();
@@ -208,6 +249,7 @@ TEST_CASE("source writer: a newer gateway of the name fences it") {
     });
     CHECK(at.run_until([&] { return at.writer->error().has_value(); }));
     CHECK(at.writer->error()->message.find("another gateway has opened 'desk'") == 0);
+    CHECK(to_string(at.writer->end_reason()) == "FENCED");
 }
 
 TEST_CASE("source writer: says what it waited for where the cluster is no sequencer") {
