@@ -27,7 +27,7 @@ enum class ReplyCode : std::uint8_t {
     kFull = 2,       ///< not applied: the session's replies have to be acknowledged first
     kUnknown = 3,    ///< there is no such session any more: nobody can say what became of it
     kNotLeader = 4,  ///< of a read: ask the leader
-    kFailed = 5,     ///< of a read: it has no answer, and the reason follows as one line
+    kFailed = 5,     ///< the reply cannot be given, and the reason follows as one line
 };
 struct ReplyCodeType
     : sbe::Enum<"ReplyCode", ReplyCode, sbe::Value<"OK", ReplyCode::kOk>,

@@ -19,14 +19,20 @@ constexpr int kMessagesMax = 256;
 constexpr Duration kChoreInterval = microseconds(100);
 constexpr int kTurnsBetweenChores = 256;
 
-/// Messages it remembers; then it tells no new ones either, as a disk may fill up with them.
+/// A member reports so many distinct errors in kErrorsPeriod, and then no more, as they may fill a disk.
 constexpr std::size_t kDistinctErrorsMax = 1024;
+constexpr Duration kErrorsPeriod = seconds(600);
 
-/// What fails is tried again, and would fill a log with the same line.
-MemberOptions telling_once(MemberOptions options) {
+/// What fails is tried again, and would fill a log with the same line. A trouble that lasts or comes back is
+/// reported again in the next period.
+MemberOptions telling_once(MemberOptions options, port::Clock& clock) {
     if (options.on_error) {
-        options.on_error = [tell = std::move(options.on_error), told = std::set<std::string>()](
-                               const Error& error) mutable {
+        options.on_error = [tell = std::move(options.on_error), &clock, told = std::set<std::string>(),
+                               forget_at = Instant{}](const Error& error) mutable {
+            if (const Instant now = clock.now(); now >= forget_at) {
+                told.clear();
+                forget_at = now + kErrorsPeriod;
+            }
             if (told.size() < kDistinctErrorsMax && told.insert(error.message).second) {
                 tell(error);
             }
@@ -50,7 +56,7 @@ raft::Options consensus_options(const MemberOptions& options, const raft::DiskId
 }  // namespace
 
 Member::Member(Init init, const Ports& ports, MemberOpening& opening)
-    : options_(telling_once(std::move(init.options))),
+    : options_(telling_once(std::move(init.options), *ports.clock)),
       client_(*ports.client),
       storage_(*ports.storage),
       epoch_offset_ns_(ports.clock->epoch_ms() * 1'000'000 - ports.clock->now().ns),
@@ -163,8 +169,15 @@ int Member::do_chores() {
     counters_.set({node_.role(), node_.term(), log_->written(), log_->durable(), node_.commit(),
         links_.counts().refused, ingress_.counts().refused, comparison_.differences().size()});
     counters_.set_progress(now_, node_, links_, state_.position());
+    if (options_.is_sequencer && sequencer_monitor_.is_due(now_, leadership_.is_ours)) {
+        sequencer_monitor_.renew(now_, {leadership_.is_ours, state_.is_suspended(), log_extent()});
+    }
     check_errors();
     return work;
+}
+
+LogExtent Member::log_extent() const {
+    return {log_->begin_position(), log_->end(), snapshots_.log_allowed(), snapshots_.newest() >= 0};
 }
 
 void Member::watch_health() {

@@ -36,6 +36,7 @@
 #include "cluster_member/operator_desk.h"
 #include "cluster_member/options.h"
 #include "cluster_member/sequencer_desk.h"
+#include "cluster_member/sequencer_monitor.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "port/clock.h"
 #include "raft/node.h"
@@ -96,6 +97,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int move_messages();
     int do_chores();
     void watch_health();
+    [[nodiscard]] LogExtent log_extent() const;
     [[nodiscard]] bool are_chores_due();
     int take_log(bool polls_files);
     int run_consensus();
@@ -213,6 +215,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     OperatorDesk desk_;
     MemberCounters counters_;
     HealthCounters health_counters_;
+    SequencerMonitor sequencer_monitor_{options_, client_, state_.order(), sequencer_};
     bool is_shutdown_asked_ = false;
     std::optional<Instant> leave_by_;  // when closing: whoever leads then
     bool has_left_ = false;            // and only its log is to be closed yet
