@@ -1,6 +1,7 @@
 #include "fulmar/archive/persistent_subscription.h"
 
 #include "archive_client/channels.h"
+#include "archive_client/images.h"
 #include "client/wildcard_port.h"
 
 namespace fulmar {
@@ -45,11 +46,19 @@ PersistentSubscription::PersistentSubscription(ArchiveClient& archive, Persisten
 
 Image* PersistentSubscription::readable_image() {
     switch (state_) {
-        case State::kReplay: return replay_image_;
-        case State::kSwitch: return has_reached_live() ? nullptr : replay_image_;
-        case State::kLive: return live_image_;
+        case State::kReplay:
+        case State::kSwitch: return has_replay_image() && !has_reached_live() ? replay_image_ : nullptr;
+        case State::kLive: return has_live_image() ? live_image_ : nullptr;
         default: return nullptr;
     }
+}
+
+bool PersistentSubscription::has_replay_image() const {
+    return replay_image_ != nullptr && archive_client::has_image(*replay_, replay_image_id_);
+}
+
+bool PersistentSubscription::has_live_image() const {
+    return live_image_ != nullptr && archive_client::has_image(*live_, live_image_id_);
 }
 
 int PersistentSubscription::do_work() {
@@ -203,8 +212,9 @@ ArchiveResult<int> PersistentSubscription::replay() {
             }
             return 0;
         }
+        replay_image_id_ = replay_image_->correlation_id();
     }
-    if (replay_image_->is_closed()) {
+    if (!has_replay_image()) {
         go_back_to_recording();
         return 1;
     }
@@ -223,6 +233,7 @@ ArchiveStatus PersistentSubscription::approach_live() {
     FULMAR_TRY(image, poll_live_subscription());
     if (image != nullptr) {
         live_image_ = image;
+        live_image_id_ = image->correlation_id();
         live_join_position_ = image->position();
         state_ = State::kSwitch;
     }
@@ -254,16 +265,16 @@ ArchiveResult<Image*> PersistentSubscription::poll_live_subscription() {
 }
 
 ArchiveResult<int> PersistentSubscription::switch_over() {
-    if (live_image_->is_closed()) {
+    if (!has_live_image()) {
         end_live();
         state_ = State::kReplay;
         return 1;
     }
+    if (!has_replay_image()) {
+        go_back_to_recording();
+        return 1;
+    }
     if (!has_reached_live()) {
-        if (replay_image_->is_closed()) {
-            go_back_to_recording();
-            return 1;
-        }
         return 0;
     }
     // What the replay has delivered beyond the live image's beginning, to the end of a message.
@@ -302,13 +313,14 @@ ArchiveResult<int> PersistentSubscription::await_live() {
             "does not go with the live stream, which joined at " + std::to_string(image->position()));
     }
     live_image_ = image;
+    live_image_id_ = image->correlation_id();
     position_ = image->position();
     go_live();
     return 1;
 }
 
 ArchiveResult<int> PersistentSubscription::live() {
-    if (!live_image_->is_closed()) {
+    if (has_live_image()) {
         return 0;
     }
     go_back_to_recording();
@@ -362,6 +374,10 @@ Unexpected<ArchiveError> PersistentSubscription::failure(ArchiveErrorCode code, 
 void PersistentSubscription::close() {
     if (state_ == State::kClosed || state_ == State::kFailed) {
         return;
+    }
+    closed_ = being_read().take();
+    if (closed_ != nullptr) {
+        closed_->close();
     }
     end_replay();
     end_live();

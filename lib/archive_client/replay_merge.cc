@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "archive_client/channels.h"
+#include "archive_client/images.h"
 #include "client/wildcard_port.h"
 
 namespace fulmar {
@@ -92,6 +93,10 @@ ArchiveStatus ReplayMerge::begin() {
     return Done{};
 }
 
+bool ReplayMerge::has_image() const {
+    return image_ != nullptr && archive_client::has_image(subscription_, image_id_);
+}
+
 int ReplayMerge::do_work() {
     if (state_ == State::kMerged || state_ == State::kFailed || state_ == State::kClosed) {
         return 0;
@@ -178,8 +183,14 @@ ArchiveResult<int> ReplayMerge::catch_up(Instant now) {
         if (image_ == nullptr) {
             return 0;
         }
+        image_id_ = image_->correlation_id();
         last_position_ = image_->position();
         progressed(now);
+    }
+    if (!has_image()) {
+        return fail(ArchiveErrorCode::kNotConnected, "replay merge: the replay ended at " +
+                                                         std::to_string(last_position_) + ", before " +
+                                                         std::to_string(target_position_));
     }
     const std::int64_t position = image_->position();
     if (position >= target_position_) {
@@ -187,11 +198,6 @@ ArchiveResult<int> ReplayMerge::catch_up(Instant now) {
         progressed(now);
         enter(State::kAttemptLiveJoin);
         return 1;
-    }
-    if (image_->is_closed()) {
-        return fail(ArchiveErrorCode::kNotConnected, "replay merge: the replay ended at " +
-                                                         std::to_string(position) + ", before " +
-                                                         std::to_string(target_position_));
     }
     if (position > last_position_) {
         last_position_ = position;
@@ -201,9 +207,9 @@ ArchiveResult<int> ReplayMerge::catch_up(Instant now) {
 }
 
 ArchiveResult<int> ReplayMerge::attempt_live_join(Instant now) {
-    if (image_->is_closed()) {
+    if (!has_image()) {
         return fail(ArchiveErrorCode::kNotConnected, "replay merge: the image closed at " +
-                                                         std::to_string(image_->position()) +
+                                                         std::to_string(last_position_) +
                                                          " before the streams had met");
     }
     FULMAR_TRY(is_known, poll_recorded_position(now));
@@ -278,7 +284,7 @@ ArchiveStatus ReplayMerge::check_progress(Instant now) const {
         "replay merge: no progress for " + std::to_string(options_.progress_timeout.ns / 1'000'000) +
             " ms in " + std::string(to_string(state_)) + ", at position " + std::to_string(last_position_) +
             " of " + std::to_string(target_position_) + " with " +
-            std::to_string(image_ == nullptr ? 0 : image_->active_transport_count()) + " active transports");
+            std::to_string(has_image() ? image_->active_transport_count() : 0) + " active transports");
 }
 
 void ReplayMerge::enter(State state) {

@@ -73,6 +73,7 @@ class PersistentSubscription {
     int poll(Handler&& handler, int fragment_limit) {
         const int work = do_work();
         if (Image* image = readable_image(); image != nullptr) {
+            const client::ImageSet::PollScope scope(being_read()->image_set());
             return work + image->controlled_poll(
                               [&](std::span<const std::byte> fragment, const Header& header) {
                                   deliver(handler, fragment, header);
@@ -126,6 +127,9 @@ class PersistentSubscription {
     }
     /// What messages are to be read from now, null for nothing.
     [[nodiscard]] Image* readable_image();
+    [[nodiscard]] client::Requested<Subscription>& being_read() { return is_live() ? live_ : replay_; }
+    [[nodiscard]] bool has_replay_image() const;
+    [[nodiscard]] bool has_live_image() const;
 
     int do_work();
     ArchiveResult<int> step();
@@ -161,10 +165,13 @@ class PersistentSubscription {
     client::Requested<Subscription> replay_;
     std::int64_t replay_session_id_ = -1;
     Image* replay_image_ = nullptr;
+    std::int64_t replay_image_id_ = -1;  ///< its correlation id
     Instant replay_deadline_{};
     client::Requested<Subscription> live_;
     Image* live_image_ = nullptr;
+    std::int64_t live_image_id_ = -1;
     std::int64_t live_join_position_ = 0;
+    std::unique_ptr<Subscription> closed_;  ///< outlives a poll whose handler has called close()
 };
 
 [[nodiscard]] std::string_view to_string(PersistentSubscription::State state);

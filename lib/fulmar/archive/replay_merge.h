@@ -63,7 +63,8 @@ class ReplayMerge {
     template <class Handler>
     int poll(Handler&& handler, int fragment_limit) {
         const int work = do_work();
-        return image_ == nullptr ? work : work + image_->poll(handler, fragment_limit);
+        const client::ImageSet::PollScope scope(subscription_.image_set());
+        return has_image() ? work + image_->poll(handler, fragment_limit) : work;
     }
 
     [[nodiscard]] State state() const { return state_; }
@@ -72,7 +73,7 @@ class ReplayMerge {
     /// Why it failed.
     [[nodiscard]] const std::optional<ArchiveError>& error() const { return error_; }
     [[nodiscard]] bool is_live_added() const { return is_live_added_; }
-    /// The merged stream; null before the replay has come.
+    /// The merged stream; null before the replay has come. The pointer obeys the rule of class Image.
     [[nodiscard]] Image* image() const { return image_; }
 
     /// Gives it up if it is not merged: the replay is stopped and its destination removed. A live destination
@@ -95,6 +96,8 @@ class ReplayMerge {
     ArchiveStatus check_destinations();
     ArchiveStatus check_progress(Instant now) const;
     void progressed(Instant now) { last_progress_ = now; }
+    /// The image has come and has not ended.
+    [[nodiscard]] bool has_image() const;
     void enter(State state);
     void remove_replay();
 
@@ -116,6 +119,7 @@ class ReplayMerge {
     Instant next_ask_;
     Duration ask_pause_;
     Image* image_ = nullptr;
+    std::int64_t image_id_ = -1;  ///< its correlation id
 };
 
 [[nodiscard]] std::string_view to_string(ReplayMerge::State state);
