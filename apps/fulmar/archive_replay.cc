@@ -31,13 +31,6 @@ struct ReplayOptions : ArchiveServer {
         params.length = follow ? kReplayAllAndFollow : length;
         return params;
     }
-    /// Where it comes to: on one driver shared memory, else a port of ours.
-    [[nodiscard]] std::string own_channel() const {
-        if (!channel.empty()) {
-            return channel;
-        }
-        return control_channel.starts_with("aeron:ipc") ? "aeron:ipc" : "aeron:udp?endpoint=localhost:0";
-    }
 };
 
 /// The archive publishes to where somebody else listens.
@@ -97,8 +90,9 @@ Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed&
     const auto end = std::make_shared<ReplayEnd>();
     SubscriptionHandlers handlers;
     handlers.on_unavailable_image = [end](Image& image) { end->tell(image); };
-    FULMAR_TRY(subscription, session->replay(options.id, options.own_channel(), options.stream,
-                                 options.params(), std::move(handlers)));
+    const std::string& channel = options.channel.empty() ? session.own_channel() : options.channel;
+    FULMAR_TRY(subscription,
+        session->replay(options.id, channel, options.stream, options.params(), std::move(handlers)));
     const auto wants_more = [&] { return options.count == 0 || printed.messages < options.count; };
     FragmentAssembler assembler([&](std::span<const std::byte> message, const Header& header) {
         if (wants_more()) {
@@ -126,8 +120,8 @@ Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed&
         }
         if (!has_begun && session.client().now() >= patience) {
             return fail(ErrorCode::kGeneric,
-                fmt::format("the replay did not come to {} within {} s; can the archive send there?",
-                    options.own_channel(), options.timeout_s));
+                fmt::format("the replay did not come to {} within {} s; can the archive send there?", channel,
+                    options.timeout_s));
         }
         heard = session.poll();
     }
@@ -172,8 +166,8 @@ Run add_archive_replay(CLI::App& archive) {
     verb->add_flag("--follow", options->follow, "go on with a recording that goes on")->excludes(length);
     auto* count = verb->add_option("--count", options->count, "stop after so many messages")
                       ->check(CLI::PositiveNumber);
-    verb->add_option(
-        "--channel", options->channel, "where to receive it [aeron:ipc, or a free port of localhost]");
+    verb->add_option("--channel", options->channel,
+        "where to receive it [aeron:ipc, or a free port of the address that reaches the archive]");
     verb->add_option("--stream", options->stream, "stream id of the replay")->capture_default_str();
     verb->add_option("--to", options->to, "have it published to this channel, instead of printing it")
         ->excludes(count);

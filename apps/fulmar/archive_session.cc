@@ -8,13 +8,29 @@
 #include <utility>
 
 #include "apps/fulmar/stream_options.h"
+#include "config/channel_uri.h"
 #include "drivers/secret_file/credentials.h"
+#include "fulmar/route.h"
 
 namespace fulmar::cli {
 
 namespace {
 
 constexpr Duration kProgressInterval = seconds(1);
+
+/// Connecting reports what is wrong with the archive's channel, so this function does not.
+std::string channel_for_archive(Client& client, const std::string& control_channel) {
+    const auto uri = config::ChannelUri::parse(control_channel);
+    if (uri && uri->media() == config::Media::kIpc) {
+        return "aeron:ipc";
+    }
+    if (const auto endpoint = uri ? uri->find("endpoint") : std::nullopt) {
+        if (auto channel = channel_reaching(client, *endpoint)) {
+            return *std::move(channel);
+        }
+    }
+    return std::string(kLocalChannel);
+}
 
 }  // namespace
 
@@ -28,7 +44,7 @@ void add_server_options(CLI::App& verb, ArchiveServer& server) {
         ->capture_default_str();
     verb.add_option("--archive-stream", server.control_stream, "its stream")->capture_default_str();
     verb.add_option("--response-channel", server.response_channel,
-        "where it sends responses [aeron:ipc, or a free port of localhost]");
+        "where it sends responses [aeron:ipc, or a free port of the address that reaches the archive]");
     verb.add_option("--credentials-file", server.credentials_file,
         "who logs in: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
     verb.add_option("--timeout", server.timeout_s, "seconds to wait for the archive's answers")
@@ -49,7 +65,9 @@ Result<ArchiveSession> ArchiveSession::open(const ArchiveServer& server, std::st
     ArchiveClientOptions options;
     options.control_request_channel = server.control_channel;
     options.control_request_stream_id = server.control_stream;
-    options.control_response_channel = server.response_channel;
+    session.own_channel_ = channel_for_archive(*session.client_, server.control_channel);
+    options.control_response_channel =
+        server.response_channel.empty() ? session.own_channel_ : server.response_channel;
     options.message_timeout = nanoseconds(static_cast<std::int64_t>(server.timeout_s * 1e9));
     options.credentials = std::move(credentials);
     options.client_name = fmt::format("fulmar-{}", verb);

@@ -36,6 +36,8 @@ class ArchiveSession {
     ArchiveClient& operator*() { return *archive_; }
     ArchiveClient* operator->() { return archive_.get(); }
     [[nodiscard]] Client& client() { return *client_; }
+    /// A channel on which the archive reaches this program.
+    [[nodiscard]] const std::string& own_channel() const { return own_channel_; }
 
     /// Takes in what the archive sends for about a millisecond.
     /// errors: an error that no request waits for, or the end of the session.
@@ -63,6 +65,7 @@ class ArchiveSession {
     ArchiveSession() = default;
 
     std::unique_ptr<Client> client_;
+    std::string own_channel_;
     std::unique_ptr<Heard> heard_;
     std::unique_ptr<ArchiveClient> archive_;
 };
