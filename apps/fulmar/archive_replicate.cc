@@ -105,6 +105,10 @@ Status follow(ArchiveSession& session, const ReplicateOptions& options, std::int
     }
     watch.clear();
     FULMAR_TRY(position, session->max_recorded_position(watch.recording_id()));
+    // STOP follows REPLICATE_END at once, so it has come before this answer.
+    for (const RecordingSignalEvent& event : session.take_signals()) {
+        watch.on_signal(event);
+    }
     FULMAR_TRY(reached, has_reached(session, watch.recording_id(), position, options.params.stop_position));
     const bool has_all = watch.is_synced() || is_stopped || reached;
     if (options.common.json) {

@@ -31,7 +31,8 @@ Migration::Migration(StorageHub& hub, CatalogFile& catalog, const MigrationPlan&
       plan_(plan),
       bytes_(plan.write()),
       is_planned_(begin == Begin::kPlanned),
-      move_(hub, plan.source_id, plan.destination_id, plan.source_stop, is_planned_),
+      move_(hub, catalog.catalog().at(catalog.catalog().find(plan.source_id)), plan.destination_id,
+          plan.source_stop, is_planned_),
       plan_written_(hub, kMigrationFileName, bytes_) {}
 
 bool Migration::has_ended(StorageTask& task) {

@@ -1,7 +1,7 @@
 /// A migration: segments of one recording become another's, with their sidecars, and both catalog entries say
 /// so. Whatever ends it, the next start finds both recordings as they were, or goes on with it.
 ///
-///   1. nothing of the destination may be in the way: refused, and nothing has happened;
+///   1. the source must have all segments and the destination none of their names, or nothing happens;
 ///   2. the plan is on disk (kMigrationFileName): from here on it goes forward only;
 ///   3. the files have their new names; 4. the catalog says so; 5. the plan is gone.
 ///

@@ -86,6 +86,7 @@ void Recovery::sort_in(const std::vector<DirectoryEntry>& entries) {
     std::sort(segments_.begin(), segments_.end(), [](const File& a, const File& b) {
         return std::tie(a.recording_id, a.base) < std::tie(b.recording_id, b.base);
     });
+    drop_purged();
     // A sidecar is made before its segment has a name, and goes after it has none any more.
     for (const SegmentName& sidecar : sidecars) {
         if (File* segment = file_at(sidecar.recording_id, sidecar.base)) {
@@ -99,6 +100,25 @@ void Recovery::sort_in(const std::vector<DirectoryEntry>& entries) {
             "removed " + std::to_string(leftovers_.size()) + " files that were half made or half deleted");
     }
     note_orphans();
+}
+
+/// A purge marks the entry first and deletes the segments then. No request can name them after a crash in
+/// between.
+void Recovery::drop_purged() {
+    std::vector<std::int64_t> purged;  // ascending
+    for (std::size_t index = 0; index < catalog_.size(); ++index) {
+        const std::int64_t id = catalog_.id_at(index);
+        if (catalog_.find(id) != index && catalog_.at(index).state == RecordingState::kDeleted) {
+            purged.push_back(id);
+        }
+    }
+    std::erase_if(segments_, [&](const File& file) {
+        const bool is_purged = std::ranges::binary_search(purged, file.recording_id);
+        if (is_purged) {
+            leftovers_.push_back(segment_name(file.recording_id, file.base));
+        }
+        return is_purged;
+    });
 }
 
 void Recovery::note_orphans() {

@@ -61,6 +61,7 @@ class Recovery final : private StorageTask {
     void on_answer(port::StorageCompletion& completion) override;
 
     void sort_in(const std::vector<port::DirectoryEntry>& entries);
+    void drop_purged();
     void note_orphans();
     void next_recording();
     void check_stopped(const Recording& recording, const SegmentShape& shape);

@@ -100,12 +100,14 @@ class ReplayReader final : public StorageUser {
     [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
     [[nodiscard]] const IoTotals& reads() const { return reads_; }
 
+    /// The storage has a request of this reader.
+    [[nodiscard]] bool is_busy() const;
+
     void on_storage(port::StorageCompletion& completion) override;
 
   private:
     static constexpr std::size_t kBlocksMax = 512;  ///< of a piece
 
-    [[nodiscard]] bool is_busy() const;
     [[nodiscard]] bool open_segment();
     [[nodiscard]] bool plan(Piece& piece, const Range& range);
     [[nodiscard]] bool plan_uncovered(Piece& piece, std::int64_t until);

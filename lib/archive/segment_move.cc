@@ -1,6 +1,8 @@
 #include "archive/segment_move.h"
 
 #include <algorithm>
+#include <set>
+#include <string_view>
 
 #include "archive/segment.h"
 #include "archive/sidecar.h"
@@ -14,8 +16,15 @@ using Code = port::StorageCompletion::Code;
 }  // namespace
 
 SegmentMove::SegmentMove(
-    StorageHub& hub, std::int64_t from_recording, std::int64_t to_recording, std::int64_t until, bool goes_on)
-    : StorageTask(hub), from_(from_recording), to_(to_recording), until_(until), goes_on_(goes_on) {}
+    StorageHub& hub, const Recording& source, std::int64_t to_recording, std::int64_t until, bool goes_on)
+    : StorageTask(hub),
+      from_(source.id),
+      to_(to_recording),
+      step_(source.segment_file_length),
+      first_(segment_base(source.start_position, source.start_position, source.term_buffer_length,
+          source.segment_file_length)),
+      until_(until),
+      goes_on_(goes_on) {}
 
 void SegmentMove::step() {
     if (!has_looked_) {
@@ -35,19 +44,35 @@ void SegmentMove::look(const std::vector<port::DirectoryEntry>& entries) {
         const auto segment = parse_segment_name(entry.name);
         const auto sidecar = parse_sidecar_name(entry.name);
         const auto file = segment ? segment : sidecar;
-        if (file && file->recording_id == from_ && file->base < until_) {
+        if (file && file->recording_id == from_ && file->base >= first_ && file->base < until_) {
             names_.emplace_back(
                 entry.name, segment ? segment_name(to_, file->base) : sidecar_name(to_, file->base));
         }
     }
     // In an order that does not depend on the file system's.
     std::sort(names_.begin(), names_.end());
+    if (!goes_on_) {
+        check(entries);
+    }
+}
+
+void SegmentMove::check(const std::vector<port::DirectoryEntry>& entries) {
+    std::set<std::string_view> present;
     for (const port::DirectoryEntry& entry : entries) {
-        const bool is_taken = std::any_of(
-            names_.begin(), names_.end(), [&](const auto& names) { return names.second == entry.name; });
-        if (is_taken && !goes_on_) {
+        present.insert(entry.name);
+    }
+    for (std::int64_t base = first_; base < until_; base += step_) {
+        if (const std::string name = segment_name(from_, base); !present.contains(name)) {
+            return fail(
+                {ErrorCode::kGeneric, "missing src segment file " + name +
+                                          "; put it back, or restore it with `fulmar archive repair " +
+                                          std::to_string(from_) + " --copy DIR`"});
+        }
+    }
+    for (const auto& [name, new_name] : names_) {
+        if (present.contains(new_name)) {
             return fail({ErrorCode::kGeneric,
-                "recording " + std::to_string(to_) + " has " + entry.name +
+                "recording " + std::to_string(to_) + " has " + new_name +
                     " already, from an earlier life; delete its detached segments first"});
         }
     }

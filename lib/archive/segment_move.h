@@ -2,7 +2,8 @@
 /// their sidecars, syncs the names.
 ///
 /// A sidecar knows its segment's base, not its recording; it stays true under the new name.
-/// threads: as StorageTask. errors: the storage's; before anything is renamed, a name that is taken.
+/// threads: as StorageTask. errors: the storage's; before anything is renamed, a segment that is
+/// missing or a name that is taken.
 #pragma once
 
 #include <cstdint>
@@ -10,14 +11,16 @@
 #include <utility>
 #include <vector>
 
+#include "archive/catalog.h"
 #include "archive/storage_task.h"
 
 namespace fulmar::archive {
 
 class SegmentMove final : public StorageTask {
   public:
-    /// Of `from_recording` those that begin before `until`. goes_on: some may have moved already.
-    SegmentMove(StorageHub& hub, std::int64_t from_recording, std::int64_t to_recording, std::int64_t until,
+    /// Moves the segments of `source` from its start to `until`; detached ones stay. goes_on: some may have
+    /// moved already.
+    SegmentMove(StorageHub& hub, const Recording& source, std::int64_t to_recording, std::int64_t until,
         bool goes_on);
 
     /// All that is to be renamed is there, and no name is taken.
@@ -30,9 +33,12 @@ class SegmentMove final : public StorageTask {
     void step() override;
     void on_answer(port::StorageCompletion& completion) override;
     void look(const std::vector<port::DirectoryEntry>& entries);
+    void check(const std::vector<port::DirectoryEntry>& entries);
 
     const std::int64_t from_;
     const std::int64_t to_;
+    const std::int64_t step_;   // the length of a segment
+    const std::int64_t first_;  // the base of the first one
     const std::int64_t until_;
     const bool goes_on_;
     bool has_looked_ = false;

@@ -28,9 +28,8 @@ void SegmentSync::step() {
 }
 
 void SegmentSync::on_answer(port::StorageCompletion& completion) {
-    const bool no_sidecar = state_ == State::kOpen && completion.code == Code::kNotFound &&
-                            parse_sidecar_name(names_.back()).has_value();
-    if (!completion.ok() && !no_sidecar) {
+    const bool is_gone = state_ == State::kOpen && completion.code == Code::kNotFound;
+    if (!completion.ok() && !is_gone) {
         const std::string of = names_.empty() ? "the directory" : names_.back();
         return fail(
             storage_error(completion, "recording " + std::to_string(recording_id_) + ": cannot sync " + of));
@@ -38,8 +37,8 @@ void SegmentSync::on_answer(port::StorageCompletion& completion) {
     switch (state_) {
         case State::kOpen:
             file_ = completion.file;
-            state_ = no_sidecar ? State::kClose : State::kSync;
-            if (!no_sidecar) {
+            state_ = is_gone ? State::kClose : State::kSync;
+            if (!is_gone) {
                 return;
             }
             [[fallthrough]];

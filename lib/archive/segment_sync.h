@@ -1,6 +1,6 @@
 /// Syncs segments that were closed, their sidecars, and the directory.
-/// threads: as StorageTask. errors: a segment that is not there; the storage's. A failed sync is not tried
-/// again.
+/// A file that is gone needs no sync: a client may purge or move the early segments of a live recording.
+/// threads: as StorageTask. errors: the storage's. A failed sync is not tried again.
 #pragma once
 
 #include <cstdint>

@@ -42,6 +42,8 @@ class Truncation final : public StorageTask {
     /// or nothing was recorded at all.
     [[nodiscard]] static bool lies_in_segment(const Cut& cut);
     [[nodiscard]] bool is_segment_kept() const { return lies_in_segment(cut_); }
+    /// All that stays is as it should be, durably; only whole segments may still have to be removed.
+    [[nodiscard]] bool is_cut() const { return state_ >= State::kRemoveSegment; }
     /// When done: whether that segment has a sidecar, and which of its slots is the next.
     [[nodiscard]] bool has_sidecar() const {
         return is_segment_kept() && sidecar_ != port::FileHandle::kNone;

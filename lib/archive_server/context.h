@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -19,6 +20,24 @@ class CatalogFile;
 class ControlSessions;
 class EventStream;
 
+/// What a request wants to do with a recording.
+enum class RecordingUse : std::uint8_t {
+    kReplay,
+    kExtend,
+    kChange,  ///< truncate, purge, detach, attach, migrate or replace
+};
+
+/// Whether work on a recording's files prevents such a use.
+enum class Obstacle : std::uint8_t {
+    kNone,
+    kPassing,  ///< the work is under way
+    kLasting,  ///< the work has failed half way, and only the next start finishes it
+};
+
+/// The reason for refusing a request that meets an obstacle.
+inline constexpr const char* kFilesAreChanging =
+    "its segments are being deleted or moved; ask again after the DELETE signal";
+
 struct ServerContext {
     const ServerOptions& options;
     Client& client;
@@ -33,6 +52,8 @@ struct ServerContext {
     std::unordered_map<std::int64_t, DamagedRecording> damaged{};
     Instant now{};
     std::uint64_t errors = 0;
+    /// Asks SegmentOps, for the parts that it is built on.
+    std::function<Obstacle(std::int64_t recording_id, RecordingUse use)> obstacle{};
 
     /// A catalog entry, with the end that recovery found where the entry has none.
     [[nodiscard]] Recording recording_at(std::size_t index) const;

@@ -1,5 +1,7 @@
 #include "archive_server/control_session.h"
 
+#include <algorithm>
+
 namespace fulmar::archive {
 namespace {
 
@@ -148,12 +150,22 @@ int ControlSession::serve(Instant now) {
     }
     if (now >= next_ping_) {
         next_ping_ = now + options_.session_liveness_interval;
-        sbe::Encoder<Ping> ping(responder_.scratch());
-        ping.set<"controlSessionId">(id());
-        (void)responder_.try_post(*ping.finish());
+        ping();
         ++work;
     }
     return work;
+}
+
+/// A client may poll only when it expects something. Pings leave half of its window to answers and signals,
+/// because a session ends when one of those finds no room.
+void ControlSession::ping() {
+    const std::int64_t window = publication_->available_window();
+    window_max_ = std::max(window_max_, window);
+    if (window > window_max_ / 2) {
+        sbe::Encoder<Ping> message(responder_.scratch());
+        message.set<"controlSessionId">(id());
+        (void)responder_.try_post(*message.finish());
+    }
 }
 
 void ControlSession::end(std::string_view reason, bool is_abnormal) {

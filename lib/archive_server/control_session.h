@@ -84,6 +84,7 @@ class ControlSession {
     void decide(const Authenticator::Decision& decision, Instant now);
     int repeat_outcome(Instant now);
     int serve(Instant now);
+    void ping();
 
     Init init_;
     const ServerOptions& options_;
@@ -98,6 +99,7 @@ class ControlSession {
     Instant active_deadline_;
     Instant next_repeat_;
     Instant next_ping_;
+    std::int64_t window_max_ = 0;  // of the response stream
 };
 
 }  // namespace fulmar::archive

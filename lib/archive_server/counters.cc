@@ -85,6 +85,13 @@ PendingCounter archive_errors_counter(Client& client, std::int64_t archive_id) {
     return PendingCounter(client, {.type_id = counter_type::kErrors, .key = key, .label = text});
 }
 
+PendingCounter free_space_counter(Client& client, std::int64_t archive_id, std::int64_t threshold) {
+    Key key = archive_key(archive_id);
+    put(key, threshold);
+    const std::string text = label("archive free space in bytes", archive_id);
+    return PendingCounter(client, {.type_id = counter_type::kFreeSpace, .key = key, .label = text});
+}
+
 PendingCounter control_session_counter(
     Client& client, std::int64_t control_session_id, std::string_view who, std::int64_t archive_id) {
     Key key = archive_key(archive_id);

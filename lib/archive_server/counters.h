@@ -32,6 +32,8 @@ inline constexpr std::int32_t kReplaySessions = 112;
 inline constexpr std::int32_t kControlSession = 113;
 /// Ours: how far a recording is written, where the other one tells how far it is durable.
 inline constexpr std::int32_t kRecordingWritten = 7200;
+/// Ours: the bytes that are free for the archive's directory, or -1 if the file system does not say.
+inline constexpr std::int32_t kFreeSpace = 7201;
 }  // namespace counter_type
 
 [[nodiscard]] PendingCounter recording_position_counter(
@@ -43,6 +45,9 @@ inline constexpr std::int32_t kRecordingWritten = 7200;
     Client& client, std::int32_t type_id, std::string_view label, std::int64_t archive_id);
 /// Of errors; its label tells the archive's version too.
 [[nodiscard]] PendingCounter archive_errors_counter(Client& client, std::int64_t archive_id);
+/// The key has the archive's id, and then the free bytes at or below which new recordings are refused.
+[[nodiscard]] PendingCounter free_space_counter(
+    Client& client, std::int64_t archive_id, std::int64_t threshold);
 [[nodiscard]] PendingCounter control_session_counter(
     Client& client, std::int64_t control_session_id, std::string_view who, std::int64_t archive_id);
 

@@ -81,8 +81,18 @@ class RecordingListing final : public Listing {
                 return true;
             }
             if (matches(catalog_.at(index))) {
-                if (!responder.try_post(descriptor_message(context_, index, responder.control_session_id(),
-                        correlation_id_, responder.scratch()))) {
+                const auto message = descriptor_message(
+                    context_, index, responder.control_session_id(), correlation_id_, responder.scratch());
+                // Another client may have made this recording: only the listing fails, not the session.
+                if (message.size() > responder.message_length_max()) {
+                    responder.error(correlation_id_, ArchiveErrorCode::kGeneric,
+                        "the descriptor of recording " + std::to_string(catalog_.id_at(index)) + " has " +
+                            std::to_string(message.size()) + " bytes and the response channel takes " +
+                            std::to_string(responder.message_length_max()) + "; give it a longer term-length",
+                        now);
+                    return true;
+                }
+                if (!responder.try_post(message)) {
                     return responder.is_broken();
                 }
                 ++sent_;
@@ -118,6 +128,10 @@ class SubscriptionListing final : public Listing {
         : recordings_(recordings), correlation_id_(correlation_id), filter_(std::move(filter)) {}
 
     bool poll(Responder& responder, Instant now) override {
+        if (filter_.skip < 0 || filter_.count <= 0) {
+            responder.response(correlation_id_, ControlResponseCode::kSubscriptionUnknown, 0, "", now);
+            return true;
+        }
         std::int32_t index = 0;
         for (const Recordings::Subscriber& subscriber : recordings_.subscribers()) {
             if (subscriber.is_stopping || !matches(subscriber) || index++ < filter_.skip + sent_) {

@@ -1,5 +1,7 @@
 #include "archive_server/recorder.h"
 
+#include <algorithm>
+
 namespace fulmar::archive {
 namespace {
 
@@ -29,7 +31,8 @@ int Recorder::poll(Instant now) {
     while (commands.receive(command)) {
         if (command.kind == RecorderCommand::Kind::kAdd) {
             sessions_.push_back(command.session);
-        } else {
+        } else if (std::ranges::find(sessions_, command.session) != sessions_.end()) {
+            // The conductor may have freed a session that ended while this command was on its way.
             command.session->stop();
         }
         ++work;

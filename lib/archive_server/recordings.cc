@@ -10,13 +10,6 @@ namespace fulmar::archive {
 
 Recordings::Recordings(ServerContext& context, Recorder& recorder) : context_(context), recorder_(recorder) {}
 
-Recordings::~Recordings() {
-    // Their images leave through forget(), which goes over all that is here.
-    for (Subscriber& subscriber : subscribers_) {
-        subscriber.subscription = {};
-    }
-}
-
 ArchiveStatus Recordings::may_start(const StartRequest& request) const {
     const auto count = static_cast<std::size_t>(context_.options.max_concurrent_recordings);
     if (subscribers_.size() >= count) {
@@ -27,8 +20,13 @@ ArchiveStatus Recordings::may_start(const StartRequest& request) const {
         return fail(ArchiveErrorCode::kGeneric, error->message);
     }
     if (request.extends >= 0) {
-        if (ArchiveStatus status = may_extend(request); !status) {
-            return status;
+        FULMAR_TRY_VOID(may_extend(request.extends));
+        const Catalog& catalog = context_.catalog.catalog();
+        const std::int32_t stream_id = catalog.at(catalog.find(request.extends)).stream_id;
+        if (stream_id != request.stream_id) {
+            return fail(ArchiveErrorCode::kUnknownRecording,
+                "cannot extend recording " + std::to_string(request.extends) + " with streamId=" +
+                    std::to_string(request.stream_id) + ", it has streamId=" + std::to_string(stream_id));
         }
     }
     const auto threshold = static_cast<std::uint64_t>(context_.options.low_storage_space_threshold);
@@ -40,24 +38,25 @@ ArchiveStatus Recordings::may_start(const StartRequest& request) const {
     return Done{};
 }
 
-ArchiveStatus Recordings::may_extend(const StartRequest& request) const {
+ArchiveStatus Recordings::may_extend(std::int64_t recording_id) const {
     const Catalog& catalog = context_.catalog.catalog();
-    const std::size_t index = catalog.find(request.extends);
-    const std::string id = std::to_string(request.extends);
+    const std::size_t index = catalog.find(recording_id);
+    const std::string id = std::to_string(recording_id);
     if (index == catalog.size()) {
         return fail(ArchiveErrorCode::kUnknownRecording, "unknown recording id: " + id);
     }
-    const Recording recording = context_.recording_at(index);
-    if (recording.stream_id != request.stream_id) {
-        return fail(ArchiveErrorCode::kUnknownRecording,
-            "cannot extend recording " + id + " with streamId=" + std::to_string(request.stream_id) +
-                ", it has streamId=" + std::to_string(recording.stream_id));
-    }
-    if (is_active(request.extends)) {
+    if (is_active(recording_id)) {
         return fail(ArchiveErrorCode::kActiveRecording, "cannot extend active recording " + id);
     }
-    if (const std::string why = refusal(request.extends); !why.empty()) {
+    const auto refuse = [&](const std::string& why) {
         return fail(ArchiveErrorCode::kGeneric, "cannot extend recording " + id + ": " + why);
+    };
+    if (const auto damaged = context_.damaged.find(recording_id);
+        damaged != context_.damaged.end() && !damaged->second.may_be_extended) {
+        return refuse(damaged->second.why + "; mend it with `fulmar archive repair`");
+    }
+    if (context_.obstacle(recording_id, RecordingUse::kExtend) != Obstacle::kNone) {
+        return refuse(kFilesAreChanging);
     }
     return Done{};
 }
@@ -70,7 +69,25 @@ void Recordings::start(Asker asker, const StartRequest& request) {
 }
 
 ArchiveResult<std::int64_t> Recordings::start_quietly(Asker asker, const StartRequest& request) {
-    return begin(asker, request, true);
+    FULMAR_TRY(subscription_id, begin(asker, request, true));
+    kept_stops_.try_emplace(subscription_id);
+    return subscription_id;
+}
+
+void Recordings::signal_stop(const Subscriber& subscriber, const Signal& signal) {
+    if (const auto kept = kept_stops_.find(subscriber.id); kept != kept_stops_.end()) {
+        kept->second.push_back(signal);
+    } else {
+        context_.sessions.signal(subscriber.asker, signal);
+    }
+}
+
+void Recordings::release_stops(Asker asker, std::int64_t subscription_id) {
+    if (const auto kept = kept_stops_.extract(subscription_id)) {
+        for (const Signal& signal : kept.mapped()) {
+            context_.sessions.signal(asker, signal);
+        }
+    }
 }
 
 ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& request, bool is_quiet) {
@@ -80,7 +97,7 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
         return fail(ArchiveErrorCode::kGeneric, channel.error().message);
     }
     for (const Subscriber& other : subscribers_) {
-        if (other.key == channel->key) {
+        if (other.key == channel->key && !other.is_stopping) {
             return fail(ArchiveErrorCode::kActiveSubscription,
                 "recording exists for streamId=" + std::to_string(request.stream_id) +
                     " channel=" + std::string(request.channel));
@@ -98,7 +115,10 @@ ArchiveResult<std::int64_t> Recordings::begin(Asker asker, const StartRequest& r
     subscriber.search = request.extends >= 0 ? search_end(request.extends) : nullptr;
     SubscriptionHandlers handlers;
     handlers.on_available_image = [this, &subscriber](Image& image) {
-        arrivals_.push_back({&subscriber, &image});
+        // A recording that began now would keep the subscription from ever stopping.
+        if (!subscriber.is_stopping) {
+            arrivals_.push_back({&subscriber, &image});
+        }
     };
     handlers.on_unavailable_image = [this](Image& image) { forget(image); };
     if (const Status asked = subscriber.subscription.ask(
@@ -218,8 +238,13 @@ int Recordings::poll() {
     // A subscription's answer goes before what comes of its images.
     int work = recorder_.commands.flush() + poll_subscribers();
     const auto next_arrival = [this] {
-        return std::find_if(arrivals_.begin(), arrivals_.end(),
-            [](const Arrival& arrival) { return arrival.subscriber->subscription != nullptr; });
+        return std::find_if(arrivals_.begin(), arrivals_.end(), [this](const Arrival& arrival) {
+            const std::int64_t id = arrival.subscriber->extends;
+            const bool must_wait =
+                id >= 0 &&
+                (is_ending(id) || context_.obstacle(id, RecordingUse::kExtend) == Obstacle::kPassing);
+            return arrival.subscriber->subscription != nullptr && !must_wait;
+        });
     };
     for (auto next = next_arrival(); next != arrivals_.end(); next = next_arrival()) {
         const Arrival arrival = *next;
@@ -334,13 +359,18 @@ int Recordings::poll_subscribers() {
         }
         answer_stop(subscriber);
         for (const Signal& signal : subscriber.held_signals) {
-            context_.sessions.signal(subscriber.asker, signal);
+            signal_stop(subscriber, signal);
         }
         subscriber.subscription = {};  // Closing it takes its images out through forget().
         it = subscribers_.erase(it);
         ++work;
     }
     return work;
+}
+
+bool Recordings::is_ending(std::int64_t recording_id) const {
+    const auto found = active_.find(recording_id);
+    return found != active_.end() && found->second->state == Active::State::kEnding;
 }
 
 std::shared_ptr<const LivePosition> Recordings::progress(std::int64_t recording_id) const {

@@ -7,7 +7,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <list>
 #include <memory>
 #include <string>
@@ -58,13 +57,14 @@ class Recordings {
     };
 
     Recordings(ServerContext& context, Recorder& recorder);
-    ~Recordings();
 
     /// Answers the asker with the subscription's id, or why not.
     void start(Asker asker, const StartRequest& request);
     /// The same for a part of the archive: the id, of a subscriber that find_subscriber knows until it ends.
-    /// Signals go to the asker.
+    /// Signals go to the asker, but STOP is kept back until release_stops.
     [[nodiscard]] ArchiveResult<std::int64_t> start_quietly(Asker asker, const StartRequest& request);
+    /// Sends the STOP signals that were kept back. Later ones are sent at once.
+    void release_stops(Asker asker, std::int64_t subscription_id);
     void stop(Asker asker, std::string_view channel, std::int32_t stream_id);
     void stop_subscription(Asker asker, std::int64_t subscription_id);
     void stop_recording(Asker asker, std::int64_t recording_id);
@@ -76,6 +76,8 @@ class Recordings {
     int poll();
 
     [[nodiscard]] bool is_active(std::int64_t recording_id) const { return active_.contains(recording_id); }
+    /// It is active only until its stop position is durable.
+    [[nodiscard]] bool is_ending(std::int64_t recording_id) const;
     [[nodiscard]] std::size_t active_count() const { return active_.size(); }
     /// Null when the recording is not active.
     [[nodiscard]] std::shared_ptr<const LivePosition> progress(std::int64_t recording_id) const;
@@ -85,10 +87,6 @@ class Recordings {
     void set_free_space(std::uint64_t bytes) { free_space_ = bytes; }
     /// Of all recordings that have ended.
     [[nodiscard]] const WriterCounts& written() const { return written_; }
-    /// Set by who knows: why a recording may not be extended now; empty: it may.
-    std::function<std::string(std::int64_t recording_id)> refusal = [](std::int64_t) {
-        return std::string();
-    };
 
   private:
     struct Active {
@@ -118,8 +116,10 @@ class Recordings {
 
     [[nodiscard]] ArchiveResult<std::int64_t> begin(Asker asker, const StartRequest& request, bool is_quiet);
     [[nodiscard]] ArchiveStatus may_start(const StartRequest& request) const;
-    [[nodiscard]] ArchiveStatus may_extend(const StartRequest& request) const;
+    [[nodiscard]] ArchiveStatus may_extend(std::int64_t recording_id) const;
+    [[nodiscard]] ArchiveStatus may_extend(std::int64_t recording_id, const Image& image) const;
     void forget(const Image& image);
+    void signal_stop(const Subscriber& subscriber, const Signal& signal);
     void stop(Subscriber& subscriber);
     void stop(Active& active);
     [[nodiscard]] std::unique_ptr<FrameSearch> search_end(std::int64_t recording_id);
@@ -149,6 +149,7 @@ class Recordings {
     std::list<Subscriber> subscribers_;
     std::unordered_map<std::int64_t, std::unique_ptr<Active>> active_;
     std::deque<Arrival> arrivals_;
+    std::unordered_map<std::int64_t, std::vector<Signal>> kept_stops_;  // by subscription
     std::vector<std::int64_t> gone_;
     std::uint64_t free_space_ = UINT64_MAX;
     WriterCounts written_;

@@ -69,32 +69,27 @@ bool Recordings::begin_new(Subscriber& subscriber, Image& image, Active& active)
     return true;
 }
 
+ArchiveStatus Recordings::may_extend(std::int64_t recording_id, const Image& image) const {
+    FULMAR_TRY_VOID(may_extend(recording_id));
+    const Catalog& catalog = context_.catalog.catalog();
+    const Recording recording = catalog.at(catalog.find(recording_id));
+    const auto same = [&](const char* name, std::int64_t ours, std::int64_t theirs) -> ArchiveStatus {
+        if (ours == theirs) {
+            return Done{};
+        }
+        return fail(ArchiveErrorCode::kInvalidExtension,
+            "cannot extend recording " + std::to_string(recording_id) + ": " + name + " of the image is " +
+                std::to_string(theirs) + ", expected " + std::to_string(ours));
+    };
+    FULMAR_TRY_VOID(same("joinPosition", recording.stop_position, image.join_position()));
+    FULMAR_TRY_VOID(same("initialTermId", recording.initial_term_id, image.initial_term_id()));
+    FULMAR_TRY_VOID(same("termBufferLength", recording.term_buffer_length, image.term_length()));
+    return same("mtuLength", recording.mtu_length, image.mtu());
+}
+
 bool Recordings::begin_extension(Subscriber& subscriber, Image& image, Active& active) {
-    Catalog& catalog = context_.catalog.catalog();
-    const std::size_t index = catalog.find(subscriber.extends);
-    const std::string what = "cannot extend recording " + std::to_string(subscriber.extends) + ": ";
-    std::string why;
-    if (index == catalog.size()) {
-        why = "it was purged";
-    } else if (is_active(subscriber.extends)) {
-        why = "it is active";
-    } else if (std::string busy = refusal(subscriber.extends); !busy.empty()) {
-        why = std::move(busy);
-    } else {
-        const Recording recording = catalog.at(index);
-        const auto differs = [&](const char* name, std::int64_t ours, std::int64_t theirs) {
-            if (why.empty() && ours != theirs) {
-                why = std::string(name) + " of the image is " + std::to_string(theirs) + ", expected " +
-                      std::to_string(ours);
-            }
-        };
-        differs("joinPosition", recording.stop_position, image.join_position());
-        differs("initialTermId", recording.initial_term_id, image.initial_term_id());
-        differs("termBufferLength", recording.term_buffer_length, image.term_length());
-        differs("mtuLength", recording.mtu_length, image.mtu());
-    }
-    if (!why.empty()) {
-        context_.sessions.error(subscriber.asker, ArchiveErrorCode::kInvalidExtension, what + why);
+    if (const ArchiveStatus allowed = may_extend(subscriber.extends, image); !allowed) {
+        context_.sessions.error(subscriber.asker, allowed.error().archive_code, allowed.error().message);
         if (subscriber.auto_stop) {
             stop(subscriber);
         }
@@ -102,7 +97,7 @@ bool Recordings::begin_extension(Subscriber& subscriber, Image& image, Active& a
     }
     active.id = subscriber.extends;
     active.session_id = image.session_id();
-    cut_behind(active, catalog.at(index).stop_position);
+    cut_behind(active, image.join_position());
     return true;
 }
 
@@ -296,13 +291,13 @@ void Recordings::end(Active& active) {
         context_.events.stopped(active.id, active.begun_at, signal.position);
     }
     --subscriber.active;
+    if (subscriber.auto_stop && !subscriber.is_stopping) {
+        stop(subscriber);
+    }
     if (subscriber.is_stopping) {
         subscriber.held_signals.push_back(signal);
-        return;
-    }
-    context_.sessions.signal(subscriber.asker, signal);
-    if (subscriber.auto_stop) {
-        stop(subscriber);
+    } else {
+        signal_stop(subscriber, signal);
     }
 }
 

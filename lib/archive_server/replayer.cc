@@ -1,5 +1,7 @@
 #include "archive_server/replayer.h"
 
+#include <algorithm>
+
 namespace fulmar::archive {
 
 void Replayer::count(Instant now) {
@@ -21,7 +23,8 @@ int Replayer::poll(Instant now) {
     while (commands.receive(command)) {
         if (command.kind == ReplayerCommand::Kind::kAdd) {
             sessions_.push_back(command.session);
-        } else {
+        } else if (std::ranges::find(sessions_, command.session) != sessions_.end()) {
+            // The conductor may have freed a session that ended while this command was on its way.
             command.session->stop();
         }
         ++work;

@@ -128,8 +128,9 @@ bool Replays::set_range(
             "replay length must be positive: replayLength=" + std::to_string(length) + ", length=" +
                 std::to_string(request.length) + ", replayPosition=" + at + " for recording " + id);
     }
-    if (const std::string why = refusal(recording.id); !why.empty()) {
-        return refuse(ArchiveErrorCode::kGeneric, "cannot start replay of recording " + id + ": " + why);
+    if (context_.obstacle(recording.id, RecordingUse::kReplay) != Obstacle::kNone) {
+        return refuse(
+            ArchiveErrorCode::kGeneric, "cannot start replay of recording " + id + ": " + kFilesAreChanging);
     }
     init.end = init.position + length;
     return true;
@@ -137,8 +138,11 @@ bool Replays::set_range(
 
 void Replays::stop(Asker asker, std::int64_t replay_session_id) {
     for (auto& replay : replays_) {
-        if (replay->id == replay_session_id) {
+        // A replay has no id before it has a session.
+        if (replay->session != nullptr && replay->id == replay_session_id) {
             stop(*replay);
+            stops_.push_back({asker, replay->init.recording_id});
+            return;
         }
     }
     context_.sessions.ok(asker);
@@ -146,7 +150,21 @@ void Replays::stop(Asker asker, std::int64_t replay_session_id) {
 
 void Replays::stop_all(Asker asker, std::int64_t recording_id) {
     stop_all_quietly(recording_id);
-    context_.sessions.ok(asker);
+    stops_.push_back({asker, recording_id});
+}
+
+int Replays::answer_stops() {
+    const auto answer = [this](const Stop& asked) {
+        const bool is_done = std::ranges::none_of(replays_, [&](const auto& replay) {
+            return replay->is_stopping &&
+                   (asked.recording_id == kNullValue || replay->init.recording_id == asked.recording_id);
+        });
+        if (is_done) {
+            context_.sessions.ok(asked.asker);
+        }
+        return is_done;
+    };
+    return static_cast<int>(std::erase_if(stops_, answer));
 }
 
 void Replays::stop_all_quietly(std::int64_t recording_id) {
@@ -158,7 +176,7 @@ void Replays::stop_all_quietly(std::int64_t recording_id) {
 }
 
 void Replays::stop(Replay& replay) {
-    if (replay.is_stopping) {
+    if (replay.is_stopping || replay.is_over) {
         return;
     }
     replay.is_stopping = true;
@@ -166,8 +184,17 @@ void Replays::stop(Replay& replay) {
         replayer_.commands.send({ReplayerCommand::Kind::kStop, replay.session.get()});
     } else {
         replay.publication = {};
-        replay.is_over = true;
+        end(replay);
     }
+}
+
+void Replays::end(Replay& replay) {
+    if (!replay.is_answered) {
+        context_.sessions.error(replay.asker, ArchiveErrorCode::kGeneric,
+            "replay of recording " + std::to_string(replay.init.recording_id) +
+                " was stopped before it began, by a truncation or a request to stop all replays");
+    }
+    replay.is_over = true;
 }
 
 int Replays::poll() {
@@ -184,7 +211,7 @@ int Replays::poll() {
     }
     work += static_cast<int>(std::erase_if(replays_, [](const auto& replay) { return replay->is_over; }));
     std::erase_if(tokens_, [&](const Token& token) { return context_.now > token.until; });
-    return work;
+    return work + answer_stops();
 }
 
 void Replays::begin(Replay& replay) {
@@ -212,11 +239,13 @@ void Replays::on_event(const ReplayerEvent& event) {
     Replay& replay = **found;
     if (event.kind == ReplayerEvent::Kind::kReady) {
         context_.sessions.ok(replay.asker, replay.id);
+        replay.is_answered = true;
         return;
     }
     using Outcome = ReplaySession::Outcome;
     if (replay.session->outcome() == Outcome::kFailed) {
         context_.sessions.error(replay.asker, replay.session->error_code(), replay.session->error());
+        replay.is_answered = true;
         if (const auto& damage = replay.session->damage()) {
             context_.note_damage(*damage);
             context_.report(ErrorCode::kGeneric, replay.session->error());
@@ -225,13 +254,20 @@ void Replays::on_event(const ReplayerEvent& event) {
     if (replay.session->outcome() != Outcome::kCompleted) {
         replay.publication->revoke();
     }
-    replay.is_over = true;
+    end(replay);
 }
 
 void Replays::give_token(Asker asker, std::int64_t recording_id) {
     const Catalog& catalog = context_.catalog.catalog();
     if (catalog.find(recording_id) == catalog.size()) {
         context_.sessions.unknown_recording(asker, recording_id);
+        return;
+    }
+    const auto held = std::ranges::count(tokens_, asker.control_session_id, &Token::control_session_id);
+    if (static_cast<std::size_t>(held) >= kTokensMax) {
+        context_.sessions.error(asker, ArchiveErrorCode::kMaxReplays,
+            "the session holds " + std::to_string(held) +
+                " unused replay tokens; use them or let them expire");
         return;
     }
     std::int64_t token = kNullValue;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string_view>
 #include <unordered_map>
@@ -21,6 +20,9 @@ namespace fulmar::archive {
 
 class Replays {
   public:
+    /// Tokens that one control session may hold unused.
+    static constexpr std::size_t kTokensMax = 256;
+
     struct Request {
         std::int64_t recording_id = -1;
         std::int64_t position = -1;
@@ -36,6 +38,7 @@ class Replays {
     Replays(ServerContext& context, Recordings& recordings, Replayer& replayer, std::uint64_t seed);
 
     void start(Asker asker, const Request& request);
+    /// Answers when the replay has let go of its recording, as stop_all does.
     void stop(Asker asker, std::int64_t replay_session_id);
     /// recording_id -1: of all recordings.
     void stop_all(Asker asker, std::int64_t recording_id);
@@ -53,10 +56,6 @@ class Replays {
     [[nodiscard]] bool is_replaying(std::int64_t recording_id) const;
     /// Lowest position that some replay of a recording reads; INT64_MAX where there is none.
     [[nodiscard]] std::int64_t lowest_position(std::int64_t recording_id) const;
-    /// Set by who changes files: why a replay of this recording may not begin now; empty: it may.
-    std::function<std::string(std::int64_t recording_id)> refusal = [](std::int64_t) {
-        return std::string();
-    };
 
   private:
     struct Replay {
@@ -65,8 +64,14 @@ class Replays {
         client::Requested<ExclusivePublication> publication;
         ReplaySession::Init init;
         std::unique_ptr<ReplaySession> session;
+        bool is_answered = false;
         bool is_stopping = false;
         bool is_over = false;
+    };
+    /// A request to stop, which is answered when no replay of the recording is stopping any more.
+    struct Stop {
+        Asker asker;
+        std::int64_t recording_id = kNullValue;  ///< -1: of any recording
     };
     struct Token {
         std::int64_t token = 0;
@@ -76,6 +81,8 @@ class Replays {
     };
 
     void stop(Replay& replay);
+    void end(Replay& replay);
+    int answer_stops();
     [[nodiscard]] bool set_range(
         Asker asker, const Request& request, const Recording& recording, ReplaySession::Init& init);
     void begin(Replay& replay);
@@ -85,6 +92,7 @@ class Replays {
     Recordings& recordings_;
     Replayer& replayer_;
     std::vector<std::unique_ptr<Replay>> replays_;
+    std::vector<Stop> stops_;
     std::vector<Token> tokens_;
     base::Prng draws_;
     std::int64_t next_id_ = 1;

@@ -103,7 +103,11 @@ int Replication::await_stop() {
     if (runs_on) {
         return 0;
     }
+    if (stopper_) {
+        context_.sessions.ok(*stopper_);
+    }
     signal(RecordingSignal::kReplicateEnd, kNullValue);
+    recordings_.release_stops(request_.asker, subscription_);
     connecting_.reset();
     source_.reset();
     state_ = State::kDone;
@@ -112,8 +116,9 @@ int Replication::await_stop() {
 
 int Replication::poll() {
     int work = source_ != nullptr ? source_->poll() : 0;
-    // Connecting has a deadline of its own, and says what it waits for.
-    const bool waits = state_ != State::kConnecting && state_ != State::kCopying &&
+    // Connecting has a deadline of its own, and says what it waits for. This archive's disk has none.
+    const bool waits = state_ != State::kConnecting && state_ != State::kAdopting &&
+                       state_ != State::kPersisting && state_ != State::kCopying &&
                        state_ != State::kCatchingUp && state_ != State::kJoining &&
                        state_ != State::kStopping && state_ != State::kDone;
     if (waits && context_.now > deadline_) {
@@ -133,6 +138,7 @@ int Replication::poll() {
     switch (state_) {
         case State::kConnecting: return work + connect();
         case State::kDescribing: return work + describe();
+        case State::kAdopting: return work + await_destination();
         case State::kPersisting:
             if (context_.catalog.is_persisted(ticket_)) {
                 signal(RecordingSignal::kReplicate, position_);

@@ -2,6 +2,8 @@
 /// recorded here, then, where asked, the live stream in place of the replay.
 ///
 /// Whatever ends it early, what was recorded stays, and a later request goes on from there.
+/// Its signals come in Aeron's order: REPLICATE, EXTEND, SYNC or MERGE, REPLICATE_END, STOP. The recording
+/// has stopped by REPLICATE_END, unless it was merged.
 /// threads: the conductor's.  source: Aeron 1.53, archive control protocol.
 #pragma once
 
@@ -47,6 +49,12 @@ class Replication {
 
     int poll();
     void stop() { end(); }
+    /// The same for a client, which is answered when the recording has stopped.
+    void stop(Asker asker) {
+        stopper_ = asker;
+        end();
+    }
+    [[nodiscard]] bool is_asked_to_stop() const { return stopper_.has_value(); }
     [[nodiscard]] bool is_done() const { return state_ == State::kDone; }
     [[nodiscard]] std::int64_t id() const { return request_.id; }
     /// -1 before it is known.
@@ -56,6 +64,7 @@ class Replication {
     enum class State : std::uint8_t {
         kConnecting,
         kDescribing,   ///< asks for the source's descriptor
+        kAdopting,     ///< waits for work on the destination's files
         kPersisting,   ///< the entry here is on its way to disk
         kLocating,     ///< asks how far the source is
         kSubscribing,  ///< the recording subscription here is being made
@@ -79,6 +88,7 @@ class Replication {
 
     int connect();
     int describe();
+    int await_destination();
     void on_descriptor(const fulmar::RecordingDescriptor& descriptor);
     void adopt(const fulmar::RecordingDescriptor& descriptor);
     int locate();
@@ -119,6 +129,7 @@ class Replication {
     std::int64_t source_replay_ = -1;
     std::int64_t subscription_ = -1;
     std::string replay_destination_;
+    std::optional<Asker> stopper_;
     bool is_live_added_ = false;
     bool keeps_recording_ = false;
 };

@@ -44,6 +44,25 @@ int Replication::describe() {
         fail(ArchiveErrorCode::kUnknownRecording,
             "unknown src recording id " + std::to_string(request_.source_id));
     } else {
+        enter(State::kAdopting);
+    }
+    return 1;
+}
+
+int Replication::await_destination() {
+    const std::int64_t id = request_.destination_id;
+    const Obstacle obstacle =
+        id == kNullValue ? Obstacle::kNone : context_.obstacle(id, RecordingUse::kChange);
+    if (obstacle == Obstacle::kPassing || recordings_.is_ending(id)) {
+        return 0;
+    }
+    if (obstacle == Obstacle::kLasting) {
+        fail(ArchiveErrorCode::kGeneric,
+            "cannot replicate to recording " + std::to_string(id) + ": " + kFilesAreChanging);
+    } else if (recordings_.is_active(id)) {
+        fail(
+            ArchiveErrorCode::kActiveRecording, "cannot replicate to active recording " + std::to_string(id));
+    } else {
         on_descriptor(*descriptor_);
     }
     return 1;
@@ -59,15 +78,6 @@ void Replication::on_descriptor(const fulmar::RecordingDescriptor& descriptor) {
         return;
     }
     adopt(descriptor);
-    if (state_ == State::kStopping) {
-        return;
-    }
-    const bool has_all = source_stop_ != kNullValue &&
-                         (descriptor.start_position == source_stop_ || position_ == source_stop_);
-    if (has_all) {
-        signal(RecordingSignal::kSync, position_);
-        end();
-    }
 }
 
 void Replication::adopt(const fulmar::RecordingDescriptor& descriptor) {
@@ -107,7 +117,7 @@ void Replication::adopt(const fulmar::RecordingDescriptor& descriptor) {
                 "unknown destination recording id " + std::to_string(request_.destination_id));
             return;
         }
-        const Recording before = catalog.at(index);
+        const Recording before = context_.recording_at(index);
         if (before.start_position != before.stop_position) {
             position_ = before.stop_position;
             enter(State::kLocating);
@@ -125,7 +135,13 @@ void Replication::adopt(const fulmar::RecordingDescriptor& descriptor) {
 
 int Replication::locate() {
     if (!is_merging()) {
-        subscribe();
+        if (source_stop_ != kNullValue &&
+            (source_stop_ == descriptor_->start_position || source_stop_ == position_)) {
+            signal(RecordingSignal::kSync, position_);
+            end();
+        } else {
+            subscribe();
+        }
         return 1;
     }
     if (asked_ == -1) {

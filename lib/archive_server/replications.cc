@@ -7,6 +7,18 @@
 namespace fulmar::archive {
 
 void Replications::start(Asker asker, Replication::Request request) {
+    const std::int32_t limit = std::max(kReplicationsMax, context_.options.max_concurrent_recordings);
+    if (replications_.size() >= static_cast<std::size_t>(limit)) {
+        context_.sessions.error(asker, ArchiveErrorCode::kMaxRecordings,
+            "max concurrent replications reached " + std::to_string(limit) + "; wait for one to end");
+        return;
+    }
+    if (request.stop_position < kNullValue) {
+        context_.sessions.error(asker, ArchiveErrorCode::kInvalidPosition,
+            "invalid stop position " + std::to_string(request.stop_position) +
+                "; give -1 to copy everything");
+        return;
+    }
     if (request.destination_id != kNullValue) {
         const Catalog& catalog = context_.catalog.catalog();
         if (catalog.find(request.destination_id) == catalog.size()) {
@@ -16,7 +28,9 @@ void Replications::start(Asker asker, Replication::Request request) {
         }
         const bool is_copied = std::any_of(replications_.begin(), replications_.end(),
             [&](const auto& other) { return other->destination_id() == request.destination_id; });
-        if (recordings_.is_active(request.destination_id) || is_copied) {
+        const bool is_recorded =
+            recordings_.is_active(request.destination_id) && !recordings_.is_ending(request.destination_id);
+        if (is_recorded || is_copied) {
             context_.sessions.error(asker, ArchiveErrorCode::kActiveRecording,
                 "cannot replicate to active recording " + std::to_string(request.destination_id));
             return;
@@ -51,13 +65,12 @@ void Replications::start(Asker asker, Replication::Request request) {
 void Replications::stop(Asker asker, std::int64_t replication_id) {
     const auto found = std::find_if(replications_.begin(), replications_.end(),
         [&](const auto& replication) { return replication->id() == replication_id; });
-    if (found == replications_.end()) {
+    if (found == replications_.end() || (*found)->is_asked_to_stop()) {
         context_.sessions.error(asker, ArchiveErrorCode::kUnknownReplication,
             "unknown replication id " + std::to_string(replication_id));
         return;
     }
-    (*found)->stop();
-    context_.sessions.ok(asker);
+    (*found)->stop(asker);
 }
 
 void Replications::stop_all() {

@@ -11,6 +11,10 @@ namespace fulmar::archive {
 
 class Replications {
   public:
+    /// Each has streams of its own, which take the driver's memory and counters from other clients.
+    /// An archive that allows more concurrent recordings allows as many replications.
+    static constexpr std::int32_t kReplicationsMax = 64;
+
     Replications(ServerContext& context, Recordings& recordings)
         : context_(context), recordings_(recordings) {}
 

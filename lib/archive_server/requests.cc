@@ -5,6 +5,7 @@
 #include "archive/catalog_file.h"
 #include "archive_server/channels.h"
 #include "archive_server/listings.h"
+#include "config/channel_uri.h"
 #include "fulmar/sbe/dispatch.h"
 
 namespace fulmar::archive {
@@ -13,6 +14,11 @@ namespace {
 template <class Request>
 Asker asker_of(const Request& request) {
     return {request.template get<"controlSessionId">(), request.template get<"correlationId">()};
+}
+
+/// Copies a channel for a request that may wait. A channel that is too long stays so, at a bounded cost.
+std::string kept_channel(std::string_view channel) {
+    return std::string(channel.substr(0, config::kChannelLengthMax + 1));
 }
 
 template <class M>
@@ -96,7 +102,32 @@ void Requests::accept_replay(const Image& image, const sbe::Decoder<M>& request)
     if constexpr (std::is_same_v<M, BoundedReplayRequest>) {
         replay.limit_counter_id = request.template get<"limitCounterId">();
     }
-    replays_.start(asker, replay);
+    waiting_.run({RecordingUse::kReplay, recording_id},
+        [this, asker, replay, channel = kept_channel(replay.channel)]() mutable {
+            replay.channel = channel;
+            replays_.start(asker, replay);
+        });
+}
+
+void Requests::extend(Asker asker, const Recordings::StartRequest& request) {
+    // A negative id would begin a new recording.
+    if (!exists(asker, request.extends)) {
+        return;
+    }
+    waiting_.run({RecordingUse::kExtend, request.extends},
+        [this, asker, extension = request, channel = kept_channel(request.channel)]() mutable {
+            extension.channel = channel;
+            recordings_.start(asker, extension);
+        });
+}
+
+template <class M, class Operation, class... More>
+void Requests::change(const sbe::Decoder<M>& request, Operation operation, More... more) {
+    const std::int64_t recording_id = request.template get<"recordingId">();
+    waiting_.run({RecordingUse::kChange, recording_id},
+        [this, operation, asker = asker_of(request), recording_id, more...] {
+            (segments_.*operation)(asker, recording_id, more...);
+        });
 }
 
 ControlSession* Requests::session_of(const Image& image, std::int64_t id, std::uint16_t template_id) {
@@ -162,18 +193,18 @@ void Requests::handle(ControlSession&, const sbe::Decoder<StartRecordingRequest2
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<ExtendRecordingRequest>& request) {
-    recordings_.start(asker_of(request), {.channel = request.data<"channel">(),
-                                             .stream_id = request.get<"streamId">(),
-                                             .source = request.get<"sourceLocation">(),
-                                             .extends = request.get<"recordingId">()});
+    extend(asker_of(request), {.channel = request.data<"channel">(),
+                                  .stream_id = request.get<"streamId">(),
+                                  .source = request.get<"sourceLocation">(),
+                                  .extends = request.get<"recordingId">()});
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<ExtendRecordingRequest2>& request) {
-    recordings_.start(asker_of(request), {.channel = request.data<"channel">(),
-                                             .stream_id = request.get<"streamId">(),
-                                             .source = request.get<"sourceLocation">(),
-                                             .auto_stop = request.get<"autoStop">() == Boolean::kTrue,
-                                             .extends = request.get<"recordingId">()});
+    extend(asker_of(request), {.channel = request.data<"channel">(),
+                                  .stream_id = request.get<"streamId">(),
+                                  .source = request.get<"sourceLocation">(),
+                                  .auto_stop = request.get<"autoStop">() == Boolean::kTrue,
+                                  .extends = request.get<"recordingId">()});
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<StopRecordingRequest>& request) {
@@ -306,32 +337,35 @@ void Requests::handle(ControlSession&, const sbe::Decoder<MaxRecordedPositionReq
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<TruncateRecordingRequest>& request) {
-    segments_.truncate(asker_of(request), request.get<"recordingId">(), request.get<"position">());
+    change(request, &SegmentOps::truncate, request.get<"position">());
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<PurgeRecordingRequest>& request) {
-    segments_.purge_recording(asker_of(request), request.get<"recordingId">());
+    change(request, &SegmentOps::purge_recording);
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<DetachSegmentsRequest>& request) {
-    segments_.detach(asker_of(request), request.get<"recordingId">(), request.get<"newStartPosition">());
+    change(request, &SegmentOps::detach, request.get<"newStartPosition">());
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<DeleteDetachedSegmentsRequest>& request) {
-    segments_.delete_detached(asker_of(request), request.get<"recordingId">());
+    change(request, &SegmentOps::delete_detached);
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<PurgeSegmentsRequest>& request) {
-    segments_.purge_segments(
-        asker_of(request), request.get<"recordingId">(), request.get<"newStartPosition">());
+    change(request, &SegmentOps::purge_segments, request.get<"newStartPosition">());
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<AttachSegmentsRequest>& request) {
-    segments_.attach(asker_of(request), request.get<"recordingId">());
+    change(request, &SegmentOps::attach);
 }
 
 void Requests::handle(ControlSession&, const sbe::Decoder<MigrateSegmentsRequest>& request) {
-    segments_.migrate(asker_of(request), request.get<"srcRecordingId">(), request.get<"dstRecordingId">());
+    const WaitingRequests::Need need{
+        RecordingUse::kChange, request.get<"srcRecordingId">(), request.get<"dstRecordingId">()};
+    waiting_.run(need, [this, asker = asker_of(request), need] {
+        segments_.migrate(asker, need.recording_id, need.other_id);
+    });
 }
 
 void Requests::handle(ControlSession& session, const sbe::Decoder<UpdateChannelRequest>& request) {

@@ -15,6 +15,7 @@
 #include "archive_server/replays.h"
 #include "archive_server/replications.h"
 #include "archive_server/segment_ops.h"
+#include "archive_server/waiting_requests.h"
 #include "fulmar/image.h"
 
 namespace fulmar::archive {
@@ -22,12 +23,13 @@ namespace fulmar::archive {
 class Requests {
   public:
     Requests(ServerContext& context, Recordings& recordings, Replays& replays, SegmentOps& segments,
-        Replications& replications)
+        Replications& replications, WaitingRequests& waiting)
         : context_(context),
           recordings_(recordings),
           replays_(replays),
           segments_(segments),
-          replications_(replications) {}
+          replications_(replications),
+          waiting_(waiting) {}
 
     /// One whole message of a control stream.
     void on_message(const Image& image, std::span<const std::byte> message);
@@ -43,6 +45,11 @@ class Requests {
     /// Whether the recording exists; tells the asker otherwise.
     [[nodiscard]] bool exists(Asker asker, std::int64_t recording_id);
     [[nodiscard]] bool may_list(ControlSession& session, Asker asker);
+    void extend(Asker asker, const Recordings::StartRequest& request);
+    /// Calls `operation` of SegmentOps with the request's asker and recording and with `more`, when the
+    /// recording is free.
+    template <class M, class Operation, class... More>
+    void change(const sbe::Decoder<M>& request, Operation operation, More... more);
 
     // One for each request.
     void handle(ControlSession&, const sbe::Decoder<CloseSessionRequest>&);
@@ -88,6 +95,7 @@ class Requests {
     Replays& replays_;
     SegmentOps& segments_;
     Replications& replications_;
+    WaitingRequests& waiting_;
 };
 
 }  // namespace fulmar::archive

@@ -48,6 +48,11 @@ class Responder {
     /// The same, only if it can go out at once: for what is worth nothing later, and for listings that wait.
     [[nodiscard]] bool try_post(std::span<const std::byte> message);
 
+    /// The longest message that the client's response stream takes.
+    [[nodiscard]] std::size_t message_length_max() const {
+        return static_cast<std::size_t>(publication_->max_message_length());
+    }
+
     int flush(Instant now);
     [[nodiscard]] bool is_clear() const { return waiting_.empty(); }
     /// The client does not take what it asked for.

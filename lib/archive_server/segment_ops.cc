@@ -7,11 +7,28 @@ namespace fulmar::archive {
 SegmentOps::SegmentOps(ServerContext& context, Recordings& recordings, Replays& replays)
     : context_(context), recordings_(recordings), replays_(replays) {}
 
-bool SegmentOps::is_busy(std::int64_t recording_id) const {
-    return std::any_of(jobs_.begin(), jobs_.end(), [&](const auto& job) {
-        // A migration that was answered has only the rest of its source to remove.
-        return job->recording_id == recording_id || (job->other_id == recording_id && !job->is_answered);
-    });
+bool SegmentOps::Job::prevents(std::int64_t id, RecordingUse use) const {
+    // A migration that was answered has only the rest of its source to remove.
+    if (id != recording_id && (id != other_id || is_answered)) {
+        return false;
+    }
+    // Work at a recording's start is in the way of neither a replay nor an extension.
+    const bool moves_end = cut.has_value() || other_id >= 0;
+    switch (use) {
+        case RecordingUse::kReplay: return moves_end && !is_answered;
+        case RecordingUse::kExtend: return moves_end;
+        case RecordingUse::kChange: return true;
+    }
+    return true;
+}
+
+Obstacle SegmentOps::obstacle(std::int64_t recording_id, RecordingUse use) const {
+    const auto found = std::find_if(
+        jobs_.begin(), jobs_.end(), [&](const auto& job) { return job->prevents(recording_id, use); });
+    if (found == jobs_.end()) {
+        return Obstacle::kNone;
+    }
+    return (*found)->is_stuck ? Obstacle::kLasting : Obstacle::kPassing;
 }
 
 bool SegmentOps::is_idle() const {
@@ -25,7 +42,7 @@ std::optional<Recording> SegmentOps::free_recording(Asker asker, std::int64_t re
         context_.sessions.unknown_recording(asker, recording_id);
         return std::nullopt;
     }
-    if (is_busy(recording_id)) {
+    if (obstacle(recording_id, RecordingUse::kChange) != Obstacle::kNone) {
         context_.sessions.error(asker, ArchiveErrorCode::kGeneric,
             "another delete operation in progress for recording id: " + std::to_string(recording_id));
         return std::nullopt;
@@ -201,6 +218,9 @@ void SegmentOps::attach(Asker asker, std::int64_t recording_id) {
 }
 
 std::string SegmentOps::why_not_joined(const Recording& source, const Recording& destination) {
+    if (const auto shape = SegmentShape::of(source); !shape) {
+        return shape.error().message;
+    }
     std::string why;
     const auto same = [&](const char* name, std::int64_t ours, std::int64_t theirs) {
         if (why.empty() && ours != theirs) {
@@ -240,7 +260,7 @@ std::string SegmentOps::why_not_joined(const Recording& source, const Recording&
 
 void SegmentOps::migrate(Asker asker, std::int64_t source_id, std::int64_t destination_id) {
     const auto source = free_recording(asker, source_id);
-    const auto destination = source ? free_recording(asker, destination_id) : std::nullopt;
+    auto destination = source ? free_recording(asker, destination_id) : std::nullopt;
     if (!source || !destination) {
         return;
     }
@@ -253,6 +273,9 @@ void SegmentOps::migrate(Asker asker, std::int64_t source_id, std::int64_t desti
         context_.sessions.error(asker, ArchiveErrorCode::kActiveRecording,
             "cannot migrate recording with active replay " + std::to_string(source_id));
         return;
+    }
+    if (recordings_.is_active(destination_id)) {
+        destination->stop_position = kNullValue;  // The catalog still has one while an extension begins.
     }
     if (std::string why = why_not_joined(*source, *destination); !why.empty()) {
         context_.sessions.error(asker, ArchiveErrorCode::kGeneric, why);

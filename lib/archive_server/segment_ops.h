@@ -1,7 +1,8 @@
 /// Requests that change which bytes of a recording are kept: truncate, purge, detach, attach, migrate.
 ///
 /// One at a time for each recording. The catalog is durable before a file goes, so that no start finds a
-/// recording whose files were taken away.
+/// recording whose files were taken away. An answer comes when the recording is as the request wanted it.
+/// Whole segments that it no longer has are deleted after the answer, and the DELETE signal follows.
 /// threads: the conductor's.  source: Aeron 1.53, archive control protocol.
 #pragma once
 
@@ -38,8 +39,7 @@ class SegmentOps {
 
     int poll();
 
-    /// Files of the recording are being changed.
-    [[nodiscard]] bool is_busy(std::int64_t recording_id) const;
+    [[nodiscard]] Obstacle obstacle(std::int64_t recording_id, RecordingUse use) const;
     [[nodiscard]] bool is_idle() const;
 
   private:
@@ -61,6 +61,8 @@ class SegmentOps {
         std::unique_ptr<SegmentAttach> attach;
         MigrationPlan plan{};
         std::unique_ptr<Migration> migration;
+
+        [[nodiscard]] bool prevents(std::int64_t id, RecordingUse use) const;
     };
 
     /// The recording, unless there is none or something is done to it; the asker is told then.

@@ -31,10 +31,11 @@ int SegmentOps::poll() {
 }
 
 void SegmentOps::fail(Job& job, const Error& error) {
-    if (!job.is_answered) {
-        context_.sessions.error(job.asker, ArchiveErrorCode::kGeneric, error.message);
-    }
+    context_.sessions.error(job.asker, ArchiveErrorCode::kGeneric, error.message);
     context_.report(error.code, error.message);
+    if (job.is_answered) {
+        end(job);  // The client waits for the signal.
+    }
     job.is_over = !job.is_stuck;
 }
 
@@ -116,10 +117,6 @@ int SegmentOps::poll_truncation(Job& job) {
         if (!removal.is_counted()) {
             return 0;
         }
-        if (!job.is_answered) {
-            context_.sessions.ok(job.asker, static_cast<std::int64_t>(removal.bases().size()));
-            job.is_answered = true;
-        }
         if (replays_.is_replaying(job.recording_id)) {
             return 0;  // they were told to stop
         }
@@ -128,6 +125,10 @@ int SegmentOps::poll_truncation(Job& job) {
         return 1;
     }
     job.truncation->poll();
+    if (job.truncation->is_cut() && !job.is_answered) {
+        context_.sessions.ok(job.asker, static_cast<std::int64_t>(job.cut->bases.size()));
+        job.is_answered = true;
+    }
     if (!job.truncation->is_done()) {
         return 0;
     }
@@ -194,9 +195,9 @@ int SegmentOps::poll_migration(Job& job) {
     }
     context_.sessions.ok(job.asker, job.migration->count());
     job.is_answered = true;
-    // What is left of the source holds nothing: the segment that begins where it ended.
-    job.removal = std::make_unique<SegmentRemoval>(
-        context_.storage, SegmentRemoval::Range{.recording_id = job.recording_id});
+    // A segment that begins where the source ended is empty. Detached segments stay with the source.
+    job.removal = std::make_unique<SegmentRemoval>(context_.storage,
+        SegmentRemoval::Range{.recording_id = job.recording_id, .from = job.plan.source_stop});
     job.removal->allow();
     return 1;
 }

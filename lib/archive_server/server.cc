@@ -1,5 +1,7 @@
 #include "archive_server/server.h"
 
+#include <algorithm>
+
 namespace fulmar::archive {
 namespace {
 
@@ -46,20 +48,15 @@ Server::Server(ServerOptions options, const ServerPorts& ports, StartUp& start_u
       replays_(context_, recordings_, replayer_, seed_of(*ports.client, *ports.clock)),
       segments_(context_, recordings_, replays_),
       replications_(context_, recordings_),
-      requests_(context_, recordings_, replays_, segments_, replications_),
+      waiting_(context_, recordings_, segments_),
+      requests_(context_, recordings_, replays_, segments_, replications_, waiting_),
       counters_(*ports.client, options_, context_.archive_id) {
     (void)catalog_.commit();  // what recovery changed
     for (const DamagedRecording& damaged : start_up.damaged()) {
         context_.damaged.emplace(damaged.id, damaged);
     }
-    replays_.refusal = [this](std::int64_t recording_id) {
-        return std::string(segments_.is_busy(recording_id) ? "its segments are being deleted or moved" : "");
-    };
-    recordings_.refusal = [this](std::int64_t recording_id) {
-        const auto damaged = context_.damaged.find(recording_id);
-        return damaged != context_.damaged.end() && !damaged->second.may_be_extended
-                   ? damaged->second.why + "; mend it with `fulmar archive repair`"
-                   : replays_.refusal(recording_id);
+    context_.obstacle = [this](std::int64_t recording_id, RecordingUse use) {
+        return segments_.obstacle(recording_id, use);
     };
     subscribe(options_.local_control_channel, options_.local_control_stream_id);
     if (options_.control_enabled && !options_.control_channel.empty()) {
@@ -103,6 +100,7 @@ int Server::poll_conductor(Instant now) {
     work += recordings_.poll();
     work += replays_.poll();
     work += segments_.poll();
+    work += waiting_.poll();
     work += replications_.poll();
     work += events_.poll();
     if (!space_.is_asked && now >= space_.next_time) {
@@ -126,6 +124,7 @@ void Server::count(Instant now) {
     counters_.control_sessions.set(static_cast<std::int64_t>(sessions_.size()));
     counters_.recording_sessions.set(static_cast<std::int64_t>(recordings_.active_count()));
     counters_.replay_sessions.set(static_cast<std::int64_t>(replays_.size()));
+    counters_.free_space.set(space_.bytes);
 }
 
 int Server::poll_streams() {
@@ -169,6 +168,8 @@ void Server::ask_for_space() {
 void Server::Space::on_storage(port::StorageCompletion& completion) {
     is_asked = false;
     is_known = true;
+    bytes = completion.ok() ? static_cast<std::int64_t>(std::min<std::uint64_t>(completion.value, INT64_MAX))
+                            : kNullValue;
     if (completion.ok()) {
         server_.recordings_.set_free_space(completion.value);
     }
@@ -176,6 +177,7 @@ void Server::Space::on_storage(port::StorageCompletion& completion) {
 
 void Server::close() {
     is_closing_ = true;
+    waiting_.clear();
     replications_.stop_all();
     recordings_.stop_all();
     replays_.stop_all_quietly(kNullValue);

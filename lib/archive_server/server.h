@@ -23,6 +23,7 @@
 #include "archive_server/requests.h"
 #include "archive_server/segment_ops.h"
 #include "archive_server/server_counters.h"
+#include "archive_server/waiting_requests.h"
 #include "client/requested.h"
 #include "fulmar/client.h"
 #include "fulmar/fragment_assembler.h"
@@ -89,6 +90,7 @@ class Server {
         void on_storage(port::StorageCompletion& completion) override;
         bool is_asked = false;
         bool is_known = false;
+        std::int64_t bytes = kNullValue;
         Instant next_time;
 
       private:
@@ -109,6 +111,7 @@ class Server {
     Replays replays_;
     SegmentOps segments_;
     Replications replications_;
+    WaitingRequests waiting_;
     Requests requests_;
     FragmentAssembler<OnFragment> assembler_{OnFragment{this}};
     std::vector<client::Requested<Subscription>> streams_;  ///< their handlers use the members above

@@ -44,6 +44,7 @@ struct ServerCounters {
     PendingCounter control_sessions;
     PendingCounter recording_sessions;
     PendingCounter replay_sessions;
+    PendingCounter free_space;
     CycleCounters conductor;
     CycleCounters recorder;  ///< there where it has a thread of its own
     CycleCounters replayer;  ///< the same

@@ -79,6 +79,10 @@ int ReplaySession::poll(Instant now) {
     switch (state_) {
         case State::kOpening:
             look_at_first(now);
+            // A slow disk is no missing segment, and its time is not taken from the subscriber's.
+            if (state_ == State::kAwaiting || reader_.is_busy()) {
+                deadline_ = now + init_.connect_timeout;
+            }
             work += state_ != State::kOpening ? 1 : 0;
             break;
         case State::kAwaiting:
@@ -124,7 +128,7 @@ void ReplaySession::look_at_first(Instant now) {
         }
     } else if (limit() <= init_.position) {
         state_ = State::kAwaiting;  // there is nothing yet to look at
-    } else if (now > deadline_) {
+    } else if (now > deadline_ && !reader_.is_busy()) {
         fail(ArchiveErrorCode::kGeneric,
             "the segment of position " + std::to_string(init_.position) + " did not appear in time");
     }

@@ -91,7 +91,7 @@ class ArchiveClient(ArchiveTest):
         self.archive('second', self.dir)
         lines = self.lines('replicate', str(recording), '--source', source.channel)
         self.assertEqual([line['event'] for line in lines if line.get('event') != 'progress' and 'event' in line],
-                         ['REPLICATE', 'EXTEND', 'SYNC', 'STOP', 'REPLICATE_END'], lines)
+                         ['REPLICATE', 'EXTEND', 'SYNC', 'REPLICATE_END', 'STOP'], lines)
         self.assertEqual(lines[-1], {'recording_id': 0, 'position': 64_000, 'synced': True, 'pass': True})
         self.assertEqual(self.verb('replay', '0').stdout, ''.join(f'{number}\n' for number in range(1, 1001)))
         self.refused('replicate', str(recording), '--source', source.channel, '--into', '9', words=['UNKNOWN_RECORDING'])

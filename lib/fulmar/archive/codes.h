@@ -26,7 +26,7 @@ enum class RecordingSignal : std::int32_t {
     kMerge = 4,         ///< a replication joined the live stream
     kSync = 5,          ///< a replication has all that the source has
     kDelete = 6,        ///< files were deleted, or there were none to delete
-    kReplicateEnd = 7,  ///< the last signal of a replication, however it ended
+    kReplicateEnd = 7,  ///< a replication has ended, however; its recording's kStop follows
 };
 
 /// Why an archive refused. Negative: not the archive's words but why there are none.

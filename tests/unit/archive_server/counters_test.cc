@@ -113,3 +113,18 @@ TEST_CASE("archive counters: recordings and replays are counted, and what they m
     CHECK(value(at, counter_type::kTotalWriteBytes) >= least);
     CHECK(value(at, counter_type::kErrors) == 0);
 }
+
+TEST_CASE("archive counters: the free space follows the disk") {
+    Rig at;
+    at.options.archive_id = 77;
+    at.start();
+    const auto counter = at.counter(counter_type::kFreeSpace);
+    REQUIRE(counter);
+    CHECK(key_at(*counter, 0) == 77);
+    CHECK(key_at(*counter, 8) == at.options.low_storage_space_threshold);
+    const auto before = static_cast<std::int64_t>(at.disk.free_space());
+    CHECK(counter->value == before);
+    at.disk.close(at.disk.create("other", 1 << 20).file);
+    at.run(milliseconds(1100));
+    CHECK(value(at, counter_type::kFreeSpace) == before - (1 << 20));
+}

@@ -1,6 +1,6 @@
 // Recordings as clients see them.
 #include "archive/segment.h"
-#include "server_rig.h"
+#include "recorded_rig.h"
 
 using namespace fulmar;
 using namespace fulmar::archive_server::test;
@@ -119,4 +119,57 @@ TEST_CASE("archive recordings: a server ends in the middle of them") {
             at.client->add_exclusive_publication("aeron:ipc?term-length=64k", stream).value());
     }
     CHECK(at.run_until([&] { return at.count_counters(counter_type::kRecordingPosition) == 3; }));
+}
+
+TEST_CASE("archive recordings: without syncs, purging a live recording's segments causes no error") {
+    RecordedRig at(1, SyncPolicy::kNone);
+    const auto publication = at.publish(0);
+    const std::int64_t id = at.begin(*publication);
+    at.send(*publication, id, 3 * 64 + 1);
+    CHECK(at.session->purge_segments(id, 2 * RecordedRig::kSegment).value() == 2);
+    (void)at.await(RecordingSignal::kDelete);
+    REQUIRE(at.session->stop_recording(*publication));
+    CHECK(at.await(RecordingSignal::kStop).position == publication->position());
+    CHECK(at.errors.empty());
+    CHECK(at.server_errors.empty());
+}
+
+TEST_CASE("archive recordings: the next start finishes a purge that a crash has interrupted") {
+    RecordedRig at;
+    const std::int64_t purged = at.record(0, 2 * RecordedRig::kSegment);
+    const std::int64_t kept = at.record(0, RecordedRig::kSegment);
+    at.storage().held_back = port::StorageRequest::Op::kRemove;
+    REQUIRE(at.session->purge_recording(purged));
+    REQUIRE(at.run_until([&] { return at.storage().under_way() == 0; }));
+    at.session.reset();
+    at.server.reset();
+    REQUIRE(at.has_file(segment_name(purged, 0)));
+    at.storage().held_back.reset();
+    at.start();
+    CHECK(at.disk.list().size() == 3);  // the catalog, and a segment with its sidecar
+    at.connected();
+    at.check_replay(kept, RecordedRig::kSegment);
+}
+
+TEST_CASE("archive recordings: a server ends after a client has sent a request in fragments") {
+    RecordedRig at;
+    const std::int64_t id = at.record(0, RecordedRig::kFrame);
+    REQUIRE(at.session->update_channel(id, "aeron:ipc?alias=" + std::string(3000, 'a')));
+    at.server.reset();
+    CHECK(at.run_until([&] { return !at.session->is_connected(); }));
+}
+
+// Without the fix the recorder writes to freed memory; here the memory is the test's, so that it can look.
+TEST_CASE("archive recordings: recorder and replayer ignore a stop for a session that has ended") {
+    drivers::MemoryDisk disk;
+    drivers::MemoryStorage storage(disk, {});
+    StorageHub hub(storage);
+    alignas(64) std::array<std::byte, std::max(sizeof(RecordingSession), sizeof(ReplaySession))> freed{};
+    Recorder recorder(hub);
+    recorder.commands.send({RecorderCommand::Kind::kStop, reinterpret_cast<RecordingSession*>(freed.data())});
+    recorder.poll({});
+    Replayer replayer(hub);
+    replayer.commands.send({ReplayerCommand::Kind::kStop, reinterpret_cast<ReplaySession*>(freed.data())});
+    replayer.poll({});
+    CHECK(freed == decltype(freed){});
 }

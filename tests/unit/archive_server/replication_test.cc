@@ -1,5 +1,5 @@
 // Copies of recordings; the source is the same archive.
-#include "server_rig.h"
+#include "recorded_rig.h"
 
 using namespace fulmar;
 using namespace fulmar::archive_server::test;
@@ -79,4 +79,58 @@ TEST_CASE("archive replication: a response channel takes neither tags nor a live
     REQUIRE_FALSE(refused);
     CHECK(refused.error().message.find("control-mode=response") != std::string::npos);
     CHECK(session.find_last_matching_recording(1, "", kStream, 0).value() == kNullRecordingId);
+}
+
+TEST_CASE("archive replication: signals come in Aeron's order") {
+    using enum RecordingSignal;
+    RecordedRig at;
+    ReplicationParams params;
+    std::int64_t length = 10 * RecordedRig::kFrame;
+    std::vector<RecordingSignal> expected{kReplicate, kExtend, kSync, kReplicateEnd, kStop};
+    SUBCASE("of a whole recording") {}
+    SUBCASE("up to a position") {
+        params.stop_position = RecordedRig::kFrame;
+        expected = {kReplicate, kExtend, kReplicateEnd, kStop};
+    }
+    SUBCASE("of an empty recording") {
+        length = 0;
+        expected = {kReplicate, kSync, kReplicateEnd};
+    }
+    REQUIRE(at.session->replicate(at.record(0, length), kControlChannel, 10, params));
+    REQUIRE(at.run_until([&] { return at.has_signal(kReplicateEnd); }));
+    CHECK(at.session->stop_position(1).value() == (params.stop_position > 0 ? params.stop_position : length));
+    CHECK(std::ranges::equal(at.signals, expected, {}, &fulmar::RecordingSignalEvent::signal));
+}
+
+TEST_CASE("archive replication: a copy has stopped when the request to stop it is answered") {
+    RecordedRig at;
+    const auto publication = at.publish(0);
+    const std::int64_t source = at.begin(*publication);
+    at.send(*publication, source, 10);
+    const std::int64_t id = at.session->replicate(source, kControlChannel, 10, {}).value();
+    const std::int64_t copy = at.await(RecordingSignal::kExtend).recording_id;
+    REQUIRE(at.run_until(
+        [&] { return at.session->recording_position(copy).value() == publication->position(); }));
+    const std::int64_t first = at.session->async_stop_replication(id).value();
+    const std::int64_t second = at.session->async_stop_replication(id).value();
+    REQUIRE(at.session->await_response(first));
+    CHECK(at.session->stop_position(copy).value() == publication->position());
+    const auto refused = at.session->await_response(second);
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().archive_code == ArchiveErrorCode::kUnknownReplication);
+    (void)at.await(RecordingSignal::kReplicateEnd);
+    CHECK(at.await(RecordingSignal::kStop).recording_id == copy);
+}
+
+TEST_CASE("archive replication: it waits until its destination's old segments are deleted") {
+    RecordedRig at;
+    const std::int64_t copy = at.record(0, RecordedRig::kSegment);
+    const std::int64_t source = at.record(0, 2 * RecordedRig::kSegment);
+    at.storage().held_back = port::StorageRequest::Op::kRemove;
+    REQUIRE(at.session->truncate_recording(copy, 0));
+    REQUIRE(at.session->replicate(source, kControlChannel, 10, {.dst_recording_id = copy}));
+    at.run(seconds(1));
+    at.storage().held_back.reset();
+    CHECK(at.await(RecordingSignal::kSync).position == 2 * RecordedRig::kSegment);
+    at.check_replay(copy, 2 * RecordedRig::kSegment);
 }

@@ -29,21 +29,27 @@ inline constexpr const char* kControlChannel = "aeron:udp?endpoint=10.77.0.1:801
 inline constexpr const char* kResponseChannel = "aeron:udp?endpoint=10.77.0.1:0";
 inline constexpr std::int32_t kStream = 1001;
 
-/// Passes requests on, and counts those that list the directory.
-class ListingCounter final : public port::Storage {
+/// Passes requests on unless it is told to be slow, and counts those that list the directory.
+class WatchedStorage final : public port::Storage {
   public:
-    explicit ListingCounter(port::Storage& storage) : storage_(storage) {}
+    explicit WatchedStorage(port::Storage& storage) : storage_(storage) {}
 
     bool submit(port::StorageRequest& request) override {
-        count += request.op == port::StorageRequest::Op::kList ? 1 : 0;
+        if (request.op == held_back) {
+            return false;
+        }
+        listings += request.op == port::StorageRequest::Op::kList ? 1 : 0;
         return storage_.submit(request);
     }
     int poll(std::vector<port::StorageCompletion>& completions, int limit) override {
-        return storage_.poll(completions, limit);
+        completions.clear();
+        return is_stalled ? 0 : storage_.poll(completions, limit);
     }
     [[nodiscard]] std::size_t under_way() const override { return storage_.under_way(); }
 
-    int count = 0;
+    int listings = 0;
+    bool is_stalled = false;                            ///< nothing completes
+    std::optional<port::StorageRequest::Op> held_back;  ///< such requests are not taken
 
   private:
     port::Storage& storage_;
@@ -151,7 +157,8 @@ class Rig {
             [&](const RecordingSignalEvent& event) { return event.signal == signal; });
     }
     [[nodiscard]] port::Clock& clock() { return world_.clock; }
-    [[nodiscard]] int listings() const { return listings_.count; }
+    [[nodiscard]] int listings() const { return watched_.listings; }
+    [[nodiscard]] WatchedStorage& storage() { return watched_; }
 
     std::unique_ptr<Client> connect(const std::string& name) {
         ClientOptions made;
@@ -178,8 +185,8 @@ class Rig {
 
   private:
     drivers::MemoryStorage storage_;
-    ListingCounter listings_{storage_};
-    StorageHub hub_{listings_};
+    WatchedStorage watched_{storage_};
+    StorageHub hub_{watched_};
     std::unique_ptr<Client> server_client_;
 
   public:

@@ -1,7 +1,7 @@
 // Control sessions of clients that lie and flood.
 #include "archive/messages.h"
 #include "fulmar/sbe/encoder.h"
-#include "server_rig.h"
+#include "recorded_rig.h"
 
 using namespace fulmar;
 using namespace fulmar::archive_server::test;
@@ -141,4 +141,48 @@ TEST_CASE("archive sessions: a client that reads nothing loses its session, and 
     }
     CHECK(count_errors(at, "does not take its responses") == 1);
     CHECK(good.start_position(0).error().archive_code == ArchiveErrorCode::kUnknownRecording);
+}
+
+TEST_CASE("archive sessions: requests that our client never sends are answered") {
+    RecordedRig at;
+    const std::int64_t recording_id = at.record(0, RecordedRig::kFrame);
+    REQUIRE(at.session->start_recording("aeron:ipc", kStream, SourceLocation::kLocal));
+    const auto responses = at.client->add_subscription("aeron:ipc", 4444).value();
+    Liar liar(at);
+    std::int64_t asked = 0;
+    std::int64_t session_id = -1;
+    const auto answer = [&] {
+        std::optional<ControlResponseCode> code;
+        const auto hear = [&](std::span<const std::byte> message, const Header&) {
+            const auto response = sbe::Decoder<ControlResponse>::decode(message);
+            if (response && response->get<"correlationId">() == asked) {
+                session_id = response->get<"controlSessionId">();
+                code = response->get<"code">();
+            }
+        };
+        REQUIRE(at.run_until([&] { return responses->poll(hear, 10) > 0 && code; }));
+        return *code;
+    };
+    liar.connect(asked);
+    REQUIRE((answer() == ControlResponseCode::kOk));
+
+    for (const auto& range : {std::pair{0, 0}, std::pair{-1, 1}}) {
+        liar.say<ListRecordingSubscriptionsRequest>([&](auto& encoder) {
+            encoder.template set<"controlSessionId">(session_id)
+                .template set<"correlationId">(++asked)
+                .template set<"pseudoIndex">(range.first)
+                .template set<"subscriptionCount">(range.second)
+                .template set<"applyStreamId">(Boolean::kFalse);
+            encoder.template data<"channel">("");
+        });
+        CHECK((answer() == ControlResponseCode::kSubscriptionUnknown));
+    }
+    for (std::size_t held = 0; held <= Replays::kTokensMax; ++held) {
+        liar.say<ReplayTokenRequest>([&](auto& encoder) {
+            encoder.template set<"controlSessionId">(session_id)
+                .template set<"correlationId">(++asked)
+                .template set<"recordingId">(recording_id);
+        });
+        REQUIRE((answer() == ControlResponseCode::kOk) == (held < Replays::kTokensMax));
+    }
 }
