@@ -1,4 +1,5 @@
-// fulmar cluster: how a member is, and what operators want of it, over the directory of its media driver.
+// fulmar cluster: the commands that operators give a running member, over the directory of its media driver.
+#include <algorithm>
 #include <array>
 #include <fmt/core.h>
 #include <memory>
@@ -7,12 +8,10 @@
 #include <utility>
 #include <vector>
 
+#include "apps/fulmar/cluster_status.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/operator_line.h"
-#include "cluster/operator_schema.h"
-#include "fulmar/sbe/decoder.h"
-#include "raft/types.h"
 
 namespace fulmar::cli {
 
@@ -20,12 +19,7 @@ namespace {
 
 using cluster::OperatorVerb;
 
-constexpr std::array<std::string_view, 4> kRoles{"learner", "follower", "candidate", "leader"};
-
-template <std::size_t kSize>
-std::string_view word(const std::array<std::string_view, kSize>& words, std::size_t index) {
-    return index < kSize ? words[index] : "?";
-}
+constexpr double kEffectPause_s = 0.005;
 
 struct ClusterOptions {
     Common common;
@@ -33,96 +27,12 @@ struct ClusterOptions {
     std::int32_t member = -1;
 };
 
-nlohmann::ordered_json member_json(const sbe::Decoder<cluster::StatusAnswer>& status) {
-    nlohmann::ordered_json members = nlohmann::ordered_json::array();
-    for (const auto member : status.group<"members">()) {
-        members.push_back({{"id", member.get<"id">()}, {"voter", member.get<"isVoter">() != 0},
-            {"connected", member.get<"isConnected">() != 0}, {"acknowledged", member.get<"acknowledged">()},
-            {"disk", fmt::format("{:016x}{:016x}", member.get<"diskHigh">(), member.get<"diskLow">())},
-            {"ingress", std::string(member.data<"ingress">())},
-            {"protocol", member.get<"protocol">().value_or(0)}});
+bool lists_member(const MemberStatus& status, std::int32_t id) {
+    bool is_listed = false;
+    for (const auto member : status->group<"members">()) {
+        is_listed = is_listed || member.get<"id">() == id;
     }
-    nlohmann::ordered_json differences = nlohmann::ordered_json::array();
-    for (const auto difference : status.group<"differences">()) {
-        differences.push_back(std::string(difference.data<"text">()));
-    }
-    return {{"member", status.get<"memberId">()},
-        {"role", word(kRoles, static_cast<std::size_t>(status.get<"role">()))},
-        {"leader", status.get<"leaderId">()}, {"term", status.get<"term">()},
-        {"serving", status.get<"isServing">() != 0}, {"suspended", status.get<"isSuspended">() != 0},
-        {"durability", word(raft::kDurabilityNames, status.get<"durability">())},
-        {"log_begin", status.get<"beginPosition">()}, {"log_end", status.get<"endPosition">()},
-        {"durable", status.get<"durablePosition">()}, {"commit", status.get<"commitPosition">()},
-        {"position", status.get<"appliedPosition">()}, {"snapshot", status.get<"snapshotPosition">()},
-        {"state_hash", fmt::format("{:016x}", status.get<"stateHash">())},
-        {"sessions", status.get<"sessions">()}, {"members", std::move(members)},
-        {"differences", std::move(differences)}};
-}
-
-void print(const sbe::Decoder<cluster::StatusAnswer>& status) {
-    const std::int32_t leader = status.get<"leaderId">();
-    fmt::print("member {}: {} in term {}, {}\n", status.get<"memberId">(),
-        word(kRoles, static_cast<std::size_t>(status.get<"role">())), status.get<"term">(),
-        leader < 0 ? std::string("no leader known") : fmt::format("leader is member {}", leader));
-    fmt::print("durability {}, {} sessions{}\n", word(raft::kDurabilityNames, status.get<"durability">()),
-        status.get<"sessions">(), status.get<"isSuspended">() != 0 ? ", suspended" : "");
-    fmt::print("log {} to {}, durable {}, commit {}, applied {}, state {:016x}\n",
-        status.get<"beginPosition">(), status.get<"endPosition">(), status.get<"durablePosition">(),
-        status.get<"commitPosition">(), status.get<"appliedPosition">(), status.get<"stateHash">());
-    if (const std::int64_t snapshot = status.get<"snapshotPosition">(); snapshot >= 0) {
-        fmt::print("newest snapshot {}\n", snapshot);
-    }
-    bool names_disks = true;
-    for (const auto member : status.group<"members">()) {
-        names_disks = names_disks && (member.get<"isVoter">() == 0 || member.get<"diskHigh">() != 0 ||
-                                         member.get<"diskLow">() != 0);
-        const std::int64_t acknowledged = member.get<"acknowledged">();
-        fmt::print("  member {:<3} {:<7} {:<12} {:<24} {}\n", member.get<"id">(),
-            member.get<"isVoter">() != 0 ? "voter" : "learner",
-            member.get<"isConnected">() != 0 ? "connected" : "not heard", member.data<"ingress">(),
-            acknowledged < 0 ? std::string() : fmt::format("has {}", acknowledged));
-    }
-    for (const auto difference : status.group<"differences">()) {
-        fmt::print("differs: {}\n", difference.data<"text">());
-    }
-    if (leader < 0 && !names_disks) {
-        fmt::print("first start: a leader is elected when all voters are there; later a quorum is enough\n");
-    }
-}
-
-Status run_status(const ClusterOptions& options) {
-    FULMAR_TRY(line, OperatorLine::open(options.common, "cluster", options.timeout_s));
-    FULMAR_TRY(answer, line.ask(OperatorVerb::kStatus, options.member));
-    const auto status = sbe::Decoder<cluster::StatusAnswer>::decode(answer);
-    if (!status) {
-        return fail(ErrorCode::kGeneric, "the member is of another version: its answer cannot be read");
-    }
-    if (options.common.json) {
-        print_json(member_json(*status));
-    } else {
-        print(*status);
-    }
-    return Done{};
-}
-
-Status run_verb(const ClusterOptions& options, OperatorVerb verb) {
-    FULMAR_TRY(line, OperatorLine::open(options.common, "cluster", options.timeout_s));
-    if (verb != OperatorVerb::kShutdown) {
-        FULMAR_TRY_VOID(line.await_term_begun());
-    }
-    FULMAR_TRY(bytes, line.ask(verb, options.member));
-    const auto answer = sbe::Decoder<cluster::OperatorAnswer>::decode(bytes);
-    if (!answer) {
-        return fail(ErrorCode::kGeneric, "the member is of another version: its answer cannot be read");
-    }
-    const std::string refusal(answer->data<"refusal">());
-    if (!refusal.empty()) {
-        return fail(ErrorCode::kGeneric, refusal);
-    }
-    if (options.common.json) {
-        print_json({{"pass", true}});
-    }
-    return Done{};
+    return is_listed;
 }
 
 struct Verb {
@@ -130,25 +40,112 @@ struct Verb {
     const char* about;
     OperatorVerb verb;
     bool names_member;
+    /// Whether a status shows the command's effect. It is null where the effect may take long.
+    bool (*has_effect)(const MemberStatus& status, std::int32_t member);
+    // What the tool says with and without the effect. {0} is the member meant, and {1} the status command.
+    const char* done;
+    const char* begun;
 };
 constexpr std::array kVerbs{
-    Verb{"transfer", "hand the leadership over to a member", OperatorVerb::kTransfer, true},
+    Verb{"transfer", "hand the leadership over to a member", OperatorVerb::kTransfer, true,
+        [](const MemberStatus& status, std::int32_t member) { return status->get<"leaderId">() == member; },
+        "member {0} leads now",
+        "the leader has offered member {0} its place, which it has not taken: see {1}"},
     Verb{"snapshot", "have all members keep their state, so that the log before can go",
-        OperatorVerb::kSnapshot, false},
-    Verb{"suspend", "take no commands until resumed", OperatorVerb::kSuspend, false},
-    Verb{"resume", "take commands again", OperatorVerb::kResume, false},
-    Verb{"shutdown", "end this member in order", OperatorVerb::kShutdown, false},
-    Verb{"replace", "take a member in again that comes back with another disk", OperatorVerb::kReplace, true},
-    Verb{"remove", "count a member no more", OperatorVerb::kRemove, true},
+        OperatorVerb::kSnapshot, false, nullptr, "",
+        "the members are told to take a snapshot: {1} shows it when it is stored"},
+    Verb{"suspend", "take no commands until resumed", OperatorVerb::kSuspend, false,
+        [](const MemberStatus& status, std::int32_t) { return status->get<"isSuspended">() != 0; },
+        "the cluster is suspended, and takes no commands until it is resumed",
+        "the leader has taken the command to suspend, which is not applied yet: see {1}"},
+    Verb{"resume", "take commands again", OperatorVerb::kResume, false,
+        [](const MemberStatus& status, std::int32_t) { return status->get<"isSuspended">() == 0; },
+        "the cluster takes commands",
+        "the leader has taken the command to resume, which is not applied yet: see {1}"},
+    Verb{"shutdown", "end this member in order", OperatorVerb::kShutdown, false, nullptr, "",
+        "member {0} is shutting down"},
+    Verb{"replace", "take a member in again that comes back with another disk", OperatorVerb::kReplace, true,
+        nullptr, "", "the leader is taking member {0} in: it votes when it has caught up, which {1} shows"},
+    Verb{"remove", "count a member no more", OperatorVerb::kRemove, true,
+        [](const MemberStatus& status, std::int32_t member) { return !lists_member(status, member); },
+        "member {0} is removed from the membership, and can be stopped",
+        "the leader has begun to remove member {0}: another member's status shows when it is done"},
 };
 
-std::shared_ptr<ClusterOptions> add_options(CLI::App& verb) {
+/// Returns whether the effect was seen.
+Result<bool> carry_out(OperatorLine& line, const Verb& known, const MemberStatus& before, std::int32_t member,
+    Duration timeout) {
+    if (known.verb == OperatorVerb::kTransfer && known.has_effect(before, member)) {
+        return true;
+    }
+    const Instant end = line.now() + timeout;
+    FULMAR_TRY_VOID(line.command(known.verb, member));
+    // A member may never hear that it was removed.
+    const bool is_own_removal = known.verb == OperatorVerb::kRemove && member == before->get<"memberId">();
+    while (known.has_effect != nullptr) {
+        const auto status = line.status();
+        if (status && known.has_effect(*status, member)) {
+            return true;
+        }
+        if (!status || is_own_removal || line.now() > end || !wait_seconds(kEffectPause_s)) {
+            break;
+        }
+    }
+    return false;
+}
+
+/// Members recommend `fulmar cluster replace` without an id, which is enough while one disk is lost.
+Result<std::int32_t> member_meant(
+    const ClusterOptions& options, const Verb& known, const MemberStatus& status) {
+    if (!known.names_member || options.member >= 0) {
+        return known.names_member ? options.member : status->get<"memberId">();
+    }
+    const auto lost = members_that_are(status, cluster::Standing::kOtherDisk);
+    if (lost.size() != 1) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "{} known to have lost their disks: add the id of the one to take in, as `fulmar cluster "
+                "status --dir {}` shows it",
+                lost.empty() ? "no members are" : "several members are", shell_word(options.common.dir)));
+    }
+    return lost.front();
+}
+
+Status run_verb(const ClusterOptions& options, const Verb& known) {
+    const Duration timeout = timeout_of(options.timeout_s);
+    FULMAR_TRY(line, OperatorLine::open(options.common, "cluster", timeout));
+    FULMAR_TRY(before, line->status());
+    FULMAR_TRY(member, member_meant(options, known, before));
+    FULMAR_TRY(is_finished, carry_out(*line, known, before, member, timeout));
+    print_outcome(options.common,
+        fmt::format(fmt::runtime(is_finished ? known.done : known.begun), member,
+            fmt::format("`fulmar cluster status --dir {}`", shell_word(line->dir()))),
+        is_finished);
+    return Done{};
+}
+
+Run add_verb(CLI::App& cluster, const Verb& known) {
     auto options = std::make_shared<ClusterOptions>();
-    add_common(verb, options->common);
-    verb.add_option("--timeout", options->timeout_s, "seconds to wait for the member's answer")
+    auto* verb = cluster.add_subcommand(known.name, known.about);
+    add_common(*verb, options->common);
+    verb->add_option("--timeout", options->timeout_s, "seconds to wait for a leader and its answer")
         ->capture_default_str()
         ->check(CLI::PositiveNumber);
-    return options;
+    if (known.names_member) {
+        const bool is_optional = known.verb == OperatorVerb::kReplace;
+        verb->add_option("MEMBER", options->member,
+                is_optional ? "its id; by default, the one that has lost its disk" : "its id")
+            ->required(!is_optional)
+            ->check(CLI::NonNegativeNumber);
+    }
+    if (known.verb != OperatorVerb::kShutdown) {
+        verb->footer(
+            "--dir is the `driver-dir` of any member. A follower passes the command on to its leader.");
+    }
+    return [options, &known] {
+        const Status done = run_verb(*options, known);
+        return done ? kExitPass : report(std::string("cluster ") + known.name, done.error());
+    };
 }
 
 }  // namespace
@@ -157,37 +154,21 @@ Run add_cluster(CLI::App& app) {
     auto* cluster = app.add_subcommand("cluster",
         "a running cluster member: how it is, and operators' commands; --dir is its driver's directory");
     cluster->require_subcommand(1);
-    std::vector<std::pair<std::string, std::function<Status()>>> runs;
+    std::vector<std::pair<std::string, Run>> runs;
     for (const char* name : {"status", "members"}) {
-        auto* verb = cluster->add_subcommand(
-            name, "the member's role, log and state, and what it knows of the others");
-        runs.emplace_back(name, [options = add_options(*verb)] { return run_status(*options); });
+        runs.emplace_back(name, add_cluster_status(*cluster, name));
     }
     for (const Verb& known : kVerbs) {
-        auto* verb = cluster->add_subcommand(known.name, known.about);
-        auto options = add_options(*verb);
-        if (known.names_member) {
-            verb->add_option("MEMBER", options->member, "its id")->required()->check(CLI::NonNegativeNumber);
-        }
-        runs.emplace_back(known.name, [options, verb = known.verb] { return run_verb(*options, verb); });
+        runs.emplace_back(known.name, add_verb(*cluster, known));
     }
-    const std::vector<std::pair<std::string, Run>> others{{"log", add_cluster_log(*cluster)},
-        {"verify", add_cluster_verify(*cluster)}, {"recover", add_cluster_recover(*cluster)},
-        {"put", add_cluster_put(*cluster)}, {"get", add_cluster_get(*cluster)},
-        {"delete", add_cluster_delete(*cluster)}};
-    return [cluster, runs = std::move(runs), others] {
-        for (const auto& [name, run] : others) {
-            if (cluster->got_subcommand(name)) {
-                return run();
-            }
-        }
-        for (const auto& [name, run] : runs) {
-            if (cluster->got_subcommand(name)) {
-                const Status done = run();
-                return done ? kExitPass : report("cluster " + name, done.error());
-            }
-        }
-        return kExitUsage;
+    runs.insert(
+        runs.end(), {{"log", add_cluster_log(*cluster)}, {"verify", add_cluster_verify(*cluster)},
+                        {"recover", add_cluster_recover(*cluster)}, {"put", add_cluster_put(*cluster)},
+                        {"get", add_cluster_get(*cluster)}, {"delete", add_cluster_delete(*cluster)}});
+    return [cluster, runs = std::move(runs)] {
+        const auto chosen =
+            std::ranges::find_if(runs, [&](const auto& run) { return cluster->got_subcommand(run.first); });
+        return chosen->second();
     };
 }
 

@@ -6,12 +6,15 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <unistd.h>
 #include <utility>
 #include <vector>
 
 #include "apps/fulmar/cluster_verbs.h"
+#include "apps/fulmar/member_line.h"
 #include "apps/fulmar/member_options.h"
-#include "apps/fulmar/stream_options.h"
+#include "apps/fulmar/tool_client.h"
+#include "base/printable.h"
 #include "fulmar/cluster_client.h"
 
 namespace fulmar::cli {
@@ -27,8 +30,8 @@ struct KvOptions {
 
 /// Nothing: the key has no value.
 Result<std::optional<std::string>> ask(const KvOptions& options, kv::Operation operation) {
-    FULMAR_TRY(client, connect(options.common, "cluster"));
-    FULMAR_TRY(session, options.login.session_options("fulmar-cluster"));
+    FULMAR_TRY(client, ToolClient::open(options.common, "cluster"));
+    FULMAR_TRY(session, options.login.session_options(*client, "fulmar-cluster"));
     FULMAR_TRY(cluster, ClusterClient::connect(*client, std::move(session)));
     std::vector<std::byte> buffer;
     const auto request =
@@ -47,7 +50,7 @@ int print_value(const KvOptions& options, const std::optional<std::string>& valu
     if (options.common.json) {
         print_json({{"key", options.key}, {"found", value.has_value()}, {"value", value.value_or("")}});
     } else if (value) {
-        fmt::print("{}\n", *value);
+        fmt::print("{}\n", ::isatty(STDOUT_FILENO) != 0 ? base::printable(*value) : *value);
     } else {
         fmt::print(stderr, "fulmar cluster get: the key has no value\n");
     }
@@ -75,9 +78,10 @@ Run add(CLI::App& cluster, const char* name, const char* about, kv::Operation op
         if (operation == kv::Operation::kGet) {
             return print_value(*options, *value);
         }
-        if (options->common.json) {
-            print_json({{"pass", true}});
-        }
+        print_outcome(options->common, operation == kv::Operation::kPut
+                                           ? fmt::format("stored the value of '{}'", options->key)
+                                       : value->has_value() ? fmt::format("deleted '{}'", options->key)
+                                                            : fmt::format("'{}' had no value", options->key));
         return kExitPass;
     };
 }

@@ -9,6 +9,7 @@
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/recording_file.h"
 #include "archive/segment.h"
+#include "base/printable.h"
 #include "cluster/command_schema.h"
 #include "cluster/membership_message.h"
 #include "cluster/messages.h"
@@ -55,7 +56,7 @@ class LogText {
         if (options_.json) {
             print_json({{"position", position}, {"kind", kind}, {"text", text}});
         } else {
-            fmt::print("{:>14} {:<11} {}\n", position, kind, text);
+            fmt::print("{:>14} {:<11} {}\n", position, kind, base::printable(text));
         }
         return options_.count == 0 || ++printed_ < options_.count;
     }

@@ -4,18 +4,24 @@
 #include <utility>
 
 #include "drivers/secret_file/credentials.h"
+#include "fulmar/route.h"
 
 namespace fulmar::cli {
 
-Duration MemberLogin::timeout() const {
+Result<std::string> MemberAddresses::own_channel(Client& client) const {
+    return channel.empty() ? channel_reaching(client, members) : Result<std::string>(channel);
+}
+
+Duration timeout_of(double timeout_s) {
     constexpr double kYear = 365.0 * 24 * 3600;
     return nanoseconds(static_cast<std::int64_t>(std::min(timeout_s, kYear) * 1e9));
 }
 
-Result<ClusterClientOptions> MemberLogin::session_options(std::string client_name) const {
+Result<ClusterClientOptions> MemberLogin::session_options(Client& client, std::string client_name) const {
     ClusterClientOptions session;
     session.ingress_endpoints = addresses.members;
-    session.egress_channel = addresses.channel;
+    FULMAR_TRY(channel, addresses.own_channel(client));
+    session.egress_channel = std::move(channel);
     session.message_timeout = timeout();
     session.client_name = std::move(client_name);
     if (!credentials_file.empty()) {
@@ -28,8 +34,8 @@ Result<ClusterClientOptions> MemberLogin::session_options(std::string client_nam
 void add_member_addresses(CLI::App& verb, MemberAddresses& addresses) {
     verb.add_option("--members", addresses.members, "the members' addresses: 0=host:port,1=host:port,...")
         ->required();
-    verb.add_option("--channel", addresses.channel, "where members can reach this program")
-        ->capture_default_str();
+    verb.add_option("--channel", addresses.channel,
+        "where members can reach this program; by default, the address from which it reaches them");
 }
 
 void add_member_login(CLI::App& verb, MemberLogin& login, const std::string& who) {

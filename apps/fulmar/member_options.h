@@ -4,23 +4,29 @@
 #include <string>
 
 #include "apps/fulmar/command.h"
+#include "fulmar/client.h"
 #include "fulmar/cluster/options.h"
 
 namespace fulmar::cli {
 
 struct MemberAddresses {
     std::string members;
-    std::string channel = "aeron:udp?endpoint=localhost:0";
+    std::string channel;  ///< It is empty unless --channel is given.
+
+    /// Returns --channel, or else the channel from which this client reaches the members.
+    [[nodiscard]] Result<std::string> own_channel(Client& client) const;
 };
+
+[[nodiscard]] Duration timeout_of(double timeout_s);
 
 struct MemberLogin {
     MemberAddresses addresses;
     std::string credentials_file;
     double timeout_s = 10;
 
-    [[nodiscard]] Duration timeout() const;
-    /// errors: the file of credentials cannot be read.
-    [[nodiscard]] Result<ClusterClientOptions> session_options(std::string client_name) const;
+    [[nodiscard]] Duration timeout() const { return timeout_of(timeout_s); }
+    /// errors: the file of credentials cannot be read, or there is no route to the members.
+    [[nodiscard]] Result<ClusterClientOptions> session_options(Client& client, std::string client_name) const;
 };
 
 /// Adds --members and --channel.

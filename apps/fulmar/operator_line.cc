@@ -1,30 +1,137 @@
 #include "apps/fulmar/operator_line.h"
 
+#include <algorithm>
 #include <array>
+#include <filesystem>
 #include <fmt/core.h>
-#include <optional>
-#include <span>
+#include <fmt/ranges.h>
+#include <unistd.h>
+#include <utility>
 
 #include "apps/fulmar/stream_options.h"
-#include "base/bytes.h"
-#include "fulmar/fragment_assembler.h"
-#include "fulmar/sbe/decoder.h"
+#include "apps/fulmar/tool_client.h"
+#include "apps/watch/driver_view.h"
+#include "cluster_member/member_counters.h"
 #include "fulmar/sbe/encoder.h"
 
 namespace fulmar::cli {
 
-Result<OperatorLine> OperatorLine::open(const Common& common, std::string_view verb, double timeout_s) {
-    OperatorLine line;
-    line.timeout_s_ = timeout_s;
+namespace {
+
+/// A member that was started a moment ago has this long to make its directory.
+constexpr double kMemberStart_s = 10;
+/// The pause before a command is repeated, and between two looks at the leader.
+constexpr double kRepeatPause_s = 0.02;
+/// The leader says itself when replicas take too long, and its answer may take this much longer.
+constexpr Duration kOutcomePatience = seconds(2);
+
+Unexpected<Error> no_member_in(const std::string& dir) {
+    return fail(ErrorCode::kGeneric,
+        fmt::format("no member answers in {}: give --dir the `driver-dir` of a running fulmar-node", dir));
+}
+
+Unexpected<Error> no_outcome() {
+    return fail(ErrorCode::kGeneric,
+        stop_requested()
+            ? "interrupted: the command may be carried out all the same"
+            : "the leader has not answered in time, so the command may or may not have been carried "
+              "out: look at the status, and give it again");
+}
+
+Status await_member_driver(const std::string& dir) {
+    if (const auto others = other_member_directories(dir); !others.empty()) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("no member runs in {}: name one of this machine, with --dir {}", dir,
+                base::printable(fmt::format("{}", fmt::join(others, " or --dir ")))));
+    }
+    const std::string cnc = dir + "/" + std::string(layout::kCncFileName);
+    if (::access(cnc.c_str(), R_OK | W_OK) != 0 && errno == EACCES) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "{} is closed to this user: run the command as the member's user, or join its group", dir));
+    }
+    return wait_for([&dir] { return is_driver_running(dir); }, kMemberStart_s) ? Status(Done{})
+                                                                               : no_member_in(dir);
+}
+
+bool is_worth_repeating(const sbe::Decoder<cluster::OperatorAnswer>& outcome) {
+    return outcome.get<"isTransient">().value_or(0) != 0;
+}
+
+Status status_of(const sbe::Decoder<cluster::OperatorAnswer>& outcome) {
+    const std::string_view refusal = outcome.data<"refusal">();
+    return refusal.empty() ? Status(Done{}) : fail(ErrorCode::kGeneric, base::printable(refusal));
+}
+
+}  // namespace
+
+bool is_member_running(const std::string& dir) {
+    bool is_member = false;
+    if (const auto driver = watch::DriverView::open(dir); driver && is_driver_running(dir)) {
+        driver->counters().for_each([&](const observe::CounterView& counter) {
+            is_member = is_member || counter.type_id == cluster::counter_type::kLogWritten;
+        });
+    }
+    return is_member;
+}
+
+std::vector<std::string> other_member_directories(const std::string& dir) {
+    std::vector<std::string> found;
+    if (dir != default_directory() || is_member_running(dir)) {
+        return found;
+    }
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry("/dev/shm", error), end; !error && entry != end;
+         entry.increment(error)) {
+        if (is_member_running(entry->path())) {
+            found.push_back(entry->path());
+        }
+    }
+    std::ranges::sort(found);
+    return found;
+}
+
+Result<std::unique_ptr<OperatorLine>> OperatorLine::open(
+    const Common& common, std::string_view verb, Duration timeout) {
+    FULMAR_TRY_VOID(await_member_driver(common.dir));
     FULMAR_TRY(client, connect(common, verb));
-    line.client_ = std::move(client);
+    auto line = std::make_unique<OperatorLine>(std::move(client), timeout);
     FULMAR_TRY(
-        answers, line.client_->add_subscription(cluster::kOperatorChannel, cluster::kOperatorAnswerStream));
-    line.answers_ = std::move(answers);
+        answers, line->client_->add_subscription(cluster::kOperatorChannel, cluster::kOperatorAnswerStream));
+    line->answers_ = std::move(answers);
     FULMAR_TRY(requests,
-        line.client_->add_exclusive_publication(cluster::kOperatorChannel, cluster::kOperatorRequestStream));
-    line.requests_ = std::move(requests);
+        line->client_->add_exclusive_publication(cluster::kOperatorChannel, cluster::kOperatorRequestStream));
+    line->requests_ = std::move(requests);
     return line;
+}
+
+OperatorLine::OperatorLine(std::unique_ptr<Client> client, Duration timeout)
+    : client_(std::move(client)), timeout_(timeout) {}
+
+void OperatorLine::Keep::operator()(std::span<const std::byte> answer, const Header& /*header*/) const {
+    if (const auto id = correlation_of(answer); id && line->asked_.contains(*id)) {
+        line->asked_[*id].emplace(answer.begin(), answer.end());
+    }
+}
+
+Status OperatorLine::send(std::int64_t correlation_id, std::span<const std::byte> request) {
+    const Instant end = now() + timeout_;
+    while (!answers_->is_connected() || !requests_->offer(request).is_ok()) {
+        if (now() > end || !wait_seconds(kPause_s)) {
+            return no_member_in(dir());
+        }
+    }
+    asked_[correlation_id].reset();
+    return Done{};
+}
+
+std::optional<std::vector<std::byte>> OperatorLine::take(std::int64_t correlation_id) {
+    (void)answers_->poll(assembler_, kFragmentLimit);
+    auto answer = std::exchange(asked_[correlation_id], std::nullopt);
+    if (answer) {
+        asked_.erase(correlation_id);
+    }
+    return answer;
 }
 
 Result<std::vector<std::byte>> OperatorLine::ask(cluster::OperatorVerb verb, std::int32_t member) {
@@ -34,39 +141,87 @@ Result<std::vector<std::byte>> OperatorLine::ask(cluster::OperatorVerb verb, std
         .set<"correlationId">(correlation_id)
         .set<"verb">(verb)
         .set<"memberId">(member);
-    std::optional<std::vector<std::byte>> answer;
-    FragmentAssembler take([&](std::span<const std::byte> message, const Header& /*header*/) {
-        // Each answer begins with whose it is.
-        constexpr std::size_t kAt = 8;
-        if (message.size() >= kAt + 8 && base::load_le<std::int64_t>(message.data(), kAt) == correlation_id) {
-            answer.emplace(message.begin(), message.end());
+    const Instant end = now() + timeout_;
+    FULMAR_TRY_VOID(send(correlation_id, request));
+    for (;;) {
+        if (auto answer = take(correlation_id)) {
+            return *std::move(answer);
         }
-    });
-    bool is_asked = false;
-    const Instant end = client_->now() + nanoseconds(static_cast<std::int64_t>(timeout_s_ * 1e9));
-    while (!answer) {
-        is_asked = is_asked || (answers_->is_connected() && requests_->offer(request).is_ok());
-        (void)answers_->poll(take, kFragmentLimit);
-        if (client_->now() > end || !wait_seconds(kPause_s)) {
-            return fail(ErrorCode::kGeneric,
-                fmt::format("no member answers in {}: is it the driver directory of a running fulmar-node?",
-                    client_->dir()));
+        if (now() > end || !wait_seconds(kPause_s)) {
+            return cluster::is_question(verb) ? no_member_in(dir()) : no_outcome();
         }
     }
-    return *std::move(answer);
 }
 
-Status OperatorLine::await_term_begun() {
-    const Instant end = client_->now() + nanoseconds(static_cast<std::int64_t>(timeout_s_ * 1e9));
-    while (client_->now() < end) {
-        FULMAR_TRY(answer, ask(cluster::OperatorVerb::kStatus, -1));
-        const auto status = sbe::Decoder<cluster::StatusAnswer>::decode(answer);
-        if (!status || status->get<"leaderId">() != status->get<"memberId">() ||
-            status->get<"isServing">() != 0) {
-            break;
+Status OperatorLine::command(cluster::OperatorVerb verb, std::int32_t member) {
+    const Instant end = now() + timeout_;
+    for (;;) {
+        FULMAR_TRY(before, status());
+        FULMAR_TRY(bytes, ask(verb, member));
+        FULMAR_TRY(outcome, Outcome::read(std::move(bytes)));
+        const Status done = status_of(*outcome);
+        // An older member only takes commands while it serves, and does not say whether to try again.
+        const std::int32_t leader = before->get<"leaderId">();
+        const bool is_older_and_idle =
+            before->acting_version() < kHealthVersion && before->get<"isServing">() == 0;
+        if (!done && is_older_and_idle && leader >= 0 && leader != before->get<"memberId">()) {
+            return fail(ErrorCode::kGeneric,
+                fmt::format(
+                    "this member is of an older version, and does not lead: run the same command on the "
+                    "machine of member {}, with its `driver-dir` as --dir",
+                    leader));
+        }
+        if (done || !(is_older_and_idle || is_worth_repeating(*outcome)) || now() > end ||
+            !wait_seconds(kRepeatPause_s)) {
+            return done;
         }
     }
-    return Done{};
+}
+
+Status OperatorLine::command(sequencer::ControlVerb verb, std::string_view name, std::string_view replica) {
+    const Instant end = now() + timeout_;
+    std::vector<std::byte> buffer(
+        sbe::encoded_length<cluster::SequencerCommand> + name.size() + replica.size());
+    for (;;) {
+        FULMAR_TRY(before, status());
+        if (before->acting_version() < kHealthVersion) {
+            return fail(ErrorCode::kNotSupported,
+                "this member is of an older version, which only obeys its `admins`: upgrade it, or log in as one "
+                "of them with --members and --credentials-file");
+        }
+        const std::int64_t correlation_id = client_->next_correlation_id();
+        sbe::Encoder<cluster::SequencerCommand> request(buffer);
+        request.set<"correlationId">(correlation_id)
+            .set<"timeout">(std::max((end - now()).ns, std::int64_t{0}))
+            .set<"verb">(verb);
+        request.data<"name">(name);
+        request.data<"replica">(replica);
+        FULMAR_TRY_VOID(send(correlation_id, *request.finish()));
+        FULMAR_TRY(outcome, await_outcome(correlation_id, before->get<"term">(), end + kOutcomePatience));
+        const bool is_over = now() > end || stop_requested();
+        if (outcome && (is_over || !is_worth_repeating(**outcome))) {
+            return status_of(**outcome);
+        }
+        if (is_over) {
+            return no_outcome();
+        }
+        (void)wait_seconds(kRepeatPause_s);
+    }
+}
+
+Result<std::optional<OperatorLine::Outcome>> OperatorLine::await_outcome(
+    std::int64_t correlation_id, std::int64_t term, Instant end) {
+    while (now() < end && wait_seconds(kRepeatPause_s)) {
+        FULMAR_TRY(seen, status());
+        if (auto bytes = take(correlation_id)) {
+            FULMAR_TRY(outcome, Outcome::read(*std::move(bytes)));
+            return std::optional(std::move(outcome));
+        }
+        if (seen->get<"term">() != term) {
+            return std::optional<Outcome>();
+        }
+    }
+    return no_outcome();
 }
 
 }  // namespace fulmar::cli

@@ -13,6 +13,7 @@
 #include "apps/fulmar/message_text.h"
 #include "apps/fulmar/sequencer_verbs.h"
 #include "apps/fulmar/stream_options.h"
+#include "base/printable.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/batch.h"
 #include "sequencer/order.h"
@@ -88,9 +89,12 @@ class Printer {
         }
     }
     void print(const sbe::Decoder<Opened>& event) {
+        // A gateway has no replica, and uses that field for the step of its opening.
+        const std::string_view told = event.data<"replica">();
+        const bool is_gateway = event.get<"kind">() == SourceKind::kGateway;
         line(head(event, "opened",
-            {{"from", std::string(event.data<"name">())},
-                {"replica", std::string(event.data<"replica">())}}));
+            {{"from", event.data<"name">()}, {"replica", is_gateway ? "" : told},
+                {"step", is_gateway ? told : ""}}));
     }
     void print(const sbe::Decoder<Gone>& event) {
         const bool is_halted = event.get<"reason">() == GoneReason::kHalted;
@@ -164,7 +168,7 @@ class Printer {
                             : std::string();
         }
         fmt::print("{} {}{}{}{}\n", object["index"].get<std::uint64_t>(), object["event"].get<std::string>(),
-            text, bytes.empty() ? "" : ": ", printable(bytes));
+            base::printable(text), bytes.empty() ? "" : ": ", printable(bytes));
         std::fflush(stdout);
     }
 
@@ -178,7 +182,11 @@ int run_log(const LogOptions& options) {
     if (!client) {
         return report("sequencer log", client.error());
     }
-    FeedReader reader(**client, {.members = options.addresses.members, .channel = options.addresses.channel},
+    const auto channel = options.addresses.own_channel(**client);
+    if (!channel) {
+        return report("sequencer log", channel.error());
+    }
+    FeedReader reader(**client, {.members = options.addresses.members, .channel = *channel},
         static_cast<std::uint64_t>((*client)->next_correlation_id()));
     Printer printer(options);
     const FeedReader::Handler take = [&](std::span<const std::byte> message, std::int64_t /*position*/) {

@@ -3,16 +3,17 @@
 #include <array>
 #include <fmt/core.h>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/member_options.h"
+#include "apps/fulmar/operator_line.h"
 #include "apps/fulmar/sequencer_verbs.h"
-#include "apps/fulmar/stream_options.h"
+#include "apps/fulmar/tool_client.h"
 #include "cluster_client/connector.h"
+#include "cluster_client/endpoints.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
 #include "sequencer/schema.h"
@@ -95,7 +96,7 @@ class ControlCall final : private cluster_client::Companion {
 };
 
 Result<std::unique_ptr<cluster_client::Session>> open_session(Client& client, const ControlOptions& options) {
-    FULMAR_TRY(session, options.login.session_options("fulmar-sequencer"));
+    FULMAR_TRY(session, options.login.session_options(client, "fulmar-sequencer"));
     FULMAR_TRY(connector, cluster_client::Connector::create(client, std::move(session)));
     for (;;) {
         FULMAR_TRY(opened, connector->poll());
@@ -109,8 +110,8 @@ Result<std::unique_ptr<cluster_client::Session>> open_session(Client& client, co
     }
 }
 
-Status command(const ControlOptions& options, ControlVerb verb) {
-    FULMAR_TRY(client, connect(options.common, "sequencer"));
+Status command_as_admin(const ControlOptions& options, ControlVerb verb) {
+    FULMAR_TRY(client, ToolClient::open(options.common, "sequencer"));
     FULMAR_TRY(session, open_session(*client, options));
     ControlCall call(*client, *session, verb, options);
     const Instant end = client->now() + options.login.timeout() + kAnswerPatience;
@@ -127,6 +128,51 @@ Status command(const ControlOptions& options, ControlVerb verb) {
     return call.refusal()->empty() ? Status(Done{}) : fail(ErrorCode::kGeneric, *call.refusal());
 }
 
+/// Whether --members names this member's cluster. Its driver may only be a way to another cluster.
+bool is_cluster_of(const MemberStatus& status, const std::string& members) {
+    const auto named = cluster_client::parse_endpoints(members);
+    for (const auto member : status->group<"members">()) {
+        const auto is_it = [&](const cluster_client::MemberEndpoint& each) {
+            return each.member_id == member.get<"id">() && each.endpoint == member.data<"ingress">();
+        };
+        if (named && std::ranges::any_of(*named, is_it)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/// Uses the member's directory unless the operator logs in, or names a cluster that has no member there.
+Status give_command(const ControlOptions& options, ControlVerb verb) {
+    const std::string& members = options.login.addresses.members;
+    const bool logs_in = !options.login.credentials_file.empty();
+    if (members.empty() || (!logs_in && is_member_running(options.common.dir))) {
+        FULMAR_TRY(line, OperatorLine::open(options.common, "sequencer", options.login.timeout()));
+        FULMAR_TRY(status, line->status());
+        if (members.empty() || is_cluster_of(status, members)) {
+            return line->command(verb, options.name, options.replica);
+        }
+    }
+    return command_as_admin(options, verb);
+}
+
+std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
+    const std::string name = "'" + options.name + "'";
+    const std::string replica = "replica '" + options.replica + "' of " + name;
+    switch (verb) {
+        case ControlVerb::kHalt: return name + " is halted: its writers end, and nobody waits for it";
+        case ControlVerb::kContinue: return name + " goes on with the replicas that agree with the order";
+        case ControlVerb::kPromote:
+            return (options.replica.empty() ? "a standby of " + name : replica) + " writes now";
+        case ControlVerb::kSnapshot: break;
+    }
+    if (!options.replica.empty()) {
+        return replica + " has stored a snapshot";
+    }
+    return "each replica" + (options.name.empty() ? "" : " of " + name) +
+           " that keeps snapshots has stored one";
+}
+
 std::string check_name(const std::string& name) {
     return name.size() <= kSourceNameMax ? "" : "names have at most 255 characters";
 }
@@ -136,6 +182,11 @@ std::shared_ptr<ControlOptions> add_control_options(CLI::App& verb) {
     auto options = std::make_shared<ControlOptions>();
     add_common(verb, options->common);
     add_member_login(verb, options->login, "one of the members' `admins`");
+    verb.get_option("--members")
+        ->required(false)
+        ->description("the members' addresses, for an admin on another machine: 0=host:port,1=host:port,...");
+    verb.get_option("--dir")->description(
+        "the `driver-dir` of any member, which is enough; with --members, any driver's directory");
     return options;
 }
 
@@ -146,13 +197,11 @@ CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const
 Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb verb, std::string name) {
     return [options = std::move(options), verb, name = "sequencer " + std::move(name)] {
         watch_signals();
-        const Status done = command(*options, verb);
+        const Status done = give_command(*options, verb);
         if (!done) {
             return report(name, done.error());
         }
-        if (options->common.json) {
-            print_json({{"pass", true}});
-        }
+        print_outcome(options->common, outcome_text(*options, verb));
         return kExitPass;
     };
 }

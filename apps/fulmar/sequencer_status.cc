@@ -1,235 +1,285 @@
-// fulmar sequencer status: who writes the order, and how far each is.
+// fulmar sequencer status: who writes the order, how far each is, and what an operator can do about it.
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <fmt/core.h>
-#include <memory>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "apps/fulmar/command.h"
-#include "apps/fulmar/message_text.h"
-#include "apps/fulmar/operator_line.h"
 #include "apps/fulmar/sequencer_verbs.h"
-#include "fulmar/sbe/decoder.h"
+#include "apps/fulmar/sequencer_view.h"
+#include "base/printable.h"
+#include "metrics/units.h"
 
 namespace fulmar::cli {
 
 namespace {
 
-using cluster::SequencerAnswer;
+using cluster::ApplicationState;
+using cluster::InputVerdict;
+using cluster::LogClaim;
 
-/// Between the two looks that make a rate.
-constexpr double kRateSeconds = 0.25;
-
-constexpr std::array<std::string_view, 3> kInputWords{"taken", "held", "refused"};
-
-struct SequencerStatusOptions {
-    Common common;
-    double timeout_s = 5;
-};
-
-struct ReplicaStatus {
-    std::string name;
-    std::uint64_t applied = 0;     ///< 0: not known
-    std::uint64_t differs_at = 0;  ///< 0: it agrees with the order
-    std::uint64_t own = 0;         ///< digests of what it computed there, and of what the order has
-    std::uint64_t logged = 0;
-};
-
-struct SourceStatus {
-    std::string name;
-    bool is_group = false;
-    bool is_gone = false;
-    std::uint32_t epoch = 0;
-    std::uint64_t sequence = 0;
-    std::uint64_t taken = 0;  ///< the last one that is in the log
-    std::uint64_t index = 0;
-    bool is_held = false;  ///< until an operator decides about replicas that differ
-    std::vector<ReplicaStatus> replicas;
-};
-
-struct OrderStatus {
-    std::int32_t member = 0;
-    std::int32_t leader = 0;
-    bool is_serving = false;
-    std::uint64_t index = 0;
-    std::int64_t time_ns = 0;
-    std::int64_t clock_ns = 0;
-    double rate = 0;  ///< indexes a second
-    cluster::InputVerdict inputs = cluster::InputVerdict::kTaken;
-    std::string awaited;  ///< the application for which gateways wait
-    std::vector<SourceStatus> sources;
-
-    [[nodiscard]] std::uint64_t behind(std::uint64_t applied) const {
-        return index - std::min(applied, index);
+std::string_view state_word(ApplicationState state) {
+    switch (state) {
+        case ApplicationState::kRunning: return "running";
+        case ApplicationState::kStarting: return "starting";
+        case ApplicationState::kBehind: return "behind";
+        case ApplicationState::kAway: return "away";
+        case ApplicationState::kHeld: return "held";
+        case ApplicationState::kHalted: return "halted";
     }
-};
-
-std::string text_of(std::string_view name) {
-    return printable(std::as_bytes(std::span(name)));
+    return "unknown";
 }
 
-void take_sources(const sbe::Decoder<SequencerAnswer>& answer, std::vector<SourceStatus>& sources) {
-    for (const auto entry : answer.group<"sources">()) {
-        SourceStatus source{.name = std::string(entry.data<"name">()),
-            .is_group = entry.get<"kind">() == sequencer::SourceKind::kGroup,
-            .is_gone = entry.get<"isGone">() != 0,
-            .epoch = entry.get<"epoch">(),
-            .sequence = entry.get<"sequence">(),
-            .taken = entry.get<"taken">(),
-            .index = entry.get<"index">(),
-            .is_held = entry.get<"isHeld">().value_or(0) != 0};
-        for (const auto replica : entry.group<"replicas">()) {
-            source.replicas.push_back({std::string(replica.data<"name">()), replica.get<"applied">(),
-                replica.get<"differsAt">().value_or(0), replica.get<"own">().value_or(0),
-                replica.get<"logged">().value_or(0)});
+std::string_view inputs_word(InputVerdict inputs) {
+    return inputs == InputVerdict::kTaken ? "taken" : inputs == InputVerdict::kHeld ? "held" : "refused";
+}
+
+std::string command_on(const Advice& advice, std::string_view verb, const SourceStatus& source) {
+    // A name that begins with a dash would be taken for an option.
+    return source.name.starts_with('-')
+               ? advice.command(fmt::format("sequencer {}", verb), "-- " + shell_word(source.name))
+               : advice.command(fmt::format("sequencer {} {}", verb, shell_word(source.name)));
+}
+
+std::string cure_for_absence(const SourceStatus& application, const Advice& advice) {
+    const bool has_standby = application.counts && application.counts->standbys > 0;
+    return fmt::format("{}, or give it up with {}",
+        has_standby ? "let a standby write with " + command_on(advice, "promote", application) : "start it",
+        command_on(advice, "halt", application));
+}
+
+void advise_on(const SourceStatus& source, const OrderStatus& status, const Advice& advice,
+    std::vector<std::string>& lines) {
+    const std::string name = base::printable(source.name);
+    const bool is_awaited = status.inputs != InputVerdict::kTaken && source.name == status.awaited;
+    const bool is_refusing = is_awaited && status.inputs == InputVerdict::kRefused;
+    if (source.is_held) {
+        lines.push_back(
+            fmt::format("{} is held, since its replicas differ: {} lets it go on by the order, {} ends it",
+                name, command_on(advice, "continue", source), command_on(advice, "halt", source)));
+        if (is_awaited) {
+            lines.push_back(
+                fmt::format("gateways' messages {} meanwhile", is_refusing ? "are refused" : "wait"));
         }
-        sources.push_back(std::move(source));
+    } else if (is_refusing) {
+        lines.push_back(fmt::format(
+            "gateways' messages are refused: {} is away; {}", name, cure_for_absence(source, advice)));
+    } else if (is_awaited) {
+        lines.push_back("gateways wait for " + name);
+    } else if (source.counts && source.counts->state == ApplicationState::kAway) {
+        lines.push_back(fmt::format("{} is away; {}", name, cure_for_absence(source, advice)));
+    }
+    if (source.log_claim != LogClaim::kNone) {
+        lines.push_back(
+            fmt::format("{} {}: have a replica that was started with --snapshots store one, with {}", name,
+                source.log_claim == LogClaim::kLost
+                    ? "cannot start again without a new snapshot, since the log that it needs is removed"
+                    : "has no snapshot, so the members keep the whole log for it",
+                command_on(advice, "snapshot", source)));
     }
 }
 
-/// Asks the member for its sources from number `first` on. One answer may hold a part of them.
-Result<std::vector<std::byte>> ask(OperatorLine& line, std::int32_t first) {
-    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kSequencer, first));
-    if (const auto refused = sbe::Decoder<cluster::OperatorAnswer>::decode(bytes)) {
-        return fail(ErrorCode::kGeneric, std::string(refused->data<"refusal">()));
+/// Returns what is wrong and what helps, a line each.
+std::vector<std::string> troubles_of(const OrderStatus& status, const Advice& advice) {
+    std::vector<std::string> lines;
+    for (const SourceStatus& source : status.sources) {
+        advise_on(source, status, advice, lines);
     }
-    if (!sbe::Decoder<SequencerAnswer>::decode(bytes)) {
-        return fail(ErrorCode::kGeneric, "the member is of another version: its answer cannot be read");
+    if (status.is_suspended) {
+        lines.push_back(
+            "the cluster is suspended: all messages wait for " + advice.command("cluster resume"));
     }
-    return bytes;
+    if (status.leader < 0) {
+        lines.push_back(
+            "nothing gets into the order without a leader: see " + advice.command("cluster status"));
+    }
+    return lines;
 }
 
-Result<OrderStatus> look(const SequencerStatusOptions& options) {
-    FULMAR_TRY(line, OperatorLine::open(options.common, "sequencer", options.timeout_s));
-    FULMAR_TRY(before, ask(line, 0));
-    const auto first = *sbe::Decoder<SequencerAnswer>::decode(before);
-    if (!wait_seconds(kRateSeconds)) {
-        return fail(ErrorCode::kGeneric, "interrupted");
-    }
-    OrderStatus status;
-    std::int32_t next = 0;
-    do {
-        FULMAR_TRY(bytes, ask(line, next));
-        const auto answer = *sbe::Decoder<SequencerAnswer>::decode(bytes);
-        if (next == 0) {
-            status.member = answer.get<"memberId">();
-            status.leader = answer.get<"leaderId">();
-            status.is_serving = answer.get<"isServing">() != 0;
-            status.index = answer.get<"index">();
-            status.time_ns = answer.get<"time">();
-            status.clock_ns = answer.get<"clock">();
-            status.inputs = answer.get<"inputs">();
-            status.awaited = answer.data<"awaited">();
-            status.rate =
-                static_cast<double>(status.index - first.get<"index">()) * 1e9 /
-                static_cast<double>(std::max(status.clock_ns - first.get<"clock">(), std::int64_t{1}));
+template <class T>
+nlohmann::ordered_json or_null(const std::optional<T>& value) {
+    return value ? nlohmann::ordered_json(*value) : nullptr;
+}
+
+nlohmann::ordered_json replicas_json(const std::vector<ReplicaStatus>& replicas, const OrderStatus& status) {
+    nlohmann::ordered_json list = nlohmann::ordered_json::array();
+    for (const ReplicaStatus& replica : replicas) {
+        const bool is_known = replica.applied != 0;
+        nlohmann::ordered_json told{{"name", replica.name},
+            {"applied", is_known ? nlohmann::ordered_json(replica.applied) : nullptr},
+            {"behind", is_known ? nlohmann::ordered_json(status.behind(replica.applied)) : nullptr},
+            {"version", or_null(replica.version)}};
+        if (replica.differs_at != 0) {
+            told["differs"] = {{"at", replica.differs_at}, {"own", fmt::format("{:016x}", replica.own)},
+                {"order", fmt::format("{:016x}", replica.logged)}};
         }
-        take_sources(answer, status.sources);
-        next = answer.get<"nextSource">();
-    } while (next != 0);
-    return status;
+        list.push_back(std::move(told));
+    }
+    return list;
 }
 
-nlohmann::ordered_json json_of(const OrderStatus& status) {
+nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus& status) {
+    nlohmann::ordered_json entry{{"name", source.name}, {"kind", source.is_group ? "group" : "gateway"},
+        {"gone", source.is_gone}, {"epoch", source.epoch}, {"sequence", source.sequence},
+        {"index", source.index}, {"uncommitted", source.taken - source.sequence}};
+    if (source.is_group) {
+        entry["held"] = source.is_held;
+        entry["replicas"] = replicas_json(source.replicas, status);
+    }
+    if (status.is_older) {
+        return entry;
+    }
+    entry["halted"] = source.is_halted;
+    if (source.is_group) {
+        entry["snapshot_age_ns"] =
+            source.snapshot_age ? nlohmann::ordered_json(source.snapshot_age->ns) : nullptr;
+        entry["log_kept_from"] = or_null(source.kept_from);
+        entry["log_lost"] = source.log_claim == LogClaim::kLost;
+    }
+    if (source.counts) {
+        entry["state"] = state_word(source.counts->state);
+        entry["live"] = source.counts->live;
+        entry["diverged"] = source.counts->diverged;
+        entry["standbys"] = replicas_json(source.standbys, status);
+    }
+    return entry;
+}
+
+nlohmann::ordered_json json_of(const OrderStatus& status, const Advice& advice) {
     nlohmann::ordered_json sources = nlohmann::ordered_json::array();
     for (const SourceStatus& source : status.sources) {
-        nlohmann::ordered_json entry{{"name", source.name}, {"kind", source.is_group ? "group" : "gateway"},
-            {"gone", source.is_gone}, {"epoch", source.epoch}, {"sequence", source.sequence},
-            {"index", source.index}, {"uncommitted", source.taken - source.sequence}};
-        if (source.is_group) {
-            nlohmann::ordered_json replicas = nlohmann::ordered_json::array();
-            for (const ReplicaStatus& replica : source.replicas) {
-                const bool is_known = replica.applied != 0;
-                nlohmann::ordered_json told{{"name", replica.name},
-                    {"applied", is_known ? nlohmann::ordered_json(replica.applied) : nullptr},
-                    {"behind", is_known ? nlohmann::ordered_json(status.behind(replica.applied)) : nullptr}};
-                if (replica.differs_at != 0) {
-                    told["differs"] = {{"at", replica.differs_at},
-                        {"own", fmt::format("{:016x}", replica.own)},
-                        {"order", fmt::format("{:016x}", replica.logged)}};
-                }
-                replicas.push_back(std::move(told));
-            }
-            entry["held"] = source.is_held;
-            entry["replicas"] = std::move(replicas);
-        }
-        sources.push_back(std::move(entry));
+        sources.push_back(source_json(source, status));
     }
-    return {{"member", status.member}, {"leader", status.leader}, {"serving", status.is_serving},
-        {"index", status.index}, {"time_ns", status.time_ns}, {"rate", std::llround(status.rate)},
-        {"inputs", kInputWords[std::min<std::size_t>(static_cast<std::size_t>(status.inputs), 2)]},
-        {"awaited", status.awaited}, {"sources", std::move(sources)}};
+    nlohmann::ordered_json object{{"member", status.member}, {"leader", status.leader},
+        {"serving", status.is_serving}, {"index", status.index}, {"time_ns", status.time_ns},
+        {"rate", std::llround(status.rate)}, {"inputs", inputs_word(status.inputs)},
+        {"awaited", status.awaited}, {"sources", std::move(sources)},
+        {"advice", troubles_of(status, advice)}};
+    if (!status.is_older) {
+        const SourceStatus* holder = status.log_holder();
+        object.update({{"suspended", status.is_suspended}, {"refused", status.refused},
+            {"log_begin", status.log_begin}, {"log_end", status.log_end},
+            {"log_held_by", holder != nullptr ? nlohmann::ordered_json(holder->name) : nullptr}});
+    }
+    return object;
 }
 
-void print(const OrderStatus& status) {
+void print_replica(const ReplicaStatus& replica, bool is_standby, const OrderStatus& status) {
+    std::string text;
+    if (replica.differs_at != 0) {
+        text = fmt::format("differs: {:016x} at index {}, where the order has {:016x}", replica.own,
+            replica.differs_at, replica.logged);
+    } else if (replica.applied != 0) {
+        text = fmt::format("at index {}, {} behind", replica.applied, status.behind(replica.applied));
+    } else if (status.is_serving) {
+        text = is_standby ? "is catching up, or has diverged" : "is catching up";
+    }
+    fmt::print("    {:<10} {:<24} {}{}\n", is_standby ? "standby" : "replica", base::printable(replica.name),
+        text, replica.version ? fmt::format(", version {}", *replica.version) : "");
+}
+
+/// Returns the state, the replicas and the snapshot of an application, as far as the member knows them.
+std::string summary_of(const SourceStatus& application) {
+    std::vector<std::string> parts;
+    if (const auto& counts = application.counts) {
+        parts.push_back(fmt::format("{}: {} live, {} diverged, {} standby", state_word(counts->state),
+            counts->live, counts->diverged, counts->standbys));
+    }
+    parts.push_back(application.snapshot_age
+                        ? fmt::format("snapshot {} old", metrics::duration_text(*application.snapshot_age))
+                        : "no snapshot");
+    return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+void print_source(const SourceStatus& source, const OrderStatus& status) {
+    const std::uint64_t uncommitted = source.taken - source.sequence;
+    fmt::print("  {:<12} {:<24} epoch {}, {} messages{}{}\n", source.is_group ? "application" : "gateway",
+        base::printable(source.name), source.epoch, source.sequence,
+        uncommitted == 0 ? "" : fmt::format(", {} more not committed", uncommitted),
+        source.is_halted ? ", gone, halted"
+        : source.is_gone ? ", gone"
+        : source.is_held ? ", held"
+                         : "");
+    if (source.is_group && !status.is_older) {
+        fmt::print("    {}\n", summary_of(source));
+    }
+    for (const ReplicaStatus& replica : source.replicas) {
+        print_replica(replica, false, status);
+    }
+    for (const ReplicaStatus& standby : source.standbys) {
+        print_replica(standby, true, status);
+    }
+}
+
+void print_order(const OrderStatus& status, const Advice& advice) {
     fmt::print("index {}, {:.0f} messages a second; {}\n", status.index, status.rate,
         status.leader < 0 ? std::string("no leader known")
                           : fmt::format("leader is member {}", status.leader));
     for (const SourceStatus& source : status.sources) {
-        const std::uint64_t uncommitted = source.taken - source.sequence;
-        fmt::print("  {:<12} {:<24} epoch {}, {} messages{}{}\n", source.is_group ? "application" : "gateway",
-            text_of(source.name), source.epoch, source.sequence,
-            uncommitted == 0 ? "" : fmt::format(", {} more not committed", uncommitted),
-            source.is_gone   ? ", gone"
-            : source.is_held ? ", held"
-                             : "");
-        for (const ReplicaStatus& replica : source.replicas) {
-            fmt::print("    {:<10} {:<24} {}\n", "replica", text_of(replica.name),
-                replica.differs_at != 0
-                    ? fmt::format("differs: {:016x} at index {}, where the order has {:016x}", replica.own,
-                          replica.differs_at, replica.logged)
-                : !status.is_serving ? ""
-                : replica.applied == 0
-                    ? "is catching up"
-                    : fmt::format("at index {}, {} behind", replica.applied, status.behind(replica.applied)));
+        print_source(source, status);
+    }
+    if (const SourceStatus* holder = status.log_holder()) {
+        const std::int64_t from = std::max(holder->kept_from.value_or(0), status.log_begin);
+        fmt::print("{} holds the log from position {} on, which is {}\n", base::printable(holder->name), from,
+            metrics::size_text(static_cast<double>(status.log_end - from)));
+    }
+    if (status.refused > 0) {
+        fmt::print("member {} has refused {} messages since it started\n", status.member, status.refused);
+    }
+    for (const std::string& line : troubles_of(status, advice)) {
+        fmt::print("{}\n", line);
+    }
+}
+
+/// Names the command that shows the leader's view, which alone has the applications' states.
+void point_to_leader(const MemberStatus& member) {
+    const std::int32_t leader = member->get<"leaderId">();
+    std::vector<std::string> addresses;
+    for (const auto each : member->group<"members">()) {
+        if (!each.data<"ingress">().empty()) {
+            addresses.push_back(fmt::format("{}={}", each.get<"id">(), each.data<"ingress">()));
         }
     }
-    const auto held = std::ranges::find(status.sources, true, &SourceStatus::is_held);
-    if (held != status.sources.end()) {
-        fmt::print(
-            "{} is held, since its replicas differ: `fulmar sequencer continue` lets it go on by the order, "
-            "`fulmar sequencer halt` ends it\n",
-            text_of(held->name));
+    fmt::print("member {} leads, and knows how far the replicas are: {}\n", leader,
+        member->acting_version() < kHealthVersion
+            ? "run this command with its `driver-dir` as --dir"
+            : fmt::format("see `fulmar sequencer status --members {}`",
+                  shell_word(fmt::format("{}", fmt::join(addresses, ",")))));
+}
+
+Status show_order(const StatusOptions& options) {
+    FULMAR_TRY(line, open_line(options, "sequencer"));
+    FULMAR_TRY(status, view_order(*line));
+    FULMAR_TRY(member, line->status());
+    line.reset();  // A closed pipe must not leave a driver's directory behind.
+    const Advice advice(options, member);
+    if (options.common.json) {
+        print_json(json_of(status, advice));
+        return Done{};
     }
-    if (held != status.sources.end() && held->name == status.awaited) {
-        fmt::print("gateways' messages {} meanwhile\n",
-            status.inputs == cluster::InputVerdict::kHeld ? "wait" : "are refused");
-    } else if (status.inputs == cluster::InputVerdict::kHeld) {
-        fmt::print("gateways wait for {}\n", text_of(status.awaited));
-    } else if (status.inputs == cluster::InputVerdict::kRefused) {
-        fmt::print("gateways' messages are refused: {} is away; start it, or `fulmar sequencer halt` it\n",
-            text_of(status.awaited));
+    print_order(status, advice);
+    if (!status.is_serving && options.is_remote()) {
+        fmt::print("{}\n", own_view_note(member));
+    } else if (!status.is_serving && member->get<"leaderId">() >= 0) {
+        point_to_leader(member);
     }
-    if (!status.is_serving && status.leader >= 0) {
-        fmt::print("member {} leads, and knows how far the replicas are: ask it\n", status.leader);
-    }
+    return Done{};
 }
 
 }  // namespace
 
 Run add_sequencer_status(CLI::App& sequencer) {
-    auto options = std::make_shared<SequencerStatusOptions>();
-    auto* verb = sequencer.add_subcommand("status",
-        "index, rate, who writes, and how far each application's replicas are; --dir is a member's driver directory");
-    add_common(*verb, options->common);
-    verb->add_option("--timeout", options->timeout_s, "seconds to wait for the member's answer")
-        ->capture_default_str()
-        ->check(CLI::PositiveNumber);
-    return [options] {
+    auto* verb = sequencer.add_subcommand(
+        "status", "index, rate, who writes, and the state, replicas and snapshots of each application");
+    return [options = add_status_options(*verb)] {
         watch_signals();
-        const auto status = look(*options);
-        if (!status) {
-            return report("sequencer status", status.error());
-        }
-        if (options->common.json) {
-            print_json(json_of(*status));
-        } else {
-            print(*status);
-        }
-        return kExitPass;
+        const Status done = show_order(*options);
+        return done ? kExitPass : report("sequencer status", done.error());
     };
 }
 

@@ -1,5 +1,7 @@
-/// What an operator's tools and a member say to each other, over shared memory alone: who may use the
-/// directory of the member's media driver may command it. threads: values.
+/// What an operator's tools and a member say to each other. Commands come over shared memory alone: whoever
+/// may use the directory of the member's media driver may command it. The status can also be asked for over
+/// the network, on the same stream ids at the address where clients reach the member.
+/// threads: values.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +15,7 @@ inline constexpr const char* kOperatorChannel = "aeron:ipc?term-length=64k";
 inline constexpr std::int32_t kOperatorRequestStream = 7110;
 inline constexpr std::int32_t kOperatorAnswerStream = 7111;
 
-struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 4,
+struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 5,
                             sbe::Description<"Commands to a member, and how it is.">> {};
 
 enum class OperatorVerb : std::uint8_t {
@@ -26,23 +28,31 @@ enum class OperatorVerb : std::uint8_t {
     kReplace = 6,    ///< the member named is another by now, with a disk that is to be taken in
     kRemove = 7,     ///< the member named does not count any more
     kSequencer = 8,  ///< how the sequencer is; memberId: the first source to tell of, 0 for all
+    kStandbys = 9,   ///< the standbys that a sequencer's leader has heard of
 };
+/// Whether a verb only asks how things are.
+[[nodiscard]] constexpr bool is_question(OperatorVerb verb) {
+    return verb == OperatorVerb::kStatus || verb == OperatorVerb::kSequencer ||
+           verb == OperatorVerb::kStandbys;
+}
 struct OperatorVerbType
     : sbe::Enum<"OperatorVerb", OperatorVerb, sbe::Value<"STATUS", OperatorVerb::kStatus>,
           sbe::Value<"TRANSFER", OperatorVerb::kTransfer>, sbe::Value<"SNAPSHOT", OperatorVerb::kSnapshot>,
           sbe::Value<"SUSPEND", OperatorVerb::kSuspend>, sbe::Value<"RESUME", OperatorVerb::kResume>,
           sbe::Value<"SHUTDOWN", OperatorVerb::kShutdown>, sbe::Value<"REPLACE", OperatorVerb::kReplace>,
-          sbe::Value<"REMOVE", OperatorVerb::kRemove>, sbe::Value<"SEQUENCER", OperatorVerb::kSequencer>> {};
+          sbe::Value<"REMOVE", OperatorVerb::kRemove>, sbe::Value<"SEQUENCER", OperatorVerb::kSequencer>,
+          sbe::Value<"STANDBYS", OperatorVerb::kStandbys>> {};
 
 struct OperatorRequest
     : sbe::Message<OperatorSchema, "OperatorRequest", 1, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Field<"verb", 2, OperatorVerbType>, sbe::Field<"memberId", 3, std::int32_t>> {};
 
-/// To every verb but STATUS, and SEQUENCER at a sequencer. refusal: why it is not done, one line; empty: it
-/// is, or has begun.
+/// To every command, and to a question that is refused. refusal: why it is not done, one line; empty: it
+/// is, or has begun. isTransient: nothing was done, and the same request may succeed in a moment.
 struct OperatorAnswer
     : sbe::Message<OperatorSchema, "OperatorAnswer", 2, sbe::Field<"correlationId", 1, std::int64_t>,
-          sbe::Data<"refusal", 2, sbe::VarUtf8>> {};
+          sbe::Field<"isTransient", 3, std::uint8_t, sbe::Since<5>>, sbe::Data<"refusal", 2, sbe::VarUtf8>> {
+};
 
 enum class StatusRole : std::uint8_t { kLearner = 0, kFollower = 1, kCandidate = 2, kLeader = 3 };
 struct StatusRoleType
@@ -50,10 +60,17 @@ struct StatusRoleType
           sbe::Value<"FOLLOWER", StatusRole::kFollower>, sbe::Value<"CANDIDATE", StatusRole::kCandidate>,
           sbe::Value<"LEADER", StatusRole::kLeader>> {};
 
+/// Another member of the configuration. standing: a Standing. clockDifference: its clock minus this member's,
+/// in nanoseconds, if hasClock.
+using PeerGroup = sbe::Group<"peers", 37, sbe::Since<5>, sbe::Field<"id", 38, std::int32_t>,
+    sbe::Field<"standing", 39, std::uint8_t>, sbe::Field<"hasClock", 40, std::uint8_t>,
+    sbe::Field<"clockDifference", 41, std::int64_t>>;
+
 /// How a member sees itself and the others. Positions are of the log; stateHash is over all that was applied
 /// up to appliedPosition. acknowledged: what a leader has from a member, -1 where it is not known. protocol:
 /// the latest version that it shares with a member. differences: where members differ and should not, a line
-/// each.
+/// each. The fields of version 5 are those of MemberHealth, with times in nanoseconds. snapshotAge is -1 if
+/// it is not known. whyNotReady is empty if the member is ready. directory is that of its media driver.
 struct StatusAnswer
     : sbe::Message<OperatorSchema, "StatusAnswer", 3, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Field<"memberId", 2, std::int32_t>, sbe::Field<"leaderId", 3, std::int32_t>,
@@ -64,27 +81,52 @@ struct StatusAnswer
           sbe::Field<"sessions", 12, std::uint32_t>, sbe::Field<"role", 13, StatusRoleType>,
           sbe::Field<"durability", 14, std::uint8_t>, sbe::Field<"isServing", 15, std::uint8_t>,
           sbe::Field<"isSuspended", 16, std::uint8_t>,
+          sbe::Field<"standing", 28, std::uint8_t, sbe::Since<5>>,
+          sbe::Field<"needsRecovery", 29, std::uint8_t, sbe::Since<5>>,
+          sbe::Field<"isClockWrong", 30, std::uint8_t, sbe::Since<5>>,
+          sbe::Field<"isDiskLow", 31, std::uint8_t, sbe::Since<5>>,
+          sbe::Field<"failuresBearable", 32, std::int32_t, sbe::Since<5>>,
+          sbe::Field<"timeAhead", 33, std::int64_t, sbe::Since<5>>,
+          sbe::Field<"diskFree", 34, std::int64_t, sbe::Since<5>>,
+          sbe::Field<"snapshotAge", 35, std::int64_t, sbe::Since<5>>,
+          sbe::Field<"failedQueries", 36, std::int64_t, sbe::Since<5>>,
           sbe::Group<"members", 17, sbe::Field<"id", 18, std::int32_t>,
               sbe::Field<"isVoter", 19, std::uint8_t>, sbe::Field<"isConnected", 20, std::uint8_t>,
               sbe::Field<"acknowledged", 21, std::int64_t>, sbe::Field<"diskHigh", 22, std::uint64_t>,
               sbe::Field<"diskLow", 23, std::uint64_t>,
               sbe::Field<"protocol", 25, std::uint16_t, sbe::Since<2>>,
               sbe::Data<"ingress", 24, sbe::VarAscii>>,
-          sbe::Group<"differences", 26, sbe::Since<2>, sbe::Data<"text", 27, sbe::VarUtf8>>> {};
+          sbe::Group<"differences", 26, sbe::Since<2>, sbe::Data<"text", 27, sbe::VarUtf8>>, PeerGroup,
+          sbe::Data<"whyNotReady", 42, sbe::VarUtf8, sbe::Since<5>>,
+          sbe::Data<"snapshotFailure", 43, sbe::VarUtf8, sbe::Since<5>>,
+          sbe::Data<"directory", 44, sbe::VarUtf8, sbe::Since<5>>> {};
 
 /// applied: the last index that the replica has handled; 0: it is catching up, or this member does not lead.
 /// differsAt: where it has computed `own` and the order has `logged`, which are digests; 0: it agrees.
+/// version: of the application, or -1 if it is not known.
 using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::uint64_t>,
     sbe::Field<"differsAt", 23, std::uint64_t, sbe::Since<4>>,
     sbe::Field<"own", 24, std::uint64_t, sbe::Since<4>>,
-    sbe::Field<"logged", 25, std::uint64_t, sbe::Since<4>>, sbe::Data<"name", 19, sbe::VarAscii>>;
+    sbe::Field<"logged", 25, std::uint64_t, sbe::Since<4>>,
+    sbe::Field<"version", 27, std::int64_t, sbe::Since<5>>, sbe::Data<"name", 19, sbe::VarAscii>>;
 /// sequence, index: of the source's last message that is applied. taken: of the last one in the log, as far
 /// as this member knows. isHeld: what it writes waits until an operator decides about replicas that differ.
+/// Only a leader knows an application's state (an ApplicationState) and the three counts. snapshotAge is in
+/// nanoseconds, or -1 without a snapshot. keptFrom is the position from which members keep the log for it.
+/// logClaim is a LogClaim.
 using SourceGroup = sbe::Group<"sources", 9, sbe::Field<"id", 10, std::uint16_t>,
     sbe::Field<"kind", 11, sequencer::SourceKindType>, sbe::Field<"isGone", 12, std::uint8_t>,
     sbe::Field<"epoch", 13, std::uint32_t>, sbe::Field<"sequence", 14, std::uint64_t>,
     sbe::Field<"taken", 15, std::uint64_t>, sbe::Field<"index", 16, std::uint64_t>,
-    sbe::Field<"isHeld", 26, std::uint8_t, sbe::Since<4>>, ReplicaGroup,
+    sbe::Field<"isHeld", 26, std::uint8_t, sbe::Since<4>>,
+    sbe::Field<"isHalted", 28, std::uint8_t, sbe::Since<5>>,
+    sbe::Field<"state", 29, std::uint8_t, sbe::Since<5>>,
+    sbe::Field<"logClaim", 30, std::uint8_t, sbe::Since<5>>,
+    sbe::Field<"live", 31, std::uint32_t, sbe::Since<5>>,
+    sbe::Field<"diverged", 32, std::uint32_t, sbe::Since<5>>,
+    sbe::Field<"standbys", 33, std::uint32_t, sbe::Since<5>>,
+    sbe::Field<"snapshotAge", 34, std::int64_t, sbe::Since<5>>,
+    sbe::Field<"keptFrom", 35, std::int64_t, sbe::Since<5>>, ReplicaGroup,
     sbe::Data<"name", 20, sbe::VarAscii>>;
 
 /// Whether the leader takes messages of gateways, holds them back or refuses them.
@@ -95,16 +137,52 @@ struct InputStateType
 
 /// A sequencer's order, as this member has applied it. clock: the member's, in nanoseconds since 1970.
 /// nextSource: with which to ask on, as an answer has room for so many; 0: that was the last. awaited: the
-/// application for which gateways wait.
+/// application for which gateways wait. refused: the messages that this process has refused while it led.
 struct SequencerAnswer
     : sbe::Message<OperatorSchema, "SequencerAnswer", 4, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Field<"memberId", 2, std::int32_t>, sbe::Field<"leaderId", 3, std::int32_t>,
           sbe::Field<"index", 4, std::uint64_t>, sbe::Field<"time", 5, std::int64_t>,
           sbe::Field<"clock", 6, std::int64_t>, sbe::Field<"nextSource", 7, std::uint16_t>,
-          sbe::Field<"isServing", 8, std::uint8_t>, sbe::Field<"inputs", 21, InputStateType>, SourceGroup,
+          sbe::Field<"isServing", 8, std::uint8_t>, sbe::Field<"inputs", 21, InputStateType>,
+          sbe::Field<"isSuspended", 36, std::uint8_t, sbe::Since<5>>,
+          sbe::Field<"refused", 37, std::uint64_t, sbe::Since<5>>,
+          sbe::Field<"beginPosition", 38, std::int64_t, sbe::Since<5>>,
+          sbe::Field<"endPosition", 39, std::int64_t, sbe::Since<5>>, SourceGroup,
           sbe::Data<"awaited", 22, sbe::VarAscii>, sbe::Since<3>> {};
 
+/// Halts, promotes or continues a writer of a sequencer, or has replicas take snapshots. The fields are those
+/// of sequencer::ControlRequest. An OperatorAnswer follows when the log shows the result.
+struct SequencerCommand
+    : sbe::Message<OperatorSchema, "SequencerCommand", 5, sbe::Field<"correlationId", 1, std::int64_t>,
+          sbe::Field<"timeout", 2, std::int64_t>, sbe::Field<"verb", 3, sequencer::ControlVerbType>,
+          sbe::Data<"name", 4, sbe::VarAscii>, sbe::Data<"replica", 5, sbe::VarAscii>, sbe::Since<5>> {};
+
+/// Asks for STATUS, SEQUENCER or STANDBYS over the network, and fits into one frame. The member answers to
+/// `endpoint`, which is `host:port`. Each request logs in. challengeId: the LoginChallenge that the
+/// credentials answer, or 0.
+struct RemoteRequest
+    : sbe::Message<OperatorSchema, "RemoteRequest", 6, sbe::Field<"correlationId", 1, std::int64_t>,
+          sbe::Field<"challengeId", 2, std::int64_t>, sbe::Field<"memberId", 3, std::int32_t>,
+          sbe::Field<"verb", 4, OperatorVerbType>, sbe::Data<"endpoint", 5, sbe::VarAscii>,
+          sbe::Data<"credentials", 6, sbe::VarBytes>, sbe::Since<5>> {};
+
+/// The member's authenticator wants more proof before it accepts a RemoteRequest.
+struct LoginChallenge
+    : sbe::Message<OperatorSchema, "LoginChallenge", 7, sbe::Field<"correlationId", 1, std::int64_t>,
+          sbe::Field<"challengeId", 2, std::int64_t>, sbe::Data<"challenge", 3, sbe::VarBytes>,
+          sbe::Since<5>> {};
+
+/// As many standbys as fit. source: the id of its application. applied: 0 while it catches up, and after it
+/// has diverged.
+struct StandbysAnswer
+    : sbe::Message<OperatorSchema, "StandbysAnswer", 8, sbe::Field<"correlationId", 1, std::int64_t>,
+          sbe::Group<"standbys", 2, sbe::Field<"applied", 3, std::uint64_t>,
+              sbe::Field<"version", 4, std::uint32_t>, sbe::Field<"source", 5, std::uint16_t>,
+              sbe::Data<"name", 6, sbe::VarAscii>>,
+          sbe::Since<5>> {};
+
 /// In the order of their template ids.
-using OperatorMessages = sbe::Messages<OperatorRequest, OperatorAnswer, StatusAnswer, SequencerAnswer>;
+using OperatorMessages = sbe::Messages<OperatorRequest, OperatorAnswer, StatusAnswer, SequencerAnswer,
+    SequencerCommand, RemoteRequest, LoginChallenge, StandbysAnswer>;
 
 }  // namespace fulmar::cluster

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster_member/member.h"
+#include "cluster_member/operator_answers.h"
 #include "cluster_member/sequencer_status.h"
 #include "raft/given_up_disks.h"
 
@@ -20,6 +21,37 @@ StatusRole status_role(raft::Role role) {
         case raft::Role::kLeader: return StatusRole::kLeader;
     }
     return StatusRole::kFollower;
+}
+
+/// The reason of a failed snapshot comes from a service, and may be long.
+constexpr std::size_t kSnapshotFailureMax = 512;
+
+void tell_health(sbe::Encoder<StatusAnswer>& answer, const MemberHealth& health, std::int64_t clock_ns) {
+    answer.set<"standing">(static_cast<std::uint8_t>(health.standing))
+        .set<"needsRecovery">(health.needs_recovery ? 1 : 0)
+        .set<"isClockWrong">(health.is_clock_wrong ? 1 : 0)
+        .set<"isDiskLow">(health.is_disk_low ? 1 : 0)
+        .set<"failuresBearable">(health.failures_bearable)
+        .set<"timeAhead">(health.time_ahead.ns)
+        .set<"diskFree">(health.disk_free)
+        .set<"snapshotAge">(
+            health.snapshot_time_ns == 0 ? -1 : std::max(clock_ns - health.snapshot_time_ns, std::int64_t{0}))
+        .set<"failedQueries">(health.failed_queries);
+    auto peers = answer.group<"peers">();
+    for (const PeerHealth& peer : health.peers) {
+        peers.add()
+            .set<"id">(peer.id)
+            .set<"standing">(static_cast<std::uint8_t>(peer.standing))
+            .set<"hasClock">(peer.clock_difference ? 1 : 0)
+            .set<"clockDifference">(peer.clock_difference.value_or(Duration{}).ns);
+    }
+    answer.data<"whyNotReady">(health.why_not_ready());
+    answer.data<"snapshotFailure">(std::string_view(health.snapshot_failure).substr(0, kSnapshotFailureMax));
+}
+
+bool has_lost_disk(const MemberHealth& health, raft::MemberId member) {
+    const auto peer = std::ranges::find(health.peers, member, &PeerHealth::id);
+    return peer != health.peers.end() && peer->standing == Standing::kOtherDisk;
 }
 
 }  // namespace
@@ -66,25 +98,31 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
             differences.add().data<"text">(text);
         }
     }
+    tell_health(answer, health(), clock_ns());
+    answer.data<"directory">(client_.dir());
 }
 
 Status Member::on_sequencer(sbe::Encoder<SequencerAnswer>& answer, std::int32_t first, std::size_t room) {
     if (!options_.is_sequencer) {
-        return fulmar::fail(
-            ErrorCode::kNotSupported, "this cluster is no sequencer: its members have no [sequencer] table");
+        return fulmar::fail(ErrorCode::kNotSupported, std::string(kNoSequencer));
     }
     answer.set<"memberId">(options_.id)
         .set<"leaderId">(node_.leader())
         .set<"index">(state_.order().index())
         .set<"time">(state_.order().time_ns())
-        .set<"clock">(epoch_offset_ns_ + now_.ns)
+        .set<"clock">(clock_ns())
+        .set<"isSuspended">(state_.is_suspended() ? 1 : 0)
+        .set<"refused">(sequencer_.counts().refused_in_log)
+        .set<"beginPosition">(log_->begin_position())
+        .set<"endPosition">(node_.log_end())
         .set<"isServing">(leadership_.is_ours ? 1 : 0);
     const InputGuard& guard = sequencer_.guard();
     if (leadership_.is_ours) {
         answer.set<"inputs">(static_cast<InputVerdict>(guard.verdict()));
     }
     const std::string& awaited = leadership_.is_ours ? guard.awaited() : std::string();
-    tell_sources(answer, state_.order(), sequencer_, static_cast<SourceId>(first), room - awaited.size());
+    tell_sources(answer, {state_.order(), sequencer_, leadership_.is_ours, log_extent()},
+        static_cast<SourceId>(first), room - awaited.size());
     answer.data<"awaited">(awaited);
     return Done{};
 }
@@ -120,6 +158,11 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
                                                              " differs from a quorum and cannot lead: see "
                                                              "`fulmar cluster status`");
             }
+            if (has_lost_disk(health(), member)) {
+                return fulmar::fail(ErrorCode::kGeneric,
+                    "member " + std::to_string(member) +
+                        " has lost its disk and cannot lead: see `fulmar cluster status`");
+            }
             return node_.transfer(member);
         case OperatorVerb::kSnapshot: return append_action(ClusterAction::kSnapshot);
         case OperatorVerb::kSuspend: return append_action(ClusterAction::kSuspend);
@@ -128,6 +171,7 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         case OperatorVerb::kRemove: return membership_.remove(member);
         case OperatorVerb::kStatus:
         case OperatorVerb::kSequencer:
+        case OperatorVerb::kStandbys:
         case OperatorVerb::kShutdown: break;
     }
     return Done{};

@@ -144,7 +144,8 @@ void MembershipSteps::watch_admission(Instant now) {
                 (options_.durability == raft::Durability::kMemory
                         ? "after a stop of all members under durability `memory` nobody is left who may vote; "
                           "empty all their directories to begin anew"
-                        : "start the others, and tell their leader with `fulmar cluster replace`")});
+                        : "start the others, and run `fulmar cluster replace " + std::to_string(options_.id) +
+                              " --dir DIR` with the `driver-dir` of one of them")});
     }
 }
 
@@ -153,16 +154,18 @@ Status MembershipSteps::replace(raft::MemberId member) {
     const raft::Member* listed = node_.membership().find(member);
     if (options_.find(member) == nullptr) {
         return fail(ErrorCode::kGeneric,
-            "member " + std::to_string(member) + " has no address in this member's configuration");
+            "member " + std::to_string(member) +
+                " has no address in the leader's configuration: add it to [members] of each member, and restart them one by one");
     }
     if (known == disks_.end()) {
-        return fail(
-            ErrorCode::kGeneric, "member " + std::to_string(member) +
-                                     " has not been heard yet: start it with an empty directory first");
+        return fail(ErrorCode::kResourceTemporarilyUnavailable,
+            "member " + std::to_string(member) +
+                " has not been heard yet: start it with an empty directory first");
     }
     if (listed != nullptr && listed->disk == known->second) {
-        return fail(
-            ErrorCode::kGeneric, "member " + std::to_string(member) + " has the disk that it always had");
+        return fail(ErrorCode::kGeneric,
+            "member " + std::to_string(member) +
+                " was last heard with the disk that the log knows: if that is lost, start the member with an empty directory first");
     }
     replaced_.insert(member);
     return Done{};
@@ -171,7 +174,9 @@ Status MembershipSteps::replace(raft::MemberId member) {
 Status MembershipSteps::remove(raft::MemberId member) {
     Membership next = node_.membership();
     if (find(next, member) == nullptr) {
-        return fail(ErrorCode::kGeneric, "member " + std::to_string(member) + " is none of this cluster");
+        return fail(
+            ErrorCode::kGeneric, "member " + std::to_string(member) +
+                                     " is not in the membership: `fulmar cluster status` lists the members");
     }
     std::erase_if(next.members, [member](const raft::Member& other) { return other.id == member; });
     FULMAR_TRY_VOID(node_.may_propose(next));

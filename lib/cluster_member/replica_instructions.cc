@@ -36,19 +36,23 @@ Unexpected<Error> refuse(const std::string& why) {
 
 void ReplicaInstructions::take(const sbe::Decoder<sequencer::ControlRequest>& request, Instant now) {
     const SessionId session = request.get<"clusterSessionId">();
-    const std::int64_t correlation_id = request.get<"correlationId">();
     const Instructed wanted{
         request.get<"verb">(), std::string(request.data<"name">()), std::string(request.data<"replica">())};
+    const auto answer = [this, session, id = request.get<"correlationId">()](
+                            std::string_view refusal) { answer_operator(sessions_, session, id, refusal); };
+    begin(wanted, {answer, session}, nanoseconds(request.get<"timeout">()), now);
+}
+
+void ReplicaInstructions::begin(const Instructed& wanted, Asker asker, Duration timeout, Instant now) {
     auto steps = open_.size() < kOpenMax
                      ? plan(wanted)
                      : Result<std::vector<Instructed>>(
                            refuse("too many operators wait for replicas: try again when they are done"));
     if (!steps) {
-        return answer_operator(sessions_, session, correlation_id, steps.error().message);
+        return asker.answer(steps.error().message);
     }
-    Open open{.session = session,
-        .correlation_id = correlation_id,
-        .deadline = now + std::clamp(nanoseconds(request.get<"timeout">()), Duration{}, kTimeoutMax),
+    Open open{.asker = std::move(asker),
+        .deadline = now + std::clamp(timeout, Duration{}, kTimeoutMax),
         .left = *std::move(steps)};
     if (const SourceState* source = applied_.find(wanted.application)) {
         for (const Writer& writer : source->writers) {
@@ -102,15 +106,14 @@ Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
 
 void ReplicaInstructions::poll(Instant now, const Append& append) {
     std::erase_if(open_, [&](Open& open) {
-        if (sessions_.find(open.session) == nullptr) {
+        if (open.asker.session && sessions_.find(*open.asker.session) == nullptr) {
             return true;  // nobody waits for the answer
         }
         const bool is_done = advance(open, now, append);
         if (!is_done && now < open.deadline) {
             return false;
         }
-        answer_operator(sessions_, open.session, open.correlation_id,
-            is_done ? std::string() : explain_delay(open.left.back()));
+        open.asker.answer(is_done ? std::string() : explain_delay(open.left.back()));
         return true;
     });
 }

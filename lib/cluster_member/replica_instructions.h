@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cluster_member/client_sessions.h"
@@ -33,6 +34,8 @@ class ReplicaInstructions {
     };
     /// Puts an instruction into the log. False: the log takes nothing now.
     using Append = std::function<bool(const Instructed&)>;
+    /// Tells the operator why the command was not carried out. An empty text means that it was.
+    using Answer = std::function<void(std::string_view refusal)>;
 
     ReplicaInstructions(ClientSessions& sessions, const LogAppender& log, const sequencer::Order& applied,
         const InputGuard& guard)
@@ -40,6 +43,10 @@ class ReplicaInstructions {
 
     /// The request is answered at once where it cannot be done, else by a later poll.
     void take(const sbe::Decoder<sequencer::ControlRequest>& request, Instant now);
+    /// Does the same for an operator who has no session, and waits at most for `timeout`.
+    void take(const Instructed& wanted, Duration timeout, Answer answer, Instant now) {
+        begin(wanted, {.answer = std::move(answer)}, timeout, now);
+    }
     [[nodiscard]] bool is_any_open() const { return !open_.empty(); }
     void poll(Instant now, const Append& append);
     /// This member does not lead any more. The operator asks the next leader.
@@ -48,9 +55,12 @@ class ReplicaInstructions {
   private:
     static constexpr std::size_t kOpenMax = 64;
 
+    struct Asker {
+        Answer answer;
+        std::optional<SessionId> session{};  ///< The command ends with it.
+    };
     struct Open {
-        SessionId session = -1;
-        std::int64_t correlation_id = 0;
+        Asker asker;
         Instant deadline;
         std::vector<Instructed> left;        ///< the last one is under way, or comes next
         std::optional<std::int64_t> logged;  ///< where the log ended before the instruction
@@ -58,6 +68,7 @@ class ReplicaInstructions {
         std::vector<std::uint64_t> writers;  ///< openings of the application that were there before
     };
 
+    void begin(const Instructed& wanted, Asker asker, Duration timeout, Instant now);
     /// What has to be done, or why it cannot be.
     [[nodiscard]] Result<std::vector<Instructed>> plan(const Instructed& wanted) const;
     /// Returns whether nothing is left to do.

@@ -16,8 +16,10 @@ std::string_view find_fault(
     const sbe::Decoder<ControlRequest>& request, bool is_admin, const MemberOptions& options) {
     if (!is_admin) {
         return options.admins.empty()
-                   ? "nobody may: the members' configuration has no `admins`"
-                   : "only the `admins` of the members' configuration may: log in as one of them";
+                   ? "the members' configuration has no `admins`: run the command on a member's machine, without "
+                     "--members and with its `driver-dir` as --dir"
+                   : "only the `admins` of the members' configuration may: log in as one of them, or run the "
+                     "command on a member's machine, without --members and with its `driver-dir` as --dir";
     }
     if (std::max(request.data<"name">().size(), request.data<"replica">().size()) > SequencerDesk::kNameMax) {
         return "names have at most 255 characters";

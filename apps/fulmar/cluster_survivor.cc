@@ -1,0 +1,187 @@
+#include "apps/fulmar/cluster_survivor.h"
+
+#include <filesystem>
+#include <fmt/core.h>
+#include <fstream>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "apps/fulmar/archive_directory.h"
+#include "apps/fulmar/archive_storage.h"
+#include "apps/fulmar/cluster_verbs.h"
+#include "archive/recording_recovery.h"
+#include "cluster/log_scan.h"
+#include "cluster/snapshot_search.h"
+#include "cluster_log/frame_reader.h"
+
+namespace fulmar::cli {
+
+namespace {
+
+/// Scans the frames of a log up to `end`. It is a job for ArchiveStorage::run.
+class SurvivorScan {
+  public:
+    SurvivorScan(archive::StorageHub& hub, const cluster::FrameReader::Subject& subject, raft::Term term,
+        std::int64_t end)
+        : reader_(hub, subject), scan_(subject.position, term), end_(end) {}
+
+    void poll(Instant now) {
+        if (error_ || scan_.position() == end_) {
+            is_done_ = reader_.close();
+            return;
+        }
+        (void)reader_.poll(now, {.until = end_, .recorded = end_});
+        for (auto frame = reader_.peek(end_); !frame.bytes.empty(); frame = reader_.peek(end_)) {
+            if (frame.is_padding) {
+                scan_.skip_padding(frame.length);
+            } else if (const Status taken = scan_.take(frame.bytes); !taken) {
+                error_ = taken.error();
+                return;
+            }
+            reader_.pass(frame);
+        }
+        error_ = reader_.error();
+    }
+    [[nodiscard]] bool is_done() const { return is_done_; }
+    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    [[nodiscard]] const cluster::LogScan& found() const { return scan_; }
+
+  private:
+    cluster::FrameReader reader_;
+    cluster::LogScan scan_;
+    const std::int64_t end_;
+    std::optional<Error> error_;
+    bool is_done_ = false;
+};
+
+Unexpected<Error> unusable_log(const std::string& why) {
+    return fail(ErrorCode::kGeneric, "the member cannot start from this log: " + why +
+                                         "; go on from another member, or from a copy that was "
+                                         "made while the member was stopped");
+}
+
+Status read_newest_snapshot(ArchiveStorage& storage, const std::string& dir, Survivor& survivor) {
+    std::vector<std::int64_t> positions;
+    for (const auto& entry : std::filesystem::directory_iterator(dir)) {
+        if (const auto position = cluster::snapshot_position(entry.path().filename().string())) {
+            positions.push_back(*position);
+        }
+    }
+    std::sort(positions.begin(), positions.end());
+    for (; !positions.empty() && survivor.snapshot == 0; positions.pop_back()) {
+        cluster::SnapshotInput input(storage.hub(), cluster::snapshot_name(positions.back()));
+        storage.run(input);
+        if (!input.error()) {
+            survivor.snapshot = input.head().position;
+            survivor.last_term = input.head().term;
+            survivor.memberships.push_back({input.head().position, input.head().membership});
+        }
+    }
+    return Done{};
+}
+
+/// A log that was not stopped ends at the first block without a matching checksum. A copy of a running member
+/// has such blocks whenever the file of checksums was copied before its segment.
+Result<std::int64_t> recorded_end(ArchiveStorage& storage, const ArchiveDirectory& directory,
+    const archive::Recording& log, const archive::SegmentShape& shape) {
+    if (log.stop_position != archive::kNullValue) {
+        return log.stop_position;
+    }
+    archive::RecordingRecovery::Subject subject{.recording_id = log.id,
+        .shape = shape,
+        .start_position = log.start_position,
+        .session_id = log.session_id,
+        .is_dry_run = true};
+    for (const SegmentFile& segment : directory.segments(log.id)) {
+        if (segment.base + shape.segment_length > log.start_position) {
+            subject.bases.push_back(segment.base);
+        }
+    }
+    archive::RecordingRecovery recovery(storage.hub(), std::move(subject));
+    storage.run(recovery);
+    if (recovery.error()) {
+        return unusable_log(recovery.error()->message);
+    }
+    if (!recovery.damages().empty()) {
+        const archive::Damage& damage = recovery.damages().front();
+        return unusable_log(fmt::format("from {} to {}, {}", damage.begin, damage.end, damage.why));
+    }
+    return recovery.stop_position();
+}
+
+/// Reads the log after the snapshot, since the member itself begins there.
+Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survivor& survivor) {
+    FULMAR_TRY(directory, ArchiveDirectory::open(dir, kMemberAdvice));
+    FULMAR_TRY(recordings, directory.select({}));
+    if (recordings.empty()) {
+        return fail(ErrorCode::kGeneric, dir + " holds no log: is it a member's directory?");
+    }
+    const archive::Recording& log = survivor.log = directory.catalog().at(recordings.front());
+    if (survivor.snapshot < log.start_position) {
+        return unusable_log(
+            fmt::format("it begins at {}, and no snapshot reaches that far", log.start_position));
+    }
+    FULMAR_TRY(shape, archive::SegmentShape::of(log));
+    FULMAR_TRY(end, recorded_end(storage, directory, log, shape));
+    survivor.frames_end = directory.end_position(log);
+    survivor.log_end = survivor.snapshot;
+    if (end <= survivor.snapshot) {
+        return Done{};
+    }
+    SurvivorScan scan(storage.hub(),
+        {.recording_id = log.id,
+            .shape = shape,
+            .session_id = log.session_id,
+            .start_position = log.start_position,
+            .position = survivor.snapshot},
+        survivor.last_term, end);
+    storage.run(scan);
+    if (scan.error()) {
+        return unusable_log(scan.error()->message);
+    }
+    const cluster::LogScan& found = scan.found();
+    survivor.log_end = found.end();
+    survivor.last_term = found.last_term();
+    survivor.memberships.insert(
+        survivor.memberships.end(), found.memberships().begin(), found.memberships().end());
+    return Done{};
+}
+
+}  // namespace
+
+Result<cluster::Promise> read_promise(const std::string& dir) {
+    const std::string path = dir + "/" + std::string(cluster::kVoteFileName);
+    std::ifstream file(path, std::ios::binary);
+    const std::string text{std::istreambuf_iterator<char>(file), {}};
+    const auto bytes = std::as_bytes(std::span(text));
+    std::optional<cluster::Promise> latest;
+    for (const std::size_t at : {std::size_t{0}, std::size_t{cluster::kVoteSlotSpacing}}) {
+        const auto promise = at < bytes.size() ? cluster::decode_promise(bytes.subspan(at)) : std::nullopt;
+        if (promise && (!latest || promise->sequence > latest->sequence)) {
+            latest = promise;
+        }
+    }
+    if (!latest) {
+        return fail(ErrorCode::kGeneric,
+            path + " cannot be read: " + std::string(kMemberAdvice) + ", of a member that has run");
+    }
+    return *latest;
+}
+
+Result<Survivor> examine_survivor(const std::string& dir) {
+    Survivor survivor;
+    FULMAR_TRY(promise, read_promise(dir));
+    survivor.promise = promise;
+    FULMAR_TRY(storage, ArchiveStorage::open(dir, true));
+    FULMAR_TRY_VOID(read_newest_snapshot(storage, dir, survivor));
+    FULMAR_TRY_VOID(read_surviving_log(storage, dir, survivor));
+    if (survivor.memberships.empty()) {
+        return fail(ErrorCode::kGeneric,
+            "the log names no members: this member has never followed a leader, so go on from another one, or "
+            "start all with empty directories");
+    }
+    return survivor;
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,37 @@
+/// Reads a stopped member's directory as the member would when it starts, and changes nothing in it.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "archive/catalog.h"
+#include "cluster/vote_file.h"
+#include "cluster_log/quorum_recovery.h"
+#include "fulmar/result.h"
+
+namespace fulmar::cli {
+
+/// What a stopped member's directory says of it and of the cluster.
+struct Survivor {
+    cluster::Promise promise;
+    archive::Recording log;
+    std::int64_t log_end = 0;     ///< after the last whole message that the member would keep
+    std::int64_t frames_end = 0;  ///< The files hold frames up to here, but those after log_end do not count.
+    raft::Term last_term = 0;
+    std::int64_t snapshot = 0;  ///< the position of the newest one; 0: none
+    std::vector<raft::MembershipEntry> memberships;
+
+    [[nodiscard]] const raft::Membership& membership() const { return memberships.back().membership; }
+    [[nodiscard]] raft::Term next_term() const {
+        return std::max(last_term, promise.state.term) + cluster::kRecoveryTermStep;
+    }
+};
+
+/// errors: the directory is not a member's.
+[[nodiscard]] Result<cluster::Promise> read_promise(const std::string& dir);
+/// errors: the member could not start from this directory, or its log names no members.
+[[nodiscard]] Result<Survivor> examine_survivor(const std::string& dir);
+
+}  // namespace fulmar::cli

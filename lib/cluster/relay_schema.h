@@ -1,0 +1,25 @@
+/// How a member passes an operator's command on to its leader, and gets the answer. Older builds are not sent
+/// these messages (ProtocolVersion).
+/// threads: values.
+#pragma once
+
+#include "cluster/member_schema.h"
+
+namespace fulmar::cluster {
+
+struct RelaySchema
+    : sbe::Schema<"fulmar.cluster.relay", 7110, 1, sbe::Description<"Operators' commands between members.">> {
+    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kVitals;
+};
+
+/// command: an OperatorRequest or a SequencerCommand (operator_schema.h). It is not passed on again.
+struct RelayedCommand : sbe::Message<RelaySchema, "RelayedCommand", 1, ClusterIdField, FromField, ToField,
+                            sbe::Data<"command", 4, sbe::VarBytes>> {};
+
+/// The fields are those of an OperatorAnswer.
+struct RelayedAnswer
+    : sbe::Message<RelaySchema, "RelayedAnswer", 2, ClusterIdField, FromField, ToField,
+          sbe::Field<"correlationId", 4, std::int64_t>, sbe::Field<"isTransient", 5, std::uint8_t>,
+          sbe::Data<"refusal", 6, sbe::VarUtf8>> {};
+
+}  // namespace fulmar::cluster
