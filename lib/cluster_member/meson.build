@@ -4,11 +4,11 @@ cluster_member_sources = files(
     'former_members.cc', 'gateway_shares.cc', 'health_counters.cc', 'health_watch.cc', 'ingress.cc', 'input_guard.cc',
     'log_appender.cc', 'log_follower.cc', 'log_publisher.cc', 'log_replay.cc', 'member.cc', 'member_addresses.cc',
     'member_clients.cc', 'member_comparison.cc', 'member_counters.cc', 'member_opening.cc', 'member_operators.cc',
-    'member_orders.cc', 'member_snapshots.cc', 'membership_steps.cc', 'operator_desk.cc', 'peer_vitals.cc',
-    'quorum_clock.cc', 'replica_instructions.cc', 'sequencer_answers.cc', 'sequencer_batches.cc', 'sequencer_control.cc',
-    'sequencer_desk.cc', 'sequencer_health.cc', 'sequencer_monitor.cc', 'sequencer_notices.cc', 'sequencer_openings.cc',
-    'sequencer_status.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc', 'snapshot_server.cc', 'standings.cc',
-    'state_hashes.cc', 'subscription_group.cc')
+    'member_orders.cc', 'member_snapshots.cc', 'membership_steps.cc', 'operator_answers.cc', 'operator_commands.cc',
+    'operator_desk.cc', 'peer_vitals.cc', 'quorum_clock.cc', 'replica_instructions.cc', 'sequencer_answers.cc',
+    'sequencer_batches.cc', 'sequencer_control.cc', 'sequencer_desk.cc', 'sequencer_health.cc', 'sequencer_monitor.cc',
+    'sequencer_notices.cc', 'sequencer_openings.cc', 'sequencer_status.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc',
+    'snapshot_server.cc', 'standings.cc', 'state_hashes.cc', 'status_server.cc', 'subscription_group.cc')
 cluster_member_deps = [cluster_log_dep, cluster_dep, archive_streams_dep, raft_dep, client_dep]
 cluster_member_lib = static_library('fulmar_cluster_member', cluster_member_sources,
     include_directories: lib_inc,

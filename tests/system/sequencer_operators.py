@@ -95,7 +95,7 @@ class SequencerOperators(SequencerTest):
         self.assertEqual(gateway.wait(60), 0, gateway.output())
         self.assertEqual(json.loads(gateway.stdout.splitlines()[-1])['count'], 2000)
         done = self.control('promote', 'counter', 'b', '--json', *operator)
-        self.assertEqual(json.loads(done.stdout), {'pass': True})
+        self.assertIs(json.loads(done.stdout)['pass'], True)
 
     def test_an_admin_waits_for_a_standby_while_the_leader_changes(self):
         self.members_with_operator(3)
@@ -152,7 +152,7 @@ class SequencerOperators(SequencerTest):
         gateway = self.peer('ask', '--count', 100, *operator)
         self.assertEqual(gateway.wait(60), 0, gateway.output())
 
-    def test_nobody_halts_anything_where_no_admins_are_named(self):
+    def test_nobody_halts_anything_over_the_network_where_no_admins_are_named(self):
         self.members()
         answer = self.halt('asker')
         self.assertEqual(answer.returncode, 1)

@@ -1,0 +1,119 @@
+"""What the status, the readiness probe and `recover` say about members whose disks are lost or were copied."""
+import json
+import shutil
+import socket
+import urllib.error
+import urllib.request
+
+from advice import follow
+from cluster_nodes import MEMBERS, ClusterTest
+from harness import FULMAR, await_that, main, run
+
+
+class LostDisks(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.http = {}
+
+    def start_member(self, member):
+        with socket.socket() as probe:
+            probe.bind(('127.0.0.1', 0))
+            self.http[member] = probe.getsockname()[1]
+        self.start_node(member, more=f'idle = "sleep"\nhttp = "{self.http[member]}"')
+
+    def start_sound_cluster(self):
+        """Returns the leader and the two followers."""
+        for member in MEMBERS:
+            self.start_member(member)
+        leader = self.leader()
+        await_that(lambda: self.status(leader)['failures_bearable'] == 1, 'three sound voters', 30)
+        return leader, *(member for member in MEMBERS if member != leader)
+
+    def readiness(self, member):
+        """Returns the status code and the text of /readyz."""
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            with opener.open(f'http://127.0.0.1:{self.http[member]}/readyz', timeout=10) as answer:
+                return answer.status, answer.read().decode()
+        except urllib.error.HTTPError as refusal:
+            return refusal.code, refusal.read().decode()
+
+    def empty(self, member):
+        self.assertEqual(self.nodes[member].stop(), 0)
+        shutil.rmtree(self.directory(member))
+        self.start_member(member)
+
+    def seen(self, member, by):
+        return next(each for each in self.status(by)['members'] if each['id'] == member)
+
+    def put(self, beside, value):
+        done = run([FULMAR, 'cluster', 'put', 'key', value, '--dir', f'{self.scratch}/driver{beside}',
+                    '--members', f'{beside}=127.0.0.1:{self.ports[beside]}', '--timeout', 30], 60)
+        self.assertEqual(done.returncode, 0, done.output())
+
+    def test_an_emptied_member_is_not_ready_until_it_is_replaced(self):
+        leader, emptied, other = self.start_sound_cluster()
+        self.assertIn('can bear 1 more failure', self.verb(leader, 'status').stdout)
+        self.empty(emptied)
+        for member in MEMBERS:
+            await_that(lambda: self.seen(emptied, by=member)['standing'] == 'lost_disk', f'the news at {member}', 30)
+        self.assertFalse(self.seen(emptied, by=leader)['voter'])
+        self.assertEqual(self.status(leader)['failures_bearable'], 0)
+        self.assertFalse(self.status(emptied)['ready'])
+        await_that(lambda: 'replace' in self.readiness(emptied)[1], 'a probe that names the cure', 30)
+        self.assertEqual(self.readiness(emptied)[0], 503)
+        self.assert_refused(self.verb(leader, 'transfer', emptied), 1, 'lost its disk')
+
+        text = self.verb(emptied, 'status').stdout
+        self.assertRegex(text, rf'member {emptied} +no vote lost its disk')
+        self.assertIn(f'`fulmar cluster replace {emptied} --dir {self.scratch}/driver{emptied}`', text)
+        replaced = follow(self.readiness(emptied)[1], 'replace', env={'FULMAR_DIR': f'{self.scratch}/driver{emptied}'})
+        self.assertIn(f'taking member {emptied} in', replaced.stdout, replaced.output())
+        await_that(lambda: self.readiness(emptied)[0] == 200, 'a member that is ready', 30)
+        self.assertEqual(self.nodes[other].stop(), 0)
+        self.put(leader, 'after the next stop')
+
+    def test_without_a_quorum_of_disks_the_status_names_recover(self):
+        survivor, *lost = self.start_sound_cluster()
+        self.empty(lost[0])
+        self.nodes[lost[1]].kill()
+        await_that(lambda: self.status(survivor)['leader'] < 0, 'the end of the quorum', 30)
+        await_that(lambda: f'cluster replace {lost[0]}' in self.verb(survivor, 'status').stdout, 'replace', 30)
+        self.assertFalse(self.status(survivor)['needs_recovery'], 'the dead member may come back with its disk')
+        shutil.rmtree(self.directory(lost[1]))
+        self.start_member(lost[1])
+        for member in MEMBERS:
+            await_that(lambda: 'recover' in self.verb(member, 'status').stdout, f'recover at {member}', 30)
+        self.assertTrue(self.status(survivor)['needs_recovery'])
+
+        self.assertEqual(self.nodes[survivor].stop(), 0)
+        plan = run([FULMAR, 'cluster', 'recover', self.directory(survivor)])
+        done = follow(plan.stdout, 'recover')
+        self.assertIn('cluster replace', done.stdout, done.output())
+        self.start_member(survivor)
+        self.assertEqual(self.leader(), survivor)
+        await_that(lambda: self.status(survivor)['removed'] == lost, 'members that were given up', 30)
+        replaced = follow(self.verb(survivor, 'status').stdout, 'replace')
+        self.assertEqual(replaced.returncode, 0, replaced.output())
+        await_that(lambda: self.readiness(lost[0])[0] == 200, 'a second voter', 30)
+
+    def test_recover_names_the_end_that_a_copy_of_a_running_member_has(self):
+        leader, *_ = self.start_sound_cluster()
+        # `cp -r` may copy a segment's checksums some time before the segment.
+        checksums = shutil.copy(f'{self.directory(leader)}/0-0.crc', self.scratch)
+        self.put(leader, 'between the two')
+        copy = shutil.copytree(self.directory(leader), f'{self.scratch}/copy')
+        shutil.copy(checksums, copy)
+
+        plan = json.loads(run([FULMAR, 'cluster', 'recover', copy, '--json']).stdout)
+        text = run([FULMAR, 'cluster', 'recover', copy]).stdout
+        self.assertEqual(follow(text, 'recover').returncode, 0)
+        log = map(json.loads, run([FULMAR, 'cluster', 'log', copy, '--json']).stdout.splitlines())
+        new_term = next(line for line in log if line['text'].startswith(f'{plan["next_term"]}:'))
+        self.assertEqual(plan['log_end'], new_term['position'])
+        self.assertIn(f'commands after position {new_term["position"]} are lost', text)
+        self.assertIn(f'The files go on to {plan["frames_end"]}', text)
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,55 @@
+"""The commands of `fulmar cluster` work at any member's directory, and say what they did."""
+import json
+import shutil
+import tempfile
+
+from advice import follow
+from cluster_nodes import MEMBERS, NODE, ClusterTest
+from harness import FULMAR, await_that, main, run
+
+
+class MemberCommands(ClusterTest):
+    def assert_says(self, command, words):
+        self.assertEqual((command.returncode, command.stderr), (0, ''), command.output())
+        self.assertIn(words, command.stdout)
+
+    def test_a_follower_passes_commands_on(self):
+        self.start_all(more='idle = "sleep"')
+        leader = self.leader()
+        follower, other = (member for member in MEMBERS if member != leader)
+        self.assert_says(self.verb(follower, 'suspend'), 'the cluster is suspended')
+        self.assertTrue(self.status(leader)['suspended'])
+        self.assert_says(follow(self.verb(follower, 'status').stdout, 'resume'), 'the cluster takes commands')
+        self.assertFalse(self.status(leader)['suspended'])
+
+        begun = json.loads(self.verb(follower, 'snapshot', '--json').stdout)
+        self.assertEqual((begun['pass'], begun['finished']), (True, False))
+        await_that(lambda: 'newest snapshot' in follow(begun['outcome'], 'status').stdout, 'a snapshot', 30)
+        await_that(lambda: self.status(follower)['snapshot_age_ns'] is not None, "the snapshot's age", 30)
+
+        self.assert_refused(self.verb(follower, 'remove', 7), 1, 'member 7 is not in the membership')
+        for _ in range(2):  # A command may be repeated after a time-out.
+            self.assert_says(self.verb(follower, 'transfer', other, '--timeout', 30), f'member {other} leads now')
+        self.assert_says(self.verb(follower, 'remove', leader, '--timeout', 30), f'member {leader} is removed')
+        await_that(lambda: self.status(other)['removed'] == [leader], 'a removed member', 30)
+        self.assert_says(self.verb(leader, 'shutdown'), f'member {leader} is shutting down')
+        self.assertEqual(self.nodes[leader].wait(30), 0)
+
+        where = ['--members', f'{other}=127.0.0.1:{self.ports[other]}', '--dir', f'{self.scratch}/driver{other}']
+        self.assert_says(run([FULMAR, 'cluster', 'put', 'colour', 'blue', *where]), "stored the value of 'colour'")
+        self.assert_says(run([FULMAR, 'cluster', 'delete', 'colour', *where]), "deleted 'colour'")
+        self.assert_says(run([FULMAR, 'cluster', 'delete', 'colour', *where]), "'colour' had no value")
+
+    def test_a_command_without_a_directory_names_the_members_of_this_machine(self):
+        directory = tempfile.mkdtemp(prefix='fulmar-system-', dir='/dev/shm')
+        self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
+        node = self.start([NODE, '--config', self.configure(0, members=(0,)), '--driver-dir', directory])
+        node.await_line('leads', 30)
+
+        def advice():
+            return run([FULMAR, 'cluster', 'resume'], env={'FULMAR_DIR': f'{self.scratch}/none'}).stderr
+        await_that(lambda: f'--dir {directory}' in advice(), "the member's directory in the error", 30)
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,91 @@
+"""Whoever may use a member's directory may command a sequencer, and the status says which command helps."""
+import json
+
+from advice import follow
+from harness import FULMAR, await_that, main, run
+from sequencer_rig import SequencerTest
+
+SETTINGS = {'idle': 'sleep', 'election-timeout': '500ms', 'heartbeat-interval': '50ms', 'session-timeout': '3s',
+            'sequencer': {'enabled': True, 'away-max': '200ms'}}
+
+
+class SequencerCommands(SequencerTest):
+    def at(self, member, *args):
+        return run([FULMAR, 'sequencer', *args, '--dir', member.driver_dir, '--timeout', 30], 60)
+
+    def follower(self):
+        return next(member for member in self.cluster.members if member is not self.leader and member.is_up())
+
+    def assert_says(self, command, words):
+        self.assert_done(command)
+        self.assertIn(words, command.stdout)
+
+    def await_counter(self, **wanted):
+        await_that(lambda: wanted.items() <= self.source('counter').items(), f'an application with {wanted}', 30)
+
+    def ask(self, *args):
+        gateway = self.peer('ask', '--count', 10, *args)
+        self.assertEqual(gateway.wait(60), 0, gateway.output())
+
+    def test_without_admins_the_advice_of_the_status_works(self):
+        self.members(3, **SETTINGS)
+        first = self.peer('count', '--replica', 'a', '--snapshots', f'{self.scratch}/a')
+        standby = self.peer('count', '--replica', 'b', '--standby')
+        for replica in (first, standby):
+            replica.await_line('live at index', 30)
+        self.ask()
+        self.await_counter(state='running', live=1, diverged=0, snapshot_age_ns=None, log_kept_from=0)
+        await_that(lambda: [each['applied'] is not None for each in self.source('counter')['standbys']] == [True],
+                   'a standby that has caught up', 30)
+        self.assertIsNotNone(self.source('counter')['replicas'][0]['version'])
+
+        self.assert_says(self.at(self.follower(), 'snapshot'), 'has stored one')
+        self.assertGreater(self.source('counter')['log_kept_from'], 0)
+        # A follower knows less, and names the command that shows the leader's view.
+        remote = follow(self.status(self.follower()), 'status', env={'FULMAR_DIR': f'{self.scratch}/none'})
+        for words in ('running: 1 live, 0 diverged, 1 standby; snapshot', 'standby    b', 'counter holds the log'):
+            self.assert_says(remote, words)
+
+        first.kill()
+        await_that(lambda: 'counter is away' in self.status(), 'an application that is away', 30)
+        self.assert_says(follow(self.status(), 'promote'), "a standby of 'counter' writes now")
+        self.await_counter(state='running', live=1, standbys=[])
+
+        standby.kill()
+        await_that(lambda: 'refused: counter is away' in self.status(), 'refused inputs', 30)
+        self.peer('ask', '--name', 'late', '--count', 3)
+        await_that(lambda: json.loads(self.status(None, '--json'))['refused'] > 0, 'refused messages', 30)
+        self.assert_refused(self.at(self.follower(), 'continue', 'counter'), 1, "'counter' is not held")
+        self.assert_says(follow(self.status(), 'halt'), "'counter' is halted")
+        self.assertTrue(self.source('counter')['halted'])
+
+    def test_a_command_at_a_follower_outlasts_its_leader(self):
+        self.members(3, **SETTINGS)
+        self.peer('count', '--replica', 'a').await_line('live at index', 30)
+        promotion = self.start([FULMAR, 'sequencer', 'promote', 'counter', 'b', '--json', '--timeout', 60,
+                                '--dir', self.follower().driver_dir])
+        order = self.start([FULMAR, 'sequencer', 'log', '--dir', self.clients.dir, '--members', self.cluster.ingress()])
+        order.await_line('promote of counter replica b', 30)
+        self.leader.kill()
+        self.peer('count', '--replica', 'b', '--standby')
+        self.assertEqual(promotion.wait(60), 0, promotion.output())
+        self.assertEqual(json.loads(promotion.stdout),
+                         {'pass': True, 'finished': True, 'outcome': "replica 'b' of 'counter' writes now"})
+
+    def test_a_directory_only_counts_for_its_own_cluster_and_names_stay_text(self):
+        self.members(**SETTINGS)
+        other = self.leader
+        self.members(**SETTINGS)
+        name = 'desk\x1b[2J'
+        self.peer('ask', '--name', name, '--count', 0).await_line('open', 30)
+        where = ['--members', self.cluster.ingress()]
+        self.assert_refused(self.at(other, 'halt', name, *where), 1, 'has no `admins`')
+        self.assertFalse(self.source(name)['halted'])
+        for command in (self.at(self.leader, 'halt', name, *where), self.at(self.leader, 'status'),
+                        self.control('log', '--count', 1)):
+            self.assert_says(command, r'desk\x1b[2J')
+            self.assertNotIn('\x1b', command.stdout)
+
+
+if __name__ == '__main__':
+    main()
