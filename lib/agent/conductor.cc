@@ -178,6 +178,9 @@ int Conductor::poll_life_cycles(Instant now) {
     const std::size_t streams = network_publications_.size() + ipc_publications_.size() + images_.size();
     next_life_cycle_ = now + (std::cmp_greater(streams, Turns::kFew) ? kLifeCycleStep : Turns::kPeriod);
     images_.report_losses();
+    if (subscriber_links_.is_check_due(now)) {
+        subscriber_links_.check_untethered(now);
+    }
     int work = clients_.release_closed([&](std::int64_t client_id) { release_client(now, client_id); });
     work += network_publications_.reap(now);
     work += ipc_publications_.reap(now);

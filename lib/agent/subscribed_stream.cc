@@ -98,6 +98,11 @@ std::int64_t SubscribedStream::lag_limit(const ImageReaders& readers) const {
         stream_);
 }
 
+bool SubscribedStream::is_end_held_by(std::int64_t position) const {
+    return std::holds_alternative<NetworkPublicationState*>(stream_) && !is_active() &&
+           position < newest_position();
+}
+
 bool SubscribedStream::add_reader(ConductorServices& services, const observe::Counter& position) const {
     return std::visit(
         ByKind{[&](const ImageState* image) {

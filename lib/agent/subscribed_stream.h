@@ -51,6 +51,9 @@ class SubscribedStream {
     [[nodiscard]] std::int64_t newest_position() const;
     /// Whoever has not read beyond here keeps the sender to a last quarter of its window. source: Aeron.
     [[nodiscard]] std::int64_t lag_limit(const ImageReaders& readers) const;
+    /// A closed network publication waits for a spy at this position, and keeps its session id taken
+    /// meanwhile.
+    [[nodiscard]] bool is_end_held_by(std::int64_t position) const;
 
     /// False: a publication has its maximum of readers; an image's is Image::kSubscribersMax. The counter
     /// must already hold the position it joins at.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "layout/counter_keys.h"
 
@@ -57,6 +58,9 @@ bool SubscriberLinks::try_add(SubscriptionState& subscription, const SubscribedS
     by_subscription_.add(&subscription, link);
     if (link.tether != Tether::kTethered) {
         untethered_.add(subscription.registration_id, link);
+        if (has_short_timeout(link)) {
+            check_at_ = {};
+        }
     }
     announce(link);
     return true;
@@ -122,14 +126,22 @@ void SubscriberLinks::announce_end(const Link& link) {
 // ---- untethered subscriptions ----------------------------------------------------------------------
 
 void SubscriberLinks::check_untethered(Instant now) {
+    check_at_ = Instant::never();
     const auto links = untethered_.all();
     for (auto next = links.begin(); next != links.end();) {
         Link& link = **next;
         ++next;  // The link may be removed below.
         const auto is_over = [&](Duration timeout) { return now - link.tether_since >= timeout; };
+        if (has_short_timeout(link)) {
+            constexpr std::int64_t kChecksPerTimeout = 5;
+            check_at_ = std::min(check_at_, now + link.stream.untethered().window_limit / kChecksPerTimeout);
+        }
+        if (link.tether == Tether::kActive) {
+            check_active(now, link);  // Without a linger, the next step follows at once.
+        }
         switch (link.tether) {
-            case Tether::kTethered: break;
-            case Tether::kActive: check_active(now, link); break;
+            case Tether::kTethered:
+            case Tether::kActive: break;
             case Tether::kLinger:
                 if (!is_over(link.stream.untethered().linger)) {
                     break;
@@ -153,8 +165,16 @@ void SubscriberLinks::check_untethered(Instant now) {
     }
 }
 
+bool SubscriberLinks::has_short_timeout(const Link& link) const {
+    return link.stream.untethered().window_limit < services_.options.timer_interval;
+}
+
 void SubscriberLinks::check_active(Instant now, Link& link) {
-    if (!link.is_watched || link.position.get_acquire() > link.stream.lag_limit(readers_of(link.stream))) {
+    const std::int64_t position = link.position.get_acquire();
+    const bool stands_still = std::exchange(link.seen_position, position) == position;
+    const bool lags = position <= link.stream.lag_limit(readers_of(link.stream)) ||
+                      (stands_still && link.stream.is_end_held_by(position));
+    if (!link.is_watched || !lags) {
         link.is_watched = true;
         link.tether_since = now;
     } else if (now - link.tether_since >= link.stream.untethered().window_limit) {

@@ -39,8 +39,10 @@ class SubscriberLinks {
         waiting_.clear();
     }
 
-    /// Lets untethered subscriptions go and come back; call every timer interval.
+    /// Lets untethered subscriptions go and come back; call every timer interval, and when it is due.
     void check_untethered(Instant now);
+    /// A stream's time-outs may be far shorter than the timer interval.
+    [[nodiscard]] bool is_check_due(Instant now) const { return now >= check_at_; }
     /// Tries again for those that wait for their turn; call every timer interval.
     void add_waiting();
 
@@ -54,8 +56,9 @@ class SubscriberLinks {
         SubscribedStream stream;
         observe::Counter position;
         Tether tether = Tether::kTethered;
-        bool is_watched = false;  ///< tether_since was set
-        Instant tether_since{};   ///< of its state; kActive: when it last kept up
+        bool is_watched = false;         ///< tether_since was set
+        Instant tether_since{};          ///< of its state; kActive: when it last kept up
+        std::int64_t seen_position = 0;  ///< at the last check
     };
 
     [[nodiscard]] bool try_add(SubscriptionState& subscription, const SubscribedStream& stream);
@@ -65,6 +68,7 @@ class SubscriberLinks {
     void announce(const Link& link);
     void announce_end(const Link& link);
     void remove(const Link& link);
+    [[nodiscard]] bool has_short_timeout(const Link& link) const;
     void check_active(Instant now, Link& link);
     [[nodiscard]] bool come_back(const Link& link);
 
@@ -74,6 +78,7 @@ class SubscriberLinks {
     Index<const SubscriptionState*, Link> by_subscription_;
     Index<std::int64_t, Link> untethered_;  ///< by the subscription's registration id
     std::vector<Waiting> waiting_;
+    Instant check_at_ = Instant::never();
 };
 
 }  // namespace fulmar::agent

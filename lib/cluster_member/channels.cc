@@ -69,9 +69,11 @@ std::string catchup_channel(const MemberOptions& options, const std::string& add
 
 std::string feed_channel(const MemberOptions& options, std::int64_t position) {
     const MemberAddress* own = options.find(options.id);
-    // Readers that have this member's driver read its log, and may hold it up no longer than this.
+    // Readers that have this member's driver read its log, and may hold it up for 50 ms: the time-out, and
+    // one interval of the driver's checks. They need no linger, since they notice what is overwritten. They
+    // rest for long, so that one which stands still does not hold the feed up again and again.
     constexpr std::string_view kPatience =
-        "|untethered-window-limit-timeout=50ms|untethered-linger-timeout=50ms|untethered-resting-timeout=1s";
+        "|untethered-window-limit-timeout=40ms|untethered-linger-timeout=0|untethered-resting-timeout=60s";
     return "aeron:udp?control=" + (own != nullptr ? own->feed : "") +
            "|control-mode=dynamic|session-id=" + std::to_string(sequencer::kFeedSessionId) +
            "|fc=free|ssc=true|eos=false|linger=0" + std::string(kPatience) + log_shape(options, position);

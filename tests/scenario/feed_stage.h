@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -205,8 +206,8 @@ class FeedAudience final : public sim::Actor {
 class FeedStage {
   public:
     /// `silence`: how long streams outlive it.
-    explicit FeedStage(
-        int members, std::int32_t term_length = 4 * 1024 * 1024, Duration silence = milliseconds(60))
+    explicit FeedStage(int members, std::int32_t term_length = 4 * 1024 * 1024,
+        Duration silence = milliseconds(60), std::optional<Duration> timer_interval = {})
         : verdict_(time_, false),
           plan_(sim::base_plan(1)),
           net_({.hosts = members + 1}, 1, time_, trace_, counts),
@@ -214,6 +215,7 @@ class FeedStage {
         for (int i = 0; i <= members; ++i) {
             sim::NodeOptions node;
             node.driver = plan_.driver;
+            node.driver.timer_interval = timer_interval.value_or(plan_.driver.timer_interval);
             node.driver.publication_connection_timeout = silence;
             node.driver.image_liveness_timeout = std::max(silence, plan_.driver.image_liveness_timeout);
             node.clock_origin = seconds(1 + i);

@@ -42,6 +42,25 @@ FeedAudience& read_beside_first(FeedStage& stage, std::uint64_t messages) {
     return audience;
 }
 
+/// Runs for so long. Returns for how much of it the first member's feed stood still behind its log, but for
+/// pauses of less than 5 ms.
+Duration outage_of_feed(FeedStage& stage, Duration length) {
+    FeedMember& member = stage.member(0);
+    Duration outage{};
+    Instant moved_at = stage.now();
+    std::int64_t position = member.feed->position();
+    const auto look = [&] {
+        const std::int64_t reached = member.feed->position();
+        if (std::exchange(position, reached) < reached || reached == member.log().store->end()) {
+            const Duration pause = stage.now() - std::exchange(moved_at, stage.now());
+            outage = outage + (pause > milliseconds(5) ? pause : Duration{});
+        }
+        return false;
+    };
+    (void)stage.run_until(look, length);
+    return outage + (stage.now() - moved_at);
+}
+
 /// Bytes that each machine has sent.
 class Senders final : public sim::PacketObserver {
   public:
@@ -224,6 +243,39 @@ TEST_CASE("feed: a reader of a member's memory that stands still is cut off, and
     stage.run_for(seconds(2));
     stage.write(10);
     require_all_read(stage, audience, 1'010 + 4 * kMany);
+}
+
+TEST_CASE("feed: a reader that stands still holds the feed up once, and for 50 ms at most") {
+    // A real driver's timer is far slower than the feed's patience, too.
+    FeedStage stage(1, 4 * 1024 * 1024, seconds(5), milliseconds(300));
+    FeedAudience& audience = read_beside_first(stage, 1'000);
+    stage.run_for(milliseconds(500));
+    audience.is_held = true;
+    constexpr std::uint64_t kWindow = 4'600;  // messages of a little more than half a term
+    stage.write(kWindow);
+    const Duration outage = outage_of_feed(stage, milliseconds(2'000));
+    CHECK(outage > Duration{});
+    CHECK(outage <= milliseconds(50));
+    stage.write(kWindow);
+    CHECK(outage_of_feed(stage, milliseconds(200)) < milliseconds(5));
+    audience.is_held = false;
+    require_all_read(stage, audience, 1'000 + 2 * kWindow);
+}
+
+TEST_CASE("feed: a reader that stands still near the end does not keep a feed from beginning again") {
+    FeedStage stage(1, kShortTerm, seconds(5));
+    FeedAudience& audience = read_beside_first(stage, 100);
+    FeedMember& member = stage.member(0);
+    audience.is_held = true;
+    stage.write(10);
+    stage.run_for(milliseconds(300));
+    member.commit_max = member.log().store->end();
+    stage.write(1'000);
+    stage.run_for(milliseconds(50));
+    member.commit_max = INT64_MAX;  // so far ahead that the feed begins again
+    CHECK(stage.run_until([&] { return member.feed->begins() == 2; }, milliseconds(100)));
+    audience.is_held = false;
+    require_all_read(stage, audience, 1'110);
 }
 
 TEST_CASE("feed: a reader of a member's memory goes on by the network where that member stands still") {
