@@ -1,12 +1,14 @@
 // The main() of a program that runs one application.
 #include <CLI/CLI.hpp>
 #include <atomic>
+#include <chrono>
 #include <csignal>
-#include <cstdio>
 #include <string>
 #include <unistd.h>
 
+#include "drivers/output/output.h"
 #include "drivers/secret_file/credentials.h"
+#include "drivers/sequencer_runtime/start.h"
 #include "fulmar/idle.h"
 #include "fulmar/sequencer.h"
 
@@ -29,7 +31,7 @@ std::string own_name() {
 }
 
 int print_error(const Error& error) {
-    std::fprintf(stderr, "%s: %s\n", std::string(to_string(error.code)).c_str(), error.message.c_str());
+    drivers::print_error_line(error.message);
     return 1;
 }
 
@@ -39,23 +41,33 @@ class StatusLines {
     explicit StatusLines(bool is_json) : is_json_(is_json) {}
 
     void tell(const Follower& follower, Instant now) {
-        if (is_json_ ? now >= tell_at_ : follower.is_live() && !was_live_) {
+        const bool is_live = follower.is_live();
+        if (is_json_ ? now >= tell_at_ : is_live && !was_live_) {
             print(follower);
             tell_at_ = now + seconds(1);
-            was_live_ = follower.is_live();
         }
+        was_live_ = is_live;
     }
-    void print(const Follower& follower) const {
-        const auto index = static_cast<unsigned long long>(follower.index());
+    /// Machines get a last line, which names the reason.
+    void tell_end(const Follower& follower) const {
         if (is_json_) {
-            std::printf("{\"index\":%llu,\"live\":%s}\n", index, follower.is_live() ? "true" : "false");
-        } else {
-            std::printf("live at index %llu\n", index);
+            print(follower);
         }
-        std::fflush(stdout);
     }
 
   private:
+    void print(const Follower& follower) const {
+        const std::string index = std::to_string(follower.index());
+        if (!is_json_) {
+            return drivers::print_line("live at index " + index);
+        }
+        const std::string end =
+            follower.error() ? R"(,"end_reason":")" + std::string(to_string(follower.end_reason())) + '"'
+                             : "";
+        drivers::print_line(
+            R"({"index":)" + index + R"(,"live":)" + (follower.is_live() ? "true" : "false") + end + "}");
+    }
+
     const bool is_json_;
     bool was_live_ = false;
     Instant tell_at_{};
@@ -82,8 +94,13 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         ->required();
     command.add_option(
         "--dir", driver.dir, "The driver's directory (default: FULMAR_DIR, AERON_DIR, or the user's)");
-    command.add_option("--channel", options.sequencer.channel, "Where members can reach this program")
-        ->capture_default_str();
+    command.add_option("--channel", options.sequencer.channel,
+        "Where members can reach this program (default: aeron:udp?endpoint=ADDRESS:0 with the address that reaches them)");
+    std::int64_t timeout_s = 0;
+    command
+        .add_option("--connect-timeout", timeout_s,
+            "Seconds to wait for the driver, and then for the cluster, at the start (default: 0, for ever)")
+        ->check(CLI::Range(0, 86'400));
     command.add_option(
         "--replica", options.replica, "Tells this one from others (default: host and process id)");
     command.add_option("--snapshots", options.snapshots,
@@ -112,11 +129,24 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     }
     options.writes = !is_standby;
     options.snapshot_interval = seconds(interval_s);
+    options.waits_for_cluster = timeout_s == 0;
+    if (timeout_s > 0) {
+        options.sequencer.connect_timeout = seconds(timeout_s);
+    }
     end_on_signal();
+    drivers::start_output();
 
-    auto client = Client::connect(std::move(driver));
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
+    const auto is_late = [&] { return timeout_s > 0 && std::chrono::steady_clock::now() >= deadline; };
+    auto client = drivers::await_start(std::move(driver), options.sequencer,
+        [&] { return must_end.load(std::memory_order_relaxed) || is_late(); });
     if (!client) {
         return print_error(client.error());
+    }
+    if (*client == nullptr) {
+        return is_late() ? print_error({ErrorCode::kGeneric,
+                               "no media driver, or no route to the members, within --connect-timeout"})
+                         : 0;
     }
     auto follower = Follower::join(**client, std::move(options));
     if (!follower) {
@@ -129,7 +159,10 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         const Instant now = (*client)->now();
         idle.idle((*follower)->poll(now));
         if ((*follower)->error()) {
-            return print_error(*(*follower)->error());
+            lines.tell_end(**follower);
+            // The client has told its own end.
+            return (*follower)->end_reason() == EndReason::kDriverGone ? 1
+                                                                       : print_error(*(*follower)->error());
         }
         lines.tell(**follower, now);
     }

@@ -1,19 +1,63 @@
-// What of fulmar/sequencer.h needs files.
+// The functions of fulmar/sequencer.h that need files or this machine's addresses.
 #include "drivers/sequencer_runtime/snapshot_folder.h"
+#include "fulmar/route.h"
 #include "sequencer_client/follower_core.h"
+#include "sequencer_client/gateway_core.h"
 
 namespace fulmar {
+namespace {
+
+/// Without a route the default stays. Connecting then says what is wrong with the members' addresses.
+void choose_channel(Client& client, SequencerOptions& options) {
+    if (options.channel != kLocalChannel) {
+        return;
+    }
+    if (auto chosen = channel_reaching(client, options.members)) {
+        options.channel = *std::move(chosen);
+    }
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Gateway>> Gateway::open(Client& client, GatewayOptions options) {
+    EndReason reason = EndReason::kNone;
+    return open(client, std::move(options), reason);
+}
+
+Result<std::unique_ptr<Gateway>> Gateway::open(Client& client, GatewayOptions options, EndReason& reason) {
+    choose_channel(client, options.sequencer);
+    auto core = std::make_unique<Core>(client, std::move(options));
+    if (const auto opened = core->await_opening(); !opened) {
+        reason = opened.error().reason;
+        return fail(opened.error().code, opened.error().message);
+    }
+    reason = EndReason::kNone;
+    return std::make_unique<Gateway>(std::move(core));
+}
 
 Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions options) {
+    EndReason reason = EndReason::kNone;
+    return join(client, std::move(options), reason);
+}
+
+Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions options, EndReason& reason) {
+    reason = EndReason::kInvalidOptions;
     if (options.replica.empty() && options.writes) {
         return fail(
             ErrorCode::kGeneric, "replica is empty: name this one, so that others can be told from it");
     }
+    if (options.snapshot_interval <= Duration{}) {
+        return fail(
+            ErrorCode::kGeneric, "snapshot_interval must be positive; leave `snapshots` empty to take none");
+    }
     std::unique_ptr<sequencer::SnapshotStore> snapshots;
     if (!options.snapshots.empty()) {
+        reason = EndReason::kSnapshotUnusable;
         FULMAR_TRY(folder, drivers::SnapshotFolder::open(options.snapshots));
         snapshots = std::move(folder);
     }
+    reason = EndReason::kNone;
+    choose_channel(client, options.sequencer);
     return std::make_unique<Follower>(
         std::make_unique<Core>(client, std::move(options), std::move(snapshots)));
 }

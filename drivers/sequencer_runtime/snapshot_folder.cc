@@ -5,14 +5,18 @@
 #include <cstdio>
 #include <fcntl.h>
 #include <filesystem>
+#include <sys/file.h>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
+
+#include "drivers/memory_map/user_path.h"
 
 namespace fulmar::drivers {
 namespace {
 
 constexpr std::string_view kPrefix = "snapshot-";
+constexpr std::string_view kUnfinished = ".unfinished-";
 constexpr std::size_t kKept = 2;
 constexpr std::size_t kPiece = std::size_t{1} << 20;
 
@@ -49,9 +53,25 @@ bool write_all(int fd, std::span<const std::byte> bytes) {
     return true;
 }
 
+/// Removes what processes were writing when they died. A writer that lives holds a lock on its file.
+void remove_unfinished(const std::string& folder) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator each(folder, error), end; !error && each != end;
+         each.increment(error)) {
+        if (each->path().filename().string().find(kUnfinished) == std::string::npos) {
+            continue;
+        }
+        const File file(each->path().string(), O_RDONLY | O_NONBLOCK);
+        if (file.fd() >= 0 && ::flock(file.fd(), LOCK_EX | LOCK_NB) == 0) {
+            (void)::unlink(each->path().c_str());
+        }
+    }
+}
+
 }  // namespace
 
-Result<std::unique_ptr<SnapshotFolder>> SnapshotFolder::open(std::string path) {
+Result<std::unique_ptr<SnapshotFolder>> SnapshotFolder::open(std::string_view given) {
+    FULMAR_TRY(path, expand_home(given));
     std::error_code error;
     std::filesystem::create_directories(path, error);
     if (error) {
@@ -61,6 +81,7 @@ Result<std::unique_ptr<SnapshotFolder>> SnapshotFolder::open(std::string path) {
     if (::access(path.c_str(), R_OK | W_OK | X_OK) != 0) {
         return failed("keep snapshots in", path);
     }
+    remove_unfinished(path);
     return std::make_unique<SnapshotFolder>(std::move(path));
 }
 
@@ -133,8 +154,11 @@ void SnapshotFolder::wait() {
 
 Status SnapshotFolder::write(const std::string& name, std::span<const std::byte> bytes) const {
     const std::string path = path_ + "/" + name;
-    const std::string unfinished = path + ".unfinished-" + std::to_string(::getpid());
+    const std::string unfinished = path + std::string(kUnfinished) + std::to_string(::getpid());
     const File file(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
+    if (file.fd() >= 0) {
+        (void)::flock(file.fd(), LOCK_EX | LOCK_NB);  // a file system without locks is no reason to fail
+    }
     if (file.fd() < 0 || !write_all(file.fd(), bytes) || ::fsync(file.fd()) != 0) {
         const auto failure = failed("write", unfinished);
         (void)::unlink(unfinished.c_str());

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -18,9 +19,9 @@ namespace fulmar::drivers {
 
 class SnapshotFolder final : public sequencer::SnapshotStore {
   public:
-    /// Makes the folder where there is none.
+    /// Makes the folder where there is none, and removes the unfinished files of processes that have died.
     /// errors: kGeneric when it cannot be written.
-    [[nodiscard]] static Result<std::unique_ptr<SnapshotFolder>> open(std::string path);
+    [[nodiscard]] static Result<std::unique_ptr<SnapshotFolder>> open(std::string_view given);
 
     explicit SnapshotFolder(std::string path) : path_(std::move(path)) {}
     ~SnapshotFolder() override { wait(); }

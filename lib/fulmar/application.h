@@ -14,8 +14,9 @@
 /// messages, of which each enters the order once. So whatever an application does may depend on nothing but
 /// what it was told here: not on clocks, random numbers, addresses or the iteration order of a hash table.
 /// SequencerBench (fulmar/sequencer_bench.h) finds where it does.
-/// threads: all calls come from one.  errors: an application that throws has lost its state, and is not
-/// called again.
+/// threads: all calls come from one. A call may take as long as it needs.
+/// errors: an application that throws has lost its state, and is not called again. The exceptions are
+/// take_snapshot and state_hash, which change no state: only that snapshot or that comparison fails.
 #pragma once
 
 #include <cstddef>
@@ -33,7 +34,7 @@ namespace fulmar {
 using SourceId = std::uint16_t;
 inline constexpr SourceId kEverybody = 0;
 
-/// A message in the order. `bytes` are good during the call that has it.
+/// A message in the order. `bytes` are good during the call that has it, however long that takes.
 struct Sequenced {
     std::uint64_t index = 0;   ///< 1, 2, 3 ...: the message's name in every tool
     std::int64_t time_ns = 0;  ///< since 1970; later than that of any index before
@@ -72,6 +73,11 @@ class Turn {
     /// Calls on_timer when the order's time has come to `at_ns`. The same timer again moves it.
     virtual void schedule(std::uint64_t timer, std::int64_t at_ns) = 0;
     virtual void cancel(std::uint64_t timer) = 0;
+    /// The longest message that the log takes, which is the same on all replicas. A longer one is refused in
+    /// the log, and comes back to on_message with `is_refused`.  units: bytes
+    [[nodiscard]] virtual std::size_t max_length() const { return kDefaultMaxLength; }
+    /// The limit at the default `log-term-length` of 16 MiB.
+    static constexpr std::size_t kDefaultMaxLength = (std::size_t{2} << 20) - 64;
 
   protected:
     ~Turn() = default;
@@ -103,6 +109,9 @@ class Application {
 
     /// Writes a part of its state, about `bytes_wanted`; called again until it answers true, for all is
     /// written. Nothing else is called between. Replicas with equal states write equal records.
+    /// errors: the snapshot fails if a record is empty or longer than SnapshotWriter::kRecordMax, or if this
+    /// throws. Messages follow a throw, so drop any iterator first. Before the next snapshot it is called
+    /// until it answers true, and those records are discarded.
     [[nodiscard]] virtual bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) = 0;
     /// A new application gets the records of a snapshot, before anything else.
     /// version: of the application that wrote it.  errors: what is wrong with a record.

@@ -4,9 +4,10 @@
 /// A gateway brings the outside world in; each of its messages is in the order once, whatever becomes of
 /// leaders. A follower runs applications (fulmar/application.h), whose messages enter the order the same way.
 /// threads: one at a time for each object; the media driver's client outlives it.
-/// errors: error() stays, and the object does nothing more.
+/// errors: error() and end_reason() stay, and the object does nothing more.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -19,16 +20,22 @@
 #include "fulmar/client.h"
 #include "fulmar/cluster/options.h"
 #include "fulmar/cluster/send_result.h"
+#include "fulmar/end_reason.h"
 #include "fulmar/result.h"
+#include "fulmar/route.h"
 #include "fulmar/time.h"
 
 namespace fulmar {
 
+/// The longest name of a gateway, an application or a replica.  units: bytes
+inline constexpr std::size_t kSequencerNameMax = 255;
+
 struct SequencerOptions {
     /// `id=host:port` of all members, by commas, as their clients have them. Their feeds are four ports on.
     std::string members;
-    /// Where this process can be reached, with port 0 for any.
-    std::string channel = "aeron:udp?endpoint=localhost:0";
+    /// Where this process can be reached, with port 0 for any. If it is left as it is and the members are on
+    /// other machines, open() and join() take the address that reaches them (fulmar/route.h).
+    std::string channel{kLocalChannel};
     Duration connect_timeout = seconds(10);
     CredentialsSupplier credentials;
     /// Hears of what goes wrong and is tried again.
@@ -46,15 +53,24 @@ struct GatewayOptions {
 class Gateway {
   public:
     /// The last message that the name's gateway before this one has in the order. Later ones are not there,
-    /// and will not come.
+    /// and will not come. An open() that fails does not count as a gateway.
     struct Previous {
         std::uint64_t sequence = 0;  ///< 0: it has none
         std::uint64_t index = 0;
     };
+    /// It may take as long as it needs. The cluster declares a gateway gone, though, that is not polled
+    /// within the members' `session-timeout`.
     using Handler = std::function<void(const Sequenced&)>;
+
+    /// So much may be under way, which is what comes at full rate while a leader is elected.
+    static constexpr std::uint64_t kOpenMessagesMax = std::uint64_t{1} << 19;
+    static constexpr std::size_t kOpenBytesMax = std::size_t{64} << 20;
 
     /// Waits up to connect_timeout.
     [[nodiscard]] static Result<std::unique_ptr<Gateway>> open(Client& client, GatewayOptions options);
+    /// The same, and `reason` says why it failed. It is kNone after success.
+    [[nodiscard]] static Result<std::unique_ptr<Gateway>> open(
+        Client& client, GatewayOptions options, EndReason& reason);
     class Core;
     explicit Gateway(std::unique_ptr<Core> core);
     ~Gateway();
@@ -68,7 +84,7 @@ class Gateway {
     SendResult send(std::span<const std::byte> message);
     /// Messages are gathered until they fill a batch, or until the next poll() ends. This sends them now.
     void flush();
-    /// Longest message.  units: bytes
+    /// The longest message that the log takes: an eighth of `log-term-length`, less 64.  units: bytes
     [[nodiscard]] std::size_t max_length() const;
     /// Sends what is due, and hands out in order: its own messages, those to it and to everybody, and
     /// refusals. Returns how much it did.
@@ -76,6 +92,8 @@ class Gateway {
     /// Messages that are not known to be in the order yet.
     [[nodiscard]] std::uint64_t open_messages() const;
     [[nodiscard]] const std::optional<Error>& error() const;
+    /// It is kNone until error() is set.
+    [[nodiscard]] EndReason end_reason() const;
 
   private:
     std::unique_ptr<Core> core_;
@@ -92,14 +110,20 @@ struct FollowerOptions {
     /// close(). Empty: it is told the whole order each time.
     std::string snapshots;
     Duration snapshot_interval = seconds(60);
+    /// True: connect_timeout does not end it. It waits until the cluster is there, and tells on_error so.
+    bool waits_for_cluster = false;
 };
 
 /// Feeds one or several applications, in the order in which they were added, on the thread that polls.
 class Follower {
   public:
     /// Reads nothing before the first poll. If nothing comes within connect_timeout then, error() says so.
+    /// The time that applications take, to load a snapshot for example, does not count.
     /// errors: a folder for snapshots that cannot be used.
     [[nodiscard]] static Result<std::unique_ptr<Follower>> join(Client& client, FollowerOptions options);
+    /// The same, and `reason` says why it failed. It is kNone after success.
+    [[nodiscard]] static Result<std::unique_ptr<Follower>> join(
+        Client& client, FollowerOptions options, EndReason& reason);
     class Core;
     explicit Follower(std::unique_ptr<Core> core);
     ~Follower();
@@ -111,10 +135,15 @@ class Follower {
     int poll(Instant now);
     /// The last that was handled.
     [[nodiscard]] std::uint64_t index() const;
-    /// It has handled all that was in the order when it joined, and what it writes is taken.
+    /// It has handled all that was in the order when it joined, and what it writes is taken. It is false
+    /// again after an error, and while no member has been heard for three seconds.
     [[nodiscard]] bool is_live() const;
     /// Also when all its applications have failed.
     [[nodiscard]] const std::optional<Error>& error() const;
+    /// It is kNone until error() is set.
+    [[nodiscard]] EndReason end_reason() const;
+    /// As Turn::max_length(). It is 0 until something has come from the log.  units: bytes
+    [[nodiscard]] std::size_t max_length() const;
     /// Takes a last snapshot, and leaves.
     void close();
 
@@ -122,7 +151,8 @@ class Follower {
     std::unique_ptr<Core> core_;
 };
 
-/// The main() of a program that runs one application: `--help` says what it takes.
+/// The main() of a program that runs one application: `--help` says what it takes. It waits for its media
+/// driver and for the cluster.
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 
 }  // namespace fulmar

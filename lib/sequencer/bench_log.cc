@@ -60,6 +60,10 @@ void BenchLog::offer(
     if (judged.verdict != LeaderOrder::Verdict::kTake) {
         return;
     }
+    if (batch.messages().size() > length_in_batch(Turn::kDefaultMaxLength) &&
+        source.kind == SourceKind::kGroup) {
+        return refuse_too_long(source, sequence, author);
+    }
     BatchReader reader(batch.messages());
     for (std::uint16_t i = 0; i < judged.known; ++i) {
         (void)reader.next();
@@ -75,6 +79,20 @@ void BenchLog::offer(
         },
         taken, reader.rest(), author);
     leader_.on_taken(source.id, taken);
+}
+
+void BenchLog::refuse_too_long(const SourceState& source, std::uint64_t sequence, int author) {
+    append<Refused>(
+        [&](auto& to) {
+            to.template set<"sequence">(sequence)
+                .template set<"source">(source.id)
+                .template set<"count">(1)
+                .template set<"epoch">(source.epoch)
+                .template set<"reason">(RefusalReason::kTooLong)
+                .template data<"awaited">(std::string_view());
+        },
+        1, {}, author);
+    leader_.on_taken(source.id, 1);
 }
 
 void BenchLog::tick() {

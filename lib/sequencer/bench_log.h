@@ -61,6 +61,8 @@ class BenchLog {
   private:
     template <class M, class Fill>
     void append(Fill&& fill, std::uint16_t count, std::span<const std::byte> payload, int author);
+    /// A message that long is alone in its batch.
+    void refuse_too_long(const SourceState& source, std::uint64_t sequence, int author);
     void apply(const Entry& entry);
 
     std::vector<Entry> entries_;

@@ -222,11 +222,9 @@ Status HostLoad::on(const sbe::Decoder<SnapshotRun>& run, std::span<const std::b
 
 Status HostLoad::on(const sbe::Decoder<SnapshotApplication>&, std::span<const std::byte> payload) {
     Status loaded = Done{};
-    replica_->call_aside(host_.index(),
-        [&](Application& application) { loaded = application.load_snapshot(payload, version_); });
-    if (replica_->error()) {
-        return refuse(replica_->error()->message);
-    }
+    const Status called = Replica::attempt(
+        "load_snapshot", [&] { loaded = replica_->application_.load_snapshot(payload, version_); });
+    loaded = called ? loaded : called;
     return loaded ? loaded : refuse("'" + replica_->group_ + "' does not take it: " + loaded.error().message);
 }
 
@@ -241,7 +239,15 @@ Status HostLoad::end_group() {
         return Done{};
     }
     // Another version may count its state otherwise.
-    if (version_ == replica_->version_ && replica_->state_hash() != hash_) {
+    if (version_ != replica_->version_) {
+        return Done{};
+    }
+    std::uint64_t hash = 0;
+    if (const Status hashed = Replica::attempt("state_hash", [&] { hash = replica_->state_hash(); });
+        !hashed) {
+        return refuse("'" + replica_->group_ + "' cannot check it: " + hashed.error().message);
+    }
+    if (hash != hash_) {
         return refuse(
             "'" + replica_->group_ +
             "' has another state than when it was taken: what it writes in take_snapshot, or reads in "

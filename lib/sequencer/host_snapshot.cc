@@ -23,15 +23,17 @@ class HostSnapshot::ApplicationWriter final : public SnapshotWriter {
   public:
     explicit ApplicationWriter(HostSnapshot& snapshot) : snapshot_(snapshot) {}
     void write(std::span<const std::byte> record) override {
+        if (snapshot_.stage_ != Stage::kApplication || snapshot_.wrong_length_) {
+            return;
+        }
         if (record.empty() || record.size() > kRecordMax) {
-            is_wrong = true;
+            snapshot_.wrong_length_ = record.size();
             return;
         }
         snapshot_.write<SnapshotApplication>(
             [&](auto& to) { to.template set<"group">(static_cast<std::uint16_t>(snapshot_.group_)); },
             record);
     }
-    bool is_wrong = false;
 
   private:
     HostSnapshot& snapshot_;
@@ -53,8 +55,12 @@ Result<bool> HostSnapshot::step(std::vector<std::byte>& file) {
             case Stage::kGroup:
                 if (group_ == host_.replicas_.size()) {
                     stage_ = Stage::kEnd;
+                } else if (host_.replicas_[group_]->has_unfinished_snapshot_) {
+                    // The application may still be in the middle of its state, and has to come to its end.
+                    FULMAR_TRY_VOID(ask_application());
+                    return false;
                 } else {
-                    write_group(*host_.replicas_[group_]);
+                    FULMAR_TRY_VOID(write_group(*host_.replicas_[group_]));
                     stage_ = Stage::kApplication;
                 }
                 break;
@@ -62,6 +68,11 @@ Result<bool> HostSnapshot::step(std::vector<std::byte>& file) {
                 FULMAR_TRY(is_all, ask_application());
                 if (!is_all) {
                     return false;
+                }
+                if (wrong_length_) {
+                    return failure("it wrote a record of " + std::to_string(*wrong_length_) +
+                                   " bytes, and a record has 1 to " +
+                                   std::to_string(SnapshotWriter::kRecordMax));
                 }
                 ++group_;
                 stage_ = Stage::kGroup;
@@ -83,15 +94,15 @@ Result<bool> HostSnapshot::ask_application() {
     Replica& replica = *host_.replicas_[group_];
     ApplicationWriter writer(*this);
     bool is_all = false;
-    replica.call_aside(host_.index(),
-        [&](Application& application) { is_all = application.take_snapshot(writer, kStepBytes); });
-    if (writer.is_wrong) {
-        replica.stop(host_.index(), "it wrote a record of no bytes, or of more than a snapshot takes");
-    }
-    if (replica.error()) {
-        return fail(replica.error()->code, replica.error()->message);
-    }
-    return is_all;
+    const Status asked = Replica::attempt(
+        "take_snapshot", [&] { is_all = replica.application_.take_snapshot(writer, kStepBytes); });
+    replica.has_unfinished_snapshot_ = !is_all;
+    return asked ? Result<bool>(is_all) : failure(asked.error().message);
+}
+
+Unexpected<Error> HostSnapshot::failure(const std::string& why) const {
+    return fail(ErrorCode::kGeneric, "the snapshot of '" + host_.replicas_[group_]->group() + "' at index " +
+                                         std::to_string(host_.index()) + " has failed: " + why);
 }
 
 void HostSnapshot::write_order() {
@@ -129,9 +140,12 @@ void HostSnapshot::write_order() {
     }
 }
 
-void HostSnapshot::write_group(Replica& replica) {
+Status HostSnapshot::write_group(Replica& replica) {
     std::uint64_t hash = 0;
-    replica.call_aside(host_.index(), [&](Application&) { hash = replica.state_hash(); });
+    if (const Status hashed = Replica::attempt("state_hash", [&] { hash = replica.state_hash(); }); !hashed) {
+        replica.has_unfinished_snapshot_ = true;  // it may hash by means of take_snapshot
+        return failure(hashed.error().message);
+    }
     write<SnapshotGroup>([&](auto& to) {
         to.template set<"version">(replica.version_)
             .template set<"first">(replica.outbox_.first())
@@ -154,6 +168,7 @@ void HostSnapshot::write_group(Replica& replica) {
                 .template set<"count">(run.count);
         });
     }
+    return Done{};
 }
 
 void HostSnapshot::write_output(const Outbox::Message& message) {

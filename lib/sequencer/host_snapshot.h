@@ -24,7 +24,7 @@ namespace fulmar::sequencer {
 
 /// Takes a snapshot in steps. Nothing may be applied until it is done.
 /// errors: an application has ended or differs from its group, threw, or wrote an impossible record. The file
-/// is of no use then.
+/// is of no use then. The applications go on, and the next snapshot may succeed.
 class HostSnapshot {
   public:
     explicit HostSnapshot(ApplicationHost& host) : host_(host) {}
@@ -39,9 +39,10 @@ class HostSnapshot {
     enum class Stage : std::uint8_t { kOrder, kGroup, kApplication, kEnd };
 
     void write_order();
-    void write_group(Replica& replica);
+    [[nodiscard]] Status write_group(Replica& replica);
     void write_output(const Outbox::Message& message);
     [[nodiscard]] Result<bool> ask_application();
+    [[nodiscard]] Unexpected<Error> failure(const std::string& why) const;
     template <class M, class Fill>
     void write(Fill&& fill, std::span<const std::byte> payload = {});
     void put(std::span<const std::byte> part);
@@ -50,6 +51,9 @@ class HostSnapshot {
     std::vector<std::byte>* file_ = nullptr;  // during a step
     Stage stage_ = Stage::kOrder;
     std::size_t group_ = 0;
+    /// The length of the first impossible record. The application still finishes, so that its next snapshot
+    /// starts at the beginning of its state.
+    std::optional<std::size_t> wrong_length_;
     std::uint64_t records_ = 0;
     std::uint64_t digest_ = 0;
 };

@@ -21,7 +21,20 @@ bool has_same_bytes(std::span<const std::byte> one, std::span<const std::byte> o
            (one.empty() || std::memcmp(one.data(), other.data(), one.size()) == 0);
 }
 
+/// Call it only in a catch block.
+std::string what_was_thrown() {
+    try {
+        throw;
+    } catch (const std::exception& thrown) {
+        return std::string("threw: ") + thrown.what();
+    } catch (...) {
+        return "threw something that is no std::exception";
+    }
+}
+
 }  // namespace
+
+static_assert(Turn::kDefaultMaxLength == max_length_in_log(16 << 20));
 
 template <class Call>
 void Replica::call(std::uint64_t index, SourceId writer, Call&& call) {
@@ -32,21 +45,30 @@ void Replica::call(std::uint64_t index, SourceId writer, Call&& call) {
     writer_ = writer;
     try {
         call();
-    } catch (const std::exception& thrown) {
-        stop(index, std::string("it threw: ") + thrown.what());
     } catch (...) {
-        stop(index, "it threw something that is no std::exception");
+        stop(EndReason::kApplicationFailed, index, "it " + what_was_thrown());
     }
 }
 
-void Replica::call_aside(std::uint64_t index, const std::function<void(Application&)>& call) {
-    this->call(index, kEverybody, [&] { call(application_); });
+Status Replica::attempt(std::string_view name, const std::function<void()>& call) {
+    try {
+        call();
+    } catch (...) {
+        return fail(ErrorCode::kGeneric, std::string(name) + " " + what_was_thrown());
+    }
+    return Done{};
 }
 
-void Replica::stop(std::uint64_t index, const std::string& why) {
+void Replica::report(const std::string& what) const {
+    if (on_error_) {
+        on_error_({ErrorCode::kGeneric, "the application '" + group_ + "' " + what});
+    }
+}
+
+void Replica::stop(EndReason reason, std::uint64_t index, const std::string& why) {
     if (!error_) {
-        error_ = Error{ErrorCode::kGeneric,
-            "the application '" + group_ + "' ended at index " + std::to_string(index) + ": " + why};
+        error_.emplace(
+            reason, "the application '" + group_ + "' ended at index " + std::to_string(index) + ": " + why);
     }
 }
 
@@ -64,17 +86,20 @@ void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
 }
 
 void Replica::send(SourceId to, std::span<const std::byte> bytes) {
-    if (bytes.size() > kMessageLengthMax) {
-        return stop_at_length(bytes.size());
+    if (bytes.size() > max_length_) [[unlikely]] {
+        // It takes its number like any other, and the log refuses it. No log takes kMessageLengthMax either.
+        report_length(bytes.size());
+        bytes = bytes.first(std::min(bytes.size(), kMessageLengthMax));
     }
     if (!divergence_) {
         outbox_.add(bytes, to, cause_);
     }
 }
 
-void Replica::stop_at_length(std::size_t length) {
-    stop(cause_, "its message of " + std::to_string(length) +
-                     " bytes is longer than the log takes, which is " + std::to_string(kMessageLengthMax));
+void Replica::report_length(std::size_t length) const {
+    report("answered index " + std::to_string(cause_) + " with " + std::to_string(length) +
+           " bytes, which is refused: the log takes " + std::to_string(max_length_) +
+           "; split such messages by Turn::max_length()");
 }
 
 void Replica::compare(const Sequenced& logged) {
@@ -141,7 +166,7 @@ void Replica::on_source(const SourceState& source, SourceEvent event, std::uint6
     if (source.name == group_) {
         source_ = source.id;
         if (source.kind != SourceKind::kGroup) {
-            stop(index, "a gateway has its name: give one of them another");
+            stop(EndReason::kNameTaken, index, "a gateway has its name: give one of them another");
         }
     }
     call(index, source.id, [&] { application_.on_source({source.id, source.name}, event, *this); });
@@ -160,13 +185,16 @@ std::uint64_t Replica::state_hash() const {
 }
 
 void Replica::note_state(std::uint64_t index) {
-    if (!divergence_) {
-        call(index, kEverybody, [&] {
-            const StateAt state{index, state_hash()};
-            newest_state_ = (newest_state_ + 1) % kStatesKept;
-            states_[newest_state_] = state;
-        });
+    if (!may_write()) {
+        return;
     }
+    StateAt state{.index = index};
+    if (const Status hashed = attempt("state_hash", [&] { state.hash = state_hash(); }); !hashed) {
+        return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
+                      hashed.error().message);
+    }
+    newest_state_ = (newest_state_ + 1) % kStatesKept;
+    states_[newest_state_] = state;
 }
 
 void Replica::on_state_hash(const StateAt& state) {

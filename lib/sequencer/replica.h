@@ -15,10 +15,12 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "fulmar/application.h"
 #include "fulmar/result.h"
 #include "sequencer/divergence.h"
+#include "sequencer/ending.h"
 #include "sequencer/order.h"
 #include "sequencer/outbox.h"
 #include "sequencer/own_messages.h"
@@ -38,6 +40,11 @@ class Replica final : private Turn {
         : group_(group), version_(version), application_(application) {}
     Replica(const Replica&) = delete;
     Replica& operator=(const Replica&) = delete;
+
+    /// The log takes messages of this length. It is set before the first message.  units: bytes
+    void set_max_length(std::size_t length) { max_length_ = length; }
+    /// The handler hears of failures that the application survives.
+    void report_to(std::function<void(const Error&)> on_error) { on_error_ = std::move(on_error); }
 
     // ---- for whoever writes into the order
 
@@ -60,14 +67,16 @@ class Replica final : private Turn {
     /// Where it first differed from its group; it stays.
     [[nodiscard]] const std::optional<Divergence>& divergence() const { return divergence_; }
     /// The application threw, or did what it must not.
-    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
     /// Over the application's state, its timers, and how much it has written.
     [[nodiscard]] std::uint64_t state_hash() const;
 
     /// Where an operator has halted the group, last; 0: nowhere. Replicas that came before that are to end.
     [[nodiscard]] std::uint64_t halted_at() const { return halted_at_; }
     /// This one is such a replica.
-    void halt() { stop(halted_at_, "an operator has halted it; start it again when it may write"); }
+    void halt() {
+        stop(EndReason::kHalted, halted_at_, "an operator has halted it; start it again when it may write");
+    }
 
     // ---- what the log says, told by the ApplicationHost: each index passes once, before what it says
 
@@ -120,20 +129,22 @@ class Replica final : private Turn {
     void publish(std::span<const std::byte> bytes) override { send(kEverybody, bytes); }
     void schedule(std::uint64_t timer, std::int64_t at_ns) override { timers_.schedule(timer, at_ns); }
     void cancel(std::uint64_t timer) override { timers_.cancel(timer); }
+    [[nodiscard]] std::size_t max_length() const override { return max_length_; }
 
     void tell(Sequenced& message);
     void compare(const Sequenced& logged);
     [[gnu::cold, gnu::noinline]] void differ_from(const Sequenced& logged);
-    [[gnu::cold, gnu::noinline]] void stop_at_length(std::size_t length);
+    [[gnu::cold, gnu::noinline]] void report_length(std::size_t length) const;
     void fire_timers(std::uint64_t index, std::int64_t time_ns);
     void diverge(Divergence divergence);
     /// Runs a call of the application, which is about what the order has at `index`, of `writer`.
     template <class Call>
     void call(std::uint64_t index, SourceId writer, Call&& call);
-    /// The same for snapshots.
-    void call_aside(std::uint64_t index, const std::function<void(Application&)>& call);
+    /// Runs a call whose failure does not end the application. The error says what it threw.
+    [[nodiscard]] static Status attempt(std::string_view name, const std::function<void()>& call);
+    void report(const std::string& what) const;
     /// The application is not called any more.
-    void stop(std::uint64_t index, const std::string& why);
+    void stop(EndReason reason, std::uint64_t index, const std::string& why);
 
     const std::string group_;
     const std::uint32_t version_;
@@ -150,7 +161,10 @@ class Replica final : private Turn {
     std::uint64_t settled_ = 0;  // the last index whose hash the log had
     std::uint64_t halted_at_ = 0;
     std::optional<Divergence> divergence_;
-    std::optional<Error> error_;
+    std::optional<Ending> error_;
+    std::size_t max_length_ = kDefaultMaxLength;
+    bool has_unfinished_snapshot_ = false;  // the application threw in the last one
+    std::function<void(const Error&)> on_error_;
 };
 
 }  // namespace fulmar::sequencer

@@ -1,5 +1,7 @@
 #include "sequencer_client/feed_beside.h"
 
+#include <utility>
+
 #include "fulmar/counters_reader.h"
 #include "sequencer/feed.h"
 
@@ -26,14 +28,38 @@ void FeedBeside::poll(Instant now) {
     }
     if (now >= look_at_) {
         look_at_ = now + kLookInterval;
-        look();
+        look(now);
     }
 }
 
-void FeedBeside::look() {
+void FeedBeside::give_up(Instant now) {
+    if (found_ != nullptr) {
+        found_->subscription = {};  // one that is not read would hold the feed up
+    }
+    found_ = nullptr;
+    image_ = nullptr;
+    look_at_ = now + kGivenUpFor;
+}
+
+/// The driver lets a reader that it has cut off rest for long, since one that still stood still would hold
+/// the feed up again. A reader that runs subscribes again instead.
+void FeedBeside::subscribe(Member& member) {
+    member.has_ended = std::make_shared<std::atomic<bool>>(false);
+    SubscriptionHandlers handlers;
+    handlers.on_unavailable_image = [has_ended = member.has_ended](Image&) {
+        has_ended->store(true, std::memory_order_relaxed);  // relaxed: it publishes no data
+    };
+    member.is_refused = !member.subscription.ask(client_, member.channel, kFeedStreamId, std::move(handlers));
+}
+
+void FeedBeside::look(Instant now) {
     for (Member& member : members_) {
+        if (member.subscription != nullptr && member.has_ended->load(std::memory_order_relaxed)) {
+            found_ = &member;
+            return give_up(now);
+        }
         if (!member.subscription.is_asked() && !member.is_refused) {
-            member.is_refused = !member.subscription.ask(client_, member.channel, kFeedStreamId);
+            subscribe(member);
         }
         member.is_refused = !member.subscription.look() || member.is_refused;
         if (found_ == nullptr) {
@@ -59,9 +85,13 @@ std::int64_t FeedBeside::sent() {
     return counters.value(sender_position_id_);
 }
 
-bool FeedBeside::is_intact(std::int64_t position) {
-    // A log has three terms, and the member may be half a term ahead of the sender.
-    return sent() - position <= image_->term_length();
+bool FeedBeside::is_intact(std::int64_t position) const {
+    // The copy must be complete before the tail is loaded. This pairs with the release of the tail, which the
+    // member has stored more than a term before it overwrites anything here.
+    std::atomic_thread_fence(std::memory_order_acquire);
+    // The log's own tail outlasts the feed, unlike a counter. Of a log's three terms the driver cleans the
+    // oldest, and leaves a whole term before the tail alone.
+    return image_->log().producer_position() - position <= image_->term_length();
 }
 
 }  // namespace fulmar::sequencer

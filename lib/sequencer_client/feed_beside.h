@@ -1,12 +1,14 @@
 /// The feed of a member that has the same media driver as the reader, as it lies in that member's memory: no
-/// packet is sent for it, and nothing is copied.
+/// packet is sent for it.
 ///
 /// A member waits for no reader here either. The driver cuts off one that stands still, and what it has not
-/// read may be overwritten soon after.
+/// read may be overwritten soon after. So a reader copies each frame, and then asks is_intact().
 /// threads: one.  errors: none. Where the driver refuses the subscription, image() stays null.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -27,14 +29,21 @@ class FeedBeside {
     void poll(Instant now);
     /// Null where no member has this driver, or its feed was given up.
     [[nodiscard]] Image* image() const { return image_; }
+    /// The subscription that image() belongs to; null without one.
+    [[nodiscard]] Subscription* subscription() const {
+        return found_ != nullptr ? found_->subscription.get() : nullptr;
+    }
     /// The member has published its log up to this position.
     [[nodiscard]] bool has_reached(std::int64_t position) { return sent() >= position; }
-    /// False: the member may have overwritten what follows this position of the image.
-    [[nodiscard]] bool is_intact(std::int64_t position);
-    void give_up(Instant now) {
-        look_at_ = now + kGivenUpFor;
-        found_ = nullptr;
-        image_ = nullptr;
+    /// False: the member may have overwritten what was read from this position of the image on.
+    [[nodiscard]] bool is_intact(std::int64_t position) const;
+    void give_up(Instant now);
+    /// The client frees an image some time after its end.
+    void forget_if_closed() {
+        if (image_ != nullptr && image_->is_closed()) [[unlikely]] {
+            found_ = nullptr;
+            image_ = nullptr;
+        }
     }
 
   private:
@@ -42,14 +51,17 @@ class FeedBeside {
         std::string channel;
         client::Requested<Subscription> subscription;
         bool is_refused = false;
+        /// The client's thread sets it when an image of the subscription ends.
+        std::shared_ptr<std::atomic<bool>> has_ended{};
     };
     [[nodiscard]] static Image* image_of(const Member& member);
-    void look();
+    void look(Instant now);
+    void subscribe(Member& member);
     [[nodiscard]] std::int64_t sent();
 
     Client& client_;
     std::vector<Member> members_;
-    const Member* found_ = nullptr;  ///< whose feed image_ is
+    Member* found_ = nullptr;  ///< whose feed image_ is
     Image* image_ = nullptr;
     Instant look_at_;
     std::int64_t image_seen_ = -1;

@@ -20,6 +20,7 @@ constexpr std::string_view kWindow = "2m";
 /// What the reader's channel says besides where it is reached, such as rcv-wnd.
 std::string live_channel(config::ChannelUri own, bool has_large_window) {
     own.erase("endpoint");
+    own.set("tether", "true");  // the driver must not reuse memory that a handler reads
     if (!own.find("so-rcvbuf")) {
         own.set("so-rcvbuf", std::string(kBuffer));
     }

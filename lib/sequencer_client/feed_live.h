@@ -34,8 +34,18 @@ class FeedLive {
     void poll(Instant now, std::int64_t next);
     /// Null while none has come.
     [[nodiscard]] Image* image() const { return is_beside_ ? beside_.image() : image_from_network(); }
-    /// False: what follows this position of the image may have been overwritten.
-    [[nodiscard]] bool is_intact(std::int64_t position) { return !is_beside_ || beside_.is_intact(position); }
+    /// The subscription that image() belongs to; null without one.
+    [[nodiscard]] Subscription* subscription() const {
+        return is_beside_ ? beside_.subscription() : subscription_.get();
+    }
+    /// The image is a member's own memory, which the member overwrites without waiting for this reader.
+    [[nodiscard]] bool is_beside() const { return is_beside_; }
+    /// False: what was read from this position of the image on may have been overwritten.
+    [[nodiscard]] bool is_intact(std::int64_t position) const {
+        return !is_beside_ || beside_.is_intact(position);
+    }
+    /// Call it after a handler, which may have taken longer than an image that ends stays in memory.
+    void forget_if_closed() { beside_.forget_if_closed(); }
     /// Begins anew where the members are now, with other ones: the image was left behind.
     void renew(Instant now);
     /// Takes this member's feed only if there are not enough others.

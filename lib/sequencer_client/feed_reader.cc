@@ -37,6 +37,7 @@ constexpr Duration kTickPatience = milliseconds(2'500);
 constexpr Duration kFirstPatience = milliseconds(200);
 /// While the live feed serves, the ways to replays and the timers are looked at this often.
 constexpr Duration kWatchInterval = milliseconds(1);
+constexpr std::size_t kFrameLengthMax = std::size_t{64} * 1024;
 constexpr std::int32_t kPassedAtOnce = 1 << 20;
 constexpr std::int32_t kRequestTermLength = 64 * 1024;
 
@@ -57,8 +58,10 @@ FeedReader::FeedReader(Client& client, const Options& options, std::uint64_t see
       position_(options.position),
       next_(options.position),
       repair_patience_(kRepairPatience) {
+    message_.reserve(kFrameLengthMax);
     if (const Status opened = open(client, options, seed); !opened) {
-        error_ = Error{opened.error().code, "the feed cannot be followed: " + opened.error().message};
+        error_.emplace(EndReason::kInvalidOptions,
+            Error{opened.error().code, "the feed cannot be followed: " + opened.error().message});
     }
 }
 
@@ -105,8 +108,15 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
 
     const std::int64_t before = next_;
     int messages = read_live(now, handler, messages_max);
-    if (Image* replay = replay_->image(); replay != nullptr && replay->position() <= next_) {
-        messages += read(*replay, handler, messages_max - messages);
+    if (is_overtaken_) [[unlikely]] {
+        is_overtaken_ = false;
+        leave_live(now);
+    }
+    if (replay_->is_asked()) {
+        messages += read_replay(handler, messages_max - messages);
+        if (messages > 0) {
+            live_->poll(now, next_);  // its image may have ended and gone while the handler ran
+        }
     }
     if (next_ != before || is_refused_) {
         moved_ = now;
@@ -136,17 +146,11 @@ int FeedReader::read_live(Instant now, const Handler& handler, int messages_max)
         }
         return 0;
     }
+    // The client frees no image of the subscription meanwhile, however long the handler takes.
+    const client::ImageSet::PollScope scope(live_->subscription()->image_set());
     const std::int64_t before = live->position();
-    if (!live_->is_intact(before)) {
-        return 0;  // The driver is about to say so.
-    }
-    const int messages = read(*live, handler, messages_max);
-    if (!live_->is_intact(before)) [[unlikely]] {
-        error_ = Error{ErrorCode::kGeneric,
-            "this process stood still while it read the feed, whose memory has other messages by now: "
-            "start it again"};
-        return 0;
-    }
+    const int messages = read(*live, live_->is_beside(), handler, messages_max);
+    live_->forget_if_closed();
     if (live->position() != before || is_refused_) {
         live_moved_ = now;
         is_doubted_ = false;
@@ -157,56 +161,67 @@ int FeedReader::read_live(Instant now, const Handler& handler, int messages_max)
     return messages;
 }
 
-int FeedReader::read(Image& image, const Handler& handler, int messages_max) {
+int FeedReader::read_replay(const Handler& handler, int messages_max) {
+    Image* replay = replay_->image();
+    if (replay == nullptr || replay->position() > next_) {
+        return 0;
+    }
+    const client::ImageSet::PollScope scope(replay_->subscription()->image_set());
+    return read(*replay, false, handler, messages_max);
+}
+
+int FeedReader::read(Image& image, bool may_change, const Handler& handler, int messages_max) {
+    term_length_ = image.term_length();
+    const std::int64_t begin = image.position();
     int messages = 0;
     const auto on_fragment = [&](std::span<const std::byte> payload, const Header& header) {
         if (header.position() <= next_) {
             return ControlledAction::kContinue;  // the other stream had it first
         }
-        if (!take(payload, header, handler)) {
-            is_refused_ = true;
+        const bool is_end = header.is_end();
+        const std::int64_t mark = header.reserved_value();
+        const std::size_t gathered = message_.size();
+        const bool is_begin = header.is_begin();
+        std::span<const std::byte> whole = payload;
+        if (may_change || !is_begin || !is_end) {
+            // Until the frame is known to be true, it must not replace what was gathered.
+            message_.insert(message_.end(), payload.begin(), payload.end());
+            whole = std::span(message_).subspan(is_begin ? gathered : 0);
+        }
+        is_overtaken_ = may_change && !live_->is_intact(begin);
+        if (is_overtaken_ || (is_end && !handler(whole, header.position()))) [[unlikely]] {
+            is_refused_ = !is_overtaken_;
+            message_.resize(gathered);
             return ControlledAction::kAbort;
         }
-        note_leader(header);
-        messages += header.is_end() ? 1 : 0;
+        next_ = header.position();
+        if (is_end) {
+            position_ = next_;
+            message_.clear();
+            ++messages;
+        } else if (is_begin) {
+            message_.erase(message_.begin(), message_.begin() + static_cast<std::ptrdiff_t>(gathered));
+        }
+        note_leader(mark);
         return messages == messages_max ? ControlledAction::kBreak : ControlledAction::kContinue;
     };
     constexpr int kFragmentsMax = 4096;
     if (messages_max > 0) {
         (void)image.controlled_poll(on_fragment, kFragmentsMax);
-        next_ = std::max(next_, image.position());  // behind padding
+    }
+    if (image.position() > next_ && image.position() != begin) [[unlikely]] {
+        // It has passed padding, unless that was read from overwritten memory.
+        is_overtaken_ = may_change && !live_->is_intact(begin);
+        next_ = is_overtaken_ ? next_ : image.position();
     }
     return messages;
 }
 
-void FeedReader::note_leader(const Header& header) {
-    if (spares_leader_ && header.reserved_value() != leader_mark_ && header.reserved_value() > 0)
-        [[unlikely]] {
-        leader_mark_ = header.reserved_value();
+void FeedReader::note_leader(std::int64_t mark) {
+    if (spares_leader_ && mark != leader_mark_ && mark > 0) [[unlikely]] {
+        leader_mark_ = mark;
         live_->spare(member_of_mark(leader_mark_));
     }
-}
-
-/// False: the handler does not take the message that ends here.
-bool FeedReader::take(std::span<const std::byte> payload, const Header& header, const Handler& handler) {
-    std::span<const std::byte> whole = payload;
-    const std::size_t before = message_.size();
-    if (!header.is_unfragmented()) [[unlikely]] {
-        if (header.is_begin()) {
-            message_.clear();
-        }
-        message_.insert(message_.end(), payload.begin(), payload.end());
-        whole = message_;
-    }
-    if (header.is_end()) {
-        if (!handler(whole, header.position())) {
-            message_.resize(std::min(before, message_.size()));
-            return false;
-        }
-        position_ = header.position();
-    }
-    next_ = header.position();
-    return true;
 }
 
 /// The live image begins behind what is missing yet. While that is much, what comes live is thrown away; the
@@ -226,12 +241,8 @@ void FeedReader::watch(Instant now) {
     if (has_joined_ && now - live_moved_ > repair_patience_ &&
         (live_->has_more(next_) || moved_ > live_moved_ || silent > kTickPatience)) {
         // What is missing there is not repaired any more: the members are too far ahead, or gone.
-        ++counts_.left_behind;
         repair_patience_ = std::min(repair_patience_ * 2, kRepairPatienceMax);
-        live_->renew(now);
-        has_joined_ = is_doubted_ = false;
-        moved_ = now;
-        return ask_for_replay(now);
+        return leave_live(now);
     }
     if (replay_->is_asked()) {
         const bool has_more = live_->image() != nullptr && !has_joined_;
@@ -250,11 +261,19 @@ void FeedReader::watch(Instant now) {
     }
 }
 
+void FeedReader::leave_live(Instant now) {
+    ++counts_.left_behind;
+    live_->renew(now);
+    has_joined_ = is_doubted_ = false;
+    moved_ = now;
+    ask_for_replay(now);
+}
+
 void FeedReader::ask_for_replay(Instant now) {
     if (const auto begin = replay_->gone_from()) {
-        error_ = Error{ErrorCode::kGeneric, "no member has the log from position " + std::to_string(next_) +
-                                                " on any more: it begins at " + std::to_string(*begin) +
-                                                "; begin with a newer snapshot"};
+        error_.emplace(EndReason::kLogPurged, "no member has the log from position " + std::to_string(next_) +
+                                                  " on any more: it begins at " + std::to_string(*begin) +
+                                                  "; begin with a newer snapshot");
         return;
     }
     ++counts_.replays;

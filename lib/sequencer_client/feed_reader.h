@@ -4,6 +4,9 @@
 /// One subscription takes the feeds of several members, which carry the same frames at the same positions.
 /// What the reader has missed, or what came before it, a member replays to it. The next frame is taken from
 /// whichever stream has it.
+///
+/// A handler may take as long as it likes. Its bytes stay true, and a replay brings what was missed
+/// meanwhile.
 /// threads: one.  errors: error(), which stays: the options cannot be, or no member has the log from this
 /// position on any more.
 #pragma once
@@ -20,6 +23,7 @@
 #include "fulmar/client.h"
 #include "fulmar/result.h"
 #include "fulmar/time.h"
+#include "sequencer/ending.h"
 #include "sequencer_client/feed_live.h"
 #include "sequencer_client/feed_replay.h"
 
@@ -60,7 +64,9 @@ class FeedReader {
         return has_joined_ && (is_doubted_ || !replay_->is_asked());
     }
     [[nodiscard]] const Counts& counts() const { return counts_; }
-    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    /// The log's term length, from the first call of a handler on.  units: bytes
+    [[nodiscard]] std::int32_t term_length() const { return term_length_; }
+    [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
     /// What the driver refused last, and is asked again; empty: nothing.
     [[nodiscard]] const std::string& trouble() const {
         return live_->trouble().empty() ? replay_->trouble() : live_->trouble();
@@ -69,11 +75,14 @@ class FeedReader {
   private:
     [[nodiscard]] Status open(Client& client, const Options& options, std::uint64_t seed);
     int read_live(Instant now, const Handler& handler, int messages_max);
-    int read(Image& image, const Handler& handler, int messages_max);
-    [[nodiscard]] bool take(std::span<const std::byte> payload, const Header& header, const Handler& handler);
+    int read_replay(const Handler& handler, int messages_max);
+    /// may_change: the image's memory may be overwritten at any time.
+    int read(Image& image, bool may_change, const Handler& handler, int messages_max);
     void pass_over(Image& live) const;
-    void note_leader(const Header& header);
+    void note_leader(std::int64_t mark);
     void watch(Instant now);
+    /// Gives the live image up, and goes on by a replay.
+    void leave_live(Instant now);
     void ask_for_replay(Instant now);
 
     const bool spares_leader_;
@@ -83,9 +92,11 @@ class FeedReader {
     std::int64_t position_ = 0;
     std::int64_t next_ = 0;  // behind the last frame; the message that it belongs to is in message_
     std::vector<std::byte> message_;
-    bool is_refused_ = false;  // by the handler, in this poll
-    bool has_joined_ = false;  // the live image has what comes next, or will have it
-    bool is_doubted_ = false;  // the members may have left the live image behind: a replay is to show it
+    std::int32_t term_length_ = 0;
+    bool is_refused_ = false;    // by the handler, in this poll
+    bool is_overtaken_ = false;  // the member has overwritten what the live image was to read next
+    bool has_joined_ = false;    // the live image has what comes next, or will have it
+    bool is_doubted_ = false;    // the members may have left the live image behind: a replay is to show it
     bool is_started_ = false;
     Instant moved_;       // when anything came, last
     Instant live_moved_;  // when the live image went on
@@ -93,7 +104,7 @@ class FeedReader {
     Instant watch_at_;
     Duration repair_patience_;
     Counts counts_;
-    std::optional<Error> error_;
+    std::optional<Ending> error_;
 };
 
 }  // namespace fulmar::sequencer

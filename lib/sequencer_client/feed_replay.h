@@ -37,6 +37,8 @@ class FeedReplay {
     [[nodiscard]] std::size_t tries() const { return tries_; }
     /// Null while nobody has answered.
     [[nodiscard]] Image* image();
+    /// The subscription that image() belongs to; null without one.
+    [[nodiscard]] Subscription* subscription() const { return subscription_.get(); }
     /// It has ended, or the member begins behind what was asked for.
     [[nodiscard]] bool is_in_vain() const { return is_in_vain_; }
     /// All members were asked, and the log of those that answered begins there or later.

@@ -4,29 +4,24 @@
 
 #include "base/assert.h"
 #include "base/digest.h"
+#include "sequencer_client/ends.h"
 #include "sequencer_client/follower_core.h"
 
 namespace fulmar {
 
+using sequencer::Ending;
 using sequencer::FeedReader;
-using sequencer::HostLoad;
 using sequencer::Replica;
 using sequencer::ReplicaWriter;
 
 void Follower::Core::add(std::string_view group, std::uint32_t version, Application& application) {
     FULMAR_ASSERT(!feed_, "applications are added before the first poll");
-    members_.push_back({.replica = &host_.add(group, version, application), .writer = nullptr});
+    members_.push_back(
+        {.replica = &host_.add(group, version, application), .writer = nullptr, .beacon = nullptr});
+    members_.back().replica->report_to(options_.sequencer.on_error);
 }
 
-Status Follower::Core::begin(Instant now) {
-    if (snapshots_ != nullptr) {
-        HostLoad load(host_);
-        FULMAR_TRY(
-            was_there, snapshots_->load([&](std::span<const std::byte> bytes) { return load.take(bytes); }));
-        if (was_there) {
-            FULMAR_TRY_VOID(load.end());
-        }
-    }
+void Follower::Core::begin(Instant now) {
     const std::uint64_t seed = base::digest(
         static_cast<std::uint64_t>(client_.next_correlation_id()), static_cast<std::uint64_t>(now.ns));
     feed_.emplace(client_,
@@ -40,26 +35,26 @@ Status Follower::Core::begin(Instant now) {
         name = member.replica->group() + (name.empty() ? "" : "/" + name);
     }
     counters_.emplace(client_, name);
-    give_up_at_ = now + options_.sequencer.connect_timeout;
-    snapshot_index_ = host_.index();
-    snapshot_position_ = host_.position();
-    if (options_.writes) {
-        for (Member& member : members_) {
+    stored_ = {host_.index(), host_.position()};
+    for (Member& member : members_) {
+        if (options_.writes) {
             start_writing(member);
+        } else if (!options_.replica.empty()) {
+            member.beacon = std::make_unique<sequencer::StandbyBeacon>(client_, options_, *member.replica);
         }
     }
     // Replicas that begin together do not all pause at once.
     snapshot_at_ = now + options_.snapshot_interval / 2 +
                    nanoseconds(static_cast<std::int64_t>(
                        seed % static_cast<std::uint64_t>(options_.snapshot_interval.ns)));
-    return Done{};
 }
 
 void Follower::Core::start_writing(Member& member) {
+    member.beacon.reset();
     member.writer = std::make_unique<ReplicaWriter>(client_, options_, *member.replica, host_.order());
-    // Of a snapshot that is being taken the log hears when it is stored.
-    if (snapshots_ != nullptr && !taking_ && !is_storing_) {
-        member.writer->on_snapshot(snapshot_index_, snapshot_position_);
+    member.writer->set_max_length(max_length_);
+    if (snapshots_ != nullptr) {
+        member.writer->on_snapshot(stored_.index, stored_.position);
     }
 }
 
@@ -67,11 +62,15 @@ int Follower::Core::poll(Instant now) {
     if (error_) {
         return 0;
     }
-    if (!feed_) {
-        if (const Status begun = begin(now); !begun) {
-            error_ = begun.error();
-            return 0;
+    if (!feed_) [[unlikely]] {
+        if (snapshots_ != nullptr) {
+            if (const Status loaded = load_snapshot(); !loaded) {
+                end({EndReason::kSnapshotUnusable, loaded.error()});
+                return 0;
+            }
+            now = client_.now();
         }
+        begin(now);
     }
     if (snapshots_ != nullptr) {
         step_snapshot(now);
@@ -86,6 +85,9 @@ int Follower::Core::read(Instant now) {
     const int work = feed_->poll(
         now,
         [this, &applied](std::span<const std::byte> message, std::int64_t position) {
+            if (max_length_ == 0) [[unlikely]] {
+                learn_max_length();
+            }
             applied = host_.apply(message, position);
             if (const auto header = sbe::read_header<sequencer::SequencerSchema>(message);
                 header && header->template_id == sequencer::Instruction::kId) [[unlikely]] {
@@ -94,23 +96,67 @@ int Follower::Core::read(Instant now) {
             return static_cast<bool>(applied);
         },
         kMessagesPerPoll);
-    has_heard_ = has_heard_ || work > 0;
     is_at_end_ = feed_->is_live() && work < kMessagesPerPoll;
-    counters_->on_round(now, work > 0 ? client_.now() : now, host_.index(), is_at_end_);
+    const Instant read_at = work > 0 ? client_.now() : now;
+    counters_->on_round(now, read_at, host_.index(), is_at_end_);
+    wait_.on_round(read_at, work == 0);
     if (!applied) {
-        error_ = applied.error();
+        end({EndReason::kLogUnreadable, applied.error()});
     } else if (feed_->error()) {
-        error_ = feed_->error();
-    } else if (!has_heard_ && now >= give_up_at_) {
-        error_ = Error{ErrorCode::kGeneric,
-            "no feed of the log came to " + options_.sequencer.channel + " within " +
-                std::to_string(options_.sequencer.connect_timeout.ns / 1'000'000) +
-                " ms; do the members run with a [sequencer] table, and can they reach that address?" +
-                (feed_->trouble().empty() ? "" : " The driver says: " + feed_->trouble())};
-    } else if (is_at_end_ && has_heard_) {
+        end(*feed_->error());
+    } else if (work > 0 && has_connected_) [[likely]] {
+        wait_.reset();
+    } else {
+        watch_cluster();
+    }
+    if (is_at_end_ && max_length_ != 0 && !error_) {
         host_.on_live();
     }
     return work;
+}
+
+void Follower::Core::learn_max_length() {
+    max_length_ = sequencer::max_length_in_log(feed_->term_length());
+    for (const Member& member : members_) {
+        member.replica->set_max_length(max_length_);
+        if (member.writer != nullptr) {
+            member.writer->set_max_length(max_length_);
+        }
+    }
+}
+
+void Follower::Core::watch_cluster() {
+    const Duration timeout = options_.sequencer.connect_timeout;
+    const bool is_patient = has_connected_ || options_.waits_for_cluster;
+    if (client_.is_closed()) {
+        end(sequencer::without_driver(client_));
+    } else if (!has_connected_ && max_length_ != 0 && unopened() == nullptr) {
+        has_connected_ = true;
+        wait_.reset();
+    } else if (!is_patient && wait_.waited() >= timeout) {
+        end({EndReason::kTimedOut,
+            "it gives up after " + std::to_string(timeout.ns / 1'000'000) + " ms: " + awaited()});
+    } else if (is_patient && wait_.take_reminder()) {
+        report({ErrorCode::kResourceTemporarilyUnavailable,
+            "waiting for the cluster for " + std::to_string(wait_.waited().ns / 1'000'000'000) +
+                " s: " + awaited()});
+    }
+}
+
+const ReplicaWriter* Follower::Core::unopened() const {
+    const auto found = std::ranges::find_if(members_,
+        [](const Member& member) { return member.writer != nullptr && !member.writer->has_opened(); });
+    return found != members_.end() ? found->writer.get() : nullptr;
+}
+
+std::string Follower::Core::awaited() const {
+    if (const ReplicaWriter* writer = unopened(); writer != nullptr && max_length_ != 0 && !has_connected_) {
+        return "the feed has come, but the replica still needs " + std::string(writer->step());
+    }
+    return "no feed of the log came to " + options_.sequencer.channel + " from " +
+           options_.sequencer.members +
+           "; do the members run with a [sequencer] table, have they a leader, and can they reach that address?" +
+           (feed_->trouble().empty() ? "" : " The driver says: " + feed_->trouble());
 }
 
 void Follower::Core::obey(std::span<const std::byte> message) {
@@ -154,13 +200,15 @@ int Follower::Core::write(Instant now) {
             waiting += member.replica->outbox().size();
             work += member.writer->poll(now, host_.index(), is_at_end_ && !taking_);
             if (member.writer->error()) {
-                error_ = member.writer->error();
+                end({member.writer->end_reason(), *member.writer->error()});
             }
+        } else if (member.beacon != nullptr) {
+            member.beacon->poll(now, host_.is_live() ? host_.index() : 0);
         }
     }
     counters_->set_waiting(waiting);
     if (!is_any_left) {
-        error_ = members_.front().replica->error();
+        end(*members_.front().replica->error());
     }
     return work;
 }
@@ -185,62 +233,22 @@ void Follower::Core::look_at(Member& member) {
     report({ErrorCode::kGeneric, text});
 }
 
-void Follower::Core::step_snapshot(Instant now) {
-    if (is_storing_ && !snapshots_->is_busy()) {
-        on_stored();
-    }
-    if (!taking_) {
-        const bool is_due =
-            now >= snapshot_at_ && host_.index() != snapshot_index_ && host_.may_snapshot() && !is_storing_;
-        if (!is_due) {
-            return;
-        }
-        snapshot_at_ = now + options_.snapshot_interval;
-        snapshot_index_ = host_.index();
-        snapshot_position_ = host_.position();
-        taking_.emplace(host_);
-    }
-    const Result<bool> is_done = taking_->step(snapshot_);
-    if (!is_done) {
-        report(is_done.error());
-    } else if (*is_done) {
-        snapshots_->store(snapshot_index_, std::exchange(snapshot_, {}));
-        is_storing_ = true;
-    } else {
-        return;
-    }
-    snapshot_.clear();
-    taking_.reset();
-}
-
-void Follower::Core::on_stored() {
-    is_storing_ = false;
-    if (const auto error = snapshots_->take_error()) {
-        return report(*error);
-    }
-    for (const Member& member : members_) {
-        if (member.writer != nullptr) {
-            member.writer->on_snapshot(snapshot_index_, snapshot_position_);
-        }
-    }
-}
-
 void Follower::Core::close() {
     if (feed_ && !error_ && snapshots_ != nullptr) {
-        snapshots_->wait();
-        snapshot_at_ = {};
-        do {
-            step_snapshot({});
-        } while (taking_);
-        snapshots_->wait();
-        if (is_storing_) {
-            on_stored();
-        }
+        take_last_snapshot();
     }
-    error_ = Error{ErrorCode::kGeneric, "the follower was closed"};
+    end({EndReason::kClosed, "the follower was closed"});
     members_.clear();
     feed_.reset();
     snapshots_.reset();
+}
+
+/// The first reason stays.
+void Follower::Core::end(const Ending& ending) {
+    if (!error_) {
+        error_ = static_cast<const Error&>(ending);
+        end_reason_ = ending.reason;
+    }
 }
 
 void Follower::Core::report(const Error& error) const {
@@ -266,6 +274,12 @@ bool Follower::is_live() const {
 }
 const std::optional<Error>& Follower::error() const {
     return core_->error();
+}
+EndReason Follower::end_reason() const {
+    return core_->end_reason();
+}
+std::size_t Follower::max_length() const {
+    return core_->max_length();
 }
 void Follower::close() {
     core_->close();

@@ -2,20 +2,24 @@
 /// threads: one.
 #pragma once
 
-#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "fulmar/sequencer.h"
 #include "sequencer/application_host.h"
+#include "sequencer/ending.h"
 #include "sequencer/host_snapshot.h"
+#include "sequencer_client/cluster_wait.h"
 #include "sequencer_client/feed_reader.h"
 #include "sequencer_client/process_counters.h"
 #include "sequencer_client/replica_writer.h"
 #include "sequencer_client/snapshot_store.h"
+#include "sequencer_client/standby_beacon.h"
 
 namespace fulmar {
 
@@ -32,11 +36,11 @@ class Follower::Core {
 
     [[nodiscard]] std::uint64_t index() const { return host_.index(); }
     [[nodiscard]] bool is_live() const {
-        return host_.is_live() && std::ranges::all_of(members_, [](const Member& member) {
-            return member.writer == nullptr || member.writer->has_opened();
-        });
+        return !error_ && host_.is_live() && !wait_.is_long() && unopened() == nullptr;
     }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    [[nodiscard]] EndReason end_reason() const { return end_reason_; }
+    [[nodiscard]] std::size_t max_length() const { return max_length_; }
 
   private:
     /// Few, since what they cause is written only then: a message of the log may be a batch of many.
@@ -45,12 +49,27 @@ class Follower::Core {
     struct Member {
         sequencer::Replica* replica = nullptr;
         std::unique_ptr<sequencer::ReplicaWriter> writer;  ///< null: it does not write
+        std::unique_ptr<sequencer::StandbyBeacon> beacon;  ///< of a standby
         bool has_told = false;                             ///< why it stopped
         bool is_promoted = false;                          ///< it writes, though it began as a standby
     };
 
-    [[nodiscard]] Status begin(Instant now);
+    struct SnapshotAt {
+        std::uint64_t index = 0;
+        std::int64_t position = 0;
+    };
+
+    [[nodiscard]] Status load_snapshot();
+    void begin(Instant now);
     int read(Instant now);
+    /// The first message of the log has come, and with it the log's limit.
+    void learn_max_length();
+    /// Nothing has come in this round, or a writer has not opened yet.
+    void watch_cluster();
+    /// A writer that the order does not know yet; null: there is none.
+    [[nodiscard]] const sequencer::ReplicaWriter* unopened() const;
+    /// What the follower waits for, and what to check.
+    [[nodiscard]] std::string awaited() const;
     int write(Instant now);
     /// The application's replica writes from now on.
     void start_writing(Member& member);
@@ -59,8 +78,12 @@ class Follower::Core {
     /// Says once why an application goes on no more, or without writing.
     void look_at(Member& member);
     void step_snapshot(Instant now);
+    /// Returns when it is on the disk, or has failed.
+    void take_last_snapshot();
     /// The last one is on the disk, or the store says why not.
     void on_stored();
+    void on_failed_snapshot(const Error& why);
+    void end(const sequencer::Ending& ending);
     void report(const Error& error) const;
 
     Client& client_;
@@ -70,17 +93,20 @@ class Follower::Core {
     std::vector<Member> members_;
     std::optional<sequencer::FeedReader> feed_;
     std::optional<sequencer::ProcessCounters> counters_;
-    bool has_heard_ = false;  ///< anything from a feed
-    Instant give_up_at_{};    ///< before that
+    std::size_t max_length_ = 0;  ///< 0: nothing has come from a feed
+    bool has_connected_ = false;  ///< the feed has come, and the order has known all writers
+    sequencer::ClusterWait wait_;
     bool is_at_end_ = false;  ///< all that the feed has was read
 
     std::optional<sequencer::HostSnapshot> taking_;
     std::vector<std::byte> snapshot_;
     Instant snapshot_at_{};
-    std::uint64_t snapshot_index_ = 0;  ///< of the last one
-    bool is_storing_ = false;           ///< that
-    std::int64_t snapshot_position_ = 0;
+    SnapshotAt begun_;   ///< the one that is being taken or stored
+    SnapshotAt stored_;  ///< the newest one on the disk
+    bool is_storing_ = false;
+    std::int64_t failed_snapshots_ = 0;  ///< since the last one was stored
     std::optional<Error> error_;
+    EndReason end_reason_ = EndReason::kNone;
 };
 
 }  // namespace fulmar

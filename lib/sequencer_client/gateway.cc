@@ -3,10 +3,12 @@
 #include <utility>
 
 #include "fulmar/idle.h"
+#include "sequencer_client/ends.h"
 #include "sequencer_client/gateway_core.h"
 
 namespace fulmar {
 
+using sequencer::Ending;
 using sequencer::FeedReader;
 using sequencer::Inbox;
 using sequencer::SourceWriter;
@@ -14,7 +16,9 @@ using sequencer::SourceWriter;
 Gateway::Core::Core(Client& client, GatewayOptions options)
     : client_(client),
       options_(std::move(options)),
-      writer_(client, {.sequencer = options_.sequencer, .name = options_.name, .replica = ""}, outbox_) {}
+      writer_(client,
+          {.sequencer = options_.sequencer, .name = options_.name, .replica = "", .needs_confirmation = true},
+          outbox_) {}
 
 bool Gateway::Core::begin(Instant now) {
     (void)writer_.poll(now);
@@ -46,6 +50,10 @@ bool Gateway::Core::begin(Instant now) {
     if (feed_->error()) {
         writer_.end(*feed_->error());
     }
+    if (has_come) {
+        writer_.set_max_length(sequencer::max_length_in_log(feed_->term_length()));
+        writer_.confirm();
+    }
     return has_come;
 }
 
@@ -61,7 +69,7 @@ SendResult Gateway::Core::send(std::span<const std::byte> message) {
     if (message.size() > writer_.max_length()) {
         return SendResult::bad_length();
     }
-    if (outbox_.size() >= kOpenMax || outbox_.bytes() >= kOpenBytesMax) {
+    if (outbox_.size() >= kOpenMessagesMax || outbox_.bytes() >= kOpenBytesMax) {
         return SendResult::back_pressured();
     }
     const std::uint64_t number = outbox_.add(message, kEverybody, 0);
@@ -103,26 +111,37 @@ int Gateway::Core::flush() {
     return writer_.send(true);
 }
 
-Result<std::unique_ptr<Gateway>> Gateway::open(Client& client, GatewayOptions options) {
-    FULMAR_TRY_VOID(client.check_may_wait());
-    const Duration timeout = options.sequencer.connect_timeout;
-    const Instant deadline = client.now() + timeout;
-    auto core = std::make_unique<Core>(client, std::move(options));
+Result<Done, Ending> Gateway::Core::await_opening() {
+    FULMAR_TRY_VOID(client_.check_may_wait());
+    const Duration timeout = options_.sequencer.connect_timeout;
+    const Instant deadline = client_.now() + timeout;
     BackoffIdle idle(microseconds(1), microseconds(100));
-    while (!core->begin(client.now())) {
-        if (core->error()) {
-            return Unexpected{*core->error()};
-        }
-        if (client.now() >= deadline) {
-            return fail(ErrorCode::kGeneric, "the gateway did not open within " +
-                                                 std::to_string(timeout.ns / 1'000'000) +
-                                                 " ms: it waits for " + core->step());
-        }
-        if (!client.wait_step()) {
+    const auto pause = [&] {
+        if (!client_.wait_step()) {
             idle.idle(0);
         }
+    };
+    while (!begin(client_.now())) {
+        if (client_.is_closed()) {
+            return Unexpected{sequencer::without_driver(client_)};
+        }
+        if (error()) {
+            return Unexpected{Ending(writer_.end_reason(), *error())};
+        }
+        if (client_.now() >= deadline) {
+            return Unexpected{Ending(EndReason::kTimedOut, "the gateway did not open within " +
+                                                               std::to_string(timeout.ns / 1'000'000) +
+                                                               " ms: it waits for " + step())};
+        }
+        pause();
     }
-    return std::make_unique<Gateway>(std::move(core));
+    // The log is told that this opening has succeeded, so it must not fail any more. If the log is slow to
+    // confirm that, poll() goes on telling it.
+    while (!writer_.is_confirmed() && !error() && client_.now() < deadline) {
+        pause();
+        (void)writer_.poll(client_.now());
+    }
+    return Done{};
 }
 
 Gateway::Gateway(std::unique_ptr<Core> core) : core_(std::move(core)) {}
@@ -151,6 +170,9 @@ std::uint64_t Gateway::open_messages() const {
 }
 const std::optional<Error>& Gateway::error() const {
     return core_->error();
+}
+EndReason Gateway::end_reason() const {
+    return core_->writer().end_reason();
 }
 
 }  // namespace fulmar

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "fulmar/sequencer.h"
+#include "sequencer/ending.h"
 #include "sequencer/outbox.h"
 #include "sequencer_client/feed_reader.h"
 #include "sequencer_client/inbox.h"
@@ -21,6 +22,8 @@ class Gateway::Core {
   public:
     Core(Client& client, GatewayOptions options);
 
+    /// Waits until begin() is done, for connect_timeout at most.
+    [[nodiscard]] Result<Done, sequencer::Ending> await_opening();
     /// True once the source is open and the feed has come; before that, nothing else is called.
     [[nodiscard]] bool begin(Instant now);
     /// What begin() waits for.
@@ -37,9 +40,6 @@ class Gateway::Core {
     [[nodiscard]] const std::optional<Error>& error() const { return writer_.error(); }
 
   private:
-    /// What may be under way: what comes at full rate while a leader is elected.
-    static constexpr std::uint64_t kOpenMax = std::uint64_t{1} << 19;
-    static constexpr std::size_t kOpenBytesMax = std::size_t{64} << 20;
     static constexpr int kMessagesPerPoll = 64;
     /// About what fills a frame: to look for full ones with each message would cost more than to write it.
     static constexpr std::size_t kGatheredMax = 1'300;

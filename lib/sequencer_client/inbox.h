@@ -12,6 +12,7 @@
 #include "fulmar/result.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sequencer.h"
+#include "sequencer/ending.h"
 #include "sequencer/own_messages.h"
 #include "sequencer/schema.h"
 
@@ -37,7 +38,7 @@ class Inbox {
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
     /// The last that was taken.
     [[nodiscard]] std::uint64_t index() const { return index_; }
-    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
 
   private:
     template <class M>
@@ -62,7 +63,7 @@ class Inbox {
     OwnMessages own_;
     std::uint64_t sequenced_ = 0;
     std::uint64_t index_ = 0;
-    std::optional<Error> error_;
+    std::optional<Ending> error_;
 };
 
 }  // namespace fulmar::sequencer

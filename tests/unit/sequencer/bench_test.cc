@@ -261,3 +261,29 @@ TEST_CASE("sequencer bench: a seed gives the same run, and every input is in the
     CHECK(indexes(3) == indexes(3));
     CHECK(indexes(3) != indexes(4));
 }
+
+TEST_CASE("sequencer bench: a message that is longer than a log takes comes back as refused") {
+    struct Verbose final : Application {
+        void on_message(const Sequenced& message, Turn& turn) override {
+            if (message.is_refused) {
+                turn.publish(message.bytes);
+            } else {
+                turn.reply(std::vector<std::byte>(turn.max_length() + 1));
+            }
+        }
+        bool take_snapshot(SnapshotWriter&, std::size_t) override { return true; }
+        Status load_snapshot(std::span<const std::byte>, std::uint32_t) override { return Done{}; }
+        [[nodiscard]] std::uint64_t state_hash() const override { return 0; }
+    };
+    SequencerBench bench(1);
+    bench.group("verbose", [] { return std::make_unique<Verbose>(); }, {.replicas = 2});
+    std::string said;
+    bench.watch([&](const Sequenced& message) {
+        if (message.cause != 0) {
+            said.assign(reinterpret_cast<const char*>(message.bytes.data()), message.bytes.size());
+        }
+    });
+    const auto outcome = bench.run(number_input, 1);
+    REQUIRE_MESSAGE(outcome.is_equal, outcome.text);
+    CHECK(said == "it is longer than the log takes");
+}

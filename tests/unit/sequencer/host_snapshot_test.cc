@@ -163,3 +163,82 @@ TEST_CASE("host snapshot: none is taken of a replica that differs from its group
     CHECK_FALSE(HostSnapshot(scene.host).step(file));
     CHECK(file.empty());
 }
+
+namespace {
+
+/// It writes its state in three steps, and fails in the second one as long as it is told to.
+class Stumbling final : public Application {
+  public:
+    enum class Fault : std::uint8_t { kNone, kLongRecord, kEmptyRecord, kThrows, kHashThrows };
+    Fault fault = Fault::kNone;
+
+    void on_message(const Sequenced&, Turn&) override {}
+    bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
+        if (step_ == 1 && fault == Fault::kThrows) {
+            throw std::runtime_error("no memory");
+        }
+        const bool is_wrong = step_ == 1 && fault != Fault::kNone;
+        writer.write(Bytes(!is_wrong                     ? step_ + 1
+                           : fault == Fault::kLongRecord ? SnapshotWriter::kRecordMax + 1
+                                                         : 0));
+        step_ = (step_ + 1) % 3;
+        return step_ == 0;
+    }
+    Status load_snapshot(std::span<const std::byte>, std::uint32_t) override { return Done{}; }
+    [[nodiscard]] std::uint64_t state_hash() const override {
+        return fault == Fault::kHashThrows ? throw std::runtime_error("no hash") : 1;
+    }
+
+  private:
+    std::size_t step_ = 0;
+};
+
+Result<Bytes> snapshot_of(ApplicationHost& host) {
+    Bytes file;
+    HostSnapshot snapshot(host);
+    for (bool is_all = false; !is_all;) {
+        FULMAR_TRY(is_done, snapshot.step(file));
+        is_all = is_done;
+    }
+    return file;
+}
+
+}  // namespace
+
+TEST_CASE("host snapshot: one that fails says why, ends nobody, and the next one is whole") {
+    using Fault = Stumbling::Fault;
+    const std::pair<Fault, std::string_view> faults[] = {{Fault::kLongRecord, "a record of 1048513 bytes"},
+        {Fault::kEmptyRecord, "a record of 0 bytes"}, {Fault::kThrows, "take_snapshot threw: no memory"},
+        {Fault::kHashThrows, "state_hash threw: no hash"}};
+    for (const auto& [fault, reason] : faults) {
+        Stumbling application;
+        ApplicationHost host;
+        const Replica& replica = host.add("engine", 1, application);
+        const Bytes whole = snapshot_of(host).value();
+        application.fault = fault;
+        const auto failed = snapshot_of(host);
+        REQUIRE_FALSE(failed);
+        CHECK(failed.error().message.find(reason) != std::string::npos);
+        CHECK(replica.may_write());
+        application.fault = Fault::kNone;
+        CHECK(snapshot_of(host).value() == whole);
+    }
+}
+
+TEST_CASE("host snapshot: a hash that throws fails one comparison or one load, and not the process") {
+    Stumbling application;
+    ApplicationHost host({.compare_interval = 1});
+    Replica& replica = host.add("engine", 1, application);
+    std::string reported;
+    replica.report_to([&](const Error& error) { reported = error.message; });
+    const Bytes file = snapshot_of(host).value();
+    application.fault = Stumbling::Fault::kHashThrows;
+    REQUIRE(host.apply(OrderLog().tick(), 64));
+    CHECK(replica.may_write());
+    CHECK(
+        reported.find("not compared with other replicas at index 1: state_hash threw") != std::string::npos);
+
+    ApplicationHost back;
+    back.add("engine", 1, application);
+    CHECK(HostLoad(back).take(file).error().message.find("state_hash threw: no hash") != std::string::npos);
+}

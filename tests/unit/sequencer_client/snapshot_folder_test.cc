@@ -1,8 +1,11 @@
 #include "drivers/sequencer_runtime/snapshot_folder.h"
 
+#include <fcntl.h>
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include <doctest/doctest.h>
 
@@ -100,4 +103,18 @@ TEST_CASE("snapshot folder: a text's name cannot lead out of it") {
     const std::string path = (*folder)->keep("../../engine.txt", "differs");
     CHECK(path == directory.path() + "/engine/.._.._engine.txt");
     CHECK(count_files(directory.path() + "/engine") == 1);
+}
+
+TEST_CASE(
+    "snapshot folder: a file that a dead process left unfinished is removed, and one that is being written is not") {
+    const fulmar::test::TemporaryDirectory directory;
+    const std::string dead = directory.path() + "/snapshot-00000000000000000007.unfinished-1";
+    const std::string living = directory.path() + "/snapshot-00000000000000000007.unfinished-2";
+    std::ofstream(dead) << "half";
+    const int writer = ::open(living.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    REQUIRE(::flock(writer, LOCK_EX) == 0);
+    REQUIRE(SnapshotFolder::open(directory.path()));
+    CHECK_FALSE(std::filesystem::exists(dead));
+    CHECK(std::filesystem::exists(living));
+    (void)::close(writer);
 }

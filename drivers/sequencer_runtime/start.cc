@@ -1,0 +1,70 @@
+#include "drivers/sequencer_runtime/start.h"
+
+#include <chrono>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "drivers/memory_map/file_memory_map.h"
+#include "drivers/memory_map/system_clock.h"
+#include "drivers/output/output.h"
+#include "fulmar/route.h"
+
+namespace fulmar::drivers {
+namespace {
+
+/// Repeats `attempt` while it fails with the code `transient`. False: `gives_up` has answered true.
+Result<bool> repeat(
+    const std::function<Status()>& attempt, ErrorCode transient, const std::function<bool()>& gives_up) {
+    constexpr std::chrono::milliseconds kPause(100);
+    constexpr int kSilentAttempts = 10;  // for programs that a script starts together
+    std::string told;
+    for (int attempts = 1; !gives_up(); ++attempts) {
+        const Status done = attempt();
+        if (done) {
+            return true;
+        }
+        if (done.error().code != transient) {
+            return Unexpected{done.error()};
+        }
+        if (attempts > kSilentAttempts && done.error().message != told) {
+            told = done.error().message;
+            print_error_line("waiting: " + told);
+        }
+        std::this_thread::sleep_for(kPause);
+    }
+    return false;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Client>> await_start(
+    ClientOptions driver, SequencerOptions& sequencer, const std::function<bool()>& gives_up) {
+    if (driver.dir.empty()) {
+        driver.dir = default_directory();
+    }
+    FileMemoryMap memory_map;
+    SystemClock clock;
+    const auto find_driver = [&]() -> Status {
+        ClientOptions probe;
+        probe.dir = driver.dir;
+        FULMAR_TRY_VOID(Client::try_connect(std::move(probe), {&memory_map, &clock}));
+        return Done{};
+    };
+    FULMAR_TRY(has_driver, repeat(find_driver, ErrorCode::kResourceTemporarilyUnavailable, gives_up));
+    if (!has_driver) {
+        return std::unique_ptr<Client>();
+    }
+    FULMAR_TRY(client, Client::connect(std::move(driver)));
+    const auto find_route = [&]() -> Status {
+        if (sequencer.channel == kLocalChannel) {
+            FULMAR_TRY(chosen, channel_reaching(*client, sequencer.members));
+            sequencer.channel = std::move(chosen);
+        }
+        return Done{};
+    };
+    FULMAR_TRY(has_route, repeat(find_route, ErrorCode::kUnknownHost, gives_up));
+    return has_route ? std::move(client) : nullptr;
+}
+
+}  // namespace fulmar::drivers

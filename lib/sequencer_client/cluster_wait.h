@@ -1,0 +1,50 @@
+/// Measures how long a follower has waited for the cluster, and says when that is worth telling.
+///
+/// Only idle time counts. The time in which an application works, or the process stands still, is not the
+/// cluster's silence.
+/// threads: one.
+#pragma once
+
+#include <algorithm>
+
+#include "fulmar/time.h"
+
+namespace fulmar::sequencer {
+
+class ClusterWait {
+  public:
+    /// The log has a tick every second, and a new leader is elected sooner than this.
+    static constexpr Duration kLong = seconds(3);
+
+    /// A round has ended at `now`. is_idle: it had nothing to read.
+    void on_round(Instant now, bool is_idle) {
+        if (is_idle && round_at_ != Instant{}) {
+            waited_ = waited_ + std::min(now - round_at_, kGapMax);
+        }
+        round_at_ = now;
+    }
+    /// The follower has what it waited for.
+    void reset() {
+        waited_ = {};
+        tell_after_ = kLong;
+    }
+
+    [[nodiscard]] Duration waited() const { return waited_; }
+    [[nodiscard]] bool is_long() const { return waited_ >= kLong; }
+    /// True when the wait has become long, and then twice a minute.
+    [[nodiscard]] bool take_reminder() {
+        const bool is_due = waited_ >= tell_after_;
+        tell_after_ = is_due ? waited_ + kReminderInterval : tell_after_;
+        return is_due;
+    }
+
+  private:
+    static constexpr Duration kGapMax = seconds(1);
+    static constexpr Duration kReminderInterval = seconds(30);
+
+    Instant round_at_{};
+    Duration waited_{};
+    Duration tell_after_ = kLong;
+};
+
+}  // namespace fulmar::sequencer
