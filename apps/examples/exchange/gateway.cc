@@ -12,9 +12,9 @@ using namespace fulmar::examples;
 
 namespace {
 
+/// A gateway that waited for its output's reader would be declared gone, and its orders cancelled.
 void print(const std::string& line) {
-    std::printf("%s\n", line.c_str());
-    std::fflush(stdout);
+    fulmar::drivers::print_line(line);
 }
 
 class OrderDesk {

@@ -34,6 +34,10 @@ void Load::hear(const fulmar::Sequenced& message, fulmar::Instant now) {
     }
     round_trips_.record((now - answer->asked).ns);
     last_answer_ = now;
+    if (message.is_refused) {
+        ++refused_;
+        refusal_.assign(reinterpret_cast<const char*>(message.bytes.data()), message.bytes.size());
+    }
     if (answer->accepted != 0) {
         flow_.accepted(answer->accepted);
         ++accepted_;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string>
 
 #include "apps/examples/exchange/ledger.h"
 #include "apps/examples/exchange/order_flow.h"
@@ -35,10 +36,18 @@ class Load {
     void hear(const fulmar::Sequenced& message, fulmar::Instant now);
 
     [[nodiscard]] bool is_answered() const { return sent_ == options_.count && ledger_.unanswered() == 0; }
+    /// Each request was answered once, all adds up, and the exchange has accepted an order. A refusal is an
+    /// answer too, but an exchange that refuses everything does not work.
+    [[nodiscard]] bool has_passed() const {
+        return is_answered() && ledger_.surplus_answers() + ledger_.contradictions() == 0 && accepted_ > 0;
+    }
     [[nodiscard]] const Ledger& ledger() const { return ledger_; }
     [[nodiscard]] const fulmar::base::Histogram& round_trips() const { return round_trips_; }
     [[nodiscard]] std::size_t sent() const { return sent_; }
     [[nodiscard]] std::size_t accepted() const { return accepted_; }
+    /// Requests that the sequencer has refused, and its last reason.
+    [[nodiscard]] std::size_t refused() const { return refused_; }
+    [[nodiscard]] const std::string& refusal() const { return refusal_; }
     /// From the start to the last answer.
     [[nodiscard]] fulmar::Duration duration() const { return last_answer_ - start_; }
     [[nodiscard]] fulmar::Instant last_answer() const { return last_answer_; }
@@ -53,6 +62,8 @@ class Load {
     std::span<const std::byte> request_{};  // was not taken yet; empty: there is none
     std::size_t sent_ = 0;
     std::size_t accepted_ = 0;
+    std::size_t refused_ = 0;
+    std::string refusal_;
     const fulmar::Instant start_;
     fulmar::Instant last_answer_;
 };

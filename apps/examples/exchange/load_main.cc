@@ -1,5 +1,5 @@
 // Sends random orders to an exchange, and prints as JSON whether each was answered once, and how soon. The
-// exit status is 1 if anything was lost or came twice.
+// exit status is 1 if anything was lost or came twice, or if no order was accepted.
 #include <cerrno>
 #include <nlohmann/json.hpp>
 #include <system_error>
@@ -12,18 +12,14 @@ using namespace fulmar::examples;
 
 namespace {
 
-bool is_good(const exchange::Ledger& ledger) {
-    return ledger.unanswered() + ledger.surplus_answers() + ledger.contradictions() == 0;
-}
-
 nlohmann::ordered_json result_of(const exchange::Load& load) {
     const exchange::Ledger& ledger = load.ledger();
     const double seconds = static_cast<double>(load.duration().ns) / 1e9;
     const auto& rtt = load.round_trips();
-    return {{"pass", load.is_answered() && is_good(ledger)}, {"requests", load.sent()},
-        {"accepted", load.accepted()}, {"lost", ledger.unanswered()},
-        {"duplicated", ledger.surplus_answers()}, {"contradictions", ledger.contradictions()},
-        {"seconds", seconds}, {"rate", seconds > 0 ? static_cast<double>(rtt.total()) / seconds : 0},
+    return {{"pass", load.has_passed()}, {"requests", load.sent()}, {"accepted", load.accepted()},
+        {"refused", load.refused()}, {"lost", ledger.unanswered()}, {"duplicated", ledger.surplus_answers()},
+        {"contradictions", ledger.contradictions()}, {"seconds", seconds},
+        {"rate", seconds > 0 ? static_cast<double>(rtt.total()) / seconds : 0},
         {"rtt_ns", {{"p50", rtt.value_at_percentile(50)}, {"p99", rtt.value_at_percentile(99)},
                        {"p999", rtt.value_at_percentile(99.9)}, {"max", rtt.max()}}}};
 }
@@ -88,5 +84,10 @@ int main(int argc, char** argv) {
     if ((*gateway)->error()) {
         return failed(*(*gateway)->error());
     }
-    return load.is_answered() && is_good(load.ledger()) ? 0 : 1;
+    if (load.accepted() == 0) {
+        return failed({fulmar::ErrorCode::kGeneric,
+            "no order was accepted: " + (load.refused() > 0 ? load.refusal() : "no engine accepted one") +
+                "; see `fulmar sequencer status`"});
+    }
+    return load.has_passed() ? 0 : 1;
 }

@@ -15,9 +15,9 @@ int main(int argc, char** argv) {
     command.parse(argc, argv);
     stop_on_signal();
 
-    auto client = connect(flags.dir, "exchange_market_data");
-    if (!client) {
-        return failed(client.error());
+    auto client = flags.await_driver("exchange_market_data");
+    if (!client || *client == nullptr) {
+        return client ? 0 : failed(client.error());
     }
     auto publication = (*client)->add_exclusive_publication(out, stream_id);
     if (!publication) {

@@ -2,10 +2,14 @@
 /// those that follow the order without writing.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "apps/examples/example.h"
+#include "drivers/output/output.h"
+#include "drivers/sequencer_runtime/start.h"
 #include "fulmar/idle.h"
 #include "fulmar/sequencer.h"
 
@@ -19,7 +23,16 @@ struct SequencerFlags {
         command.require(
             "--members", sequencer.members, "The sequencer's members: 0=host:port,1=host:port,...");
         command.add("--dir", dir, "The driver's directory (default: FULMAR_DIR, AERON_DIR, or the user's)");
-        command.add("--channel", sequencer.channel, "Where members can reach this program");
+        command.add("--channel", sequencer.channel,
+            "Where members can reach this program; by default the address that reaches them");
+    }
+    /// Waits for the driver, as an observer waits for the cluster. Null: Ctrl-C came first.
+    [[nodiscard]] fulmar::Result<std::unique_ptr<fulmar::Client>> await_driver(const char* name) {
+        fulmar::ClientOptions driver;
+        driver.dir = dir;
+        driver.name = name;
+        return fulmar::drivers::await_start(
+            std::move(driver), sequencer, [] { return !fulmar::examples::running; });
     }
 };
 
@@ -27,8 +40,14 @@ struct SequencerFlags {
 template <class EachRound>
 int observe(fulmar::Client& client, const SequencerFlags& flags, std::string_view name,
     fulmar::Application& application, EachRound&& each_round) {
-    auto follower = fulmar::Follower::join(
-        client, {.sequencer = flags.sequencer, .replica = std::string(name), .writes = false});
+    fulmar::FollowerOptions options{.sequencer = flags.sequencer,
+        .replica = std::string(name),
+        .writes = false,
+        .waits_for_cluster = true};
+    options.sequencer.on_error = [](const fulmar::Error& error) {
+        fulmar::drivers::print_error_line(error.message);
+    };
+    auto follower = fulmar::Follower::join(client, std::move(options));
     if (!follower) {
         return fulmar::examples::failed(follower.error());
     }

@@ -13,13 +13,10 @@ int main(int argc, char** argv) {
     command.parse(argc, argv);
     stop_on_signal();
 
-    auto client = connect(flags.dir, "exchange_risk");
-    if (!client) {
-        return failed(client.error());
+    auto client = flags.await_driver("exchange_risk");
+    if (!client || *client == nullptr) {
+        return client ? 0 : failed(client.error());
     }
-    exchange::Risk risk(limit, [](const std::string& warning) {
-        std::printf("%s\n", warning.c_str());
-        std::fflush(stdout);
-    });
+    exchange::Risk risk(limit, [](const std::string& warning) { fulmar::drivers::print_line(warning); });
     return exchange::observe(**client, flags, "risk", risk, [] {});
 }

@@ -73,6 +73,7 @@ TEST_CASE("load: what an engine says of thousands of orders adds up") {
         venue.tell(load, kStart);
     }
     CHECK(load.is_answered());
+    CHECK(load.has_passed());
     CHECK(load.accepted() > 3000);
     CHECK(load.ledger().surplus_answers() == 0);
     CHECK(load.ledger().contradictions() == 0);
@@ -95,4 +96,19 @@ TEST_CASE("load: an answer that is lost and one that comes twice are found") {
         CHECK(load.ledger().unanswered() == (is_lost ? 1 : 0));
         CHECK(load.ledger().surplus_answers() == (is_lost ? 0 : 1));
     }
+}
+
+TEST_CASE("load: it does not pass when every request is refused") {
+    Load load({.rate = 0, .count = 3}, 0, kStart);
+    std::uint64_t sent = 0;
+    load.send_due(kStart, [&](auto) { return fulmar::SendResult::taken(++sent); });
+    const std::string_view reason = "engine is away";
+    for (std::uint64_t number = 1; number <= sent; ++number) {
+        load.hear(
+            {.sequence = number, .is_refused = true, .bytes = std::as_bytes(std::span(reason))}, kStart);
+    }
+    CHECK(load.is_answered());
+    CHECK_FALSE(load.has_passed());
+    CHECK(load.refused() == 3);
+    CHECK(load.refusal() == reason);
 }
