@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "wire/frame.h"
 
 namespace fulmar::cluster {
 
@@ -177,6 +178,12 @@ Status LogOpening::check(const archive::Recording& recording) {
     };
     if (shape->term_length != options.term_length) {
         return differs("term length", shape->term_length, options.term_length);
+    }
+    if (shape->mtu != options.mtu && shape->mtu % wire::kFrameAlignment != 0) {
+        // Earlier versions stored such a value. No driver publishes with it, so setting it back cannot help.
+        return fulmar::fail(ErrorCode::kGeneric,
+            "the cluster's log was made with an mtu of " + std::to_string(shape->mtu) +
+                ", which cannot work because it is no multiple of 32: empty the member's directory and start again");
     }
     if (shape->mtu != options.mtu) {
         return differs("mtu", shape->mtu, options.mtu);

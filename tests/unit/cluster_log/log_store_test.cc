@@ -213,6 +213,15 @@ TEST_CASE("log store: what does not belong together is refused") {
     CHECK(other.store->error()->message.find("stream id") != std::string::npos);
 }
 
+TEST_CASE("log store: nobody is told to go back to a stored mtu that cannot work") {
+    LogRig at;
+    at.options.mtu = 1500;
+    REQUIRE(at.start());
+    at.options = small_options();
+    CHECK_FALSE(at.start());
+    CHECK(at.error().ends_with("no multiple of 32: empty the member's directory and start again"));
+}
+
 TEST_CASE("log store: in memory, single messages share writes, and none is lost at a term's end") {
     constexpr int kMessages = 2'000;
     LogRig at;
