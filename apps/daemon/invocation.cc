@@ -1,6 +1,7 @@
 #include "apps/daemon/invocation.h"
 
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -154,12 +155,20 @@ void print_warnings(std::string_view program, const std::vector<std::string>& wa
     }
 }
 
-void print_config(const config::SettingsLoader& loader) {
+std::vector<std::string> config_lines(const config::SettingsLoader& loader) {
+    std::vector<std::string> lines;
     for (const std::string& name : loader.unused()) {
-        drivers::print_line("unused setting: " + name);
+        lines.push_back("unused setting: " + name);
     }
-    for (const std::string& setting : loader.print_config()) {
-        drivers::print_line(setting);
+    for (std::string& setting : loader.print_config()) {
+        lines.push_back(std::move(setting));
+    }
+    return lines;
+}
+
+void print_config(const config::SettingsLoader& loader) {
+    for (const std::string& line : config_lines(loader)) {
+        std::printf("%s\n", line.c_str());
     }
 }
 

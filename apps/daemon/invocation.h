@@ -32,7 +32,9 @@ struct Invocation {
 /// Prints `PROGRAM: warning: TEXT` on standard error for each.
 void print_warnings(std::string_view program, const std::vector<std::string>& warnings);
 
-/// A line each on stdout, for --print-config: unused names, then every setting with its value and origin.
+/// Returns the unused names, then every setting with its value and origin.
+[[nodiscard]] std::vector<std::string> config_lines(const config::SettingsLoader& loader);
+/// Prints those lines for --print-config. It waits for the reader, as a command does.
 void print_config(const config::SettingsLoader& loader);
 
 }  // namespace fulmar::daemon

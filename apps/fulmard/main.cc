@@ -152,11 +152,12 @@ int main_of(int argc, char** argv) {
         return report(sound.error(), kExitUsage);
     }
     daemon::print_warnings("fulmard", loader.warnings());
-    if (settings.print_configuration) {
-        daemon::print_config(loader);
-    }
     if (invocation->prints_config) {
+        daemon::print_config(loader);
         return 0;
+    }
+    if (settings.print_configuration) {
+        print_lines(daemon::config_lines(loader));
     }
     if (const Status read = watch::read_token(http); !read) {
         return report(read.error(), kExitUsage);
