@@ -49,6 +49,9 @@ std::string UserPath::doubt(std::string_view text, bool /*is_aerons*/) const {
     if (text.starts_with('$') || text.find("${") != std::string_view::npos) {
         return "variables are not expanded, so the $ is part of the name; write the whole path";
     }
+    if (text.starts_with('"') || text.starts_with('\'')) {
+        return "the quotes are part of the name; remove them";
+    }
     if (text.starts_with(' ') || text.ends_with(' ')) {
         return "the blank at its start or end is part of the name; remove it if it is a mistake";
     }

@@ -20,6 +20,19 @@ std::vector<std::string> words_of(std::string_view line) {
     return words;
 }
 
+/// Explains why a line has a wrong number of words, without quoting a secret.
+std::string why_not(std::string_view line, std::size_t words) {
+    if (words > 1) {
+        return "the line has " + std::to_string(words) + " words, and a secret cannot contain a blank";
+    }
+    if (line.find("\xC2\xA0") != std::string_view::npos) {
+        return "replace the line's no-break space by a blank";
+    }
+    return line.find(" #") != std::string_view::npos
+               ? "a # after a blank begins a comment, so a secret cannot begin with one"
+               : "the line has one word";
+}
+
 }  // namespace
 
 Result<std::vector<CredentialLine>> parse_credential_lines(std::string_view text) {
@@ -39,11 +52,8 @@ Result<std::vector<CredentialLine>> parse_credential_lines(std::string_view text
             return fail(ErrorCode::kGeneric, where + "more than " + std::to_string(kLineMax) + " characters");
         }
         if (words.size() < 2 || words.size() > 3) {
-            const bool has_comment = words.size() == 1 && line.find('#') != std::string_view::npos;
-            return fail(ErrorCode::kGeneric,
-                where + "write PRINCIPAL SECRET or PRINCIPAL SECRET RESPONSE" +
-                    (has_comment ? "; a # after a blank begins a comment, so a secret cannot begin with one"
-                                 : ""));
+            return fail(ErrorCode::kGeneric, where + "write PRINCIPAL SECRET or PRINCIPAL SECRET RESPONSE; " +
+                                                 why_not(line, words.size()));
         }
         if (words[0].find(':') != std::string::npos) {
             return fail(ErrorCode::kGeneric, where + "a principal may not have a colon");

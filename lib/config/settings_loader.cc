@@ -145,6 +145,7 @@ Status SettingsLoader::apply_toml(std::string_view text, std::string_view file, 
     if (!decoded) {
         return refuse("file " + std::string(file) + " " + decoded.error().message);
     }
+    warn_if_empty(*decoded, file);
     FULMAR_TRY(keys, read_toml_keys(*decoded, file, section));
     for (const TomlKey& key : keys) {
         const std::string where = "file " + std::string(file) + ":" + std::to_string(key.line);
@@ -155,6 +156,12 @@ Status SettingsLoader::apply_toml(std::string_view text, std::string_view file, 
         }
     }
     return Done{};
+}
+
+void SettingsLoader::warn_if_empty(std::string_view text, std::string_view file) {
+    if (trimmed(text).empty()) {
+        warnings_.push_back("file " + std::string(file) + " is empty; check that it is the right one");
+    }
 }
 
 void SettingsLoader::note_empty(const TomlKey& key, const std::string& where) {
@@ -177,6 +184,7 @@ Status SettingsLoader::apply_properties(std::string_view text, std::string_view 
     if (!decoded) {
         return refuse("file " + std::string(file) + " " + decoded.error().message);
     }
+    warn_if_empty(*decoded, file);
     PropertyLines lines(*decoded);
     while (true) {
         const auto found = lines.next();

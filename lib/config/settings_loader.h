@@ -94,6 +94,7 @@ class SettingsLoader {
     [[nodiscard]] const SettingRow* find_own_variable(std::string_view name) const;
     /// Takes `PREFIX_MEMBERS_0=value` as the entry 0 of the map `members`. False: the name is no such entry.
     bool give_map_variable(std::string_view name, std::string_view value, const std::string& where);
+    void warn_if_empty(std::string_view text, std::string_view file);
     void note_empty(const TomlKey& key, const std::string& where);
     Status store(const Given& given, const Given* before);
     Status note_unused(std::string_view name, std::string_view value, const std::string& source);

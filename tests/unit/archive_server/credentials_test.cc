@@ -140,6 +140,7 @@ TEST_CASE(
         warnings[0].starts_with("line 2: refused a client of 'desk' that sent the secret only up to its #"));
     CHECK(warnings[0].find("k7") == std::string::npos);
     CHECK(warnings[1].starts_with("line 3: refused a client of 'risk'"));
+    CHECK(error_of("desk\u00A0k7").find("no-break space") != std::string::npos);
     CHECK(error_of("desk #k7").find("cannot begin with") != std::string::npos);
 }
 

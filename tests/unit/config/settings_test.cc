@@ -339,6 +339,7 @@ TEST_CASE("settings: a line of a file that does not do what it seems to gets a w
         REQUIRE(loader.finish());
         return loader.warnings().empty() ? "" : loader.warnings().front();
     };
+    CHECK(warning_of("\n", true).starts_with("file f is empty"));
     CHECK(warning_of("[membres]", true) == "file f:1: 'membres' is not a setting, did you mean 'members'?");
     CHECK(warning_of("dir = ['/a', '/b']", true).starts_with("file f:1: dir='/b': this replaces '/a'"));
     CHECK(warning_of("mtu-length = 8k", false).starts_with("file f:1: 'mtu-length' is ignored"));
