@@ -19,3 +19,13 @@ foreach name : ['beside', 'recovery', 'services', 'unreadable']
         args: files('../cluster_' + name + '.py'), env: system_env, depends: cluster_test_programs,
         suite: 'system', timeout: 600, is_parallel: false)
 endforeach
+# Queries and snapshots that fail, and clocks that are wrong.
+faulty_service = shared_module('faulty_service', 'faulty_service.cc', include_directories: lib_inc, build_by_default: false)
+time_probe = executable('time_probe', 'time_probe.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
+system_env.set('FAULTY_SERVICE', faulty_service.full_path())
+system_env.set('TIME_PROBE', time_probe.full_path())
+foreach name : ['clocks', 'failures']
+    test('system cluster ' + name, system_python, args: files(name + '.py'), env: system_env,
+        depends: [fulmard_exe, fulmar_node_exe, fulmar_exe, faulty_service, time_probe, clock_shift],
+        suite: 'system', timeout: 300, is_parallel: false)
+endforeach

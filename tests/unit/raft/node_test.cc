@@ -112,6 +112,16 @@ TEST_CASE("raft node: it asks before it raises its term") {
     CHECK(of<VoteRequest>(candidate)[0].after.state == candidate.state->number);
 }
 
+TEST_CASE("raft node: a member that campaigns last asks after any other would, but it asks") {
+    Alone at;
+    at.node.campaign_last(true);
+    at.hear(1, 1, Heartbeat{.round = 1});
+    at.pass(milliseconds(149));
+    CHECK(at.node.role() == Role::kFollower);
+    at.pass(milliseconds(51));
+    CHECK(at.node.role() == Role::kPreCandidate);
+}
+
 TEST_CASE("raft node: everybody elects, and commits, until the log names the disks") {
     Membership unnamed = members(3);
     for (Member& member : unnamed.members) {
