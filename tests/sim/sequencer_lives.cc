@@ -48,6 +48,9 @@ void GatewayLife::on_message(const Sequenced& message) {
     oracle_.on_message(options_.gateway.name, message);
     const SourceId own = core_.writer().opening()->id;
     heard_ += message.from == own ? 1 : 0;
+    if (message.from == own) {
+        oracle_.on_confirmed(message, core_.writer().opening()->epoch);
+    }
     const bool is_answer = message.to == own && message.answers != 0;
     answered_ += is_answer || message.is_refused ? 1 : 0;
 }

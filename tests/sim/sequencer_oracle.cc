@@ -335,6 +335,26 @@ void SequencerOracle::on_sent(
                              std::to_string(number) + " behind " + std::to_string(sent.size()));
     }
     sent.push_back(base::digest(bytes));
+    if (options_.true_time_ns) {
+        sent_ns_[{source, epoch}].push_back(options_.true_time_ns());
+    }
+}
+
+void SequencerOracle::on_confirmed(const Sequenced& message, std::uint32_t epoch) {
+    constexpr std::int64_t kToleranceNs = 100'000;
+    const std::vector<std::int64_t>& sent = sent_ns_[{message.from, epoch}];
+    if (message.is_refused || message.sequence == 0 || message.sequence > sent.size()) {
+        return;
+    }
+    ++counts_.true_times;
+    const std::int64_t early = sent[message.sequence - 1] - message.time_ns;
+    const std::int64_t late = message.time_ns - options_.true_time_ns();
+    if (std::max(early, late) > kToleranceNs) {
+        verdict_.fail(
+            "the time of index " + std::to_string(message.index) + " is " +
+            std::to_string(std::max(early, late)) +
+            (early > late ? " ns before its message was sent" : " ns after its message was confirmed"));
+    }
 }
 
 void SequencerOracle::on_forgotten(

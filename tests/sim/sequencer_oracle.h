@@ -30,6 +30,8 @@ class SequencerOracle {
         /// From this index on some replicas answer one byte more than others. 0: they are all alike.
         std::uint64_t differs_from = 0;
         bool holds_even = false;
+        /// Returns the true time, if the members' clocks show it.  units: ns since 1970
+        std::function<std::int64_t()> true_time_ns;
     };
     /// What an operator wants of the application, of one replica or of any.
     struct Command {
@@ -55,8 +57,9 @@ class SequencerOracle {
         std::uint64_t answers = 0;
         std::uint64_t published = 0;
         std::uint64_t diverged = 0;
-        std::uint64_t promoted = 0;   ///< operators' commands that were done
-        std::uint64_t snapshots = 0;  ///< the same
+        std::uint64_t true_times = 0;  ///< timestamps that were compared with the true time
+        std::uint64_t promoted = 0;    ///< operators' commands that were done
+        std::uint64_t snapshots = 0;   ///< the same
     };
 
     // ---- what readers are told; `who`: for people
@@ -77,6 +80,8 @@ class SequencerOracle {
 
     void on_sent(
         SourceId source, std::uint32_t epoch, std::uint64_t number, std::span<const std::byte> bytes);
+    /// A gateway reads a message of its own in the order.
+    void on_confirmed(const Sequenced& message, std::uint32_t epoch);
     /// It keeps its messages up to this number no more, since the log has them.
     void on_forgotten(const std::string& who, SourceId source, std::uint32_t epoch, std::uint64_t number);
 
@@ -169,6 +174,7 @@ class SequencerOracle {
     std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> states_;  // by index
     std::map<std::pair<SourceId, std::uint64_t>, std::uint64_t> hashes_;     // that the log has, by index
     std::map<Tenure, std::vector<std::uint64_t>> sent_;                      // digests of bytes
+    std::map<Tenure, std::vector<std::int64_t>> sent_ns_;                    // the true times of those
     std::map<Tenure, std::uint64_t> sequenced_;
     std::map<std::uint64_t, bool> inputs_;  // by index: is it answered
     std::deque<Forgotten> forgotten_;

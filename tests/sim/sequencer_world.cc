@@ -37,7 +37,7 @@ archive::Authenticator& names_authenticator() {
 class SequencerGuests final : public ClusterGuests {
   public:
     SequencerGuests(std::uint64_t seed, std::array<std::uint64_t, kSequencerCounts>& counts)
-        : draws_(seed, 43), more_draws_(seed, 53), counts_(counts) {}
+        : draws_(seed, 43), more_draws_(seed, 53), clock_draws_(seed, 59), counts_(counts) {}
 
     void configure(cluster::MemberOptions& member) override;
     void enter(const ClusterStage& stage) override;
@@ -77,6 +77,7 @@ class SequencerGuests final : public ClusterGuests {
 
     base::Prng draws_;
     base::Prng more_draws_;  // for what operators do, and which replicas differ
+    base::Prng clock_draws_;
     std::array<std::uint64_t, kSequencerCounts>& counts_;
     std::string members_;
     const ClusterStage* stage_ = nullptr;
@@ -118,6 +119,12 @@ void SequencerGuests::configure(cluster::MemberOptions& member) {
 void SequencerGuests::enter(const ClusterStage& stage) {
     own_stage_.emplace(stage);
     stage_ = &*own_stage_;
+    if (clock_draws_.chance(0.5)) {
+        for (const auto& node : stage.nodes) {
+            node->clock().keep_true();
+        }
+        options_.true_time_ns = [&time = stage.time] { return SimClock::true_epoch_ns(time); };
+    }
     oracle_ = std::make_unique<SequencerOracle>(stage.verdict, options_, [this] { return committed(); });
     has_trouble_ = draws_.chance(0.8);
     for (std::uint64_t i = 0, observers = 1 + draws_.below(2); i < observers; ++i) {
@@ -390,6 +397,7 @@ void SequencerGuests::check_end() {
     count(SequencerCount::kTick, log.ticks);
     count(SequencerCount::kPromoted, log.promoted);
     count(SequencerCount::kAskedSnapshot, log.snapshots);
+    count(SequencerCount::kTrueTime, log.true_times);
     count(SequencerCount::kDiverged, log.diverged);
     count(SequencerCount::kHeld, oracle_->votes().times_held());
     count(SequencerCount::kContinued, oracle_->votes().times_continued());
