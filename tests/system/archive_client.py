@@ -3,9 +3,11 @@ running one."""
 import os
 import re
 import signal
+import subprocess
+import unittest
 
-from archive_harness import ArchiveTest
-from harness import FULMAR, Process, await_that, json_lines, main, run, udp_port
+from archive_harness import ARCHIVE, SMALL, ArchiveTest
+from harness import FULMAR, IS_ROOT, Process, await_that, json_lines, main, netns_pair, run, udp_port
 
 PEER = os.environ['ARCHIVE_PEER']
 
@@ -142,6 +144,34 @@ class ArchiveClient(ArchiveTest):
         recorder.await_line('is recorded by subscription')
         archive.stop()
         self.assert_refused(recorder, 1, 'fulmar archive record: ')
+
+    def test_an_archive_ends_with_an_error_when_its_driver_dies(self):
+        driver = self.driver()
+        archive = self.start([ARCHIVE, '--attach', self.dir, '--archive-dir', os.path.join(self.scratch, 'archive'),
+                              '--segment-file-length', '1m'])
+        archive.await_line('ready in')
+        self.verb('record', 'aeron:ipc', '1001', '--detach')
+        publisher = self.start([FULMAR, 'pub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', '1001'],
+                               stdin=subprocess.PIPE)
+        publisher.send('1\n')
+        await_that(lambda: [row for row in self.lines('list') if row['end_position'] == 64], 'the message is recorded')
+        driver.kill()
+        self.assert_refused(archive, 1, 'fulmar-archive: ', 'driver')
+        self.dir += '-next'
+        self.archive()
+        self.assertEqual(self.verb('replay', '0').stdout, '1\n')
+
+    @unittest.skipUnless(IS_ROOT, 'network namespaces need root')
+    def test_another_machine_needs_only_the_archives_address(self):
+        channel = 'aeron:udp?endpoint=10.99.0.1:8010'
+        with netns_pair(address_a='10.99.0.1/24') as ((there, _), (here, interface)):
+            subprocess.run(['ip', '-n', here, 'addr', 'add', '10.99.0.2/24', 'dev', interface], check=True)
+            self.start([ARCHIVE, '--dir', self.dir, '--archive-dir', os.path.join(self.scratch, 'archive'),
+                        '--control-channel', channel, *SMALL], netns=there).await_line('ready in')
+            recording = self.recorded(1001, 2)
+            driver = self.driver(directory=self.dir + '-here', netns=here)
+            replay = run([FULMAR, 'archive', 'replay', str(recording), '--archive', channel, '--dir', driver.dir], netns=here)
+            self.assertEqual((replay.returncode, replay.stdout), (0, '1\n2\n'), replay.output())
 
 
 if __name__ == '__main__':
