@@ -11,8 +11,8 @@ from harness import SystemTest, main, run  # noqa: E402
 HERE = os.path.dirname(os.path.abspath(__file__))
 USER = os.path.join(HERE, 'user')
 BUILD = os.environ['FULMAR_BUILD']
-# What the release of version 0.1.0 installed.
-RELEASE = os.path.join(HERE, '../golden/release/installed_headers.txt')
+# What the releases installed.
+RELEASES = [os.path.join(HERE, f'../golden/{name}/installed_headers.txt') for name in ('release', 'release-579fdcf')]
 
 
 class Installed(SystemTest):
@@ -52,13 +52,15 @@ class Installed(SystemTest):
         self.assertEqual(self.output_of([os.path.join(build, 'driver')]), 'hello\n')
 
     def test_headers(self):
-        """All public ones, and every path that the release had."""
+        """All public ones, and every path that a release had."""
         source = os.path.join(self.scratch, 'all.cc')
         include = os.path.join(self.prefix, 'include')
         public = [os.path.relpath(os.path.join(folder, file), include) for folder, _, files in os.walk(f'{include}/fulmar')
                   for file in files if '/detail' not in folder]
-        with open(RELEASE, encoding='ascii') as file:
-            release = file.read().split()
+        release = []
+        for path in RELEASES:
+            with open(path, encoding='ascii') as file:
+                release += file.read().split()
         self.assertGreater(min(len(public), len(release)), 50)
         with open(source, 'w', encoding='ascii') as file:
             file.writelines(f'#include <{header}>\n' for header in [*public, *release])

@@ -1,13 +1,15 @@
-"""Flags and JSON keys of the release: users' scripts name them, so that none may go. New ones are welcome.
+"""Flags, JSON keys, routes and metrics of the releases: users' scripts name them, so that none may go. New ones are welcome.
 
 usage: names.py                 the test
        names.py --write DIR     the lists of the programs that the environment names
 """
 import os
+import re
 import sys
 
 from samples import Archive, Members, member_ports, numbers, start
-from surface import ARCHIVE, GOLDEN, PROGRAMS, SIMULATE, flags_of, json_keys
+from surface import ARCHIVE, GOLDEN, PROGRAMS, RELEASES, SIMULATE, flags_of, json_keys
+from watched import Watched
 
 from harness import FULMAR, PERF, SystemTest, await_that, main, run, udp_port
 
@@ -95,6 +97,8 @@ class Outputs:
         at = ['--dir', f'{self.scratch}/driver{members.leader()}']
         self.run('cluster status', *at)
         self.run('cluster snapshot', *at)
+        for verb, *words in (('put', 'key', 'value'), ('get', 'key'), ('delete', 'key')):
+            self.run(f'cluster {verb}', *words, *at, '--members', members.ingress)
         for process in members.processes:
             process.stop()
         self.run('cluster log', f'{self.scratch}/node0')
@@ -128,12 +132,18 @@ class Outputs:
 
 
 def outputs(scratch):
+    """By the name of the list that a release has of them."""
     found = Outputs(scratch)
     found.driver()
     found.cluster()
     found.schemas()
     found.measurements()
-    return found.keys
+    watched = Watched(found)
+    watched.archive()
+    watched.sequencer()
+    # What the simulator counts follows the code.
+    keys = {key for key in found.keys if not key.startswith('simulate: counts.')}
+    return {'json_keys.txt': keys, 'routes.txt': watched.routes, 'metrics.txt': watched.metrics}
 
 
 class Names(SystemTest):
@@ -143,21 +153,26 @@ class Names(SystemTest):
         start.processes.clear()
 
     def assert_kept(self, name, found):
-        with open(os.path.join(GOLDEN, name), encoding='ascii') as file:
-            gone = set(file.read().splitlines()) - found
-        self.assertFalse(gone, f'{name}: scripts of users name what is gone')
+        # A list or an object that was empty then may have entries now.
+        found = found | {line[:cut.start()] for line in found for cut in re.finditer(r'\[\]|\.', line)}
+        for release, directory in RELEASES.items():
+            if release == 'd41944b' and name in ('routes.txt', 'metrics.txt'):
+                continue  # it had no --http
+            with self.subTest(release=release, list=name), open(os.path.join(directory, name), encoding='ascii') as file:
+                self.assertFalse(sorted(set(file.read().splitlines()) - found), 'scripts of users name what is gone')
 
     def test_every_flag(self):
         self.assert_kept('flags.txt', flags())
 
-    def test_every_key_of_json(self):
-        self.assert_kept('json_keys.txt', outputs(self.scratch))
+    def test_every_key_of_json_route_and_metric(self):
+        for name, found in outputs(self.scratch).items():
+            self.assert_kept(name, found)
 
 
 def write(directory):
     class Once(Names):
         def runTest(self):  # noqa: N802
-            for name, found in (('flags.txt', flags()), ('json_keys.txt', outputs(self.scratch))):
+            for name, found in {'flags.txt': flags(), **outputs(self.scratch)}.items():
                 with open(os.path.join(directory, name), 'w', encoding='ascii') as file:
                     file.writelines(f'{line}\n' for line in sorted(found))
     Once().debug()

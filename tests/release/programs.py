@@ -1,14 +1,15 @@
 """Programs and a service as users of the release wrote them, compiled with today's headers and libraries; and the same
-service as its object was made then, from the headers that tests/golden/release/include keeps."""
+service as its object was made then, from the headers that tests/golden/release/include and release-579fdcf/include keep."""
 import os
 
 from samples import ARCHIVE_ARGS, member_ports
 from surface import ARCHIVE, NODE
 
-from harness import SystemTest, main, run, udp_port
+from harness import SystemTest, main, run, udp_port, udp_ports
 
 PROGRAMS = os.environ['RELEASE_PROGRAMS']
-SERVICES = {'today': os.environ['RELEASE_SERVICE'], 'release': os.environ['RELEASE_SERVICE_OBJECT']}
+SERVICES = {'today': os.environ['RELEASE_SERVICE'], 'release': os.environ['RELEASE_SERVICE_OBJECT'],
+            '579fdcf': os.environ['SECOND_SERVICE_OBJECT']}
 MEMBER = '''\
 id = 0
 dir = "{dir}/node"
@@ -41,6 +42,15 @@ class Programs(SystemTest):
             archive.await_line('ready in')
         self.cases('archive', {'FULMAR_DIR': f'{self.dir}-archive', 'ARCHIVE_CHANNEL': channels[0],
                                'ARCHIVE_COPY': channels[1], 'FREE_PORT': str(udp_port())})
+
+    def test_sequencer(self):
+        members = f'0=127.0.0.1:{udp_ports(5)}'
+        member = self.start([NODE, '--id', 0, '--dir', os.path.join(self.scratch, 'node'), '--driver-dir', self.dir,
+                             '--members', members, '--sequencer.enabled', 'true', '--log-term-length', '1m',
+                             '--segment-length', '1m'])
+        member.await_line('leads in term')
+        self.cases('sequencer', {'FULMAR_DIR': self.dir, 'SEQUENCER_MEMBERS': members,
+                                 'SNAPSHOTS': os.path.join(self.scratch, 'snapshots')})
 
     def test_cluster(self):
         for built, service in SERVICES.items():

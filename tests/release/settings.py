@@ -1,21 +1,24 @@
 """Configuration as users of the release wrote it: each name is still obeyed, from each place where it may stand.
 
-tests/golden/release/settings has all names with a value that the release took. `$dir` and ports are filled in here.
+tests/golden/release/settings has all names with a value that the release took. release-579fdcf/settings has
+those that are new in that release. `$dir` and ports are filled in here.
 """
 import os
 import re
 import string
 
-from surface import ARCHIVE, GOLDEN, NODE
+from surface import ARCHIVE, NODE, RELEASES
 
-from harness import FULMARD, SystemTest, main, run, udp_port
+from harness import FULMARD, SystemTest, main, run, udp_port, udp_ports
 
 
 class Settings(SystemTest):
+    golden = RELEASES['d41944b']
+
     def text(self, name):
-        with open(os.path.join(GOLDEN, 'settings', name), encoding='ascii') as file:
+        with open(os.path.join(self.golden, 'settings', name), encoding='ascii') as file:
             return string.Template(file.read()).substitute(
-                dir=self.scratch, port=udp_port(), listen=udp_port(), ingress=udp_port())
+                dir=self.scratch, port=udp_ports(5), listen=udp_port(), ingress=udp_port())
 
     def file(self, name):
         path = os.path.join(self.scratch, name)
@@ -69,17 +72,29 @@ class Settings(SystemTest):
                     refused = run([ARCHIVE, '--archive-dir', self.scratch], env={name: 'a:b:c'})
                     self.assert_refused(refused, 2, name)
 
-    def test_every_key_of_a_member(self):
+    def write_secrets(self):
         with open(os.path.join(self.scratch, 'key'), 'w', encoding='ascii') as file:
             file.write('0123456789abcdef' * 4 + '\n')
         with open(os.path.join(self.scratch, 'credentials'), 'w', encoding='ascii') as file:
             file.write('trader secret\n')
         for name in ('key', 'credentials'):
             os.chmod(os.path.join(self.scratch, name), 0o600)
+
+    def test_every_key_of_a_member(self):
+        self.write_secrets()
         member = self.start([NODE, '--config', self.file('fulmar-node.toml')])
         member.await_line('ready: member 0')
         member.await_line('leads in term')
         self.assertEqual(member.stop(), 0, member.output())
+
+
+class SecondSettings(Settings):
+    golden = RELEASES['579fdcf']
+
+    def test_every_name_of_an_archive_in_each_place(self):
+        """The file is the place that is new."""
+        self.write_secrets()
+        self.assertNotIn('unused setting', self.start_archive('--config', self.file('fulmar-archive.toml')))
 
 
 if __name__ == '__main__':

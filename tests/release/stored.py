@@ -1,22 +1,24 @@
-"""Directories that the release's programs wrote, opened by today's: an archive's, and three members' of a cluster."""
+"""Directories that the releases' programs wrote, opened by today's: an archive's, and three members' of a cluster."""
 import json
 import os
 import shutil
 import tarfile
 
 from samples import Archive, Members, member_ports, numbers
-from surface import GOLDEN
+from surface import RELEASES
 
 from harness import FULMAR, SystemTest, await_that, json_lines, main, run
 
 
 class Stored(SystemTest):
+    golden = RELEASES['d41944b']
+
     def unpack(self, name):
         """The directory, and what the release said of it."""
         directory = os.path.join(self.scratch, name)
-        with tarfile.open(os.path.join(GOLDEN, f'{name}.tar.xz')) as archive:
+        with tarfile.open(os.path.join(self.golden, f'{name}.tar.xz')) as archive:
             archive.extractall(directory)
-        with open(os.path.join(GOLDEN, f'{name}.json'), encoding='ascii') as file:
+        with open(os.path.join(self.golden, f'{name}.json'), encoding='ascii') as file:
             return directory, json.load(file)
 
     def assert_has(self, row, known):
@@ -95,6 +97,14 @@ class StoredCluster(Stored):
             return own['voter'] and members.status(1)['role'] in ('follower', 'leader')
         await_that(is_taken_in, 'the emptied member votes again', 60)
         self.assertIn(' 1 passed', members.clients('read').stdout)
+
+
+class SecondArchive(StoredArchive):
+    golden = RELEASES['579fdcf']
+
+
+class SecondCluster(StoredCluster):
+    golden = RELEASES['579fdcf']
 
 
 if __name__ == '__main__':

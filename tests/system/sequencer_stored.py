@@ -12,12 +12,14 @@ GOLDEN = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'golden'
 
 
 class StoredSequencer(SequencerTest):
+    golden = GOLDEN
+
     def setUp(self):
         super().setUp()
         self.stored = os.path.join(self.scratch, 'stored')
-        with tarfile.open(os.path.join(GOLDEN, 'stored.tar.xz')) as archive:
+        with tarfile.open(os.path.join(self.golden, 'stored.tar.xz')) as archive:
             archive.extractall(self.stored)
-        with open(os.path.join(GOLDEN, 'stored.json'), encoding='ascii') as file:
+        with open(os.path.join(self.golden, 'stored.json'), encoding='ascii') as file:
             self.files = json.load(file)
         self.order, self.sources = (self.files.pop(name) for name in ('order', 'sources'))
 

@@ -1,0 +1,15 @@
+"""The sequencer's log and the applications' snapshots that the release 579fdcf wrote, opened by today's programs."""
+import os
+
+from surface import RELEASES
+
+import sequencer_stored
+from harness import main
+
+
+class SecondSequencer(sequencer_stored.StoredSequencer):
+    golden = os.path.join(RELEASES['579fdcf'], 'sequencer')
+
+
+if __name__ == '__main__':
+    main()

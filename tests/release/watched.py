@@ -1,0 +1,112 @@
+"""What monitoring and operators' scripts read from running daemons: routes, metrics, and the JSON of a sequencer's verbs."""
+import os
+import re
+import subprocess
+import urllib.request
+
+from samples import Archive, numbers, start
+from surface import NODE, json_keys
+
+from harness import FULMAR, await_that, run, udp_port, udp_ports
+
+PEER = os.environ['SEQUENCER_PEER']
+ROUTES = ('/', '/healthz', '/readyz', '/metrics', '/api/overview', '/api/streams', '/api/members', '/api/recordings',
+          '/api/applications')
+MEMBER = '''\
+id = {id}
+dir = "{dir}/sequencer{id}"
+driver-dir = "{dir}/sequencer-driver{id}"
+credentials-file = "{dir}/login"
+admins = ["operator"]
+log-term-length = "256k"
+segment-length = "256k"
+election-timeout = "2s"
+heartbeat-interval = "200ms"
+idle = "sleep"
+http = "127.0.0.1:0"
+[members]
+0 = "127.0.0.1:{ports[0]}"
+1 = "127.0.0.1:{ports[1]}"
+2 = "127.0.0.1:{ports[2]}"
+[sequencer]
+enabled = true
+'''
+
+
+def metric_names(text):
+    """`fulmar_up gauge` for each family, and `fulmar_name{label}` for each label of its samples."""
+    found = set(re.findall(r'^# TYPE (.*)$', text, re.M))
+    for name, labels in re.findall(r'^(\w+)\{(.*)\} \S+$', text, re.M):
+        found.update(f'{name}{{{label}}}' for label in re.findall(r'(\w+)="(?:[^"\\]|\\.)*"', labels))
+    return found
+
+
+class Watched:
+    """An archive that records and a sequencer with an application, each with --http."""
+
+    def __init__(self, outputs):
+        self.outputs = outputs
+        self.scratch = outputs.scratch
+        self.routes = set()
+        self.metrics = set()
+
+    def read_pages(self, daemon, driver):
+        address = re.search(r'http://[^/]+', daemon.await_line('http://'))[0]
+        for route in ROUTES:
+            with urllib.request.urlopen(address + route, timeout=30) as answer:
+                self.routes.add(f'GET {route} {answer.headers.get_content_type()}')
+                text = answer.read().decode()
+            if route == '/metrics':
+                self.metrics |= metric_names(text)
+            elif route.startswith('/api/'):
+                self.outputs.keys |= json_keys(f'GET {route}', f'{{"body": {text}}}')
+        self.outputs.run('top', '--once', '--dir', driver)
+
+    def archive(self):
+        driver = f'{self.scratch}/watched-driver'
+        archive = Archive(f'{self.scratch}/watched', driver, '--http', '127.0.0.1:0')
+        channel = f'aeron:udp?endpoint=localhost:{udp_port()}'
+        archive.verb('record', channel, '1001', '--remote', '--detach')
+        live = start([FULMAR, 'pub', '--dir', driver, '--channel', channel], stdin=subprocess.PIPE)
+        live.send(''.join(f'{line}\n' for line in numbers(1, 10)))
+        await_that(lambda: [row for row in archive.rows() if row['end_position'] > 0], 'a recording')
+        self.read_pages(archive.process, driver)
+        self.outputs.run('history', '--count', 1000, '--dir', driver)
+        live.stop()
+        archive.process.stop()
+
+    def start_members(self):
+        """Returns the members, their addresses, and the leader's number."""
+        with open(os.open(f'{self.scratch}/login', os.O_WRONLY | os.O_CREAT, 0o600), 'w', encoding='ascii') as file:
+            file.write('operator secret\n')
+        ports = [udp_ports(5) for _ in range(3)]
+        members = []
+        for number in range(3):
+            config = f'{self.scratch}/sequencer{number}.toml'
+            with open(config, 'w', encoding='ascii') as file:
+                file.write(MEMBER.format(id=number, dir=self.scratch, ports=ports))
+            members.append(start([NODE, '--config', config]))
+        leader = await_that(lambda: next((member for member in members if 'leads' in member.stdout), None), 'a leader', 30)
+        return members, ','.join(f'{number}=127.0.0.1:{port}' for number, port in enumerate(ports)), members.index(leader)
+
+    def sequencer(self):
+        members, addresses, leader = self.start_members()
+        driver = f'{self.scratch}/sequencer-driver{leader}'
+        at = ['--dir', driver, '--members', addresses, '--credentials-file', f'{self.scratch}/login']
+        replicas = [start([PEER, 'count', '--replica', name, '--snapshots', f'{self.scratch}/{name}', *more, *at])
+                    for name, more in (('a', []), ('b', ['--standby']))]
+        for replica in replicas:
+            replica.await_line('live at index', 30)
+        gateway = run([PEER, 'ask', '--count', 5, *at], 60)
+        assert gateway.returncode == 0, gateway.output()
+        gateway = start([PEER, 'ask', '--name', 'idle', '--count', 0, '--window', 0, *at])
+        gateway.await_line('open', 30)
+        self.outputs.run('sequencer snapshot', 'counter', *at)
+        self.outputs.run('sequencer status', '--dir', driver)
+        self.outputs.run('cluster status', '--dir', driver)
+        self.read_pages(members[leader], driver)
+        self.outputs.run('sequencer promote', 'counter', 'b', *at)
+        self.outputs.run('sequencer halt', 'idle', *at)
+        self.outputs.run('sequencer log', '--end', '--dir', driver, '--members', addresses)
+        for process in [gateway, *replicas, *members]:
+            process.stop()
