@@ -145,6 +145,11 @@ class Judge:
         self.read()
         return self.index >= index
 
+    def await_index(self, index, reader):
+        """Waits for as long as the reader makes progress."""
+        while self.index < index:
+            await_that(lambda more=self.index + 1: self.has_read(more), f'the order is read until {index}', 60, reader)
+
     def is_done(self):
         """Every order is answered, and nobody says anything any more."""
         self.read()
@@ -186,8 +191,7 @@ def play_rounds(run_, exchange, cluster, judged):
         for gateway in GATEWAYS:
             exchange.await_answers(gateway)
         # Members remove old log also before we have read it.
-        index = max(exchange.heard(gateway) for gateway in GATEWAYS)
-        await_that(lambda: judged.has_read(index), f'the order is read until {index}', 60, exchange.processes['reader'])
+        judged.await_index(max(exchange.heard(gateway) for gateway in GATEWAYS), exchange.processes['reader'])
         rounds.append({'round': number, 'killed': kind, 'name': name, 'killed_ns': killed_ns, 'silence_ms': quiet,
                        **({'election_ms': led} if kind == 'leader' else {})})
         run_.write('rounds.jsonl', rounds)
@@ -243,6 +247,7 @@ def judge(run_, exchange, cluster):
     rounds = play_rounds(run_, exchange, cluster, judged)
     seconds = time.monotonic() - begin
     results = finish(exchange)
+    judged.await_index(max(exchange.heard(gateway) for gateway in GATEWAYS), reader)
     with contextlib.suppress(AssertionError):  # the judge says what is left
         await_that(judged.is_done, 'all orders are answered', 60, reader)
     begins = [member.status()['log_begin'] for member in cluster.members]
@@ -262,5 +267,6 @@ if __name__ == '__main__':
     arguments = lab.parser(__doc__, rounds=20)
     arguments.add_argument('--rate', type=int, default=2000, help='orders a second, of each gateway')
     arguments.add_argument('--faults', default=','.join(KINDS), help='who dies, in turn (default: %(default)s)')
-    arguments.add_argument('--log-kept', type=int, default=8 << 20, help='bytes of log after which members remove older log')
+    arguments.add_argument('--log-kept', type=int, default=8 << 20,
+                           help='bytes of log after which members remove older log; with 0 they keep all of it')
     lab.main(arguments, play)
