@@ -56,6 +56,9 @@ Tally Rounds::run() {
     if (tally_.failure.empty()) {
         const bool is_sound = check(start_archive()) && check(verify_all(true));
         tally_.lost += is_sound ? 0 : 1;
+        if (is_sound) {
+            (void)check(process_->end(SIGTERM));  // while its client is connected
+        }
     }
     return tally_;
 }
@@ -117,7 +120,7 @@ Status Rounds::play(int round) {
         FULMAR_TRY_VOID(publish_until("bytes that are written and not yet durable",
             [](const Stream& stream) { return stream.written > stream.acknowledged; }));
     }
-    process_->end(SIGKILL);
+    FULMAR_TRY_VOID(process_->end(SIGKILL));
     std::uint64_t behind = 0;
     for (Stream& stream : streams_) {
         note_positions(stream);

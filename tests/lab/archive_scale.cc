@@ -264,7 +264,7 @@ class Scale {
         const auto begin = std::chrono::steady_clock::now();
         FULMAR_TRY_VOID(start_archive(directory));
         figures.ready_ms = ms_since(begin);
-        process_->end(SIGTERM);
+        FULMAR_TRY_VOID(process_->end(SIGTERM));
         process_.reset();
         return figures;
     }

@@ -70,18 +70,25 @@ Child& Child::operator=(Child&& other) noexcept {
 }
 
 Child::~Child() {
-    end(SIGKILL);
+    (void)end(SIGKILL);
     if (pipe_ >= 0) {
         ::close(pipe_);
     }
 }
 
-void Child::end(int signal) {
-    if (pid_ > 0) {
-        ::kill(pid_, signal);
-        ::waitpid(pid_, nullptr, 0);
-        pid_ = -1;
+Status Child::end(int signal) {
+    if (pid_ <= 0) {
+        return Done{};
     }
+    ::kill(pid_, signal);
+    int status = 0;
+    ::waitpid(std::exchange(pid_, -1), &status, 0);
+    if (WIFSIGNALED(status) ? WTERMSIG(status) == signal : WEXITSTATUS(status) == 0) {
+        return Done{};
+    }
+    const std::string how = WIFSIGNALED(status) ? "died of signal " + std::to_string(WTERMSIG(status))
+                                                : "ended with status " + std::to_string(WEXITSTATUS(status));
+    return fail(ErrorCode::kGeneric, "the program " + how + ": " + output());
 }
 
 const std::string& Child::output() {

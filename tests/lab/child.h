@@ -21,8 +21,9 @@ class Child {
     Child(Child&& other) noexcept;
     Child& operator=(Child&& other) noexcept;
 
-    /// Kills it with this signal and waits for its end.
-    void end(int signal);
+    /// Sends it this signal and waits for its end.
+    /// errors: it ended with a failure, as after a sanitizer's report, or by another signal.
+    [[nodiscard]] Status end(int signal);
     [[nodiscard]] bool is_running() const { return pid_ > 0; }
     [[nodiscard]] pid_t pid() const { return pid_; }
     /// What it has said so far; reads what came since.
