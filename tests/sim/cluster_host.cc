@@ -71,6 +71,18 @@ void ClusterHost::lose_disk() {
     durable_ = 0;
 }
 
+std::uint64_t ClusterHost::followed(std::uint64_t cluster::LogFollower::Counts::*what) const {
+    const auto count_of = [what](const std::unique_ptr<Process>& process) {
+        return process != nullptr && process->member != nullptr ? process->member->follower().counts().*what
+                                                                : 0;
+    };
+    std::uint64_t sum = count_of(process_);
+    for (const auto& process : dead_) {
+        sum += count_of(process);
+    }
+    return sum;
+}
+
 void ClusterHost::end_by_itself(const std::string& why) {
     ++ended_;
     if (verdict_.verbose()) {

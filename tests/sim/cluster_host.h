@@ -57,6 +57,8 @@ class ClusterHost final : public Actor {
     [[nodiscard]] std::uint64_t ended() const { return ended_; }
     /// How many of those ends were for installing a snapshot.
     [[nodiscard]] std::uint64_t installed() const { return installed_; }
+    /// One count of its follower, summed over all its processes. Few processes live until a world ends.
+    [[nodiscard]] std::uint64_t followed(std::uint64_t cluster::LogFollower::Counts::*what) const;
 
     int poll() override;
 

@@ -52,6 +52,9 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, bool verbose, std::unique_ptr<Clu
     if (base::Prng draws(seed, 29); draws.chance(0.3)) {
         other_services_ = static_cast<raft::MemberId>(draws.below(members_));
     }
+    if (base::Prng draws(seed, 37); guests_ == nullptr && draws.chance(0.3)) {
+        starve_at_ = time_.now + milliseconds(draws.between(0, 400));
+    }
     add_hosts(members_);
     add_apps();
     is_calm_ = draws_.chance(0.7);
@@ -73,7 +76,7 @@ void ClusterWorld::add_hosts(std::size_t members) {
         options.member.members.push_back({.id = static_cast<raft::MemberId>(i),
             .ingress = endpoint(i, 9001),
             .consensus = endpoint(i, 9002),
-            .log = endpoint(i, 9003),
+            .log = endpoint(i, kLogPort),
             .catchup = endpoint(i, 9004)});
     }
     options.member.election_timeout = milliseconds(25);
@@ -297,9 +300,9 @@ ClusterWorldResult ClusterWorld::run() {
     for (const auto& host : hosts_) {
         count(ClusterCount::kEndedByItself, host->ended());
         count(ClusterCount::kInstalled, host->installed());
+        count(ClusterCount::kCatchup, host->followed(&cluster::LogFollower::Counts::catchups));
+        count(ClusterCount::kLeftBehind, host->followed(&cluster::LogFollower::Counts::left_behind));
         if (const cluster::Member* member = host->member()) {
-            count(ClusterCount::kCatchup, member->follower().counts().catchups);
-            count(ClusterCount::kLeftBehind, member->follower().counts().left_behind);
             count(ClusterCount::kSnapshot, member->snapshots().newest() > 0 ? 1 : 0);
         }
     }

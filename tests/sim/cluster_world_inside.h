@@ -24,6 +24,7 @@ class ClusterWorld {
   private:
     /// Clients have two, so that they can be on both sides of a parted net.
     static constexpr std::size_t kClientMachines = 2;
+    static constexpr std::uint16_t kLogPort = 9003;
 
     void count(ClusterCount what, std::uint64_t by = 1) {
         result_.counts[static_cast<std::size_t>(what)] += by;
@@ -59,6 +60,9 @@ class ClusterWorld {
     /// Whoever leads stands still until another one does, again and again, so that members lead anew in one
     /// life. True: that is going on.
     bool pass_round();
+    /// Once it is time and commands flow, a follower hears its leader but gets nothing of the live log, for
+    /// longer than it waits for that.
+    void starve_follower();
     void heal();
     [[nodiscard]] bool has_applied_all();
     void check_end();
@@ -89,6 +93,8 @@ class ClusterWorld {
     Instant round_until_{};  // the leadership goes round
     Instant next_pass_{};
     Instant split_until_{};  // the others are left alone, to go on without the leader
+    Instant starve_at_ = Instant::never();
+    std::uint64_t answered_before_ = 0;  // when starve_follower() looked last
     ClusterWorldResult result_;
 };
 

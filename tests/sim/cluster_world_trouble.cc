@@ -1,6 +1,7 @@
 // What befalls a simulated cluster: machines die and stand still, disks are lost, the network parts.
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "tests/sim/cluster_world_inside.h"
 
@@ -119,7 +120,25 @@ bool ClusterWorld::pass_round() {
     return true;
 }
 
+void ClusterWorld::starve_follower() {
+    const std::uint64_t before = std::exchange(answered_before_, answered());
+    const ClusterHost* leading = leader();
+    if (time_.now < std::max(starve_at_, split_until_) || answered_before_ == before || leading == nullptr) {
+        return;
+    }
+    for (const auto& host : hosts_) {
+        const cluster::Member* member = host->member();
+        if (host.get() != leading && member != nullptr && !member->follower().is_catching_up() &&
+            member->consensus().log_end() >= leading->member()->consensus().commit()) {
+            starve_at_ = Instant::never();
+            split_until_ = time_.now + milliseconds(draws_.between(50, 90));
+            return net_.cut(leading->id(), host->id(), split_until_, kLogPort);
+        }
+    }
+}
+
 void ClusterWorld::disturb() {
+    starve_follower();
     if (time_.now < split_until_ || (guests_ != nullptr && pass_round())) {
         return;
     }

@@ -72,8 +72,9 @@ void SimNet::set_faults(int from, int to, const LinkFaults& faults) {
     one.model.set_spec(spec);
 }
 
-void SimNet::cut(int from, int to, Instant until) {
+void SimNet::cut(int from, int to, Instant until, std::uint16_t only_port) {
     link(from, to).cut_until = until;
+    link(from, to).cut_port = only_port;
 }
 
 void SimNet::hold(int from, int to, Instant until) {
@@ -136,7 +137,7 @@ void SimNet::transmit(int from, const port::TxPacket& packet, const port::Endpoi
         return;
     }
     Link& path = link(from, to);
-    if (time_.now < path.cut_until) {
+    if (time_.now < path.cut_until && (path.cut_port == 0 || path.cut_port == packet.destination.port)) {
         ++counts_[Count::lost];
         return;
     }

@@ -72,8 +72,8 @@ class SimNet {
     // Faults, changeable at any time.
     void set_faults(int from, int to, const LinkFaults& faults);
     void set_short_send(double probability) { options_.short_send = probability; }
-    /// One way: packets are lost until then.
-    void cut(int from, int to, Instant until);
+    /// One way: packets are lost until then. With a port, only the packets to that port are.
+    void cut(int from, int to, Instant until, std::uint16_t only_port = 0);
     /// One way: packets are held until then, and come all at once.
     void hold(int from, int to, Instant until);
     /// Nothing is cut or held any more; what was held comes now, in the order it was sent.
@@ -105,6 +105,7 @@ class SimNet {
         Duration spike_max{};
         Duration distance{};
         Instant cut_until;
+        std::uint16_t cut_port = 0;  // 0: all
         Instant held_until;
         Instant last_arrival;
     };
