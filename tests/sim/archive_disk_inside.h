@@ -16,6 +16,7 @@
 #include "archive/recovery.h"
 #include "drivers/storage_fault/fault_storage.h"
 #include "drivers/storage_memory/memory_disk.h"
+#include "tests/sim/aim.h"
 #include "tests/sim/archive_disk_world.h"
 #include "tests/sim/recorded_stream.h"
 

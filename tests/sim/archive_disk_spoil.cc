@@ -18,7 +18,8 @@ void DiskWorld::spoil() {
         return;
     }
     Subject& subject = *with_bytes[disk_draws_.below(with_bytes.size())];
-    const bool late = subject.told_before < subject.told && disk_draws_.chance(0.2);
+    const bool late = subject.told_before < subject.told &&
+                      (aims_at_recording_ends(result_.seed) || disk_draws_.chance(0.2));
     const std::int64_t position =
         disk_draws_.between(late ? subject.told_before : subject.stream.start(), subject.told - 1);
     const std::int64_t base = subject.base_of(position);

@@ -86,7 +86,7 @@ void DiskWorld::die(bool may_spoil) {
     }
     note(how == 0 ? "killed" : how == 1 ? "power cut" : "torn power cut");
     // Only what had to survive this can be spoilt and be missed.
-    if (may_spoil && how != 0 && disk_draws_.chance(0.4)) {
+    if (may_spoil && how != 0 && (aims_at_recording_ends(result_.seed) || disk_draws_.chance(0.4))) {
         spoil();
     }
 }

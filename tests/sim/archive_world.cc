@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tests/sim/aim.h"
+
 namespace fulmar::sim {
 namespace {
 
@@ -9,11 +11,11 @@ constexpr Duration kArchiveStep = microseconds(50);
 constexpr std::uint64_t kArchiveStepsMax = 4'000'000;
 constexpr int kConnectAttempts = 20;
 
-drivers::StorageFaultSpec draw_faults(base::Prng& draws) {
+drivers::StorageFaultSpec draw_faults(base::Prng& draws, bool has_failing_reads) {
     drivers::StorageFaultSpec faults;
     const auto some = [&](double most) { return draws.chance(0.5) ? 0.0 : draws.unit() * most; };
     // Now and then so many that what is read again fails again.
-    faults.read_error = draws.chance(0.1) ? 0.1 : some(0.003);
+    faults.read_error = has_failing_reads || draws.chance(0.1) ? 0.1 : some(0.003);
     faults.write_error = some(0.003);
     faults.sync_error = some(0.005);
     faults.sync_lost = some(0.005);
@@ -70,7 +72,7 @@ ArchiveWorld::ArchiveWorld(std::uint64_t seed, bool verbose)
     host.server.session_liveness_interval = milliseconds(20);
     host.server.replay_linger_timeout = milliseconds(20);
     host.server.control_mtu = 1408;
-    host.faults = draw_faults(draws_);
+    host.faults = draw_faults(draws_, aims_at_failing_reads(seed));
     host_ = std::make_unique<ArchiveHost>(*nodes_[1], std::move(host), draws_.next(), verdict_);
     host_id_ = scheduler_.add(*host_, {microseconds(2), microseconds(200)});
     const std::size_t streams = 1 + draws_.below(3);
@@ -386,8 +388,9 @@ void ArchiveWorld::acknowledge(Stream& stream) {
 }
 
 void ArchiveWorld::stop_some() {
+    const double share = aims_at_recording_ends(seed_) ? 0.8 : 0.3;
     for (Stream& stream : streams_) {
-        if (!archive_->is_connected() || verdict_.failed() || !draws_.chance(0.3)) {
+        if (!archive_->is_connected() || verdict_.failed() || !draws_.chance(share)) {
             continue;
         }
         auto was_active = archive_->stop_recording_by_identity(stream.recording_id);
@@ -421,7 +424,8 @@ void ArchiveWorld::stop_some() {
 
 void ArchiveWorld::purge_one() {
     Stream& stream = streams_.front();
-    if (!stream.is_stopped || !archive_->is_connected() || verdict_.failed() || !draws_.chance(0.3)) {
+    const double share = aims_at_recording_ends(seed_) ? 1.0 : 0.3;
+    if (!stream.is_stopped || !archive_->is_connected() || verdict_.failed() || !draws_.chance(share)) {
         return;
     }
     auto files = archive_->purge_recording(stream.recording_id);

@@ -4,6 +4,7 @@
 
 #include "cluster_services/builtin.h"
 #include "tests/history/linearizability.h"
+#include "tests/sim/aim.h"
 #include "tests/sim/cluster_world_inside.h"
 
 namespace fulmar::sim {
@@ -52,12 +53,13 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, bool verbose, std::unique_ptr<Clu
     if (base::Prng draws(seed, 29); draws.chance(0.3)) {
         other_services_ = static_cast<raft::MemberId>(draws.below(members_));
     }
-    if (base::Prng draws(seed, 37); guests_ == nullptr && draws.chance(0.3)) {
-        starve_at_ = time_.now + milliseconds(draws.between(0, 400));
+    if (guests_ == nullptr && aims_at_starved_follower(seed)) {
+        starve_at_ = time_.now + milliseconds(draws_.between(0, 200));
     }
+    awaits_purge_ = guests_ == nullptr && aims_at_snapshot_install(seed);
     add_hosts(members_);
     add_apps();
-    is_calm_ = draws_.chance(0.7);
+    is_calm_ = awaits_purge_ || draws_.chance(0.7);
     oracle_ = std::make_unique<ClusterOracle>(verdict_, hosts_, true);
     if (guests_ != nullptr) {
         guests_->enter({time_, scheduler_, verdict_, trace_, nodes_, hosts_});
@@ -87,9 +89,9 @@ void ClusterWorld::add_hosts(std::size_t members) {
     options.member.segment_length = 512 * 1024;
     // A run's log is short: so are its files, for whole ones to go.
     options.member.snapshot_interval = 0;
-    if (draws_.chance(0.7)) {
-        options.member.snapshot_interval = draws_.between(2, 40) * 1024;
-        options.member.log_term_length = options.member.segment_length = 64 * 1024;
+    if (awaits_purge_ || draws_.chance(0.7)) {
+        options.member.snapshot_interval = awaits_purge_ ? kShortInterval : draws_.between(2, 40) * 1024;
+        options.member.log_term_length = options.member.segment_length = kShortSegment;
     }
     if (guests_ != nullptr) {
         guests_->configure(options.member);
@@ -190,6 +192,8 @@ void ClusterWorld::advance(Instant until) {
         if (is_calm_) {
             const ClusterHost* leading = leader();
             is_calm_ = leading == nullptr || !leading->member()->consensus().membership().names_disks();
+        } else if (awaits_purge_ && !is_quiet_) {
+            lose_disk_after_purge();
         } else if (!is_quiet_) {
             disturb();
         }

@@ -25,6 +25,8 @@ class ClusterWorld {
     /// Clients have two, so that they can be on both sides of a parted net.
     static constexpr std::size_t kClientMachines = 2;
     static constexpr std::uint16_t kLogPort = 9003;
+    static constexpr std::int32_t kShortSegment = 64 * 1024;
+    static constexpr std::int64_t kShortInterval = 4 * 1024;
 
     void count(ClusterCount what, std::uint64_t by = 1) {
         result_.counts[static_cast<std::size_t>(what)] += by;
@@ -50,6 +52,8 @@ class ClusterWorld {
     /// 0: a kill; 1: a power cut; 2: one that tears what was not synced.
     void kill(ClusterHost& host, std::uint64_t how);
     void lose_disk(ClusterHost& host);
+    /// Waits until the members have purged their logs, so that the victim has to install a snapshot.
+    void lose_disk_after_purge();
     /// An operator takes the member in again whose disk is new.
     void replace_disk();
     void pause(ClusterHost& host, Duration duration);
@@ -92,7 +96,8 @@ class ClusterWorld {
     raft::Term newest_term_ = 0;
     Instant round_until_{};  // the leadership goes round
     Instant next_pass_{};
-    Instant split_until_{};  // the others are left alone, to go on without the leader
+    Instant split_until_{};      // the others are left alone, to go on without the leader
+    bool awaits_purge_ = false;  // no other trouble comes before it
     Instant starve_at_ = Instant::never();
     std::uint64_t answered_before_ = 0;  // when starve_follower() looked last
     ClusterWorldResult result_;

@@ -42,6 +42,17 @@ void ClusterWorld::lose_disk(ClusterHost& host) {
     count(ClusterCount::kDiskLost);
 }
 
+void ClusterWorld::lose_disk_after_purge() {
+    // The log before the last two snapshots goes, in whole segments.
+    awaits_purge_ = std::ranges::any_of(hosts_, [](const auto& host) {
+        return host->member() == nullptr ||
+               host->member()->snapshots().newest() < kShortSegment + 4 * kShortInterval;
+    });
+    if (!awaits_purge_) {
+        lose_disk(any_host());
+    }
+}
+
 void ClusterWorld::replace_disk() {
     const ClusterHost* leading = leader();
     const cluster::Member* lost = disk_lost_->member();

@@ -1,0 +1,27 @@
+/// Some worlds aim at an event that chance alone brings about in only a few of a hundred. Without them, a run
+/// of a hundred seeds would often fail because it never saw that event. The seed's remainder chooses the aim,
+/// so that every range of seeds has its share.
+#pragma once
+
+#include <cstdint>
+
+namespace fulmar::sim {
+
+/// An archive's recordings are stopped and purged, and its disk spoils what the last sync covered.
+[[nodiscard]] constexpr bool aims_at_recording_ends(std::uint64_t seed) {
+    return seed % 4 == 0;
+}
+/// An archive's reads fail so often that its recovery does.
+[[nodiscard]] constexpr bool aims_at_failing_reads(std::uint64_t seed) {
+    return seed % 8 == 5 || seed % 8 == 7;
+}
+/// A cluster's follower gets nothing of the live log for a while.
+[[nodiscard]] constexpr bool aims_at_starved_follower(std::uint64_t seed) {
+    return seed % 4 == 3;
+}
+/// A cluster's member loses its disk after the others have purged their logs.
+[[nodiscard]] constexpr bool aims_at_snapshot_install(std::uint64_t seed) {
+    return seed % 8 == 0;
+}
+
+}  // namespace fulmar::sim
