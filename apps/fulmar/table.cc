@@ -2,61 +2,131 @@
 
 #include <algorithm>
 #include <fmt/core.h>
-#include <numeric>
 #include <span>
 #include <utility>
 
-#include "apps/fulmar/message_text.h"
+#include "base/printable.h"
 
 namespace fulmar::cli {
+namespace {
+
+constexpr std::size_t kColumnGap = 2;
+
+std::string cell_text(std::string_view text) {
+    std::string cell = base::printable(text);
+    std::ranges::replace(cell, '\t', ' ');
+    return cell;
+}
+
+/// Counts bytes, which are never fewer than the columns that they take, and keeps UTF-8 characters whole.
+std::string shortened(std::string_view text, std::size_t width) {
+    if (text.size() <= width) {
+        return std::string(text);
+    }
+    std::size_t end = width - std::min(width, std::size_t{2});
+    while (end > 0 && (text[end] & 0xC0) == 0x80) {
+        --end;
+    }
+    return std::string(text.substr(0, end)) + "..";
+}
+
+/// Breaks the text at blanks into indented lines.
+void add_wrapped(std::vector<std::string>& lines, std::string_view text, std::size_t width) {
+    constexpr std::string_view kIndent = "    ";
+    const std::size_t room = width - std::min(width, kIndent.size());
+    while (!text.empty()) {
+        const std::size_t end =
+            std::min(text.size(), text.size() <= room ? text.size() : text.rfind(' ', room));
+        lines.push_back(std::string(kIndent) + std::string(text.substr(0, end)));
+        text.remove_prefix(std::min(text.size(), end + 1));
+    }
+}
+
+}  // namespace
+
+std::string Screen::line(std::string_view text, std::string_view style) const {
+    const std::string cut = shortened(text, width);
+    return has_colour && !style.empty() ? fmt::format("\033[{}m{}\033[0m", style, cut) : cut;
+}
+
+std::string_view Screen::style_of(metrics::Severity severity) {
+    switch (severity) {
+        case metrics::Severity::kNone: break;
+        case metrics::Severity::kNotice: return "2";
+        case metrics::Severity::kWarning: return "33";
+        case metrics::Severity::kCritical: return "1;31";
+    }
+    return "";
+}
 
 Table::Table(std::string_view alignment, std::vector<std::string> titles) : alignment_(alignment) {
-    rows_.push_back(std::move(titles));
+    rows_.push_back({std::move(titles)});
 }
 
-void Table::add(std::vector<std::string> cells) {
-    for (std::string& cell : cells) {
-        cell = printable(std::as_bytes(std::span(cell)));
-    }
-    rows_.push_back(std::move(cells));
+void Table::add(std::vector<std::string> cells, metrics::Severity severity, std::string_view matter) {
+    std::ranges::transform(cells, cells.begin(), cell_text);
+    rows_.push_back({std::move(cells), severity, cell_text(matter)});
 }
 
-std::vector<std::size_t> Table::widths(std::size_t count, std::size_t screen_width) const {
-    constexpr std::size_t kShortest = 18;
+std::vector<std::size_t> Table::widths(const Screen& screen) const {
+    constexpr std::size_t kShortest = 8;
     std::vector<std::size_t> widths(alignment_.size());
-    for (const auto& row : std::span(rows_).first(count + 1)) {
+    for (const Row& row : std::span(rows_).first(std::min(rows_.size(), screen.height + 2))) {
         for (std::size_t column = 0; column < widths.size(); ++column) {
-            widths[column] = std::max(widths[column], row[column].size());
+            widths[column] = std::max(widths[column], row.cells[column].size());
         }
     }
-    std::size_t total = std::accumulate(widths.begin(), widths.end(), 2 * (widths.size() - 1));
-    for (std::size_t column = 0; column < widths.size() && total > screen_width; ++column) {
-        if (alignment_[column] == '~' && widths[column] > kShortest) {
-            const std::size_t less = std::min(widths[column] - kShortest, total - screen_width);
-            widths[column] -= less;
-            total -= less;
+    const auto is_too_wide = [&] {
+        std::size_t total = 0;
+        for (const std::size_t width : widths) {
+            total += width == 0 ? 0 : width + kColumnGap;
+        }
+        return total > screen.width + kColumnGap;
+    };
+    for (std::size_t column = 0; column < widths.size() && is_too_wide(); ++column) {
+        widths[column] = alignment_[column] == '?' ? 0 : widths[column];
+    }
+    for (std::size_t most = std::ranges::max(widths); most >= kShortest && is_too_wide(); --most) {
+        for (std::size_t column = 0; column < widths.size(); ++column) {
+            widths[column] = alignment_[column] == '~' ? std::min(widths[column], most) : widths[column];
         }
     }
     return widths;
 }
 
-std::vector<std::string> Table::lines(std::size_t count, std::size_t screen_width) const {
-    count = std::min(count, size());
-    const std::vector<std::size_t> width = widths(count, screen_width);
-    std::vector<std::string> lines;
-    for (const auto& row : std::span(rows_).first(count + 1)) {
-        std::string line;
-        for (std::size_t column = 0; column < width.size(); ++column) {
-            const std::string& whole = row[column];
-            const std::string cell =
-                whole.size() > width[column] ? whole.substr(0, width[column] - 2) + ".." : whole;
-            line += alignment_[column] == '>' ? fmt::format("{:>{}}  ", cell, width[column])
-                                              : fmt::format("{:<{}}  ", cell, width[column]);
+std::vector<std::string> Table::lines_of(
+    const Row& row, const std::vector<std::size_t>& widths, std::size_t screen_width) const {
+    std::string line;
+    for (std::size_t column = 0; column < widths.size(); ++column) {
+        if (const std::size_t width = widths[column]; width > 0) {
+            const std::string cell = shortened(row.cells[column], width);
+            const bool is_number = alignment_[column] == '>' || alignment_[column] == '?';
+            line += is_number ? fmt::format("{:>{}}  ", cell, width) : fmt::format("{:<{}}  ", cell, width);
         }
-        lines.push_back(line.erase(line.find_last_not_of(' ') + 1));
     }
-    if (count < size()) {
-        lines.push_back(fmt::format("({} more; `fulmar top --once` prints all)", size() - count));
+    const bool has_room = line.size() + row.matter.size() <= screen_width;
+    line += has_room ? row.matter : "";
+    std::vector<std::string> lines{line.erase(line.find_last_not_of(' ') + 1)};
+    if (!has_room) {
+        add_wrapped(lines, row.matter, screen_width);
+    }
+    return lines;
+}
+
+std::vector<std::string> Table::lines(const Screen& screen) const {
+    const std::vector<std::size_t> width = widths(screen);
+    std::vector<std::string> lines;
+    for (std::size_t i = 0; i < rows_.size(); ++i) {
+        const std::vector<std::string> of_row = lines_of(rows_[i], width, screen.width);
+        const std::size_t rows_after = rows_.size() - i - 1;
+        if (i > 1 && lines.size() + of_row.size() + (rows_after > 0 ? 1 : 0) > screen.height) {
+            lines.push_back(
+                screen.line(fmt::format("({} more; `fulmar top --once` prints all)", rows_after + 1)));
+            break;
+        }
+        for (const std::string& line : of_row) {
+            lines.push_back(screen.line(line, i == 0 ? "1" : Screen::style_of(rows_[i].severity)));
+        }
     }
     return lines;
 }

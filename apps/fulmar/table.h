@@ -1,31 +1,56 @@
-/// Lays out rows of text in columns that are as wide as their widest cell.
+/// Lays out rows of text in columns that are as wide as their widest cell, each with what is the matter.
 /// threads: one owner.
 #pragma once
 
 #include <cstddef>
+#include <limits>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "metrics/severity.h"
+
 namespace fulmar::cli {
+
+struct Screen {
+    static constexpr std::size_t kUnbounded = std::numeric_limits<int>::max();
+
+    std::size_t width = kUnbounded;
+    std::size_t height = kUnbounded;
+    bool has_colour = false;
+
+    /// Cuts the text to the width, and gives it a style such as `1;31`, which is bold red.
+    [[nodiscard]] std::string line(std::string_view text, std::string_view style = "") const;
+    [[nodiscard]] static std::string_view style_of(metrics::Severity severity);
+};
 
 class Table {
   public:
-    /// `alignment` has a character for each column: `<` for text, `>` for a number, and `~` for text that may
-    /// be shortened to fit the screen.
+    /// `alignment` has a character for each column: `<` for text, `>` for a number, `~` for text that may be
+    /// shortened to fit the screen, and `?` for a number that may be left out.
     Table(std::string_view alignment, std::vector<std::string> titles);
 
-    /// Control characters in the cells are escaped, so that a client's name cannot command the terminal.
-    void add(std::vector<std::string> cells);
+    /// Control characters are escaped, so that a client's name cannot command the terminal.
+    void add(std::vector<std::string> cells, metrics::Severity severity, std::string_view matter);
     [[nodiscard]] std::size_t size() const { return rows_.size() - 1; }
-    /// Returns the titles and the first `count` rows, and then a line that says how many rows were left out.
-    [[nodiscard]] std::vector<std::string> lines(std::size_t count, std::size_t screen_width) const;
+    /// Returns the titles and as many rows as fit the screen, but at least one. A last line says how many
+    /// rows were left out. A matter that does not fit beside its row stands below it.
+    [[nodiscard]] std::vector<std::string> lines(const Screen& screen) const;
 
   private:
-    [[nodiscard]] std::vector<std::size_t> widths(std::size_t count, std::size_t screen_width) const;
+    struct Row {
+        std::vector<std::string> cells;
+        metrics::Severity severity = metrics::Severity::kNone;
+        std::string matter{};
+    };
+
+    /// A column that is left out has the width 0.
+    [[nodiscard]] std::vector<std::size_t> widths(const Screen& screen) const;
+    [[nodiscard]] std::vector<std::string> lines_of(
+        const Row& row, const std::vector<std::size_t>& widths, std::size_t screen_width) const;
 
     std::string_view alignment_;
-    std::vector<std::vector<std::string>> rows_;
+    std::vector<Row> rows_;
 };
 
 }  // namespace fulmar::cli

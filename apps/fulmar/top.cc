@@ -1,20 +1,18 @@
-// fulmar top shows the streams, members, recordings and applications of a driver, and what is the matter with
-// each.
-#include <algorithm>
+// fulmar top shows the service and the streams of a driver, and what is the matter with each part.
+#include <chrono>
 #include <fmt/format.h>
-#include <limits>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
+#include <poll.h>
 #include <string>
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <unistd.h>
-#include <vector>
 
 #include "apps/fulmar/command.h"
-#include "apps/fulmar/table.h"
+#include "apps/fulmar/top_screen.h"
 #include "apps/watch/monitor.h"
-#include "metrics/counter_fields.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -23,104 +21,68 @@ namespace {
 struct TopOptions {
     Common common;
     bool once = false;
+    bool all = false;
 };
 
-constexpr const char* kMatterTitle = "what is the matter";
-
-std::string size_cell(std::int64_t bytes) {
-    return metrics::size_text(static_cast<double>(bytes));
-}
-std::string time_cell(Duration duration) {
-    return duration.ns == 0 ? "-" : metrics::duration_text(duration);
-}
-/// A whole channel would fill the line, so the cell has only its alias or its address.
-std::string channel_cell(const std::string& channel) {
-    for (const char* key : {"alias=", "endpoint=", "control="}) {
-        if (const std::string_view value = metrics::label_field(channel, key, "|"); !value.empty()) {
-            return (channel.starts_with("aeron-spy:") ? "spy " : "") + std::string(value);
+/// Makes the terminal hand over each key at once and without an echo, for as long as this object lives.
+class Keyboard {
+  public:
+    explicit Keyboard(bool is_wanted) {
+        // A process in the background would be stopped if it changed the terminal.
+        const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+        is_on_ = is_wanted && (foreground < 0 || foreground == ::getpgrp()) &&
+                 ::tcgetattr(STDIN_FILENO, &before_) == 0;
+    }
+    ~Keyboard() {
+        if (is_on_) {
+            (void)::tcsetattr(STDIN_FILENO, TCSANOW, &before_);
         }
     }
-    return channel.substr(0, channel.find('?'));
-}
-template <class T>
-std::string optional_cell(const std::optional<T>& value) {
-    return value ? std::to_string(*value) : "-";
-}
+    Keyboard(const Keyboard&) = delete;
+    Keyboard& operator=(const Keyboard&) = delete;
 
-Table table_of(const std::vector<metrics::MemberRow>& rows) {
-    Table table("<><>>>><", {"member", "cluster", "role", "term", "position", "lag", "delay", kMatterTitle});
-    for (const auto& row : rows) {
-        table.add({optional_cell(row.member) + (row.is_local ? " (here)" : ""), std::to_string(row.cluster),
-            std::string(row.role), optional_cell(row.term), optional_cell(row.position),
-            row.position ? size_cell(row.lag) : "-", time_cell(row.delay), row.matter});
-    }
-    return table;
-}
+    [[nodiscard]] bool is_on() const { return is_on_; }
 
-Table table_of(const std::vector<metrics::RecordingRow>& rows) {
-    Table table("<~>>>>><",
-        {"recording", "channel", "stream", "position", "rate", "unsynced", "delay", kMatterTitle});
-    for (const auto& row : rows) {
-        table.add({std::to_string(row.recording), channel_cell(row.channel), std::to_string(row.stream),
-            std::to_string(row.position), metrics::size_text(row.bytes_per_s) + "/s", size_cell(row.backlog),
-            time_cell(row.delay), row.matter});
-    }
-    return table;
-}
-
-Table table_of(const std::vector<metrics::ApplicationRow>& rows) {
-    Table table("~>>>>><",
-        {"application", "index", "messages/s", "behind for", "per message", "waiting", kMatterTitle});
-    for (const auto& row : rows) {
-        table.add({row.name, std::to_string(row.index), fmt::format("{:.0f}", row.messages_per_s),
-            time_cell(row.lag), time_cell(row.service_time), std::to_string(row.waiting), row.matter});
-    }
-    return table;
-}
-
-Table table_of(const std::vector<metrics::StreamRow>& rows) {
-    Table table("<~>>~>>>><",
-        {"", "channel", "stream", "session", "clients", "rate", "backlog", "delay", "NAKs/s", kMatterTitle});
-    for (const auto& row : rows) {
-        table.add({row.is_receiving ? "in" : "out", channel_cell(row.channel), std::to_string(row.stream),
-            std::to_string(row.session), fmt::format("{}", fmt::join(row.clients, ",")),
-            metrics::size_text(row.bytes_per_s) + "/s", size_cell(row.backlog), time_cell(row.delay),
-            fmt::format("{:.0f}", row.losses_per_s), row.matter});
-    }
-    return table;
-}
-
-/// On a screen the tables share the height, so that their first rows, which are the urgent ones, stay in
-/// view.
-void print_tables(const watch::Overview& overview, bool has_screen) {
-    winsize screen{};
-    const bool is_bounded = has_screen && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &screen) == 0 &&
-                            screen.ws_row > 0 && screen.ws_col > 0;
-    const std::size_t width = is_bounded ? screen.ws_col : std::numeric_limits<int>::max();
-    std::size_t height = is_bounded ? screen.ws_row : std::numeric_limits<int>::max();
-    const auto height_of = [width](const std::vector<std::string>& lines) {
-        std::size_t sum = 1;
-        for (const std::string& line : lines) {
-            sum += (line.size() + width - 1) / width;
+    /// Waits for up to a second. Returns a key, 0 if there was none, or `q` after a signal or a hang-up.
+    [[nodiscard]] char next_key() const {
+        if (!is_on_) {
+            return wait_seconds(1) ? 0 : 'q';
         }
-        return sum;
+        // This is set each time, since a shell resets it when it suspends the process.
+        termios keys = before_;
+        keys.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
+        keys.c_cc[VMIN] = 1;
+        (void)::tcsetattr(STDIN_FILENO, TCSANOW, &keys);
+        pollfd input{STDIN_FILENO, POLLIN, 0};
+        char key = 0;
+        const bool has_ended = ::poll(&input, 1, 1000) > 0 && ::read(STDIN_FILENO, &key, 1) != 1;
+        return has_ended || stop_requested() ? 'q' : key;
+    }
+
+  private:
+    termios before_{};
+    bool is_on_ = false;
+};
+
+/// source: no-color.org
+bool is_colour_wanted() {
+    const auto variable = [](const char* name) {
+        const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing sets the environment
+        return std::string_view(value == nullptr ? "" : value);
     };
-    std::vector tables{table_of(overview.members), table_of(overview.recordings),
-        table_of(overview.applications), table_of(overview.streams)};
-    std::erase_if(tables, [](const Table& table) { return table.size() == 0; });
-    std::string text = has_screen ? kClearScreen : "";
-    for (std::size_t i = 0; i < tables.size(); ++i) {
-        const std::size_t share = height / (tables.size() - i);
-        std::size_t count = std::clamp(share, std::size_t{1}, tables[i].size());
-        std::vector<std::string> lines = tables[i].lines(count, width);
-        while (count > 1 && height_of(lines) > share) {
-            lines = tables[i].lines(--count, width);
-        }
-        height -= std::min(height, height_of(lines));
-        text += fmt::format("{}{}\n", i == 0 ? "" : "\n", fmt::join(lines, "\n"));
+    return variable("NO_COLOR").empty() && variable("TERM") != "dumb";
+}
+
+/// A pipe gets each row whole on one line, for programs such as grep.
+Screen screen_of_output(bool is_redrawn) {
+    winsize size{};
+    if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0) {
+        return {};
     }
-    fmt::print("{}{}", text, tables.empty() ? "no streams\n" : "");
-    std::fflush(stdout);
+    const std::size_t height = size.ws_row > 0 ? size.ws_row : 24;
+    return {.width = size.ws_col > 0 ? size.ws_col : std::size_t{80},
+        .height = is_redrawn ? height : Screen::kUnbounded,
+        .has_colour = is_colour_wanted()};
 }
 
 /// Every line has these keys of a stream, so that a program can read them without looking at its `kind`.
@@ -139,21 +101,32 @@ void print_json_rows(const watch::Overview& overview) {
 int run(const TopOptions& options) {
     watch_signals();
     watch::Monitor monitor(options.common.dir);
-    const bool has_screen = isatty(STDOUT_FILENO) != 0 && !options.once;
+    const bool is_redrawn = isatty(STDOUT_FILENO) != 0 && !options.once && !options.common.json;
+    const Keyboard keyboard(is_redrawn);
+    TopView view{.screen = {}, .shows_own_streams = options.all, .takes_keys = keyboard.is_on()};
     for (bool is_first = true;; is_first = false) {
         const auto overview = monitor.look();
         if (!overview) {
+            fmt::print("{}", is_redrawn && !is_first ? "\n" : "");
+            std::fflush(stdout);
             return report("top", overview.error());
         }
         // The first look has no rates yet.
         if (!is_first && options.common.json) {
             print_json_rows(**overview);
         } else if (!is_first) {
-            print_tables(**overview, has_screen);
+            view.screen = screen_of_output(is_redrawn);
+            // A line feed after the screen's last line would scroll the first one away.
+            fmt::print("{}{}{}", is_redrawn ? kClearScreen : "", fmt::join(top_lines(**overview, view), "\n"),
+                is_redrawn ? "" : "\n");
+            std::fflush(stdout);
         }
-        if ((!is_first && options.once) || !wait_seconds(1)) {
+        const char key = !is_first && options.once ? 'q' : keyboard.next_key();
+        if (key == 'q' || key == 'Q') {
+            fmt::print("{}", is_redrawn ? "\n" : "");
             return kExitPass;
         }
+        view.shows_own_streams = view.shows_own_streams != (key == 'a');
     }
 }
 
@@ -161,13 +134,16 @@ int run(const TopOptions& options) {
 
 Run add_top(CLI::App& app) {
     auto options = std::make_shared<TopOptions>();
-    auto* verb = app.add_subcommand(
-        "top", "show streams, members, recordings and applications, and what is the matter with each");
+    auto* verb = app.add_subcommand("top",
+        "show members, applications, gateways, recordings and streams, and what is the matter with each");
     add_common(*verb, options->common);
     verb->add_flag("--once", options->once, "watch for one second, print all rows, and end");
+    verb->add_flag(
+        "--all", options->all, "also show Fulmar's own streams that have no trouble; --json always does");
     verb->footer(
+        "The key q quits, and the key a shows or hides Fulmar's own streams. NO_COLOR=1 switches colours off.\n"
         "The backlog is data that is not sent yet, or that the slowest subscriber has not read. The delay is how\n"
-        "long such data was seen to wait. Only the driver of a cluster's leader shows the lag of every member.");
+        "long such data was seen to wait. The driver of a cluster's leader shows the most.");
     return [options] { return run(*options); };
 }
 

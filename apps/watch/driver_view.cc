@@ -1,5 +1,6 @@
 #include "apps/watch/driver_view.h"
 
+#include <algorithm>
 #include <fmt/core.h>
 
 #include "drivers/memory_map/file_memory_map.h"
@@ -46,7 +47,8 @@ std::int64_t DriverView::heartbeat_age_ms() const {
     const std::span<std::byte> ring = cnc_.to_driver();
     const auto capacity = ring.size() - static_cast<std::size_t>(layout::kRingTrailerLength);
     const auto heartbeat = base::load_acquire<std::int64_t>(ring.data(), capacity + 640);
-    return heartbeat < 0 ? -1 : drivers::SystemClock().epoch_ms() - heartbeat;
+    // A heartbeat lies in the future after the clock was set back.
+    return heartbeat < 0 ? -1 : std::max(drivers::SystemClock().epoch_ms() - heartbeat, std::int64_t{0});
 }
 
 }  // namespace fulmar::watch

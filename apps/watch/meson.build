@@ -1,6 +1,6 @@
 # What programs show of a driver by the files that it shares with its clients.
-watch_deps = [client_runtime_dep, client_dep, config_dep, layout_dep, memory_map_dep, metrics_dep, ring_dep, secret_file_dep, status_server_dep,
-    fmt_dep, json_dep]
+watch_deps = [client_runtime_dep, client_dep, config_dep, layout_dep, memory_map_dep, metrics_dep, output_dep, ring_dep, secret_file_dep,
+    status_server_dep, fmt_dep, json_dep]
 watch_page = custom_target('watch_page', output: 'watch_page.cc',
     input: ['page/index.html', 'page/style.css', 'page/text.js', 'page/timeline.js', 'page/charts.js', 'page/tables.js', 'page/main.js'],
     command: [find_program('python3'), files('page/embed.py'), '@OUTPUT@', '@INPUT@'])

@@ -6,8 +6,18 @@
 
 #include "drivers/memory_map/system_clock.h"
 #include "metrics/delay_probe.h"
+#include "metrics/own_streams.h"
 
 namespace fulmar::watch {
+
+metrics::Look look_at(const DriverView& driver) {
+    drivers::SystemClock clock;
+    const std::int64_t epoch_ms = clock.epoch_ms();
+    std::vector<observe::CounterView> counters;
+    driver.counters().for_each(
+        [&counters](const observe::CounterView& counter) { counters.push_back(counter); });
+    return {clock.now(), epoch_ms, std::move(counters)};
+}
 
 Result<std::shared_ptr<const Overview>> Monitor::look() {
     const std::lock_guard lock(mutex_);
@@ -35,10 +45,8 @@ Overview Monitor::read(const DriverView& driver) {
     drivers::SystemClock clock;
     Overview overview{.dir = dir_, .pid = driver.cnc().pid(), .time_ms = clock.epoch_ms()};
     const CountersReader reader = driver.counters();
-    std::vector<observe::CounterView> counters;
-    reader.for_each([&counters](const observe::CounterView& counter) { counters.push_back(counter); });
-    looked_ = clock.now();
-    const metrics::Look look(looked_, overview.time_ms, std::move(counters));
+    const metrics::Look look = look_at(driver);
+    looked_ = look.now();
 
     overview.streams = watches_.streams.rows(look);
     metrics::probe_delays(
@@ -48,7 +56,11 @@ Overview Monitor::read(const DriverView& driver) {
             return clock.now() - looked_;
         });
     watches_.subscriptions.add_to(overview.streams, dir_, look);
+    metrics::name_own_streams(overview.streams, look);
     metrics::sort_by_urgency(overview.streams);
+    overview.clusters = watches_.clusters.rows(look);
+    overview.sources = metrics::source_rows(look);
+    overview.archives = metrics::archive_rows(look);
     overview.members = watches_.members.rows(look);
     overview.recordings = watches_.recordings.rows(look);
     overview.applications = watches_.applications.rows(look);

@@ -15,6 +15,9 @@
 
 namespace fulmar::watch {
 
+/// owner: the result points into the driver's file.
+[[nodiscard]] metrics::Look look_at(const DriverView& driver);
+
 class Monitor {
   public:
     explicit Monitor(std::string dir) : dir_(std::move(dir)) {}
@@ -30,6 +33,7 @@ class Monitor {
     struct Watches {
         std::int64_t started_ms = 0;
         metrics::StreamWatch streams{};
+        metrics::ClusterWatch clusters{};
         metrics::MemberWatch members{};
         metrics::RecordingWatch recordings{};
         metrics::ApplicationWatch applications{};

@@ -16,17 +16,45 @@ ordered_json or_null(const std::optional<T>& value) {
     return value ? ordered_json(*value) : ordered_json();
 }
 
+ordered_json or_null(const std::optional<Duration>& value) {
+    return value ? ordered_json(in_seconds(*value)) : ordered_json();
+}
+
 ordered_json fields_of(const metrics::StreamRow& row) {
     return {{"kind", "stream"}, {"direction", row.is_receiving ? "in" : "out"}, {"channel", row.channel},
         {"stream_id", row.stream}, {"session_id", row.session}, {"clients", row.clients},
         {"bytes_per_s", row.bytes_per_s}, {"backlog", row.backlog}, {"delay_s", in_seconds(row.delay)},
-        {"losses_per_s", row.losses_per_s}, {"waits_for", row.waits_for}};
+        {"losses_per_s", row.losses_per_s}, {"waits_for", row.waits_for}, {"purpose", row.purpose}};
 }
 
 ordered_json fields_of(const metrics::MemberRow& row) {
     return {{"kind", "member"}, {"cluster_id", row.cluster}, {"member_id", or_null(row.member)},
         {"local", row.is_local}, {"role", row.role}, {"term", or_null(row.term)},
-        {"position", or_null(row.position)}, {"backlog", row.lag}, {"delay_s", in_seconds(row.delay)}};
+        {"position", or_null(row.position)}, {"backlog", row.lag}, {"delay_s", in_seconds(row.delay)},
+        {"standing", row.standing}, {"clock_difference_s", or_null(row.clock_difference)},
+        {"disk_free", or_null(row.disk_free)}, {"snapshot_age_s", or_null(row.snapshot_age)}};
+}
+
+ordered_json fields_of(const metrics::ClusterRow& row) {
+    return {{"kind", "cluster"}, {"cluster_id", row.cluster}, {"leader", or_null(row.leader)},
+        {"leaders_view", row.is_leaders_view}, {"failures_bearable", or_null(row.failures_bearable)},
+        {"inputs", row.inputs}, {"index", or_null(row.index)}, {"messages_per_s", row.messages_per_s},
+        {"refused", or_null(row.refused)}, {"gateways", or_null(row.gateways)}};
+}
+
+ordered_json fields_of(const metrics::SourceRow& row) {
+    return {{"kind", "source"}, {"cluster_id", row.cluster}, {"name", row.name},
+        {"role", row.is_gateway ? "gateway" : "application"}, {"state", row.state},
+        {"replicas", or_null(row.replicas)}, {"standbys", or_null(row.standbys)},
+        {"diverged", or_null(row.diverged)}, {"lowest_version", or_null(row.lowest_version)},
+        {"highest_version", or_null(row.highest_version)}, {"lag", or_null(row.lag)},
+        {"snapshot_age_s", or_null(row.snapshot_age)}};
+}
+
+ordered_json fields_of(const metrics::ArchiveRow& row) {
+    return {{"kind", "archive"}, {"archive_id", row.archive}, {"control_sessions", row.clients},
+        {"recordings", row.recordings}, {"replays", row.replays}, {"errors", row.errors},
+        {"disk_free", or_null(row.disk_free)}};
 }
 
 ordered_json fields_of(const metrics::RecordingRow& row) {
@@ -58,8 +86,10 @@ ordered_json list_of(const std::vector<Row>& rows) {
 
 ordered_json to_json(const Overview& overview) {
     return {{"dir", overview.dir}, {"pid", overview.pid}, {"time_ms", overview.time_ms},
-        {"members", list_of(overview.members)}, {"recordings", list_of(overview.recordings)},
-        {"applications", list_of(overview.applications)}, {"streams", list_of(overview.streams)}};
+        {"clusters", list_of(overview.clusters)}, {"sources", list_of(overview.sources)},
+        {"archives", list_of(overview.archives)}, {"members", list_of(overview.members)},
+        {"recordings", list_of(overview.recordings)}, {"applications", list_of(overview.applications)},
+        {"streams", list_of(overview.streams)}};
 }
 
 }  // namespace fulmar::watch

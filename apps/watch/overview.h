@@ -8,8 +8,11 @@
 #include <vector>
 
 #include "metrics/application_watch.h"
+#include "metrics/archive_rows.h"
+#include "metrics/cluster_watch.h"
 #include "metrics/member_watch.h"
 #include "metrics/recording_watch.h"
+#include "metrics/source_rows.h"
 #include "metrics/stream_watch.h"
 
 namespace fulmar::watch {
@@ -21,11 +24,15 @@ struct Overview {
     std::vector<metrics::StreamRow> streams;
     std::vector<metrics::MemberRow> members;
     std::vector<metrics::RecordingRow> recordings;
-    std::vector<metrics::ApplicationRow> applications;
+    std::vector<metrics::ApplicationRow> applications;  ///< the replicas and gateways that use this driver
+    std::vector<metrics::ClusterRow> clusters;
+    std::vector<metrics::SourceRow> sources;  ///< the applications and gateways that a member here knows
+    std::vector<metrics::ArchiveRow> archives;
 };
 
 /// The keys of an overview's JSON that hold a list of rows.
-inline constexpr const char* kOverviewLists[] = {"streams", "members", "recordings", "applications"};
+inline constexpr const char* kOverviewLists[] = {
+    "streams", "members", "recordings", "applications", "clusters", "sources", "archives"};
 
 [[nodiscard]] nlohmann::ordered_json to_json(const Overview& overview);
 

@@ -1,6 +1,5 @@
 #include "apps/watch/status_pages.h"
 
-#include <cstdio>
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -9,8 +8,10 @@
 #include "apps/watch/monitor.h"
 #include "apps/watch/watch_page.h"
 #include "base/text_encoding.h"
+#include "drivers/output/output.h"
 #include "drivers/secret_file/secret_file.h"
 #include "metrics/exposition.h"
+#include "metrics/member_reading.h"
 #include "metrics/units.h"
 
 namespace fulmar::watch {
@@ -22,7 +23,7 @@ using metrics::Family;
 
 constexpr std::string_view kTextFormat = "text/plain; version=0.0.4; charset=utf-8";
 
-constexpr Family kUp{"fulmar_up", "1 while the driver lives."};
+constexpr Family kUp{"fulmar_up", "1 while the driver is alive. Its counters are left out otherwise."};
 constexpr Family kHeartbeatAge{
     "fulmar_heartbeat_age_seconds", "Time since the driver last showed life; -1 after it has shut down."};
 constexpr Family kStreamBacklog{
@@ -32,6 +33,8 @@ constexpr Family kStreamDelay{
 constexpr Family kMemberLag{"fulmar_cluster_member_lag_bytes", "Committed log that a member lacks."};
 constexpr Family kMemberDelay{"fulmar_cluster_member_lag_seconds",
     "Time for which a member was seen to lack a part of the committed log."};
+constexpr Family kArchiveDiskLow{
+    "fulmar_archive_disk_low", "1 while an archive refuses new recordings because its disk is nearly full."};
 
 StatusPage readiness_of(const std::string& dir, const WhyNotReady& why_not_ready) {
     const auto driver = DriverView::open(dir);
@@ -44,10 +47,11 @@ StatusPage readiness_of(const std::string& dir, const WhyNotReady& why_not_ready
             .text = age < 0 ? fmt::format("the driver in {} has shut down\n", dir)
                             : fmt::format("the driver in {} has been silent for {} ms\n", dir, age)};
     }
-    if (const std::string why = why_not_ready ? why_not_ready() : ""; !why.empty()) {
-        return {.status = 503, .text = why + "\n"};
+    std::string why = metrics::why_member_is_not_ready(look_at(*driver));
+    if (why.empty() && why_not_ready) {
+        why = why_not_ready();
     }
-    return {.text = "ready\n"};
+    return why.empty() ? StatusPage{.text = "ready\n"} : StatusPage{.status = 503, .text = why + "\n"};
 }
 
 /// Answers with one list of the overview, or with all of it if `list` is null.
@@ -63,7 +67,7 @@ StatusPage api_page(Monitor& monitor, const char* list) {
 }
 
 /// Adds the figures that no single counter has.
-void add_backlogs(Exposition& exposition, const Overview& overview) {
+void add_derived(Exposition& exposition, const Overview& overview) {
     const auto label = &Exposition::label;
     for (const metrics::StreamRow& row : overview.streams) {
         const std::string labels = label("channel", row.channel) + "," +
@@ -79,6 +83,12 @@ void add_backlogs(Exposition& exposition, const Overview& overview) {
                                        label("member", std::to_string(*row.member));
             exposition.add(kMemberLag, static_cast<double>(row.lag), labels);
             exposition.add(kMemberDelay, metrics::in_seconds(row.delay), labels);
+        }
+    }
+    for (const metrics::ArchiveRow& row : overview.archives) {
+        if (row.disk_free && !row.is_silent) {
+            exposition.add(
+                kArchiveDiskLow, row.is_disk_low ? 1 : 0, label("archive", std::to_string(row.archive)));
         }
     }
 }
@@ -123,14 +133,17 @@ std::string metrics_text(Monitor& monitor) {
     Exposition exposition;
     const auto driver = DriverView::open(monitor.dir());
     const std::int64_t age = driver ? driver->heartbeat_age_ms() : -1;
-    exposition.add(kUp, age >= 0 && age <= kDriverSilenceMax ? 1 : 0);
+    const bool is_up = age >= 0 && age <= kDriverSilenceMax;
+    exposition.add(kUp, is_up ? 1 : 0);
     if (driver) {
         exposition.add(kHeartbeatAge, age < 0 ? -1 : static_cast<double>(age) / 1e3);
-        driver->counters().for_each(
-            [&exposition](const observe::CounterView& counter) { exposition.add(counter); });
+    }
+    // A dead driver's file still has its last counters, which would pass for current ones.
+    if (is_up) {
+        exposition.add(look_at(*driver));
     }
     if (const auto overview = monitor.look()) {
-        add_backlogs(exposition, **overview);
+        add_derived(exposition, **overview);
     }
     return exposition.text();
 }
@@ -158,9 +171,8 @@ Result<std::unique_ptr<drivers::StatusServer>> serve_pages(
         drivers::StatusServer::start(
             {.address = options.address, .token = options.token, .open_paths = {"/", "/healthz", "/readyz"}},
             pages));
-    std::printf("http://%s/ has a page, http://%s/metrics what Prometheus reads\n", server->address().c_str(),
-        server->address().c_str());
-    std::fflush(stdout);
+    drivers::print_line(
+        fmt::format("http://{0}/ has a page, http://{0}/metrics what Prometheus reads", server->address()));
     return server;
 }
 

@@ -22,6 +22,7 @@ std::vector<ApplicationRow> ApplicationWatch::rows(const Look& look) {
                 row().service_time = nanoseconds(counter.value);
                 break;
             case sequencer::counter_type::kWaiting: row().waiting = counter.value; break;
+            case kFailedSnapshotsType: row().failed_snapshots = counter.value; break;
             default: break;
         }
     }
@@ -45,6 +46,9 @@ std::vector<ApplicationRow> ApplicationWatch::rows(const Look& look) {
         } else if (row.lag >= kBehindAfter) {
             row.severity = Severity::kWarning;
             row.matter = "it is behind the end of the order";
+        }
+        if (row.failed_snapshots > 0) {
+            add_matter(row, Severity::kWarning, "its snapshots fail; its output says why");
         }
         rows.push_back(row);
     }

@@ -14,13 +14,16 @@
 
 namespace fulmar::metrics {
 
+inline constexpr std::int32_t kFailedSnapshotsType = 7224;
+
 struct ApplicationRow {
     std::string name;        ///< a gateway's name, or `APPLICATION/REPLICA`
     std::int64_t index = 0;  ///< the last index of the order that it has handled
     double messages_per_s = 0;
-    Duration lag{};            ///< the time since it was at the end of the order
-    Duration service_time{};   ///< the time that it takes for one message
-    std::int64_t waiting = 0;  ///< its own messages that it has not seen in the order yet
+    Duration lag{};                     ///< the time since it was at the end of the order
+    Duration service_time{};            ///< the time that it takes for one message
+    std::int64_t waiting = 0;           ///< its own messages that it has not seen in the order yet
+    std::int64_t failed_snapshots = 0;  ///< since the last one that it stored
     Severity severity = Severity::kNone;
     std::string matter;
 };

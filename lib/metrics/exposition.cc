@@ -7,8 +7,11 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "cluster_member/member_counters.h"
+#include "cluster_member/sequencer_counters.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
+#include "metrics/units.h"
 
 namespace fulmar::metrics {
 namespace {
@@ -57,6 +60,11 @@ std::string stream_labels(const observe::CounterView& counter) {
                          Exposition::label("registration", first_number(counter.key));
 }
 
+std::string member_labels(std::span<const std::byte> key) {
+    return Exposition::label("cluster", std::to_string(key_field<std::int32_t>(key, 0))) + "," +
+           Exposition::label("member", std::to_string(key_field<std::int32_t>(key, cluster::kMemberIdInKey)));
+}
+
 /// `port <device> <statistic>`
 std::string_view port_of(std::string_view label) {
     const std::size_t begin = label.find(' ');
@@ -75,9 +83,10 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
             return label("recording", first_number(counter.key)) + "," +
                    label("archive", label_field(counter.label, "archiveId="));
         case Family::By::kCluster: return label("cluster", label_field(counter.label, "clusterId="));
-        case Family::By::kMember:
-            return label("cluster", label_field(counter.label, "clusterId=")) + "," +
-                   label("member", label_field(counter.label, "memberId="));
+        case Family::By::kMember: return member_labels(counter.key);
+        case Family::By::kSource:
+            return member_labels(counter.key) + "," +
+                   label("name", layout::channel_in_key(counter.key, cluster::kNameLengthInKey));
         case Family::By::kProcess: return label("name", label_field(counter.label, ": "));
         case Family::By::kClient:
             return label("client", first_number(counter.key)) + "," +
@@ -88,6 +97,23 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
     return label("type", std::to_string(counter.type_id)) + "," + label("id", std::to_string(counter.id)) +
            "," + label("label", counter.label);
 }
+
+/// The driver renews the counters of its streams, channels and ports itself. A subscriber's position stays
+/// true while the subscriber stands still.
+bool is_renewed_by_client(Family::By by) {
+    return by != Family::By::kNothing && by != Family::By::kStream && by != Family::By::kChannel &&
+           by != Family::By::kPort && by != Family::By::kClient;
+}
+
+std::string_view type_of(Family::Kind kind) {
+    const bool is_histogram = kind == Family::Kind::kBucket || kind == Family::Kind::kSum;
+    return is_histogram ? "histogram" : kind == Family::Kind::kCounter ? "counter" : "gauge";
+}
+
+constexpr Family kClientUp{.name = "fulmar_client_up",
+    .help =
+        "1 while a client renews its heartbeat. The metrics that it counts itself are left out otherwise.",
+    .by = Family::By::kClient};
 
 }  // namespace
 
@@ -109,11 +135,69 @@ std::string Exposition::label(std::string_view name, std::string_view value) {
 void Exposition::add(const observe::CounterView& counter) {
     const Family& family = family_of(counter.type_id, counter.key);
     std::string labels = labels_of(family, counter);
+    switch (family.kind) {
+        case Family::Kind::kCounter:
+        case Family::Kind::kGauge: break;
+        case Family::Kind::kGaugeIfKnown:
+            if (counter.value < 0) {
+                return;
+            }
+            break;
+        case Family::Kind::kStates:
+            for (std::size_t state = 0; state < family.states.size() && counter.value >= 0; ++state) {
+                add(family, std::cmp_equal(state, counter.value) ? 1 : 0,
+                    labels + "," + label("state", family.states[state]));
+            }
+            return;
+        case Family::Kind::kBucket:
+            histogram(family, labels).counts[key_field<std::int64_t>(counter.key, cluster::kBoundInKey)] =
+                counter.value;
+            return;
+        case Family::Kind::kSum: histogram(family, labels).sum = counter.value; return;
+    }
     const auto known = families_.find(family.name);
     if (known != families_.end() && known->second.labels.contains(labels)) {
         labels += (labels.empty() ? "" : ",") + label("counter", std::to_string(counter.id));
     }
     add(family, static_cast<double>(counter.value) * family.unit, std::move(labels));
+}
+
+void Exposition::add(const Look& look) {
+    for (const observe::CounterView& counter : look.counters()) {
+        if (counter.type_id == layout::counter_type::kClientHeartbeat) {
+            add(kClientUp, look.silence_of(counter.registration_id).empty() ? 1 : 0,
+                labels_of(kClientUp, counter));
+        }
+        if (!is_renewed_by_client(family_of(counter.type_id, counter.key).by) ||
+            look.silence_of(counter.owner_id).empty()) {
+            add(counter);
+        }
+    }
+}
+
+Exposition::Histogram& Exposition::histogram(const Family& family, const std::string& labels) {
+    Samples& samples = families_[family.name];
+    samples.family = &family;
+    return samples.histograms[labels];
+}
+
+std::string Exposition::Histogram::lines(const Family& family, const std::string& labels) const {
+    std::string text;
+    const auto add_line = [&](std::string_view suffix, const std::string& more_labels, double value) {
+        text += std::string(family.name) + std::string(suffix) + "{" + labels + more_labels + "} " +
+                number(value) + "\n";
+    };
+    double count = 0;
+    for (const auto& [bound, in_bucket] : counts) {
+        count += static_cast<double>(in_bucket);
+        if (bound != INT64_MAX) {
+            add_line("_bucket", "," + label("le", number(in_seconds(nanoseconds(bound)))), count);
+        }
+    }
+    add_line("_bucket", "," + label("le", "+Inf"), count);
+    add_line("_sum", "", in_seconds(nanoseconds(sum)));
+    add_line("_count", "", count);
+    return text;
 }
 
 void Exposition::add(const Family& family, double value, std::string labels) {
@@ -132,9 +216,11 @@ std::string Exposition::text() const {
     std::string text;
     for (const auto& [name, samples] : families_) {
         text += "# HELP " + std::string(name) + " " + std::string(samples.family->help) + "\n";
-        text += "# TYPE " + std::string(name) +
-                (samples.family->kind == Family::Kind::kCounter ? " counter\n" : " gauge\n");
+        text += "# TYPE " + std::string(name) + " " + std::string(type_of(samples.family->kind)) + "\n";
         text += samples.lines;
+        for (const auto& [labels, histogram] : samples.histograms) {
+            text += histogram.lines(*samples.family, labels);
+        }
     }
     return text;
 }

@@ -5,12 +5,14 @@
 /// threads: one owner.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "metrics/families.h"
+#include "metrics/look.h"
 #include "observe/counters.h"
 
 namespace fulmar::metrics {
@@ -18,6 +20,8 @@ namespace fulmar::metrics {
 class Exposition {
   public:
     void add(const observe::CounterView& counter);
+    /// Adds all counters but those that a silent client has stopped renewing, and says which clients are up.
+    void add(const Look& look);
     /// Adds a sample that no counter has, unless the family has one with these labels already.
     /// `labels` is empty, or has results of label() with commas between them.
     void add(const Family& family, double value, std::string labels = {});
@@ -27,11 +31,21 @@ class Exposition {
     [[nodiscard]] std::string text() const;
 
   private:
+    struct Histogram {
+        std::map<std::int64_t, std::int64_t> counts;  // by upper bound, and not cumulative
+        std::int64_t sum = 0;
+
+        [[nodiscard]] std::string lines(const Family& family, const std::string& labels) const;
+    };
     struct Samples {
         const Family* family = nullptr;
         std::string lines;
         std::set<std::string> labels;
+        std::map<std::string, Histogram> histograms;  // by labels
     };
+
+    Histogram& histogram(const Family& family, const std::string& labels);
+
     std::map<std::string_view, Samples> families_;  // by name
 };
 

@@ -8,6 +8,7 @@
 #include "cluster_member/member_counters.h"
 #include "layout/counters.h"
 #include "layout/port_counters.h"
+#include "metrics/application_watch.h"
 #include "sequencer_client/process_counters.h"
 
 namespace fulmar::metrics {
@@ -15,9 +16,6 @@ namespace {
 
 using By = Family::By;
 using Kind = Family::Kind;
-
-constexpr double kNanoseconds = 1e-9;
-constexpr double kMilliseconds = 1e-3;
 
 constexpr Family counter(std::string_view name, std::string_view help, By by = By::kNothing) {
     return {name, help, Kind::kCounter, by};
@@ -53,7 +51,7 @@ constexpr std::array<Family, static_cast<std::size_t>(layout::SystemCounter::kCo
     counter("fulmar_heartbeats_received_total", "Heartbeats of streams that were received."),
     counter("fulmar_retransmits_sent_total", "Answers to requests for lost data."),
     counter("fulmar_flow_control_under_runs_total", "Packets that came from before a receiver's window."),
-    counter("fulmar_flow_control_over_runs_total", "Packets that came from behind a receiver's window."),
+    counter("fulmar_flow_control_over_runs_total", "Packets that came from beyond a receiver's window."),
     counter("fulmar_invalid_packets_total", "Packets that could not be read."),
     counter("fulmar_errors_total", "Errors in the driver's log, which `fulmar errors` shows."),
     counter("fulmar_short_sends_total", "Sends that the network did not take whole."),
@@ -92,11 +90,6 @@ constexpr std::array<Family, static_cast<std::size_t>(layout::SystemCounter::kCo
     counter("fulmar_status_messages_rejected_total", "Status messages that were rejected."),
     full_queue("resource"),
 }};
-
-struct Typed {
-    std::int32_t type = 0;
-    Family family;
-};
 
 namespace types = layout::counter_type;
 
@@ -162,6 +155,9 @@ constexpr std::array kTyped{
         gauge("fulmar_archive_recordings_active", "Streams that an archive records.", By::kArchive)},
     Typed{archive::counter_type::kReplaySessions,
         gauge("fulmar_archive_replays_active", "Recordings that an archive replays.", By::kArchive)},
+    Typed{archive::counter_type::kFreeSpace,
+        {"fulmar_archive_disk_free_bytes", "Free space on an archive's disk.", Kind::kGaugeIfKnown,
+            By::kArchive}},
     Typed{cluster::counter_type::kNodeRole,
         gauge("fulmar_cluster_role", "0 a member follows, 1 it stands for election, 2 it leads.",
             By::kCluster)},
@@ -211,6 +207,9 @@ constexpr std::array kTyped{
     Typed{sequencer::counter_type::kWaiting,
         gauge("fulmar_sequencer_waiting_messages",
             "Messages of a process that are not known to be in the order yet.", By::kProcess)},
+    Typed{kFailedSnapshotsType,
+        gauge("fulmar_sequencer_failed_snapshots",
+            "Snapshots of a replica that have failed since it last stored one.", By::kProcess)},
     Typed{types::kPortDeviceRxPackets, counter("fulmar_port_device_received_packets_total",
                                            "Packets that a device has received.", By::kPort)},
     Typed{types::kPortDeviceTxPackets,
@@ -248,8 +247,17 @@ const Family& family_of(std::int32_t type_id, std::span<const std::byte> key) {
         const auto id = base::load_le<std::uint32_t>(key.data(), 0);
         return id < kSystem.size() ? kSystem[id] : kOther;
     }
-    const auto found = std::ranges::find(kTyped, type_id, &Typed::type);
-    return found != kTyped.end() ? found->family : kOther;
+    for (const std::span<const Typed> table : {std::span<const Typed>(kTyped), service_families()}) {
+        if (const auto found = std::ranges::find(table, type_id, &Typed::type); found != table.end()) {
+            return found->family;
+        }
+    }
+    return kOther;
+}
+
+std::string_view state_name(std::int32_t type_id, std::int64_t value) {
+    const auto states = family_of(type_id, {}).states;
+    return value >= 0 && value < std::ssize(states) ? states[static_cast<std::size_t>(value)] : "";
 }
 
 }  // namespace fulmar::metrics

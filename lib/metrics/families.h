@@ -9,9 +9,19 @@
 
 namespace fulmar::metrics {
 
+inline constexpr double kNanoseconds = 1e-9;
+inline constexpr double kMilliseconds = 1e-3;
+
 /// Samples that measure the same thing, and are told apart by their labels.
 struct Family {
-    enum class Kind : std::uint8_t { kCounter, kGauge };
+    enum class Kind : std::uint8_t {
+        kCounter,
+        kGauge,
+        kGaugeIfKnown,  ///< A negative value means that it is not known, and makes no sample.
+        kStates,  ///< There is a sample for each of `states`. The current one is 1, and the others are 0.
+        kBucket,  ///< of a histogram of nanoseconds
+        kSum,     ///< of a histogram
+    };
     /// Which labels tell the samples of a family apart.
     enum class By : std::uint8_t {
         kNothing,
@@ -21,6 +31,7 @@ struct Family {
         kRecording,
         kCluster,
         kMember,
+        kSource,  ///< cluster, member, and the name of an application or a gateway
         kProcess,
         kClient,
         kChannel,
@@ -33,9 +44,21 @@ struct Family {
     By by = By::kNothing;
     double unit = 1;           ///< what a value is multiplied by
     std::string_view agent{};  ///< label `agent`, which the same samples of other agents have, too
+    std::span<const std::string_view> states{};  ///< label `state`, by the counter's value
 };
+
+/// The family of the counters of one type.
+struct Typed {
+    std::int32_t type = 0;
+    Family family;
+};
+
+/// The families that show whether a cluster and its sequencer serve their users.
+[[nodiscard]] std::span<const Typed> service_families();
 
 /// key: of the counter, which tells the counters of type 0 apart.
 [[nodiscard]] const Family& family_of(std::int32_t type_id, std::span<const std::byte> key);
+/// Returns the word for a value of a counter of Kind::kStates, or an empty text if it is not known.
+[[nodiscard]] std::string_view state_name(std::int32_t type_id, std::int64_t value);
 
 }  // namespace fulmar::metrics

@@ -3,98 +3,113 @@
 #include <algorithm>
 
 #include "cluster_member/member_counters.h"
-#include "metrics/counter_fields.h"
+#include "cluster_member/member_health.h"
+#include "metrics/member_reading.h"
 #include "metrics/units.h"
 
 namespace fulmar::metrics {
 namespace {
 
 namespace of_member = cluster::counter_type;
+using cluster::Standing;
 
-/// What the counters of one member say.
-struct MemberView {
-    struct Peer {
-        std::int64_t acknowledged = -1;
-        std::int64_t link = -1;
-    };
-
-    std::int32_t cluster = 0;
-    std::optional<std::int32_t> id;
-    std::optional<std::int64_t> role;
-    std::optional<std::int64_t> term;
-    std::optional<std::int64_t> leader;
-    std::optional<std::int64_t> applied;
-    std::int64_t commit = 0;
-    std::int64_t leader_commit = 0;
-    std::int64_t differences = 0;
-    std::map<std::int32_t, Peer> peers;
-
-    [[nodiscard]] bool leads() const { return role == 2; }
-};
-
-std::map<std::int64_t, MemberView> views_by_owner(const Look& look) {
-    std::map<std::int64_t, MemberView> views;
-    for (const observe::CounterView& counter : look.counters()) {
-        const std::int64_t owner = counter.owner_id;
-        const auto member = key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey);
-        switch (counter.type_id) {
-            case of_member::kNodeRole:
-                views[owner].cluster = key_field<std::int32_t>(counter.key, 0);
-                views[owner].role = counter.value;
-                break;
-            case of_member::kLeaderId:
-                views[owner].id = member;
-                views[owner].leader = counter.value;
-                break;
-            case of_member::kTerm: views[owner].term = counter.value; break;
-            case of_member::kCommitPosition: views[owner].commit = counter.value; break;
-            case of_member::kApplied: views[owner].applied = counter.value; break;
-            case of_member::kLeaderCommit: views[owner].leader_commit = counter.value; break;
-            case of_member::kDifferences: views[owner].differences = counter.value; break;
-            case of_member::kPeerAcknowledged: views[owner].peers[member].acknowledged = counter.value; break;
-            case of_member::kPeerLink: views[owner].peers[member].link = counter.value; break;
-            default: break;
-        }
+void judge_standing(MemberRow& row, std::optional<Standing> standing) {
+    if (!standing) {
+        return;
     }
-    std::erase_if(views, [](const auto& each) { return !each.second.role; });
-    return views;
+    row.standing = to_string(*standing);
+    switch (*standing) {
+        case Standing::kVoter: break;
+        case Standing::kCatchingUp:
+            add_matter(row, Severity::kWarning, "it is catching up with the log");
+            break;
+        case Standing::kLearner:
+            add_matter(row, Severity::kWarning, "it has no vote until it has caught up");
+            break;
+        case Standing::kOtherDisk:
+            add_matter(row, Severity::kCritical,
+                "it has lost its disk and has no vote; run `fulmar cluster replace " +
+                    std::to_string(row.member.value_or(raft::kNobody)) + "`");
+            break;
+        case Standing::kUnreachable: add_matter(row, Severity::kCritical, "it cannot be reached"); break;
+        case Standing::kRemoved:
+            add_matter(row, Severity::kWarning, "it was removed from the cluster");
+            break;
+    }
 }
 
-MemberRow local_row(const MemberView& view, std::string silence) {
-    MemberRow row{.cluster = view.cluster,
-        .member = view.id,
+MemberRow local_row(const MemberReading& member) {
+    const CounterValues& own = member.own;
+    const bool campaigns = own.find(of_member::kNodeRole) == 1;
+    MemberRow row{.cluster = member.cluster,
+        .member = member.id,
         .is_local = true,
-        .role = view.leads()     ? "leader"
-                : view.role == 1 ? "candidate"
-                                 : "follower",
-        .term = view.term,
-        .position = view.applied.value_or(view.commit)};
-    if (!silence.empty()) {
-        row.matter = std::move(silence);
-    } else if (view.role == 1 || view.leader == raft::kNobody) {
-        row.matter = "it knows no leader";
-    } else if (view.differences > 0) {
-        row.matter = "members differ; `fulmar cluster status` says how";
+        .role = member.leads() ? "leader"
+                : campaigns    ? "candidate"
+                               : "follower",
+        .term = own.find(of_member::kTerm)};
+    if (!member.silence.empty()) {
+        row.role = "unknown";
+        add_matter(row, Severity::kCritical, member.silence);
+        return row;
     }
-    row.severity = row.matter.empty() ? Severity::kNone : Severity::kCritical;
+    row.position = own.find(of_member::kApplied).value_or(own.find(of_member::kCommitPosition).value_or(0));
+    row.disk_free = own.known(of_member::kDiskFree);
+    if (const auto age = own.known(of_member::kSnapshotAge)) {
+        row.snapshot_age = nanoseconds(*age);
+    }
+    if (campaigns || own.find(of_member::kLeaderId) == raft::kNobody) {
+        add_matter(row, Severity::kCritical, "it knows no leader");
+    }
+    judge_standing(row, own.state<Standing>(of_member::kStanding));
+    if (own.is_set(of_member::kDifferences)) {
+        add_matter(row, Severity::kCritical, "members differ; `fulmar cluster status` says how");
+    }
+    if (own.is_set(of_member::kDiskLow)) {
+        add_matter(row, Severity::kCritical, "its disk is nearly full");
+    }
+    if (own.is_set(of_member::kSnapshotFailing)) {
+        add_matter(row, Severity::kWarning, "its last snapshot failed; `fulmar errors` says why");
+    }
+    if (own.is_set(of_member::kClockWrong)) {
+        add_matter(row, Severity::kWarning, "its clock differs from the other members' clocks");
+    }
     return row;
 }
 
-MemberRow peer_row(const MemberView& view, std::int32_t id, const MemberView::Peer& peer) {
-    MemberRow row{.cluster = view.cluster, .member = id, .role = "unknown"};
-    if (view.leads() && peer.acknowledged >= 0) {
-        row.position = peer.acknowledged;
+/// A difference is the peer's fault only if the local clock agrees with a quorum.
+void judge_clock(MemberRow& row, const MemberReading& member, const CounterValues& peer) {
+    const auto difference = peer.find(of_member::kPeerClockDifference);
+    if (!difference || *difference == 0) {
+        return;
     }
-    if (peer.link == 0) {
-        row.severity = Severity::kCritical;
-        row.matter = "it cannot be reached";
-    } else if (view.leader == id || row.position) {
-        row.role = view.leader == id ? "leader" : "follower";
-        row.term = view.term;
-    } else if (view.leads()) {
-        row.severity = Severity::kWarning;
-        row.matter = "it does not follow the leader's log yet";
+    row.clock_difference = nanoseconds(std::max(*difference, -INT64_MAX));
+    const Duration size = nanoseconds(std::abs(row.clock_difference->ns));
+    if (size > cluster::kClockDifferenceMax && !member.own.is_set(of_member::kClockWrong)) {
+        add_matter(row, Severity::kWarning,
+            "its clock is wrong: " + duration_text(size) + (*difference > 0 ? " ahead" : " behind"));
     }
+}
+
+MemberRow peer_row(const MemberReading& member, std::int32_t id, const CounterValues& peer) {
+    MemberRow row{.cluster = member.cluster, .member = id, .role = "unknown"};
+    if (member.leads()) {
+        row.position = peer.known(of_member::kPeerAcknowledged);
+    }
+    const auto standing = peer.is_set(of_member::kPeerLink) ? peer.state<Standing>(of_member::kPeerStanding)
+                                                            : Standing::kUnreachable;
+    judge_standing(row, standing);
+    if (standing == Standing::kUnreachable) {
+        return row;
+    }
+    const bool is_leader = member.own.find(of_member::kLeaderId) == id;
+    if (is_leader || row.position) {
+        row.role = is_leader ? "leader" : "follower";
+        row.term = member.own.find(of_member::kTerm);
+    } else if (member.leads() && row.matter.empty()) {
+        add_matter(row, Severity::kWarning, "it does not follow the leader's log yet");
+    }
+    judge_clock(row, member, peer);
     return row;
 }
 
@@ -105,9 +120,8 @@ void judge_lag(MemberRow& row, Trail& trail, Instant now, std::int64_t commit) {
     row.lag = lead_of(commit, *row.position);
     row.delay = trail.lag(now, commit, *row.position);
     if (row.delay >= kBehindAfter) {
-        row.severity = std::max(row.severity, Severity::kWarning);
-        row.matter += std::string(row.matter.empty() ? "" : "; ") + "it is behind the committed log by " +
-                      size_text(static_cast<double>(row.lag));
+        add_matter(row, Severity::kWarning,
+            "it is behind the committed log by " + size_text(static_cast<double>(row.lag)));
     }
 }
 
@@ -116,18 +130,19 @@ void judge_lag(MemberRow& row, Trail& trail, Instant now, std::int64_t commit) {
 std::vector<MemberRow> MemberWatch::rows(const Look& look) {
     auto last = std::exchange(trails_, {});
     std::vector<MemberRow> rows;
-    for (const auto& [owner, view] : views_by_owner(look)) {
-        std::vector<MemberRow> members{local_row(view, look.silence_of(owner))};
-        for (const auto& [id, peer] : view.peers) {
-            if (peer.link >= 0) {
-                members.push_back(peer_row(view, id, peer));
+    for (const MemberReading& member : read_members(look)) {
+        std::vector<MemberRow> members{local_row(member)};
+        // A member that has stopped knows nothing about the others any more.
+        if (member.silence.empty()) {
+            for (const auto& [id, peer] : member.peers) {
+                members.push_back(peer_row(member, id, peer));
             }
         }
         std::ranges::sort(members, {}, &MemberRow::member);
         for (MemberRow& row : members) {
-            const std::pair key(owner, row.member.value_or(raft::kNobody));
+            const std::pair key(member.client, row.member.value_or(raft::kNobody));
             Trail& trail = trails_[key] = std::move(last[key]);
-            judge_lag(row, trail, look.now(), view.leader_commit);
+            judge_lag(row, trail, look.now(), member.own.find(of_member::kLeaderCommit).value_or(0));
             rows.push_back(std::move(row));
         }
     }

@@ -25,8 +25,12 @@ struct MemberRow {
     std::optional<std::int64_t> term;
     /// How far the local member has applied the log, or how far another one has acknowledged it.
     std::optional<std::int64_t> position;
-    std::int64_t lag = 0;  ///< from there to the leader's commit position.  units: bytes
-    Duration delay{};      ///< The member has lacked committed data for at least this long.
+    std::int64_t lag = 0;         ///< from there to the leader's commit position.  units: bytes
+    Duration delay{};             ///< The member has lacked committed data for at least this long.
+    std::string_view standing{};  ///< such as `voter` or `catching up`; empty if it is not known
+    std::optional<Duration> clock_difference{};  ///< another member's clock minus the local member's
+    std::optional<std::int64_t> disk_free{};     ///< of the local member.  units: bytes
+    std::optional<Duration> snapshot_age{};      ///< of the local member
     Severity severity = Severity::kNone;
     std::string matter;
 };

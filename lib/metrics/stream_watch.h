@@ -37,6 +37,7 @@ struct StreamRow {
     std::string waits_for;    ///< Who holds the stream up. It is empty if nobody does.
     Severity severity = Severity::kNone;
     std::string matter;
+    std::string_view purpose{};  ///< It names one of Fulmar's own streams, and is empty for a user's.
 };
 
 /// Puts the most severe rows first, and among them those whose matter is rare.

@@ -10,7 +10,7 @@ namespace fulmar::metrics {
 
 /// Returns a text such as `1.2 MB`.
 [[nodiscard]] std::string size_text(double bytes);
-/// Returns a text such as `250 us` or `3.0 s`.
+/// Returns a text such as `250 us`, `3.0 s` or `12.5 h`.
 [[nodiscard]] std::string duration_text(Duration duration);
 
 [[nodiscard]] constexpr double in_seconds(Duration duration) {

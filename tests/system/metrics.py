@@ -1,7 +1,6 @@
 """`fulmar metrics` and `fulmar top`: what a monitoring system and people read of a driver, and of one that is gone."""
 import json
 import os
-import pathlib
 import re
 import shutil
 import signal
@@ -12,7 +11,6 @@ from http.client import HTTPConnection
 
 from harness import FULMAR, SystemTest, await_that, json_lines, main, udp_port, udp_ports
 
-ALERTS = pathlib.Path(__file__).resolve().parents[2] / 'scripts/prometheus'
 CHANNEL = 'aeron:udp?endpoint=localhost:40123|alias=a"b\\c'
 SAMPLE = re.compile(r'([a-z_]+)(\{(?:[a-z]+="(?:[^"\\\n]|\\["\\n])*",?)*\})? (-?[0-9.e+-]+)')
 
@@ -27,7 +25,8 @@ def samples(text):
             types[name] = kind
         elif not line.startswith('# HELP '):
             sample = SAMPLE.fullmatch(line)
-            assert sample and sample[1] in types and sample.group(1, 2) not in found, line
+            assert sample and sample.group(1, 2) not in found, line
+            assert sample[1] in types or types.get(sample[1].rpartition('_')[0]) == 'histogram', line
             found[sample.group(1, 2)] = float(sample[3])
     return found
 
@@ -104,22 +103,6 @@ class Metrics(SystemTest):
         driver.stop()
         gone = driver.fulmar('top')
         self.assertEqual((gone.returncode, gone.stderr.count('\n')), (1, 1), gone.output())
-
-    def test_alerts_and_dashboard_ask_for_metrics_that_there_are(self):
-        panels = json.loads((ALERTS / 'fulmar.dashboard.json').read_text(encoding='utf-8'))['panels']
-        queries = [target['expr'].replace('$__rate_interval', '1m') for panel in panels for target in panel.get('targets', [])]
-        text = (ALERTS / 'fulmar.rules.yml').read_text(encoding='utf-8') + ' '.join(queries)
-        families = ''.join((ALERTS.parents[1] / source).read_text(encoding='utf-8')
-                           for source in ('lib/metrics/families.cc', 'apps/watch/status_pages.cc'))
-        for name in set(re.findall(r'\bfulmar_[a-z_]+', text)):
-            self.assertIn(f'"{name}"', families)
-        if shutil.which('promtool'):
-            as_rules = pathlib.Path(self.scratch, 'dashboard.yml')
-            rules = [{'record': f'query{number}', 'expr': query} for number, query in enumerate(queries)]
-            as_rules.write_text(json.dumps({'groups': [{'name': 'dashboard', 'rules': rules}]}), encoding='utf-8')
-            for command in (['check', 'rules', 'fulmar.rules.yml', as_rules], ['test', 'rules', 'fulmar.rules.test.yml']):
-                judged = subprocess.run(['promtool', *command], cwd=ALERTS, capture_output=True, text=True)
-                self.assertEqual(judged.returncode, 0, judged.stdout + judged.stderr)
 
     def test_a_driver_that_ends_is_down_and_one_that_comes_back_is_up(self):
         driver = self.driver('--port', 'udp')

@@ -72,7 +72,7 @@ class Watching(SequencerTest):
             return 'lost data' in text and text.splitlines()
         lines = await_that(first_screen, 'the loss in fulmar top')
         self.assertLess(len(lines), 24)
-        self.assertRegex(lines[1], r'5000 .* orders .*receivers ask for lost data$')
+        self.assertRegex(lines[3], r'5000 .* orders .*receivers ask for lost data')
 
     def test_a_reader_that_stands_still_is_named_as_text(self):
         reader = self.streams(self.clients, MARKUP, 'aeron:ipc?alias=<i>x</i>', '--subscribe', 1)
@@ -97,6 +97,12 @@ class Watching(SequencerTest):
         self.watch(self.leader.driver_dir)
         self.await_text('#members tbody tr.none', f'{self.leader.id} (here)', 'leader')
         self.await_text('#applications tbody tr.none', 'counter/east')
+        self.await_text('#clusters tbody tr.none', f'member {self.leader.id}\t1\ttaken')
+        self.await_text('#programs tbody tr', 'counter\trunning\t1')
+        self.await_text('#gateways tbody tr', 'desk\topen')
+        self.assertEqual(self.browser.texts('#streams tbody tr.none'), [])
+        self.browser.click('#own-streams')
+        self.await_text('#streams tbody tr.none', 'consensus')
         streams = json.loads(read(f'{self.address}api/streams')[1])
         self.assertEqual([row for row in streams if 'but to stream' in row['matter']], [])
         slow = next(member for member in self.cluster.members if member is not self.leader)

@@ -5,7 +5,10 @@ let isPaused = false;
 let isPointerDown = false;
 
 const NAMES = {
-    stream: row => `stream ${row.stream_id} ${row.channel}`,
+    cluster: row => `cluster ${row.cluster_id}`,
+    source: row => `${row.role} ${row.name}`,
+    archive: row => `archive ${row.archive_id}`,
+    stream: row => row.purpose || `stream ${row.stream_id} ${row.channel}`,
     member: row => `member ${row.member_id ?? ''}`,
     recording: row => `recording ${row.recording_id} ${row.channel}`,
     application: row => `application ${row.name}`,
@@ -33,7 +36,7 @@ function drawTroubles() {
     at('troubles').replaceChildren(...[...groups.values()].slice(0, TROUBLES_SHOWN).map(([row, ...others], i) =>
         button(() => toggleFilter(others.length ? row.matter : nameOf(row)), {class: row.severity, id: `trouble-${i}`},
             element('b', {}, nameOf(row) + (others.length ? ` and ${countText(others.length)} more` : '')), row.matter)));
-    const lone = shown.streams.filter(row => row.severity === 'notice').length;
+    const lone = shown.streams.filter(row => row.severity === 'notice' && !row.purpose).length;
     tell(troubled.length ? plural(troubled.length, 'problem') : 'No problems', troubled[0]?.severity ?? 'none');
     at('driver').replaceChildren(`${shown.dir} · process ${shown.pid} `,
         lone ? button(() => toggleFilter('nobody'), {id: 'lone'}, `${plural(lone, 'stream')} without a peer`) : '');
@@ -54,7 +57,7 @@ function keepingFocus(draw) {
 function drawRows() {
     const words = at('filter').value.toLowerCase().split(/\s+/).filter(Boolean);
     if (shown) {
-        keepingFocus(() => Object.keys(TABLES).forEach(id => drawTable(id, shown[id], words, drawRows)));
+        keepingFocus(() => Object.keys(TABLES).forEach(id => drawTable(id, shown, words, drawRows)));
     }
 }
 

@@ -1,4 +1,4 @@
-// Draws the tables of members, applications, recordings and streams.
+// Draws the tables. The service comes first, and the streams last.
 const column = (title, key, style, show = String) => ({title, key, style, show});
 const trend = title => column(title, null, '', (_, row) => sparkline(row));
 const CHANNEL = column('Channel', 'channel', 'channel');
@@ -7,27 +7,53 @@ const RATE = column('Rate', 'bytes_per_s', 'number', rateText);
 const POSITION = column('Position', 'position', 'number', countText);
 const DELAY = column('Delay', 'delay_s', 'number', timeText);
 const MATTER = column('What is the matter', null, 'matter', (_, row) => row.matter);
+const DISK_FREE = column('Disk free', 'disk_free', 'number', bytes => bytes === null ? '–' : sizeText(bytes));
+const SNAPSHOT_AGE = column('Snapshot age', 'snapshot_age_s', 'number', timeText);
+const STATE = column('State', 'state', '');
+const count = (title, key) => column(title, key, 'number', countText);
+const ofSequencer = each => ({...each, isShown: rows => rows.some(row => row.index !== null)});
+const clockDifference = seconds => seconds ? (seconds < 0 ? '−' : '+') + timeText(Math.abs(seconds)) : '–';
+const versions = (lowest, row) => lowest === null ? '–' : [...new Set([lowest, row.highest_version])].join(' to ');
+const channelWithPurpose = (channel, row) => row.purpose ?
+    element('span', {title: channel}, element('b', {}, row.purpose), ' ', /(?:endpoint|control)=([^|]*)/.exec(channel)?.[1] ?? '') : channel;
+const sourcesWith = role => overview => overview.sources.filter(row => row.role === role);
 
+// A table shows the overview's list of the same name, unless it has a function for its rows.
 const TABLES = {
-    members: {title: 'Cluster members', limit: 20, columns: [
+    clusters: {title: 'Cluster', limit: 10, columns: [
+        column('Cluster', 'cluster_id', ''),
+        column('Leader', 'leader', '', id => id === null ? 'none' : `member ${id}`),
+        column('Failures it can bear', 'failures_bearable', 'number', left => countText(left && Math.max(left, 0))),
+        ...[column('Inputs', 'inputs', '', state => state || '–'), count('Index', 'index'), count('Messages/s', 'messages_per_s'),
+            trend('Last minute'), count('Refused', 'refused'), count('Gateways', 'gateways')].map(ofSequencer), MATTER]},
+    members: {title: 'Members', limit: 20, columns: [
         column('Member', 'member_id', '', (id, row) => `${id ?? '–'}${row.local ? ' (here)' : ''}`),
         column('Cluster', 'cluster_id', ''),
         column('Role', 'role', '', role => role === 'leader' ? element('b', {}, role) : role),
-        column('Term', 'term', 'number', countText), POSITION,
+        column('Standing', 'standing', '', standing => standing || '–'), count('Term', 'term'), POSITION,
         column('Lag', 'backlog', 'number', (lag, row) => row.position === null ? '–' : sizeText(lag)),
-        trend('Last minute'), DELAY, MATTER]},
-    applications: {title: 'Sequencer applications and gateways', limit: 10, columns: [
+        trend('Last minute'), DELAY, column('Clock', 'clock_difference_s', 'number', clockDifference), DISK_FREE, SNAPSHOT_AGE,
+        MATTER]},
+    programs: {title: 'Applications', rows: sourcesWith('application'), limit: 20, columns: [
+        column('Name', 'name', 'name'), STATE, count('Live replicas', 'replicas'), count('Standbys', 'standbys'),
+        count('Diverged', 'diverged'), column('Version', 'lowest_version', 'number', versions), count('Messages behind', 'lag'),
+        SNAPSHOT_AGE, MATTER]},
+    gateways: {title: 'Gateways', rows: sourcesWith('gateway'), limit: 5, columns: [column('Name', 'name', 'name'), STATE]},
+    applications: {title: 'Replicas and gateways on this driver', limit: 10, columns: [
         column('Name', 'name', 'name'),
         column('Index', 'index', 'number', countText),
         column('Messages/s', 'messages_per_s', 'number', countText), trend('Last minute'),
         column('Behind for', 'delay_s', 'number', timeText),
         column('Per message', 'service_time_s', 'number', timeText),
         column('Waiting', 'waiting', 'number', countText), MATTER]},
+    archives: {title: 'Archive', limit: 10, columns: [
+        column('Archive', 'archive_id', ''), count('Clients', 'control_sessions'), count('Recordings', 'recordings'),
+        count('Replays', 'replays'), count('Errors', 'errors'), DISK_FREE, MATTER]},
     recordings: {title: 'Active recordings', limit: 10, columns: [
         column('Recording', 'recording_id', ''), CHANNEL, STREAM, POSITION, RATE, trend('Last minute'),
         column('Unsynced', 'backlog', 'number', sizeText), DELAY, MATTER]},
     streams: {title: 'Streams', limit: 50, columns: [
-        column('Way', 'direction', ''), CHANNEL, STREAM,
+        column('Way', 'direction', ''), {...CHANNEL, show: channelWithPurpose}, STREAM,
         column('Session', 'session_id', 'number quiet', id => String(id || '–')),
         column('Clients', 'clients', 'name', names => names.join(', ')), RATE, trend('Last minute'),
         column('Backlog', 'backlog', 'number', sizeText), DELAY,
@@ -36,11 +62,13 @@ const TABLES = {
 };
 
 const needsAttention = row => row.severity === 'warning' || row.severity === 'critical';
+const isFoldable = row => Boolean(row.purpose) && !needsAttention(row);
+let areOwnStreamsShown = false;
 
 // Every word of the filter has to match. A number matches whole numbers only, so that 7 does not find stream 17.
 function matches(row, words) {
-    const text = [row.kind, row.channel, row.stream_id, row.session_id, row.member_id, row.recording_id, row.name, row.role,
-        row.clients, row.waits_for, row.matter].join(' ').toLowerCase();
+    const text = [row.kind, row.kind === 'cluster' ? row.cluster_id : '', row.archive_id, row.channel, row.stream_id, row.session_id,
+        row.member_id, row.recording_id, row.name, row.role, row.state, row.purpose, row.clients, row.waits_for, row.matter].join(' ').toLowerCase();
     return words.every(word => /^\d+$/.test(word) ? text.split(/[^\d.]+/).includes(word) : text.includes(word));
 }
 
@@ -63,11 +91,22 @@ function headOf(id, each, redraw) {
     return element('th', {class: each.style, ...order}, each.key ? button(choose, {id: `${id}-by-${each.key}`}, each.title) : each.title);
 }
 
-function drawTable(id, all, words, redraw) {
+function foldingNote(all, redraw) {
+    const toggle = () => {
+        areOwnStreamsShown = !areOwnStreamsShown;
+        redraw();
+    };
+    return [button(toggle, {id: 'own-streams', 'aria-expanded': areOwnStreamsShown},
+        `${areOwnStreamsShown ? 'Hide' : 'Show'} ${countText(all.filter(isFoldable).length)} of Fulmar's own streams`)];
+}
+
+function drawTable(id, overview, words, redraw) {
     const table = TABLES[id];
-    const found = sorted(words.length ? all.filter(row => matches(row, words)) : all, table.sortedBy);
+    const all = table.rows?.(overview) ?? overview[id];
+    const columns = table.columns.filter(each => each.isShown?.(all) ?? true);
+    const found = sorted(all.filter(row => words.length ? matches(row, words) : areOwnStreamsShown || !isFoldable(row)), table.sortedBy);
     const rows = found.slice(0, table.limit).map(row => element('tr', {class: row.severity},
-        ...table.columns.map(each => element('td', {class: each.style}, each.show(row[each.key], row)))));
+        ...columns.map(each => element('td', {class: each.style}, each.show(row[each.key], row)))));
     const showMore = () => {
         table.limit *= 4;
         redraw();
@@ -75,15 +114,18 @@ function drawTable(id, all, words, redraw) {
     const notes = [];
     if (found.length > rows.length) {
         notes.push(`The first ${rows.length} are shown. `, button(showMore, {id: `${id}-more`}, 'Show more'));
-    } else if (found.length === 0) {
+    } else if (all.length === 0 || (found.length === 0 && words.length)) {
         notes.push(all.length ? 'No stream matches the filter.' : 'No client publishes or subscribes yet.');
-    } else if (id === 'members' && !all.some(row => row.local && row.role === 'leader')) {
-        notes.push("The leader's page shows the lag of every member.");
+    } else if (id === 'clusters' && !all.some(row => row.leaders_view)) {
+        notes.push("This is a follower's view. The leader's page shows more about members, applications and gateways.");
+    }
+    if (!words.length && all.some(isFoldable)) {
+        notes.push(...foldingNote(all, redraw));
     }
     at(id).hidden = found.length === 0 && id !== 'streams';
     at(id).replaceChildren(
         element('h2', {}, table.title, element('span', {}, (words.length ? `${countText(found.length)} of ` : '') + countText(all.length))),
-        element('table', {}, element('thead', {}, element('tr', {}, ...table.columns.map(each => headOf(id, each, redraw)))),
-            element('tbody', {}, ...rows)),
+        found.length ? element('table', {}, element('thead', {}, element('tr', {}, ...columns.map(each => headOf(id, each, redraw)))),
+            element('tbody', {}, ...rows)) : '',
         element('p', {class: 'quiet'}, ...notes));
 }

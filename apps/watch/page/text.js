@@ -19,7 +19,8 @@ function withUnit(value, units) {
 }
 const sizeText = bytes => withUnit(bytes, ['B', 'kB', 'MB', 'GB', 'TB']);
 const rateText = bytes => `${sizeText(bytes)}/s`;
-const timeText = seconds => seconds ? withUnit(seconds * 1e9, ['ns', 'µs', 'ms', 's']) : '–';
+const timeText = seconds => seconds >= 7200 ? `${(seconds / 3600).toFixed(1)} h` : seconds >= 120 ? `${(seconds / 60).toFixed(1)} min` :
+    seconds ? withUnit(seconds * 1e9, ['ns', 'µs', 'ms', 's']) : '–';
 const countText = count => count === null ? '–' : Math.round(count).toLocaleString('en');
 const clockText = ms => new Date(ms).toTimeString().slice(0, 8);
 const plural = (count, noun) => `${countText(count)} ${noun}${Math.round(count) === 1 ? '' : 's'}`;

@@ -8,7 +8,8 @@ let answers = 0;
 
 const keyOf = row => JSON.stringify([row.kind, row.direction, row.channel, row.stream_id, row.session_id, row.cluster_id,
     row.member_id, row.archive_id, row.recording_id, row.name]);
-const rowsOf = overview => [...overview.members, ...overview.applications, ...overview.recordings, ...overview.streams];
+const rowsOf = overview =>
+    ['clusters', 'members', 'sources', 'applications', 'archives', 'recordings', 'streams'].flatMap(list => overview[list]);
 
 function remember(overview) {
     const time = overview.time_ms;

@@ -4,8 +4,11 @@
 
 #include <doctest/doctest.h>
 
+#include "cluster_member/member_counters.h"
+#include "cluster_member/sequencer_counters.h"
 #include "layout/counter_keys.h"
 #include "layout/port_counters.h"
+#include "looks.h"
 
 namespace fulmar::metrics::test {
 namespace {
@@ -17,6 +20,12 @@ std::string text_of(const std::vector<observe::CounterView>& counters) {
     for (const observe::CounterView& counter : counters) {
         exposition.add(counter);
     }
+    return exposition.text();
+}
+
+std::string text_of_look(const Look& look) {
+    Exposition exposition;
+    exposition.add(look);
     return exposition.text();
 }
 
@@ -61,6 +70,45 @@ TEST_CASE("exposition: two counters never make one sample") {
             {.id = 2, .type_id = types::kPortLink, .value = 0, .label = "port a link"}});
     CHECK(text.find("fulmar_port_link{port=\"a\"} 1\n") != std::string::npos);
     CHECK(text.find("fulmar_port_link{port=\"a\",counter=\"2\"} 0\n") != std::string::npos);
+}
+
+TEST_CASE("exposition: a state has a sample for each word, and what a member does not know has none") {
+    using namespace cluster::counter_type;
+    Looks<Calling<text_of_look>> looks;
+    const std::string text = looks.next({{kGatewayState, 1, "", key_with_name("desk")}, {kInputs, -1},
+        {kReplicasLive, -1, "", key_with_name("engine")}});
+    CHECK(text.ends_with(R"(fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="open"} 0
+fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="gone"} 1
+fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="halted"} 0
+)"));
+    CHECK(text.find("fulmar_sequencer_inputs") == std::string::npos);
+    CHECK(text.find("fulmar_sequencer_replicas_live") == std::string::npos);
+}
+
+TEST_CASE("exposition: the buckets of a histogram are cumulative, in whatever order their counters lie") {
+    using namespace cluster::counter_type;
+    const std::string text = Looks<Calling<text_of_look>>().next(
+        {{kSyncTimeBucket, 1, "", {0, 1, -1, INT32_MAX}}, {kSyncTimeBucket, 3, "", {0, 1, 2'000'000, 0}},
+            {kSyncTimeSum, 1'500'000'000, "", {0, 1}}, {kSyncTimeBucket, 4, "", {0, 1, 1'000'000, 0}}});
+    CHECK(text.ends_with(R"(# TYPE fulmar_cluster_sync_seconds histogram
+fulmar_cluster_sync_seconds_bucket{cluster="0",member="1",le="0.001"} 4
+fulmar_cluster_sync_seconds_bucket{cluster="0",member="1",le="0.002"} 7
+fulmar_cluster_sync_seconds_bucket{cluster="0",member="1",le="+Inf"} 8
+fulmar_cluster_sync_seconds_sum{cluster="0",member="1"} 1.5
+fulmar_cluster_sync_seconds_count{cluster="0",member="1"} 8
+)"));
+}
+
+TEST_CASE("exposition: what a silent client counts itself is left out") {
+    const std::vector<MadeCounter> counters{
+        {cluster::counter_type::kNodeRole, 2}, {types::kSubscriberPosition, 64, "", {0, 0, 5, 1001, 0}}};
+    Looks<Calling<text_of_look>> looks;
+    CHECK(looks.next(counters).find("fulmar_cluster_role{") != std::string::npos);
+    looks.silence_ms = 4000;
+    const std::string text = looks.next(counters);
+    CHECK(text.find("fulmar_cluster_role{") == std::string::npos);
+    CHECK(text.find(R"(fulmar_client_up{client="",name=""} 0)") != std::string::npos);
+    CHECK(text.find("fulmar_subscriber_position_bytes{") != std::string::npos);
 }
 
 TEST_CASE("exposition: a key or a label that is cut short is read as far as it goes") {

@@ -1,7 +1,9 @@
 /// Makes looks at counters that a test has made up, a second apart.
 #pragma once
 
+#include <cstring>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/bytes.h"
@@ -15,6 +17,20 @@ struct MadeCounter {
     std::int64_t value = 0;
     std::string label{};
     std::vector<std::int32_t> key{0, 0};
+};
+
+/// Returns the key of a counter that member 1 of cluster 0 has about an application or a gateway.
+inline std::vector<std::int32_t> key_with_name(std::string_view name) {
+    std::vector<std::int32_t> key{0, 1, static_cast<std::int32_t>(name.size())};
+    key.resize(key.size() + name.size());
+    std::memcpy(&key[3], name.data(), name.size());
+    return key;
+}
+
+/// Lets Looks call a function that remembers nothing.
+template <auto kFunction>
+struct Calling {
+    auto rows(const Look& look) { return kFunction(look); }
 };
 
 /// The counters belong to one client, whose heartbeat is `silence_ms` old.

@@ -3,7 +3,9 @@
 #include <doctest/doctest.h>
 
 #include "cluster_member/member_counters.h"
+#include "cluster_member/member_health.h"
 #include "looks.h"
+#include "metrics/member_reading.h"
 
 namespace fulmar::metrics::test {
 
@@ -51,7 +53,49 @@ TEST_CASE("member watch: an idle cluster's troubles are told too") {
     CHECK(looks.next(member_one(1, 64, 64, -1, -1)).size() == 2);
     CHECK(looks.next(member_one(-1, 64, 64, -1))[1].matter == "it knows no leader");
     looks.silence_ms = 4000;
-    CHECK(looks.next(member_one(1, 64, 64, 64))[1].matter == "its process has been silent for 4.0 s");
+    const auto silent = looks.next(member_one(1, 64, 64, 64));
+    REQUIRE(silent.size() == 1);
+    CHECK(silent[0].matter == "its process has been silent for 4.0 s");
+    CHECK(!silent[0].position);
+}
+
+TEST_CASE("member watch: it names a lost disk, a full disk, a failed snapshot and whose clock is wrong") {
+    using namespace cluster::counter_type;
+    const auto with = [](const std::vector<MadeCounter>& more) {
+        auto counters = member_one(1, 64, 64, 64);
+        counters.insert(counters.end(), more.begin(), more.end());
+        return Looks<MemberWatch>().next(counters);
+    };
+    const auto lost = with({{kPeerStanding, static_cast<int>(cluster::Standing::kOtherDisk), "", {0, 2}}})[2];
+    CHECK(lost.severity == Severity::kCritical);
+    CHECK(lost.matter == "it has lost its disk and has no vote; run `fulmar cluster replace 2`");
+    CHECK(with({{kDiskLow, 1}, {kSnapshotFailing, 1}})[1].matter ==
+          "its disk is nearly full; its last snapshot failed; `fulmar errors` says why");
+    CHECK(!with({{kDiskFree, -1}})[1].disk_free);
+
+    const MadeCounter an_hour_behind{kPeerClockDifference, -seconds(3600).ns, "", {0, 2}};
+    CHECK(with({an_hour_behind})[2].matter == "its clock is wrong: 60.0 min behind");
+    const auto rows = with({an_hour_behind, {kClockWrong, 1}});
+    CHECK(rows[1].severity == Severity::kWarning);
+    CHECK(rows[2].matter.empty());
+    CHECK(with({{kPeerClockDifference, milliseconds(2).ns, "", {0, 2}}})[2].matter.empty());
+}
+
+TEST_CASE("member watch: a member is ready only while it works, votes and knows a leader") {
+    using cluster::Standing;
+    Looks<Calling<why_member_is_not_ready>> looks;
+    const auto why = [&looks](std::int64_t leader, Standing standing) {
+        auto counters = member_one(leader, 64, 64, -1);
+        counters.push_back({cluster::counter_type::kStanding, static_cast<int>(standing)});
+        return looks.next(counters);
+    };
+    CHECK(looks.next({}).empty());
+    CHECK(why(0, Standing::kVoter).empty());
+    CHECK(why(-1, Standing::kVoter) == "the member knows no leader");
+    CHECK(why(0, Standing::kCatchingUp) == "the member is catching up with the log");
+    CHECK(why(0, Standing::kOtherDisk).find("fulmar cluster replace") != std::string::npos);
+    looks.silence_ms = 4000;
+    CHECK(why(0, Standing::kVoter).ends_with("silent for 4.0 s"));
 }
 
 TEST_CASE("member watch: a member with Aeron's counters alone is shown without an id") {

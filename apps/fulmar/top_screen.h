@@ -1,0 +1,23 @@
+/// Makes the text that `fulmar top` shows: a verdict, then the service, and then the streams.
+/// threads: pure functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "apps/fulmar/table.h"
+#include "apps/watch/overview.h"
+
+namespace fulmar::cli {
+
+struct TopView {
+    Screen screen;
+    bool shows_own_streams = false;  ///< Otherwise only those of them that have a trouble are shown.
+    bool takes_keys = false;
+};
+
+/// On a low screen the tables share the height, so that their first rows, which are the urgent ones, stay in
+/// view.
+[[nodiscard]] std::vector<std::string> top_lines(const watch::Overview& overview, const TopView& view);
+
+}  // namespace fulmar::cli

@@ -1,0 +1,49 @@
+#include "metrics/archive_rows.h"
+
+#include <map>
+#include <utility>
+
+#include "archive_server/counters.h"
+#include "metrics/counter_fields.h"
+
+namespace fulmar::metrics {
+
+std::vector<ArchiveRow> archive_rows(const Look& look) {
+    namespace of_archive = archive::counter_type;
+    constexpr std::size_t kLowSpaceInKey = 8;
+    std::map<std::int64_t, ArchiveRow> by_owner;
+    for (const observe::CounterView& counter : look.counters()) {
+        const auto row = [&]() -> ArchiveRow& {
+            ArchiveRow& found = by_owner[counter.owner_id];
+            found.archive = key_field<std::int64_t>(counter.key, 0);
+            return found;
+        };
+        switch (counter.type_id) {
+            case of_archive::kControlSessions: row().clients = counter.value; break;
+            case of_archive::kRecordingSessions: row().recordings = counter.value; break;
+            case of_archive::kReplaySessions: row().replays = counter.value; break;
+            case of_archive::kErrors: row().errors = counter.value; break;
+            case of_archive::kFreeSpace:
+                if (counter.value >= 0) {
+                    row().disk_free = counter.value;
+                    row().is_disk_low = counter.value <= key_field<std::int64_t>(counter.key, kLowSpaceInKey);
+                }
+                break;
+            default: break;
+        }
+    }
+    std::vector<ArchiveRow> rows;
+    for (auto& [owner, row] : by_owner) {
+        const std::string silence = look.silence_of(owner);
+        row.is_silent = !silence.empty();
+        if (row.is_silent) {
+            add_matter(row, Severity::kCritical, silence);
+        } else if (row.is_disk_low) {
+            add_matter(row, Severity::kCritical, "its disk is nearly full, so it refuses new recordings");
+        }
+        rows.push_back(std::move(row));
+    }
+    return rows;
+}
+
+}  // namespace fulmar::metrics

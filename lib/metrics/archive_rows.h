@@ -1,0 +1,30 @@
+/// Judges the archives on a driver by their counters.
+/// threads: pure functions.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "metrics/look.h"
+#include "metrics/severity.h"
+
+namespace fulmar::metrics {
+
+struct ArchiveRow {
+    std::int64_t archive = -1;
+    std::int64_t clients = 0;
+    std::int64_t recordings = 0;  ///< that are active
+    std::int64_t replays = 0;
+    std::int64_t errors = 0;                ///< since its start
+    std::optional<std::int64_t> disk_free;  ///< units: bytes
+    bool is_disk_low = false;               ///< It refuses new recordings.
+    bool is_silent = false;                 ///< Its figures are old.
+    Severity severity = Severity::kNone;
+    std::string matter;
+};
+
+[[nodiscard]] std::vector<ArchiveRow> archive_rows(const Look& look);
+
+}  // namespace fulmar::metrics

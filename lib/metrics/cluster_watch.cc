@@ -1,0 +1,89 @@
+#include "metrics/cluster_watch.h"
+
+#include <utility>
+
+#include "cluster_member/member_counters.h"
+#include "cluster_member/member_health.h"
+#include "cluster_member/sequencer_counters.h"
+#include "metrics/families.h"
+#include "metrics/member_reading.h"
+#include "metrics/trail.h"
+#include "metrics/units.h"
+
+namespace fulmar::metrics {
+namespace {
+
+namespace of_cluster = cluster::counter_type;
+
+void judge_quorum(ClusterRow& row, const MemberReading& member) {
+    if (member.own.is_set(of_cluster::kNeedsRecovery)) {
+        add_matter(row, Severity::kCritical,
+            "too many disks are lost to elect a leader; run `fulmar cluster recover`");
+    } else if (row.failures_bearable && *row.failures_bearable < 0) {
+        add_matter(row, Severity::kCritical, "too few members are left to go on");
+    } else if (row.failures_bearable == 0 && member.peers.size() >= 2) {
+        // A cluster of one or two members never bears a failure, so that is no news.
+        add_matter(row, Severity::kWarning, "the next failure of a member stops it");
+    }
+}
+
+void judge_inputs(ClusterRow& row, const CounterValues& own) {
+    using cluster::InputState;
+    const auto inputs = own.state<InputState>(of_cluster::kInputs);
+    if (inputs == InputState::kRefused) {
+        add_matter(row, Severity::kCritical, "it refuses the gateways' messages");
+    } else if (own.is_set(of_cluster::kSuspended) || inputs == InputState::kSuspended) {
+        add_matter(row, Severity::kWarning, "it is suspended; run `fulmar cluster resume`");
+    } else if (inputs == InputState::kHeld && own.find(of_cluster::kInputsStoppedMs) > 1000) {
+        add_matter(row, Severity::kWarning, "the gateways' messages wait for an application");
+    }
+}
+
+void judge_time_and_log(ClusterRow& row, const CounterValues& own) {
+    if (const Duration ahead = nanoseconds(own.find(of_cluster::kTimeAhead).value_or(0));
+        ahead > cluster::kTimeAheadMax) {
+        add_matter(
+            row, Severity::kWarning, "its time is ahead of the members' clocks by " + duration_text(ahead));
+    }
+    const auto needed = own.known(of_cluster::kLogNeeded);
+    const auto allowed = own.known(of_cluster::kLogAllowed);
+    if (needed && allowed && *needed > *allowed / 2) {
+        add_matter(row, Severity::kWarning,
+            "an application needs a snapshot: it starts from " + size_text(static_cast<double>(*needed)) +
+                " of log, and members keep " + size_text(static_cast<double>(*allowed)));
+    }
+}
+
+}  // namespace
+
+std::vector<ClusterRow> ClusterWatch::rows(const Look& look) {
+    auto last = std::exchange(rows_, {});
+    const Duration interval = look.now() - std::exchange(looked_, look.now());
+    std::vector<ClusterRow> rows;
+    for (const MemberReading& member : read_members(look)) {
+        // Aeron's members have no id in their counters, and none of the values below.
+        if (!member.silence.empty() || !member.id) {
+            continue;
+        }
+        const CounterValues& own = member.own;
+        ClusterRow row{.cluster = member.cluster,
+            .leader = own.known(of_cluster::kLeaderId),
+            .is_leaders_view = member.leads(),
+            .failures_bearable = own.find(of_cluster::kFailuresBearable),
+            .inputs = state_name(of_cluster::kInputs, own.find(of_cluster::kInputs).value_or(-1)),
+            .index = own.known(of_cluster::kSequencerIndex),
+            .refused = own.known(of_cluster::kMessagesRefused),
+            .gateways = own.known(of_cluster::kGatewaysOpen)};
+        const ClusterRow& before = last[member.client];
+        if (row.index && before.index > 0) {
+            row.messages_per_s = rate_of(*row.index, before.index.value_or(0), interval);
+        }
+        judge_inputs(row, own);
+        judge_quorum(row, member);
+        judge_time_and_log(row, own);
+        rows.push_back(rows_[member.client] = row);
+    }
+    return rows;
+}
+
+}  // namespace fulmar::metrics

@@ -1,0 +1,75 @@
+#include "metrics/member_reading.h"
+
+#include <utility>
+
+#include "cluster_member/member_counters.h"
+#include "cluster_member/member_health.h"
+#include "cluster_member/sequencer_counters.h"
+#include "layout/stream_counters.h"
+#include "metrics/counter_fields.h"
+
+namespace fulmar::metrics {
+namespace {
+
+CounterValues& subject_of(const observe::CounterView& counter, MemberReading& member) {
+    using namespace cluster::counter_type;
+    const std::int32_t type = counter.type_id;
+    if (type == kPeerAcknowledged || type == kPeerLink || type == kPeerStanding ||
+        type == kPeerClockDifference) {
+        return member.peers[key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey)];
+    }
+    if (type >= kApplicationState && type <= kGatewayState) {
+        const std::string name(layout::channel_in_key(counter.key, cluster::kNameLengthInKey));
+        return (type == kGatewayState ? member.gateways : member.applications)[name];
+    }
+    return member.own;
+}
+
+}  // namespace
+
+bool MemberReading::leads() const {
+    return own.find(cluster::counter_type::kNodeRole) == 2;
+}
+
+std::vector<MemberReading> read_members(const Look& look) {
+    using namespace cluster::counter_type;
+    std::vector<MemberReading> members;
+    for (const observe::CounterView& role : look.counters()) {
+        if (role.type_id != kNodeRole) {
+            continue;
+        }
+        MemberReading& member = members.emplace_back();
+        member.client = role.owner_id;
+        member.cluster = key_field<std::int32_t>(role.key, 0);
+        member.silence = look.silence_of(role.owner_id);
+        for (const observe::CounterView& counter : look.counters()) {
+            if (counter.owner_id != member.client) {
+                continue;
+            }
+            subject_of(counter, member).set(counter.type_id, counter.value);
+            if (counter.type_id == kLeaderId) {
+                member.id = key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey);
+            }
+        }
+        std::erase_if(member.peers, [](const auto& each) { return !each.second.known(kPeerLink); });
+    }
+    return members;
+}
+
+std::string why_member_is_not_ready(const Look& look) {
+    using namespace cluster::counter_type;
+    for (const MemberReading& member : read_members(look)) {
+        cluster::MemberHealth health;
+        health.standing = member.own.state<cluster::Standing>(kStanding).value_or(cluster::Standing::kVoter);
+        health.has_leader = member.own.find(kLeaderId) != raft::kNobody;
+        if (!member.silence.empty()) {
+            return "the member does not work: " + member.silence;
+        }
+        if (!health.why_not_ready().empty()) {
+            return std::string(health.why_not_ready());
+        }
+    }
+    return "";
+}
+
+}  // namespace fulmar::metrics

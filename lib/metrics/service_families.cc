@@ -1,0 +1,145 @@
+#include <array>
+
+#include "cluster_member/member_counters.h"
+#include "cluster_member/sequencer_counters.h"
+#include "metrics/families.h"
+
+namespace fulmar::metrics {
+namespace {
+
+using std::string_view_literals::operator""sv;
+namespace of_service = cluster::counter_type;
+
+// These follow the numbers of Standing, InputState, ApplicationState, LogClaim and GatewayState.
+constexpr std::array kStandings{
+    "voter"sv, "catching_up"sv, "learner"sv, "lost_disk"sv, "unreachable"sv, "removed"sv};
+constexpr std::array kInputStates{"taken"sv, "held"sv, "refused"sv, "suspended"sv};
+constexpr std::array kApplicationStates{
+    "running"sv, "starting"sv, "behind"sv, "away"sv, "held"sv, "halted"sv};
+constexpr std::array kLogClaims{"after_snapshot"sv, "whole_log"sv, "lost"sv};
+constexpr std::array kGatewayStates{"open"sv, "gone"sv, "halted"sv};
+
+constexpr Family per_member(
+    Family::Kind kind, std::string_view name, std::string_view help, double unit = 1) {
+    return {name, help, kind, Family::By::kMember, unit};
+}
+constexpr Family member_gauge(std::string_view name, std::string_view help, double unit = 1) {
+    return per_member(Family::Kind::kGauge, name, help, unit);
+}
+constexpr Family known_gauge(std::string_view name, std::string_view help, double unit = 1) {
+    return per_member(Family::Kind::kGaugeIfKnown, name, help, unit);
+}
+constexpr Family source_gauge(std::string_view name, std::string_view help, double unit = 1) {
+    return {name, help, Family::Kind::kGaugeIfKnown, Family::By::kSource, unit};
+}
+constexpr Family one_of(std::span<const std::string_view> states, std::string_view name,
+    std::string_view help, Family::By by = Family::By::kMember) {
+    return {.name = name, .help = help, .kind = Family::Kind::kStates, .by = by, .states = states};
+}
+constexpr Family commit_time(Family::Kind part) {
+    return per_member(
+        part, "fulmar_cluster_commit_seconds", "Sampled time from a leader's append to the commit.");
+}
+constexpr Family sync_time(Family::Kind part) {
+    return per_member(part, "fulmar_cluster_sync_seconds",
+        "Sampled time from the log's arrival until a member's disk has it.");
+}
+
+constexpr std::array kServiceFamilies{
+    Typed{of_service::kStanding,
+        one_of(kStandings, "fulmar_cluster_standing", "Whether the cluster can count on this member.")},
+    Typed{of_service::kPeerStanding,
+        one_of(kStandings, "fulmar_cluster_peer_standing",
+            "Whether the cluster can count on another member, as this one sees it.")},
+    Typed{of_service::kFailuresBearable,
+        member_gauge("fulmar_cluster_failures_bearable",
+            "Voters that may still fail before the cluster stops. It is negative if too few are left.")},
+    Typed{of_service::kNeedsRecovery,
+        member_gauge("fulmar_cluster_needs_recovery",
+            "1 if so many disks are lost that only `fulmar cluster recover` helps.")},
+    Typed{of_service::kSuspended,
+        member_gauge("fulmar_cluster_suspended", "1 while an operator has suspended the cluster.")},
+    Typed{of_service::kPeerClockDifference,
+        member_gauge("fulmar_cluster_peer_clock_difference_seconds",
+            "Another member's clock minus this member's, or 0 while it is not known.", kNanoseconds)},
+    Typed{of_service::kClockWrong, member_gauge("fulmar_cluster_clock_wrong",
+                                       "1 if this member's clock differs from a quorum's clocks.")},
+    Typed{of_service::kTimeAhead,
+        member_gauge("fulmar_cluster_time_ahead_seconds",
+            "How far the cluster's time is ahead of the members' clocks.", kNanoseconds)},
+    Typed{of_service::kDiskFree,
+        known_gauge("fulmar_cluster_disk_free_bytes", "Free space on a member's disk.")},
+    Typed{of_service::kDiskLow,
+        member_gauge("fulmar_cluster_disk_low",
+            "1 if a member's disk has less room than the log needs until the next snapshot.")},
+    Typed{of_service::kSnapshotAge, known_gauge("fulmar_cluster_snapshot_age_seconds",
+                                        "Age of a member's newest snapshot.", kNanoseconds)},
+    Typed{of_service::kSnapshotFailing,
+        member_gauge("fulmar_cluster_snapshot_failing", "1 if a member's last snapshot failed.")},
+    Typed{of_service::kFailedQueries,
+        per_member(Family::Kind::kCounter, "fulmar_cluster_failed_queries_total",
+            "Queries that failed because a service threw or its answer was too long.")},
+    Typed{of_service::kCommitTimeBucket, commit_time(Family::Kind::kBucket)},
+    Typed{of_service::kCommitTimeSum, commit_time(Family::Kind::kSum)},
+    Typed{of_service::kSyncTimeBucket, sync_time(Family::Kind::kBucket)},
+    Typed{of_service::kSyncTimeSum, sync_time(Family::Kind::kSum)},
+
+    Typed{of_service::kSequencerIndex,
+        known_gauge("fulmar_sequencer_applied_index", "Last index of the order that a member has applied.")},
+    Typed{of_service::kInputs,
+        one_of(kInputStates, "fulmar_sequencer_inputs", "What the leader does with gateways' messages.")},
+    Typed{of_service::kInputsStoppedMs,
+        known_gauge("fulmar_sequencer_inputs_stopped_seconds",
+            "Time since the leader last took gateways' messages, or 0 while it does.", kMilliseconds)},
+    Typed{of_service::kMessagesRefused,
+        per_member(Family::Kind::kCounter, "fulmar_sequencer_refused_messages_total",
+            "Messages of gateways that were refused.")},
+    Typed{of_service::kGatewaysOpen,
+        known_gauge("fulmar_sequencer_gateways_open", "Gateways that are connected.")},
+    Typed{of_service::kGatewaysGone,
+        known_gauge("fulmar_sequencer_gateways_gone", "Gateways that have closed, died or been halted.")},
+    Typed{of_service::kSourcesNotShown,
+        known_gauge("fulmar_sequencer_sources_not_shown",
+            "Applications and gateways that have no metrics of their own because there are too many.")},
+    Typed{of_service::kLogNeeded,
+        known_gauge("fulmar_sequencer_log_needed_bytes",
+            "Log that the application with the oldest snapshot, or with none, needs in order to start.")},
+    Typed{of_service::kLogAllowed,
+        known_gauge("fulmar_sequencer_log_allowed_bytes", "Most log that a member keeps for applications.")},
+    Typed{of_service::kApplicationState, one_of(kApplicationStates, "fulmar_sequencer_application_state",
+                                             "Whether an application answers.", Family::By::kSource)},
+    Typed{of_service::kApplicationAwaited,
+        source_gauge("fulmar_sequencer_application_awaited",
+            "1 if gateways' messages are held or refused because of this application.")},
+    Typed{of_service::kReplicasLive,
+        source_gauge("fulmar_sequencer_replicas_live", "Replicas that write and have caught up.")},
+    Typed{of_service::kReplicasDiverged,
+        source_gauge("fulmar_sequencer_replicas_diverged",
+            "Replicas that have computed something other than the order has.")},
+    Typed{of_service::kStandbys,
+        source_gauge("fulmar_sequencer_standbys", "Standbys that have caught up and can be promoted.")},
+    Typed{of_service::kVersionLowest, source_gauge("fulmar_sequencer_version_lowest",
+                                          "Lowest version among an application's replicas and standbys.")},
+    Typed{of_service::kVersionHighest, source_gauge("fulmar_sequencer_version_highest",
+                                           "Highest version among an application's replicas and standbys.")},
+    Typed{of_service::kApplicationSnapshotAgeMs,
+        source_gauge("fulmar_sequencer_snapshot_age_seconds", "Age of an application's newest snapshot.",
+            kMilliseconds)},
+    Typed{of_service::kApplicationLog,
+        one_of(kLogClaims, "fulmar_sequencer_application_log",
+            "Which part of the log an application needs in order to start, or that this part is lost.",
+            Family::By::kSource)},
+    Typed{of_service::kApplicationLag,
+        source_gauge("fulmar_sequencer_application_lag_messages",
+            "Messages that an application's fastest replica has not handled yet.")},
+    Typed{of_service::kGatewayState, one_of(kGatewayStates, "fulmar_sequencer_gateway_state",
+                                         "Whether a gateway is connected.", Family::By::kSource)},
+};
+
+}  // namespace
+
+std::span<const Typed> service_families() {
+    return kServiceFamilies;
+}
+
+}  // namespace fulmar::metrics

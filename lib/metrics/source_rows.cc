@@ -1,0 +1,96 @@
+#include "metrics/source_rows.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster_member/sequencer_counters.h"
+#include "metrics/families.h"
+#include "metrics/member_reading.h"
+
+namespace fulmar::metrics {
+namespace {
+
+namespace of_source = cluster::counter_type;
+
+void judge_application(SourceRow& row, cluster::ApplicationState state, const CounterValues& values) {
+    using cluster::ApplicationState;
+    const bool is_awaited = values.is_set(of_source::kApplicationAwaited);
+    switch (state) {
+        case ApplicationState::kRunning: break;
+        case ApplicationState::kHalted: return;
+        case ApplicationState::kStarting:
+            add_matter(
+                row, is_awaited ? Severity::kWarning : Severity::kNotice, "no replica has caught up yet");
+            break;
+        case ApplicationState::kBehind:
+            add_matter(row, Severity::kWarning, "its fastest replica is behind the order");
+            break;
+        case ApplicationState::kAway:
+            add_matter(row, is_awaited ? Severity::kCritical : Severity::kWarning,
+                row.standbys > 0 ? "it has no live replica; run `fulmar sequencer promote`"
+                                 : "it has no live replica; start one, or run `fulmar sequencer halt`");
+            break;
+        case ApplicationState::kHeld:
+            add_matter(row, Severity::kCritical,
+                "it is held because its replicas disagree; run `fulmar sequencer continue` or `halt`");
+            break;
+    }
+    if (row.diverged > 0 && state != ApplicationState::kHeld) {
+        add_matter(row, Severity::kWarning, "a replica has diverged; `fulmar sequencer status` names it");
+    }
+    const auto claim = values.state<cluster::LogClaim>(of_source::kApplicationLog);
+    if (claim == cluster::LogClaim::kLost) {
+        add_matter(row, Severity::kCritical, "it could not start again; run `fulmar sequencer snapshot`");
+    } else if (claim == cluster::LogClaim::kWholeLog) {
+        add_matter(
+            row, Severity::kWarning, "members keep the whole log for it; run `fulmar sequencer snapshot`");
+    }
+}
+
+SourceRow application_row(std::int32_t cluster, const std::string& name, const CounterValues& values) {
+    SourceRow row{.cluster = cluster,
+        .name = name,
+        .state =
+            state_name(of_source::kApplicationState, values.find(of_source::kApplicationState).value_or(-1)),
+        .replicas = values.known(of_source::kReplicasLive),
+        .standbys = values.known(of_source::kStandbys),
+        .diverged = values.known(of_source::kReplicasDiverged),
+        .lowest_version = values.known(of_source::kVersionLowest),
+        .highest_version = values.known(of_source::kVersionHighest),
+        .lag = values.known(of_source::kApplicationLag)};
+    if (const auto age = values.known(of_source::kApplicationSnapshotAgeMs)) {
+        row.snapshot_age = milliseconds(std::min(*age, INT64_MAX / milliseconds(1).ns));
+    }
+    if (const auto state = values.state<cluster::ApplicationState>(of_source::kApplicationState)) {
+        judge_application(row, *state, values);
+    }
+    return row;
+}
+
+}  // namespace
+
+std::vector<SourceRow> source_rows(const Look& look) {
+    std::vector<SourceRow> rows;
+    for (const MemberReading& member : read_members(look)) {
+        if (!member.silence.empty()) {
+            continue;
+        }
+        for (const auto& [name, values] : member.applications) {
+            rows.push_back(application_row(member.cluster, name, values));
+        }
+        for (const auto& [name, values] : member.gateways) {
+            rows.push_back({.cluster = member.cluster,
+                .name = name,
+                .is_gateway = true,
+                .state = state_name(
+                    of_source::kGatewayState, values.find(of_source::kGatewayState).value_or(-1))});
+        }
+    }
+    std::erase_if(rows, [](const SourceRow& row) { return row.state.empty(); });
+    std::ranges::stable_sort(rows, {}, [](const SourceRow& row) {
+        return std::pair(-static_cast<int>(row.severity), row.is_gateway && row.state != "open");
+    });
+    return rows;
+}
+
+}  // namespace fulmar::metrics

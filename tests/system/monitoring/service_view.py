@@ -1,0 +1,110 @@
+"""What `fulmar top` and the metrics say about members and about a driver that is dead."""
+import contextlib
+import os
+import re
+import select
+import shutil
+import subprocess
+import termios
+import time
+
+from harness import FULMAR, await_that, json_lines, limit, main, run
+from metrics import samples
+from sequencer_rig import SequencerTest
+
+STYLE = re.compile(r'\033\[[\d;]*m')
+CLEAR = '\033[H\033[2J'
+
+
+class Terminal:
+    """Runs `fulmar top` on 24 lines of 80 columns."""
+
+    def __init__(self, directory, **environment):
+        self.screen, self.terminal = os.openpty()
+        termios.tcsetwinsize(self.terminal, (24, 80))
+        self.settings = termios.tcgetattr(self.terminal)
+        self.child = subprocess.Popen([FULMAR, 'top', '--dir', directory], stdin=self.terminal, stdout=self.terminal,
+                                      env={**os.environ, 'TERM': 'xterm', 'NO_COLOR': '', **environment})
+
+    def close(self):
+        self.child.kill()
+        self.child.wait()
+        os.close(self.screen)
+        os.close(self.terminal)
+
+    def picture_with(self, words):
+        """Returns the next whole picture that has the words."""
+        written = b''
+
+        def look():
+            nonlocal written
+            if select.select([self.screen], [], [], 0.2)[0]:
+                written += os.read(self.screen, 1 << 16)
+            return next((each for each in written.decode().split(CLEAR)[1:] if words in each and 'q quits' in each), None)
+        return await_that(look, f'a picture with {words!r}', 30)
+
+
+class ServiceView(SequencerTest):
+    def assert_fits(self, picture):
+        lines = STYLE.sub('', picture).splitlines()
+        self.assertLessEqual(len(lines), 24, picture)
+        self.assertLessEqual(max(map(len, lines)), 80, picture)
+
+    def test_top_shows_a_refusing_sequencer_on_a_small_terminal(self):
+        self.members(1, idle='sleep', sequencer={'enabled': True, 'away-max': '200ms'})
+        replica = self.peer('count', '--replica', 'east')
+        replica.await_line('live at index', 30)
+        self.assertEqual(self.peer('ask', '--name', 'desk' * 15, '--count', 3).wait(60), 0)
+        with contextlib.closing(Terminal(self.leader.driver_dir)) as top:
+            well = top.picture_with('running')
+            self.assertTrue(well.startswith('\033[1;32mNo problems'), well)
+            self.assertNotIn('sequencer feed', well)
+            self.assert_fits(well)
+            replica.stop()
+            troubled = top.picture_with("it refuses the gateways' messages")
+            self.assertTrue(troubled.startswith('\033[1;31m'), troubled)
+            self.assert_fits(troubled)
+            os.write(top.screen, b'a')
+            self.assert_fits(top.picture_with('backlog'))
+            os.write(top.screen, b'q')
+            self.assertEqual(top.child.wait(limit(10)), 0)
+            self.assertEqual(termios.tcgetattr(top.terminal), top.settings)
+        with contextlib.closing(Terminal(self.leader.driver_dir, NO_COLOR='1')) as top:
+            self.assertNotRegex(top.picture_with('it has no live replica'), STYLE)
+
+        text = run([FULMAR, 'metrics', '--dir', self.leader.driver_dir]).stdout
+        metrics, member = samples(text), 'cluster="0",member="0"'
+        self.assertEqual(metrics['fulmar_sequencer_inputs', f'{{{member},state="refused"}}'], 1)
+        self.assertEqual(metrics['fulmar_sequencer_replicas_live', f'{{{member},name="counter"}}'], 0)
+        self.assertGreater(metrics['fulmar_cluster_commit_seconds_count', f'{{{member}}}'], 0)
+        self.assertNotRegex(text, r'fulmar_other\{type="72\d\d"')
+        if shutil.which('promtool'):
+            judged = subprocess.run(['promtool', 'check', 'metrics'], input=text, capture_output=True, text=True, check=False)
+            self.assertEqual((judged.returncode, judged.stderr), (0, ''))
+
+    def test_a_member_that_has_caught_up_under_load_keeps_no_stream_unread(self):
+        self.members(3, idle='sleep', **{'election-timeout': '1s'})
+        self.peer('count', '--replica', 'east').await_line('live at index', 30)
+        self.peer('ask', '--count', 0, '--window', 64).await_line('open', 30)
+        late = next(member for member in self.cluster.members if member is not self.leader)
+        late.process.stop()
+        self.assertEqual(self.peer('ask', '--name', 'other', '--count', 100, '--gateways', 2).wait(60), 0)
+        self.cluster.start(late)
+        self.cluster.await_caught_up(late)
+
+        def catch_up_streams():
+            rows = json_lines(run([FULMAR, 'top', '--once', '--json', '--dir', late.driver_dir]).stdout)
+            return [row for row in rows if row.get('purpose') == 'log catch-up']
+        self.assertTrue(catch_up_streams())
+        await_that(lambda: not any(row['backlog'] for row in catch_up_streams()), 'the end of the catch-up stream', 15)
+
+    def test_a_dead_drivers_counters_are_not_exported(self):
+        def names():
+            return {name for name, _ in samples(self.clients.fulmar('metrics').stdout)}
+        self.assertIn('fulmar_sent_bytes_total', names())
+        self.clients.kill()
+        await_that(lambda: time.sleep(1) or names() == {'fulmar_up', 'fulmar_heartbeat_age_seconds'}, 'only the signs of life', 30)
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,62 @@
+#include "metrics/cluster_watch.h"
+
+#include <doctest/doctest.h>
+
+#include "cluster_member/member_counters.h"
+#include "cluster_member/sequencer_counters.h"
+#include "looks.h"
+
+namespace fulmar::metrics::test {
+
+namespace {
+
+/// Returns the counters of a healthy leader of three members. Those in `changes` replace its own.
+std::vector<MadeCounter> leader_with(const std::vector<MadeCounter>& changes) {
+    using namespace cluster::counter_type;
+    std::vector<MadeCounter> counters{{kNodeRole, 2}, {kLeaderId, 1, "", {0, 1}}, {kPeerLink, 1},
+        {kPeerLink, 1, "", {0, 2}}, {kFailuresBearable, 1}, {kInputs, 0}, {kLogAllowed, 1000}};
+    counters.insert(counters.end(), changes.begin(), changes.end());
+    return counters;
+}
+
+std::string cluster_matter(const std::vector<MadeCounter>& changes) {
+    return Looks<ClusterWatch>().next(leader_with(changes)).at(0).matter;
+}
+
+}  // namespace
+
+TEST_CASE("cluster watch: it warns when the next failure stops a cluster that could bear one") {
+    using namespace cluster::counter_type;
+    CHECK(cluster_matter({}).empty());
+    CHECK(cluster_matter({{kFailuresBearable, 0}}) == "the next failure of a member stops it");
+    CHECK(cluster_matter({{kFailuresBearable, 0}, {kPeerLink, -1}}).empty());
+    CHECK(cluster_matter({{kFailuresBearable, -1}}) == "too few members are left to go on");
+    CHECK(
+        cluster_matter({{kFailuresBearable, -1}, {kNeedsRecovery, 1}}).ends_with("`fulmar cluster recover`"));
+}
+
+TEST_CASE("cluster watch: a short hold is normal, and a long one, a refusal and a suspension are not") {
+    using namespace cluster::counter_type;
+    CHECK(cluster_matter({{kInputs, 1}, {kInputsStoppedMs, 20}}).empty());
+    CHECK(cluster_matter({{kInputs, 1}, {kInputsStoppedMs, 2000}}).ends_with("wait for an application"));
+    CHECK(cluster_matter({{kInputs, 2}}) == "it refuses the gateways' messages");
+    CHECK(cluster_matter({{kInputs, -1}, {kSuspended, 1}}).ends_with("`fulmar cluster resume`"));
+}
+
+TEST_CASE("cluster watch: it warns of time that is ahead, and of log that an application will lose") {
+    using namespace cluster::counter_type;
+    CHECK(cluster_matter({{kTimeAhead, milliseconds(1).ns}, {kLogNeeded, 500}}).empty());
+    CHECK(cluster_matter({{kTimeAhead, seconds(5).ns}}).ends_with("clocks by 5.0 s"));
+    CHECK(cluster_matter({{kLogNeeded, 501}}).starts_with("an application needs a snapshot"));
+}
+
+TEST_CASE("cluster watch: it tells the rate of the order, and nothing of a member that is silent") {
+    using cluster::counter_type::kSequencerIndex;
+    Looks<ClusterWatch> looks;
+    CHECK(looks.next(leader_with({{kSequencerIndex, 100}})).at(0).messages_per_s == 0);
+    CHECK(looks.next(leader_with({{kSequencerIndex, 150}})).at(0).messages_per_s == 50);
+    looks.silence_ms = 4000;
+    CHECK(looks.next(leader_with({})).empty());
+}
+
+}  // namespace fulmar::metrics::test
