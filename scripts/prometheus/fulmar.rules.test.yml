@@ -1,82 +1,504 @@
 # promtool test rules fulmar.rules.test.yml
+#
+# Each rule has one test. All is well for its first minute, and the trouble begins after that.
 rule_files: [fulmar.rules.yml]
 evaluation_interval: 5s
 tests:
+  # The target b is no daemon of Fulmar, and c was never up.
   - interval: 5s
     input_series:
-      - {series: 'fulmar_up{instance="a"}', values: '1x12 0x12'}
-      - {series: 'fulmar_receiver_position_bytes{instance="a",channel="c",stream="1",session="2",registration="3"}', values: '0+64x40'}
-      - {series: 'fulmar_subscriber_position_bytes{instance="a",channel="c",stream="1",session="2",registration="4"}', values: '0+64x40'}
-      - {series: 'fulmar_subscriber_position_bytes{instance="a",channel="c",stream="1",session="2",registration="5"}', values: '64x40'}
-      - {series: 'fulmar_cluster_role{instance="a",cluster="0"}', values: '2x12 0x24'}
-      - {series: 'fulmar_cluster_role{instance="b",cluster="0"}', values: '0x14 2x24'}
+      - {series: 'up{job="j",instance="a"}', values: '1x12 0x24'}
+      - {series: 'fulmar_up{job="j",instance="a"}', values: '1x12 stale'}
+      - {series: 'up{job="j",instance="b"}', values: '0x36'}
+      - {series: 'up{job="fulmar",instance="c"}', values: '_x13 0x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarTargetDown}
+      - eval_time: 3m
+        alertname: FulmarTargetDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: j, instance: a}
+            exp_annotations:
+              summary: a does not answer Prometheus.
+              description: The daemon is dead or cut off, or the token is wrong. Look at its service and its output.
+          - exp_labels: {severity: critical, job: fulmar, instance: c}
+            exp_annotations:
+              summary: c does not answer Prometheus.
+              description: The daemon is dead or cut off, or the token is wrong. Look at its service and its output.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_up{instance="a"}', values: '1x12 stale'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarMetricsAbsent}
+      - eval_time: 3m
+        alertname: FulmarMetricsAbsent
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: Prometheus has no metrics of any Fulmar daemon.
+              description: All daemons are dead, or none is among the targets of Prometheus.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_up{instance="a"}', values: '1x12 0x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarDriverDown}
-      - eval_time: 90s
+      - eval_time: 3m
         alertname: FulmarDriverDown
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: The driver watched by a does not run.
               description: Its clients end by themselves. Start it again; `fulmar errors` has what it said last.
-      - eval_time: 2m
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_errors_total{instance="a"}', values: '3x12 4x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarDriverErrors}
+      - eval_time: 3m
+        alertname: FulmarDriverErrors
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: The driver watched by a has logged errors.
+              description: "`fulmar errors` shows each kind once, with how often it came."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_client_up{instance="a",client="7",name="risk"}', values: '1x12 0x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClientSilent}
+      - eval_time: 3m
+        alertname: FulmarClientSilent
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, client: "7", name: risk}
+            exp_annotations:
+              summary: Client 7 (risk) of a has stopped its heartbeat.
+              description: The process is stopped, blocked or dead. The driver will drop it after its timeout.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_client_timeouts_total{instance="a"}', values: '3x12 4x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClientTimedOut}
+      - eval_time: 3m
+        alertname: FulmarClientTimedOut
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: The driver watched by a has dropped a client that was silent.
+              description: "`fulmar history` names the client. Start it again."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_agent_long_cycles_total{instance="a",agent="sender"}', values: '0x5 1x6 10x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarAgentStalled}
+      - eval_time: 3m
+        alertname: FulmarAgentStalled
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, agent: sender}
+            exp_annotations:
+              summary: The sender of a was held up 10 times.
+              description: Something else runs on its processor. `fulmar doctor` and `scripts/cpus` show what.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_receiver_position_bytes{instance="a",channel="c",stream="1",session="2",registration="3"}', values: '0+64x40'}
+      - {series: 'fulmar_subscriber_position_bytes{instance="a",channel="c",stream="1",session="2",registration="4"}', values: '0+64x40'}
+      - {series: 'fulmar_subscriber_position_bytes{instance="a",channel="c",stream="1",session="2",registration="5"}', values: '0+64x12 768x28'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSubscriberStandsStill}
+      - eval_time: 3m
         alertname: FulmarSubscriberStandsStill
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, channel: c, stream: "1", session: "2", registration: "5"}
             exp_annotations:
               summary: A subscriber to stream 1 of c reads nothing, although there is data.
               description: It holds up its sender. `fulmar streams` names it; look at the process that has it.
-      - {eval_time: 2m, alertname: FulmarClusterWithoutLeader}
-  # Each pair of series has one that is in trouble and one that is well.
   - interval: 5s
     input_series:
-      - {series: 'fulmar_stream_queueing_delay_seconds{channel="c",stream="1"}', values: '0+5x30'}
-      - {series: 'fulmar_stream_queueing_delay_seconds{channel="c",stream="2"}', values: '0.1x30'}
-      - {series: 'fulmar_cluster_member_lag_seconds{cluster="0",member="2"}', values: '0+5x30'}
-      - {series: 'fulmar_cluster_member_lag_seconds{cluster="0",member="1"}', values: '0x30'}
-      - {series: 'fulmar_cluster_peer_link{cluster="0",member="2"}', values: '1x5 0x25'}
-      - {series: 'fulmar_cluster_peer_link{cluster="0",member="3"}', values: '-1x30'}
-      - {series: 'fulmar_recording_written_position_bytes{recording="3"}', values: '64+64x30'}
-      - {series: 'fulmar_recording_written_position_bytes{recording="4"}', values: '64+64x30'}
-      - {series: 'fulmar_recording_position_bytes{recording="3"}', values: '64x30'}
-      - {series: 'fulmar_recording_position_bytes{recording="4"}', values: '0+64x30'}
-      - {series: 'fulmar_sequencer_waiting_messages{name="desk"}', values: '5x30'}
-      - {series: 'fulmar_sequencer_waiting_messages{name="risk"}', values: '5x30'}
-      - {series: 'fulmar_sequencer_last_index{name="desk"}', values: '9x30'}
-      - {series: 'fulmar_sequencer_last_index{name="risk"}', values: '9+9x30'}
+      - {series: 'fulmar_stream_queueing_delay_seconds{channel="c",stream="1"}', values: '0.1x12 0+5x24'}
     alert_rule_test:
-      - eval_time: 2m
+      - {eval_time: 1m, alertname: FulmarStreamDelayed}
+      - eval_time: 3m
         alertname: FulmarStreamDelayed
         exp_alerts:
-          - exp_labels: {severity: warning, stream: "1", channel: "c"}
+          - exp_labels: {severity: warning, channel: c, stream: "1"}
             exp_annotations:
               summary: Data of stream 1 of c waits for more than a second.
               description: "`fulmar top` says for whom it waits."
-      - eval_time: 2m
-        alertname: FulmarClusterMemberBehind
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_naks_sent_total{instance="a"}', values: '0+5x12 160+100x80'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarDataLost}
+      - eval_time: 7m
+        alertname: FulmarDataLost
         exp_alerts:
-          - exp_labels: {severity: warning, cluster: "0", member: "2"}
+          - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: Member 2 of cluster 0 is behind the committed log.
-              description: "`fulmar top` on the leader shows by how much. Look at the member's disk and network."
-      - eval_time: 2m
+              summary: a asks for lost data 20 times a second.
+              description: "`fulmar loss` tells on which streams. Look at the ports' dropped and missed packets, then at the network."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_port_link{port="p"}', values: '1x12 0x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarPortWithoutLink}
+      - eval_time: 3m
+        alertname: FulmarPortWithoutLink
+        exp_alerts:
+          - exp_labels: {severity: critical, port: p}
+            exp_annotations:
+              summary: p has no link.
+              description: The driver goes on by itself when the link is back. Look at cable and switch.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_port_missed_packets_total{port="p"}', values: '0x12 1+1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarPortOverrun}
+      - eval_time: 3m
+        alertname: FulmarPortOverrun
+        exp_alerts:
+          - exp_labels: {severity: warning, port: p}
+            exp_annotations:
+              summary: p loses packets, as nobody takes them in time.
+              description: Give the receiver a processor of its own with `scripts/cpus`, or a queue of its own with `--threading dedicated`.
+  # The member b stays without a leader, while another cluster with its id has one. Aeron's members have only a role.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_role{instance="a",cluster="0"}', values: '2x36'}
+      - {series: 'fulmar_cluster_leader{instance="a",cluster="0",member="0"}', values: '0x36'}
+      - {series: 'fulmar_cluster_role{instance="b",cluster="0"}', values: '0x11 1x25'}
+      - {series: 'fulmar_cluster_leader{instance="b",cluster="0",member="1"}', values: '0x11 -1x25'}
+      - {series: 'fulmar_cluster_role{job="aeron",instance="c",cluster="0"}', values: '2x12 0x24'}
+      - {series: 'fulmar_cluster_role{job="aeron",instance="d",cluster="0"}', values: '0x36'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterWithoutLeader}
+      - eval_time: 3m
+        alertname: FulmarClusterWithoutLeader
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: b, cluster: "0"}
+            exp_annotations:
+              summary: Cluster 0 has no leader.
+              description: It needs more than half of its members. `fulmar cluster status` tells what each one says.
+          - exp_labels: {severity: critical, job: aeron, cluster: "0"}
+            exp_annotations:
+              summary: Cluster 0 has no leader.
+              description: It needs more than half of its members. `fulmar cluster status` tells what each one says.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_needs_recovery{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterNeedsRecovery}
+      - eval_time: 3m
+        alertname: FulmarClusterNeedsRecovery
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Cluster 0 has lost too many disks to elect a leader.
+              description: Stop the members that are left, and run `fulmar cluster recover` on the one with the longest log.
+  # The cluster of b has one member.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_failures_bearable{instance="a",cluster="0",member="1"}', values: '1x12 0x24'}
+      - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="0"}', values: '1x36'}
+      - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="2"}', values: '1x12 0x24'}
+      - {series: 'fulmar_cluster_failures_bearable{instance="b",cluster="0",member="0"}', values: '0x36'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterCannotBearFailure}
+      - eval_time: 3m
+        alertname: FulmarClusterCannotBearFailure
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0"}
+            exp_annotations:
+              summary: Cluster 0 cannot bear the failure of another member.
+              description: Stop no member now. `fulmar cluster status` says which one is missing.
+  # Member 2 has a link but is silent, and member 3 was removed.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="1"}', values: '1x12 0x24'}
+      - {series: 'fulmar_cluster_peer_standing{instance="a",cluster="0",member="2",state="unreachable"}', values: '0x12 1x24'}
+      - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="3"}', values: '-1x36'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterMemberUnreachable}
+      - eval_time: 3m
         alertname: FulmarClusterMemberUnreachable
         exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Member 1 of cluster 0 cannot be reached.
+              description: The cluster now survives one failure fewer. Start the member again, or look at its network.
           - exp_labels: {severity: critical, cluster: "0", member: "2"}
             exp_annotations:
               summary: Member 2 of cluster 0 cannot be reached.
-              description: "The cluster now survives one failure fewer. Start the member again, or look at its network."
-      - eval_time: 2m
+              description: The cluster now survives one failure fewer. Start the member again, or look at its network.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_standing{instance="a",cluster="0",member="1",state="lost_disk"}', values: '0x12 1x24'}
+      - {series: 'fulmar_cluster_peer_standing{instance="b",cluster="0",member="1",state="lost_disk"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterMemberLostDisk}
+      - eval_time: 3m
+        alertname: FulmarClusterMemberLostDisk
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Member 1 of cluster 0 has lost its disk and has no vote.
+              description: Take it in again with `fulmar cluster replace 1`.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_member_lag_seconds{instance="a",cluster="0",member="1"}', values: '0.1x12 0+5x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterMemberBehind}
+      - eval_time: 3m
+        alertname: FulmarClusterMemberBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Member 1 of cluster 0 is behind the committed log.
+              description: "`fulmar top` on the leader shows by how much. Look at the member's disk and network."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_differences{instance="a",cluster="0"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterMembersDiffer}
+      - eval_time: 3m
+        alertname: FulmarClusterMembersDiffer
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, cluster: "0"}
+            exp_annotations:
+              summary: Members of cluster 0 have different states.
+              description: "`fulmar cluster status` names them."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_suspended{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterSuspended}
+      - eval_time: 3m
+        alertname: FulmarClusterSuspended
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0"}
+            exp_annotations:
+              summary: Cluster 0 is suspended.
+              description: Its clients wait until somebody runs `fulmar cluster resume`.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_clock_wrong{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterClockWrong}
+      - eval_time: 3m
+        alertname: FulmarClusterClockWrong
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: The clock of member 1 of cluster 0 differs from the other members' clocks.
+              description: Look at the time synchronisation of its machine.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_time_ahead_seconds{instance="a",cluster="0",member="1"}', values: '0.001x12 30x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterTimeAhead}
+      - eval_time: 3m
+        alertname: FulmarClusterTimeAhead
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0"}
+            exp_annotations:
+              summary: The time of cluster 0 is 30s ahead of its members' clocks.
+              description: The clocks were set back. Timestamps are wrong until the clocks have caught up.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_disk_low{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterDiskLow}
+      - eval_time: 3m
+        alertname: FulmarClusterDiskLow
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: The disk of member 1 of cluster 0 is nearly full.
+              description: Make room, or run `fulmar cluster snapshot` so that old log can go.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_snapshot_failing{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterSnapshotFailing}
+      - eval_time: 3m
+        alertname: FulmarClusterSnapshotFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: The last snapshot of member 1 of cluster 0 failed.
+              description: The log grows until a snapshot succeeds. `fulmar errors` says why it failed.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_failed_queries_total{instance="a",cluster="0",member="1"}', values: '0x12 1+1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterQueriesFail}
+      - eval_time: 3m
+        alertname: FulmarClusterQueriesFail
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Queries fail at member 1 of cluster 0.
+              description: A service threw, or its answer was too long. `fulmar errors` has the reason.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_inputs{instance="a",cluster="0",member="1",state="refused"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSequencerRefusing}
+      - eval_time: 3m
+        alertname: FulmarSequencerRefusing
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Sequencer 0 refuses the gateways' messages.
+              description: An application is away or held. `fulmar sequencer status` names it.
+  # Short holds are normal under load.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_inputs{instance="a",cluster="0",member="1",state="held"}', values: '1x36'}
+      - {series: 'fulmar_sequencer_inputs_stopped_seconds{instance="a",cluster="0",member="1"}', values: '0.02x12 5+5x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSequencerHolding}
+      - eval_time: 3m
+        alertname: FulmarSequencerHolding
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Sequencer 0 has made the gateways' messages wait for more than a second.
+              description: "`fulmar sequencer status` says for which application they wait."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="away"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarApplicationAway}
+      - eval_time: 3m
+        alertname: FulmarApplicationAway
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", name: engine}
+            exp_annotations:
+              summary: Application engine has no live replica.
+              description: Start a replica or promote a standby. Run `fulmar sequencer halt` if the application is retired.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="held"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarApplicationHeld}
+      - eval_time: 3m
+        alertname: FulmarApplicationHeld
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", name: engine}
+            exp_annotations:
+              summary: Application engine is held because its replicas disagree.
+              description: "`fulmar sequencer status` has both values. Decide with `fulmar sequencer continue` or `halt`."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_replicas_diverged{instance="a",cluster="0",member="1",name="engine"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarReplicaDiverged}
+      - eval_time: 3m
+        alertname: FulmarReplicaDiverged
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1", name: engine}
+            exp_annotations:
+              summary: A replica of engine has computed something other than the order has.
+              description: It writes nothing any more. `fulmar sequencer status` names it and has both values.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_failed_snapshots{name="engine/a"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarReplicaSnapshotFailing}
+      - eval_time: 3m
+        alertname: FulmarReplicaSnapshotFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, name: engine/a}
+            exp_annotations:
+              summary: The snapshots of engine/a fail.
+              description: The replica prints the reason. It needs ever more log to start until a snapshot succeeds.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_log_needed_bytes{instance="a",cluster="0",member="1"}', values: '0+30x36'}
+      - {series: 'fulmar_sequencer_log_allowed_bytes{instance="a",cluster="0",member="1"}', values: '1000x36'}
+      - {series: 'fulmar_sequencer_application_log{cluster="1",member="1",name="engine",state="whole_log"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarApplicationNeedsSnapshot}
+      - eval_time: 3m
+        alertname: FulmarApplicationNeedsSnapshot
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0"}
+            exp_annotations:
+              summary: An application of sequencer 0 has no snapshot, or a very old one.
+              description: Run `fulmar sequencer snapshot` before the log that it needs is removed.
+          - exp_labels: {severity: warning, cluster: "1"}
+            exp_annotations:
+              summary: An application of sequencer 1 has no snapshot, or a very old one.
+              description: Run `fulmar sequencer snapshot` before the log that it needs is removed.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_application_log{instance="a",cluster="0",member="1",name="engine",state="lost"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarApplicationCannotRestart}
+      - eval_time: 3m
+        alertname: FulmarApplicationCannotRestart
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", name: engine}
+            exp_annotations:
+              summary: Application engine could not start again, because the log that it needs is removed.
+              description: Keep its replicas running, and run `fulmar sequencer snapshot`.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_waiting_messages{name="desk"}', values: '5x36'}
+      - {series: 'fulmar_sequencer_last_index{name="desk"}', values: '0+9x12 108x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSequencerWriterStuck}
+      - eval_time: 3m
+        alertname: FulmarSequencerWriterStuck
+        exp_alerts:
+          - exp_labels: {severity: critical, name: desk}
+            exp_annotations:
+              summary: The messages of desk do not get into the order.
+              description: "`fulmar sequencer status` on the leader says for which application the order waits."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_lag_seconds{name="risk"}', values: '0.1x12 3x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSequencerReaderBehind}
+      - eval_time: 3m
+        alertname: FulmarSequencerReaderBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, name: risk}
+            exp_annotations:
+              summary: risk is 3s behind the end of the order.
+              description: "`fulmar sequencer status` shows each source and replica."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_archive_errors_total{archive="5"}', values: '0x12 1+1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarArchiveErrors}
+      - eval_time: 3m
+        alertname: FulmarArchiveErrors
+        exp_alerts:
+          - exp_labels: {severity: critical, archive: "5"}
+            exp_annotations:
+              summary: Archive 5 has logged errors.
+              description: Its output names the recording. `fulmar archive verify` finds what is damaged.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_archive_disk_low{archive="5"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarArchiveDiskLow}
+      - eval_time: 3m
+        alertname: FulmarArchiveDiskLow
+        exp_alerts:
+          - exp_labels: {severity: critical, archive: "5"}
+            exp_annotations:
+              summary: The disk of archive 5 is nearly full, so it refuses new recordings.
+              description: "`fulmar archive du` shows what takes the space. Purge old recordings, or make room."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_recording_written_position_bytes{recording="3"}', values: '64+64x36'}
+      - {series: 'fulmar_recording_position_bytes{recording="3"}', values: '0+64x12 768x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarRecordingNotSynced}
+      - eval_time: 3m
         alertname: FulmarRecordingNotSynced
         exp_alerts:
           - exp_labels: {severity: warning, recording: "3"}
             exp_annotations:
               summary: Recording 3 has data that was not synced within 30 seconds.
-              description: "Look at the archive's disk."
-      - eval_time: 2m
-        alertname: FulmarSequencerWriterStuck
-        exp_alerts:
-          - exp_labels: {severity: critical, name: "desk"}
-            exp_annotations:
-              summary: The messages of desk do not get into the order.
-              description: "`fulmar sequencer status` on the leader says for which application the order waits."
+              description: Look at the archive's disk.

@@ -1,10 +1,27 @@
-# Alerts on what `fulmar metrics --http` tells. Each says where to look, and what is done about it.
+# Alerts on the metrics of Fulmar's daemons and of `fulmar metrics --http`. apps/manual/monitoring.md says what to do about each.
+#
+# Two clusters may have the same id, so a healthy member never cancels the alert of another one with that id.
 groups:
-  - name: fulmar
+  - name: fulmar-processes
     rules:
+      # A daemon serves its own metrics, so they end when it dies.
+      - alert: FulmarTargetDown
+        expr: up == 0 and on (job, instance) (last_over_time(fulmar_up[1d]) or up{job=~"(?i).*fulmar.*"})
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer Prometheus."
+          description: The daemon is dead or cut off, or the token is wrong. Look at its service and its output.
+      - alert: FulmarMetricsAbsent
+        expr: absent(fulmar_up)
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus has no metrics of any Fulmar daemon.
+          description: All daemons are dead, or none is among the targets of Prometheus.
       - alert: FulmarDriverDown
         expr: fulmar_up == 0
-        for: 15s
+        for: 5s
         labels: {severity: critical}
         annotations:
           summary: The driver watched by {{ $labels.instance }} does not run.
@@ -15,6 +32,27 @@ groups:
         annotations:
           summary: The driver watched by {{ $labels.instance }} has logged errors.
           description: "`fulmar errors` shows each kind once, with how often it came."
+      - alert: FulmarClientSilent
+        expr: fulmar_client_up == 0
+        labels: {severity: warning}
+        annotations:
+          summary: Client {{ $labels.client }} ({{ $labels.name }}) of {{ $labels.instance }} has stopped its heartbeat.
+          description: The process is stopped, blocked or dead. The driver will drop it after its timeout.
+      - alert: FulmarClientTimedOut
+        expr: increase(fulmar_client_timeouts_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The driver watched by {{ $labels.instance }} has dropped a client that was silent.
+          description: "`fulmar history` names the client. Start it again."
+      - alert: FulmarAgentStalled
+        expr: increase(fulmar_agent_long_cycles_total[5m]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: The {{ $labels.agent }} of {{ $labels.instance }} was held up {{ $value | humanize }} times.
+          description: Something else runs on its processor. `fulmar doctor` and `scripts/cpus` show what.
+
+  - name: fulmar-streams
+    rules:
       - alert: FulmarSubscriberStandsStill
         expr: >-
           (max by (instance, channel, stream, session) (fulmar_receiver_position_bytes)
@@ -27,7 +65,7 @@ groups:
           description: It holds up its sender. `fulmar streams` names it; look at the process that has it.
       - alert: FulmarStreamDelayed
         expr: fulmar_stream_queueing_delay_seconds > 1
-        for: 30s
+        for: 5s
         labels: {severity: warning}
         annotations:
           summary: Data of stream {{ $labels.stream }} of {{ $labels.channel }} waits for more than a second.
@@ -53,52 +91,162 @@ groups:
         annotations:
           summary: "{{ $labels.port }} loses packets, as nobody takes them in time."
           description: Give the receiver a processor of its own with `scripts/cpus`, or a queue of its own with `--threading dedicated`.
-      - alert: FulmarAgentStalled
-        expr: increase(fulmar_agent_long_cycles_total[5m]) > 5
-        labels: {severity: warning}
-        annotations:
-          summary: The {{ $labels.agent }} of {{ $labels.instance }} was held up {{ $value | humanize }} times.
-          description: Something else runs on its processor. `fulmar doctor` and `scripts/cpus` show what.
+
+  - name: fulmar-cluster
+    rules:
+      # Aeron's own members do not say whom they follow, so the second part looks for a leader within their job.
       - alert: FulmarClusterWithoutLeader
-        expr: max by (cluster) (fulmar_cluster_role) < 2
+        expr: >-
+          max without (member) (fulmar_cluster_leader) == -1
+          or max without (instance) (fulmar_cluster_role unless ignoring (member) fulmar_cluster_leader) < 2
         for: 5s
         labels: {severity: critical}
         annotations:
           summary: Cluster {{ $labels.cluster }} has no leader.
           description: It needs more than half of its members. `fulmar cluster status` tells what each one says.
-      - alert: FulmarClusterMemberBehind
-        expr: max by (cluster, member) (fulmar_cluster_member_lag_seconds) > 1
-        for: 30s
+      - alert: FulmarClusterNeedsRecovery
+        expr: fulmar_cluster_needs_recovery == 1
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: Cluster {{ $labels.cluster }} has lost too many disks to elect a leader.
+          description: Stop the members that are left, and run `fulmar cluster recover` on the one with the longest log.
+      # A cluster of one or two members never bears a failure, so that is no news.
+      - alert: FulmarClusterCannotBearFailure
+        expr: >-
+          max without (member) (fulmar_cluster_failures_bearable) <= 0
+          and count without (member) (fulmar_cluster_peer_link >= 0) >= 2
+        for: 5s
         labels: {severity: warning}
         annotations:
-          summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} is behind the committed log.
-          description: "`fulmar top` on the leader shows by how much. Look at the member's disk and network."
+          summary: Cluster {{ $labels.cluster }} cannot bear the failure of another member.
+          description: Stop no member now. `fulmar cluster status` says which one is missing.
       - alert: FulmarClusterMemberUnreachable
-        expr: count by (cluster, member) (fulmar_cluster_peer_link == 0)
-        for: 15s
+        expr: >-
+          count without (instance, state)
+          (fulmar_cluster_peer_link == 0 or ignoring (state) fulmar_cluster_peer_standing{state="unreachable"} == 1)
+        for: 5s
         labels: {severity: critical}
         annotations:
           summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} cannot be reached.
           description: "The cluster now survives one failure fewer. Start the member again, or look at its network."
+      - alert: FulmarClusterMemberLostDisk
+        expr: >-
+          count without (instance, state)
+          (fulmar_cluster_standing{state="lost_disk"} == 1 or fulmar_cluster_peer_standing{state="lost_disk"} == 1)
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} has lost its disk and has no vote.
+          description: Take it in again with `fulmar cluster replace {{ $labels.member }}`.
+      - alert: FulmarClusterMemberBehind
+        expr: max without (instance) (fulmar_cluster_member_lag_seconds) > 1
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} is behind the committed log.
+          description: "`fulmar top` on the leader shows by how much. Look at the member's disk and network."
       - alert: FulmarClusterMembersDiffer
         expr: fulmar_cluster_differences > 0
         labels: {severity: critical}
         annotations:
           summary: Members of cluster {{ $labels.cluster }} have different states.
           description: "`fulmar cluster status` names them."
-      - alert: FulmarArchiveErrors
-        expr: increase(fulmar_archive_errors_total[5m]) > 0
-        labels: {severity: critical}
-        annotations:
-          summary: Archive {{ $labels.archive }} has logged errors.
-          description: Its output names the recording. `fulmar archive verify` finds what is damaged.
-      - alert: FulmarRecordingNotSynced
-        expr: fulmar_recording_position_bytes < fulmar_recording_written_position_bytes offset 30s
-        for: 15s
+      - alert: FulmarClusterSuspended
+        expr: max without (instance, member) (fulmar_cluster_suspended) == 1
+        for: 5s
         labels: {severity: warning}
         annotations:
-          summary: Recording {{ $labels.recording }} has data that was not synced within 30 seconds.
-          description: "Look at the archive's disk."
+          summary: Cluster {{ $labels.cluster }} is suspended.
+          description: Its clients wait until somebody runs `fulmar cluster resume`.
+      - alert: FulmarClusterClockWrong
+        expr: fulmar_cluster_clock_wrong == 1
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: The clock of member {{ $labels.member }} of cluster {{ $labels.cluster }} differs from the other members' clocks.
+          description: Look at the time synchronisation of its machine.
+      - alert: FulmarClusterTimeAhead
+        expr: max without (instance, member) (fulmar_cluster_time_ahead_seconds) > 0.01
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: The time of cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} ahead of its members' clocks.
+          description: The clocks were set back. Timestamps are wrong until the clocks have caught up.
+      - alert: FulmarClusterDiskLow
+        expr: fulmar_cluster_disk_low == 1
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of member {{ $labels.member }} of cluster {{ $labels.cluster }} is nearly full.
+          description: Make room, or run `fulmar cluster snapshot` so that old log can go.
+      - alert: FulmarClusterSnapshotFailing
+        expr: fulmar_cluster_snapshot_failing == 1
+        labels: {severity: warning}
+        annotations:
+          summary: The last snapshot of member {{ $labels.member }} of cluster {{ $labels.cluster }} failed.
+          description: The log grows until a snapshot succeeds. `fulmar errors` says why it failed.
+      - alert: FulmarClusterQueriesFail
+        expr: increase(fulmar_cluster_failed_queries_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Queries fail at member {{ $labels.member }} of cluster {{ $labels.cluster }}.
+          description: A service threw, or its answer was too long. `fulmar errors` has the reason.
+
+  - name: fulmar-sequencer
+    rules:
+      - alert: FulmarSequencerRefusing
+        expr: max without (state) (fulmar_sequencer_inputs{state="refused"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: Sequencer {{ $labels.cluster }} refuses the gateways' messages.
+          description: An application is away or held. `fulmar sequencer status` names it.
+      - alert: FulmarSequencerHolding
+        expr: fulmar_sequencer_inputs_stopped_seconds > 1 and ignoring (state) fulmar_sequencer_inputs{state="held"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: Sequencer {{ $labels.cluster }} has made the gateways' messages wait for more than a second.
+          description: "`fulmar sequencer status` says for which application they wait."
+      - alert: FulmarApplicationAway
+        expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="away"} == 1)
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: Application {{ $labels.name }} has no live replica.
+          description: Start a replica or promote a standby. Run `fulmar sequencer halt` if the application is retired.
+      - alert: FulmarApplicationHeld
+        expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="held"} == 1)
+        labels: {severity: critical}
+        annotations:
+          summary: Application {{ $labels.name }} is held because its replicas disagree.
+          description: "`fulmar sequencer status` has both values. Decide with `fulmar sequencer continue` or `halt`."
+      - alert: FulmarReplicaDiverged
+        expr: fulmar_sequencer_replicas_diverged > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A replica of {{ $labels.name }} has computed something other than the order has.
+          description: It writes nothing any more. `fulmar sequencer status` names it and has both values.
+      - alert: FulmarReplicaSnapshotFailing
+        expr: fulmar_sequencer_failed_snapshots > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The snapshots of {{ $labels.name }} fail.
+          description: The replica prints the reason. It needs ever more log to start until a snapshot succeeds.
+      - alert: FulmarApplicationNeedsSnapshot
+        expr: >-
+          max without (instance, member) (fulmar_sequencer_log_needed_bytes / fulmar_sequencer_log_allowed_bytes) > 0.5
+          or max without (instance, member, name, state) (fulmar_sequencer_application_log{state="whole_log"}) == 1
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: An application of sequencer {{ $labels.cluster }} has no snapshot, or a very old one.
+          description: Run `fulmar sequencer snapshot` before the log that it needs is removed.
+      - alert: FulmarApplicationCannotRestart
+        expr: count without (instance, member, state) (fulmar_sequencer_application_log{state="lost"} == 1)
+        labels: {severity: critical}
+        annotations:
+          summary: Application {{ $labels.name }} could not start again, because the log that it needs is removed.
+          description: Keep its replicas running, and run `fulmar sequencer snapshot`.
       - alert: FulmarSequencerWriterStuck
         expr: min_over_time(fulmar_sequencer_waiting_messages[1m]) > 0 and changes(fulmar_sequencer_last_index[1m]) == 0
         for: 30s
@@ -113,3 +261,26 @@ groups:
         annotations:
           summary: "{{ $labels.name }} is {{ $value | humanizeDuration }} behind the end of the order."
           description: "`fulmar sequencer status` shows each source and replica."
+
+  - name: fulmar-archive
+    rules:
+      - alert: FulmarArchiveErrors
+        expr: increase(fulmar_archive_errors_total[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Archive {{ $labels.archive }} has logged errors.
+          description: Its output names the recording. `fulmar archive verify` finds what is damaged.
+      - alert: FulmarArchiveDiskLow
+        expr: fulmar_archive_disk_low == 1
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of archive {{ $labels.archive }} is nearly full, so it refuses new recordings.
+          description: "`fulmar archive du` shows what takes the space. Purge old recordings, or make room."
+      - alert: FulmarRecordingNotSynced
+        expr: fulmar_recording_position_bytes < fulmar_recording_written_position_bytes offset 30s
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: Recording {{ $labels.recording }} has data that was not synced within 30 seconds.
+          description: "Look at the archive's disk."

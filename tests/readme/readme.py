@@ -122,8 +122,10 @@ class Readme(SystemTest):
 
     def test_programs(self):
         self.run_page('apps/README.md', {
-            'hello\n': 4, 'blue\n': 1, 'recording 0': 1, '"message":': 1, 'leads in term': 1, 'p50': 1, 'mtu-length = 8k': 1,
-            'fulmar_up 1\n': 1})
+            'hello\n': 4, 'blue\n': 1, 'recording 0': 1, '"message":': 1, 'leads in term': 1, 'p50': 1, 'mtu-length = 8k': 1})
+
+    def test_monitoring(self):
+        self.run_page('apps/manual/monitoring.md', {'No problems': 1, 'fulmar_up 1\n': 1}, prepare='PATH=$PWD/build/bin:$PATH\n')
 
     def test_an_exchange_and_an_application_of_ones_own(self):
         self.run_page('apps/examples/exchange/README.md', {
