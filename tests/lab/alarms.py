@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+"""Brings about troubles on real processes, one at a time. Each has to show in `fulmar top` and on the live page, and to fire an
+alert rule, within 10 s after the timeout that defines it. `top` and the page have to be green within 30 s of its end."""
+import contextlib
+import os
+import shutil
+import sys
+import time
+
+import lab
+from alarms_recorder import Recorder
+from alarms_troubles import TROUBLES
+from alarms_world import World
+from browser import CHROMIUM, Browser
+from harness import FULMAR, IS_ROOT, limit, run
+
+SHOWN_WITHIN = 10
+GREEN_WITHIN = 30
+GREEN = 'No problems'
+
+
+class Operator:
+    """Looks at one daemon through `fulmar top` and its page."""
+
+    def __init__(self, browser, daemon):
+        self.browser = browser
+        self.daemon = daemon
+        browser.open(f'http://{daemon.http}/')
+
+    def top(self):
+        done = run([FULMAR, 'top', '--once', '--dir', self.daemon.driver_dir])
+        return done.stdout + done.stderr
+
+    def page(self):
+        return '\n'.join(self.browser.texts('#state, #troubles button, main:not(.stale) :is(tr.warning, tr.critical)'))
+
+    def await_both(self, is_expected, what, since, seconds):
+        """Returns after how many seconds each of the two had shown it."""
+        seen = {}
+        while len(seen) < 2:
+            for look in (self.page, self.top):
+                if look.__name__ not in seen:
+                    text = look()
+                    elapsed = time.monotonic() - since
+                    assert elapsed <= seconds, f'{look.__name__} does not show {what} within {seconds:.0f} s: {text}'
+                    if is_expected(text):
+                        seen[look.__name__] = round(elapsed, 1)
+            time.sleep(0.1)
+        return seen
+
+    def await_green(self):
+        return self.await_both(lambda text: text.startswith(GREEN), repr(GREEN), time.monotonic(), limit(GREEN_WITHIN))
+
+    def await_trouble(self, words, since, seconds):
+        return self.await_both(lambda text: not text.startswith(GREEN) and any(each in text for each in words),
+                               ' or '.join(map(repr, words)), since, seconds)
+
+
+def try_trouble(trouble, browser):
+    with World() as world:
+        steps = trouble.steps(world)
+        operator = Operator(browser, next(steps))
+        world.await_no_problems(GREEN_WITHIN)
+        operator.await_green()
+        browser.screenshot(f'{trouble.name}-before')
+        with Recorder(world.targets(), world.scratch) as recorder:
+            recorder.await_scrapes(2)
+            calm_until = time.monotonic()
+            next(steps)
+            began = time.monotonic()
+            allowed = trouble.timeout + limit(SHOWN_WITHIN)
+            shown = operator.await_trouble(trouble.words, began, allowed)
+            browser.screenshot(trouble.name)
+            fired = recorder.await_alert(trouble.alert, calm_until, began + allowed) - began
+        next(steps, None)
+        green = operator.await_green()
+        world.await_no_problems(GREEN_WITHIN)
+    return {'top_s': shown['top'], 'page_s': shown['page'], 'alert': trouble.alert, 'alert_s': round(fired, 1),
+            'green_s': max(green.values())}
+
+
+def play(this_run):
+    assert CHROMIUM and shutil.which('promtool'), 'this lab needs chromium and promtool; install the packages chromium and prometheus'
+    if this_run.out:
+        os.environ['FULMAR_SCREENSHOTS'] = this_run.out
+    results = []
+    with contextlib.closing(Browser()) as browser:
+        for name in this_run.options.only or TROUBLES:
+            result = {'name': name, 'timeout_s': TROUBLES[name].timeout}
+            try:
+                result.update({'pass': True, **try_trouble(TROUBLES[name], browser)})
+            except AssertionError as error:
+                result.update({'pass': False, 'why': str(error)[-3000:]})
+            this_run.say(', '.join(f'{key} {value}' for key, value in result.items()))
+            results.append(result)
+    return {'test': 'alarms', 'pass': all(result['pass'] for result in results), 'troubles': results}
+
+
+if __name__ == '__main__':
+    # Small disks are mounts, which nobody else should see and which have to end with the lab.
+    if not os.environ.get('ALARMS_HAS_OWN_MOUNTS'):
+        os.environ['ALARMS_HAS_OWN_MOUNTS'] = '1'
+        os.execvp('unshare', ['unshare', *([] if IS_ROOT else ['--map-root-user']), '--mount', sys.executable, *sys.argv])
+    arguments = lab.parser(__doc__)
+    arguments.add_argument('--only', metavar='NAME', action='append', choices=list(TROUBLES),
+                           help='bring about only this trouble, or several if it is repeated: %(choices)s')
+    lab.main(arguments, play)

@@ -1,0 +1,195 @@
+"""The troubles of the lab `alarms`.
+
+Each is a generator of three steps. The first starts healthy processes and yields the daemon that the operator watches. The second
+brings the trouble about. The third ends it as the manual says.
+"""
+import collections
+import shutil
+import signal
+import subprocess
+
+from alarms_world import AWAY_MAX, ELECTION_TIMEOUT
+from harness import FULMAR, await_that
+
+# A client or a driver counts as silent after so many seconds, and a reader as late.
+CLIENT_SILENCE = 3
+DRIVER_SILENCE = 10
+BEHIND_AFTER = 1
+
+Trouble = collections.namedtuple('Trouble', 'name steps timeout alert words')
+TROUBLES = {}
+
+
+def trouble(alert, *words, timeout=0):
+    """`top` and the page each have to say one of the `words`. The product waits for `timeout` seconds on purpose."""
+    def register(steps):
+        name = steps.__name__.replace('_', '-')
+        TROUBLES[name] = Trouble(name, steps, timeout, alert, words)
+    return register
+
+
+@trouble('FulmarClusterMemberUnreachable', 'it cannot be reached', timeout=ELECTION_TIMEOUT)
+def dead_member(world):
+    yield world.start_cluster()
+    world.followers[0].kill()
+    yield
+    world.start_members(world.followers[0])
+
+
+@trouble('FulmarClusterWithoutLeader', 'it knows no leader', timeout=2 * ELECTION_TIMEOUT)
+def lost_quorum(world):
+    world.start_cluster()
+    survivor, other = world.followers
+    yield world.daemon_of(survivor)
+    other.kill()
+    world.leader.kill()
+    yield
+    world.start_members(other, world.leader)
+
+
+@trouble('FulmarTargetDown', 'has been silent for', 'does not answer', timeout=DRIVER_SILENCE)
+def all_dead(world):
+    yield world.start_cluster()
+    for member in world.cluster.members:
+        member.kill()
+    yield
+    world.start_members(*world.cluster.members)
+
+
+@trouble('FulmarClusterMemberLostDisk', 'it has lost its disk', timeout=ELECTION_TIMEOUT)
+def emptied_member(world):
+    yield world.start_service()
+    emptied = world.followers[0]
+    emptied.kill()
+    shutil.rmtree(emptied.dir)
+    world.start_members(emptied)
+    yield
+    world.command('cluster', 'replace', emptied.id)
+
+
+@trouble('FulmarClusterMemberBehind', 'it is behind the committed log', timeout=BEHIND_AFTER)
+def frozen_member(world):
+    leader = world.start_service()
+    world.peer('ask', '--name', 'busy', '--count', 0, '--window', 1).await_line('open', 30)
+    yield leader
+    world.followers[0].send_signal(signal.SIGSTOP)
+    yield
+    world.followers[0].send_signal(signal.SIGCONT)
+
+
+@trouble('FulmarClusterSuspended', 'it is suspended')
+def suspended_cluster(world):
+    yield world.start_service()
+    world.command('cluster', 'suspend')
+    yield
+    world.command('cluster', 'resume')
+
+
+@trouble('FulmarClusterClockWrong', 'its clock is wrong')
+def wrong_clock(world):
+    world.set_clock(0, 0)
+    yield world.start_cluster()
+    world.set_clock(world.followers[0].id, 3600)
+    yield
+    world.set_clock(world.followers[0].id, 0)
+
+
+@trouble('FulmarClusterTimeAhead', "its time is ahead of the members' clocks")
+def clocks_set_back(world):
+    def set_clocks(seconds_ahead):
+        for member_id in range(3):
+            world.set_clock(member_id, seconds_ahead)
+    set_clocks(600)
+    yield world.start_service()
+    set_clocks(0)
+    yield
+    set_clocks(600)
+
+
+@trouble('FulmarClusterDiskLow', 'its disk is nearly full')
+def full_member_disk(world):
+    disk = world.small_disk()
+    world.start_cluster(disk)
+    yield world.daemon_of(world.cluster.members[0])
+    world.leave_room(disk, 8)
+    yield
+    world.leave_room(disk, 1024)
+
+
+@trouble('FulmarSequencerRefusing', "it refuses the gateways' messages", timeout=AWAY_MAX)
+def refusing_sequencer(world):
+    yield world.start_service()
+    world.replica.stop()
+    yield
+    world.start_replica('a')
+
+
+def start_wrong_replicas(world, *names):
+    replicas = [world.peer('miscount', '--replica', name) for name in names]
+    for replica in replicas:
+        await_that(lambda replica=replica: 'has computed another message' in replica.stderr, 'a difference', 30, replica)
+    return replicas
+
+
+@trouble('FulmarReplicaDiverged', 'a replica has diverged')
+def diverged_replica(world):
+    yield world.start_service()
+    [wrong] = start_wrong_replicas(world, 'b')
+    yield
+    wrong.stop()
+    world.start_replica('b')
+
+
+@trouble('FulmarApplicationHeld', 'it is held because its replicas disagree')
+def held_application(world):
+    yield world.start_service()
+    wrong = start_wrong_replicas(world, 'b', 'c')
+    yield
+    for replica in wrong:
+        replica.stop()
+    world.command('sequencer', 'continue', 'counter')
+
+
+@trouble('FulmarClientSilent', 'its process has been silent for', timeout=CLIENT_SILENCE)
+def frozen_replica(world):
+    world.start_service()
+    frozen = world.start_replica('b')
+    yield world.daemon('clients')
+    frozen.child.send_signal(signal.SIGSTOP)
+    yield
+    frozen.kill()
+
+
+@trouble('FulmarStreamDelayed', 'has stopped reading', timeout=BEHIND_AFTER)
+def stopped_subscriber(world):
+    driver = world.start_driver()
+    stream = ['--dir', driver.dir, '--channel', 'aeron:ipc']
+    subscriber = world.start([FULMAR, 'sub', *stream])
+    publisher = world.start([FULMAR, 'pub', *stream], stdin=subprocess.PIPE)
+    publisher.send('read\n')
+    subscriber.await_line('read')
+    yield world.daemon('clients')
+    subscriber.child.send_signal(signal.SIGSTOP)
+    publisher.send('not read\n')
+    yield
+    subscriber.kill()
+    publisher.stop()
+
+
+@trouble('FulmarDriverDown', 'has been silent for', timeout=DRIVER_SILENCE)
+def dead_driver(world):
+    driver = world.start_driver(serves=False)
+    world.start([FULMAR, 'metrics', '--dir', driver.dir, '--http', world.daemon('clients').http]).await_line('http://')
+    yield world.daemon('clients')
+    driver.kill()
+    yield
+    world.start_driver(serves=False)
+
+
+@trouble('FulmarArchiveDiskLow', 'its disk is nearly full')
+def full_archive_disk(world):
+    disk = world.small_disk()
+    yield world.start_archive(f'{disk}/archive')
+    world.leave_room(disk, 8)
+    yield
+    world.leave_room(disk, 1024)
