@@ -38,10 +38,10 @@ ClusterResult<std::unique_ptr<AsyncClusterConnect>> ClusterClient::async_connect
     return std::make_unique<AsyncClusterConnect>(std::move(connector));
 }
 
-ClusterResult<std::unique_ptr<ClusterClient>> ClusterClient::connect(
+ClusterResult<std::unique_ptr<ClusterClient>> cluster_client::connect(
     Client& client, ClusterClientOptions options) {
     FULMAR_TRY_VOID(client.check_may_wait());
-    FULMAR_TRY(connecting, async_connect(client, std::move(options)));
+    FULMAR_TRY(connecting, ClusterClient::async_connect(client, std::move(options)));
     BackoffIdle idle;
     for (;;) {
         FULMAR_TRY(cluster, connecting->poll());

@@ -7,7 +7,6 @@
 #include "base/printable.h"
 #include "cluster/session_details.h"
 #include "fulmar/sbe/dispatch.h"
-#include "term/append.h"
 
 namespace fulmar::cluster_client {
 

@@ -3,7 +3,6 @@
 ///
 ///     ClusterClientOptions options;
 ///     options.ingress_endpoints = "0=10.0.0.1:9002,1=10.0.0.2:9002,2=10.0.0.3:9002";
-///     options.egress_channel = "aeron:udp?endpoint=10.0.0.9:0";
 ///     options.on_reply = [](const ClusterReply& reply) { ... };
 ///     auto cluster = ClusterClient::connect(*client, std::move(options));
 ///     (*cluster)->send(order);                     // the reply comes to on_reply, by (*cluster)->poll()

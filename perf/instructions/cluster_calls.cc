@@ -1,6 +1,7 @@
 #include <array>
 #include <memory>
 
+#include "cluster_client/connector.h"
 #include "fulmar/cluster_client.h"
 #include "perf/instructions/calls.h"
 #include "perf/instructions/members.h"
@@ -37,7 +38,7 @@ std::int64_t command_cluster() {
     options.ingress_endpoints = kIngress;
     options.egress_channel = "aeron:udp?endpoint=10.77.0.4:20010";
     options.on_reply = [&answered](const ClusterReply&) { ++answered; };
-    auto session = value_of(ClusterClient::connect(*client, std::move(options)));
+    auto session = value_of(cluster_client::connect(*client, std::move(options)));
 
     const std::array<std::byte, 32> command{};
     for (std::uint64_t sent = 0; answered < kCommands;) {

@@ -94,7 +94,9 @@ struct ClusterClientOptions {
     /// `aeron:ipc` beside a member, or a group that all members hear.
     std::string ingress_channel = "aeron:udp";
     std::int32_t ingress_stream_id = 101;
-    /// Where members send replies: an address of ours that they can reach. Port 0 takes a free one.
+    /// Where members send replies: an address of ours that they can reach. Port 0 takes a free one. connect()
+    /// replaces this default by the address that reaches the members. async_connect() cannot wait for that,
+    /// so give it what channel_reaching() of fulmar/route.h returns.
     std::string egress_channel = "aeron:udp?endpoint=localhost:0";
     std::int32_t egress_stream_id = 102;
     /// Of these streams, where their channels do not say. A message is at most an eighth of it.

@@ -17,6 +17,7 @@
 #include "cluster/client_messages.h"
 #include "cluster/command_schema.h"
 #include "cluster/session_table.h"
+#include "cluster_client/connector.h"
 #include "fulmar/cluster_client.h"
 #include "fulmar/fragment_assembler.h"
 #include "fulmar/sbe/decoder.h"
@@ -386,7 +387,7 @@ class Stage {
     }
     /// The session, or why there is none.
     ClusterResult<std::unique_ptr<ClusterClient>> try_connect() {
-        return ClusterClient::connect(*client, options);
+        return cluster_client::connect(*client, options);
     }
     /// A session, after the streams to all members are there.
     ClusterClient& connected() {
