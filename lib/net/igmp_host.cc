@@ -61,8 +61,10 @@ bool IgmpHost::on_message(Instant now, std::uint32_t destination, std::span<cons
     update_version(now);
     if (*type == IgmpType::kQuery) {
         const auto query = wire::parse_igmp_query(message);
-        // Only on its own network can somebody send to all systems, so nobody else makes us speak.
-        if (!query || (query->group == 0 && destination != wire::kAllSystems)) {
+        // A general query may come to the host's own address (RFC 3376, 4.1.12), but to no other group than
+        // that of all systems (9.1).
+        const bool is_to_other_group = destination >> 28 == 0xE && destination != wire::kAllSystems;
+        if (!query || (query->group == 0 && is_to_other_group)) {
             return false;
         }
         on_query(now, *query);

@@ -282,6 +282,16 @@ TEST_CASE("igmp: at another switch all groups are told again") {
     CHECK(told[0].groups == std::map<std::uint32_t, int>{{kGroupA, 4}, {kGroupB, 4}});
 }
 
+TEST_CASE("igmp: a general query to the host's own address is answered") {
+    Host host;
+    host.join({kGroupA});
+    (void)host.until(seconds(2));
+    REQUIRE(host.hear(query_v3(0, 1), 0x0A4D'0001));
+    const auto told = host.until(seconds(100));
+    REQUIRE(told.size() == 1);
+    CHECK(told[0].groups.contains(kGroupA));
+}
+
 TEST_CASE("igmp: more groups than a report holds take several, and all systems' group none") {
     Host host;
     REQUIRE(host.hear(query_v3(0, 100, 1)));
@@ -314,7 +324,7 @@ TEST_CASE("igmp: what is malformed, or asks from afar, is refused and not answer
         }
     }
     CHECK_FALSE(host.hear(query_v3(0x0A00'0001, 1)));
-    CHECK_FALSE(host.hear(query_v3(0, 1), 0x0A4D'0001));
+    CHECK_FALSE(host.hear(query_v3(0, 1), kGroupA));
     auto damaged = whole;
     damaged[2] ^= 1;
     CHECK_FALSE(host.igmp.on_message(host.now, wire::kAllSystems, std::as_bytes(std::span(damaged))));
