@@ -141,6 +141,11 @@ int main(int argc, char** argv) {
     auto* echo = app.add_subcommand("echo", "round trips through two publications");
     auto* stream = app.add_subcommand("stream", "one way at full or given rate");
     auto* ipc = app.add_subcommand("ipc", "round trips or a stream between two processes through one driver");
+    stream
+        ->add_option("--timeout", arguments.options.timeout_s,
+            "seconds to wait for the next message, or for the subscriber to have all")
+        ->capture_default_str()
+        ->check(CLI::Range(0.001, 86400.0));
     for (auto* sub : {raw, echo, stream, ipc}) {
         add_common(*sub, arguments);
     }

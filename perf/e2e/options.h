@@ -28,6 +28,7 @@ struct Options {
     double rate = 0;  ///< messages per second; 0: as fast as possible
     std::int64_t messages = 0;
     double duration_s = 0;
+    double timeout_s = 10;  ///< stream: for the next message, and for the subscriber to have all
     std::int64_t warmup = 10'000;
     int in_flight = 1;
     int idle_streams = 0;  ///< echo: so many in each direction carry no message

@@ -11,6 +11,7 @@
 #include "perf/e2e/channels.h"
 #include "perf/e2e/node.h"
 #include "perf/e2e/pacing.h"
+#include "perf/e2e/patience.h"
 #include "perf/e2e/port_counters.h"
 #include "perf/e2e/report.h"
 #include "wire/frame.h"
@@ -23,7 +24,6 @@ namespace {
 constexpr int kFragmentsPerPoll = 2048;
 /// Bytes offered between two polls of the driver: a few bursts of packets, and less than a cache holds.
 constexpr std::size_t kBytesPerPoll = 64 * 1024;
-constexpr Duration kStreamSilenceMax = seconds(10);
 /// A reader that has the whole stream keeps its driver alive this long, so that its end reaches the sender.
 constexpr Duration kReaderFarewell = milliseconds(450);
 /// In place of a body: the stream ends here. Its sequence is the number of bodies sent.
@@ -116,14 +116,19 @@ class Publisher {
         BodyHeader mark;
         mark.sequence = sequence_;
         mark.reserved = kEndMark;
-        const Instant give_up = Node::clock_now() + kStreamSilenceMax;
+        Patience patience(options_.timeout_s);
+        patience.renew(Node::clock_now());
         bool offered = false;
         while (publication_.is_connected()) {
             node_.poll();
             if (!offered) {
                 offered = publication_.offer(std::as_bytes(std::span(&mark, 1))).is_ok();
             }
-            if (node_.now() > give_up) {
+            if (patience.has_run_out(node_.now())) {
+                fmt::print(stderr,
+                    "fulmar-perf: the subscriber has not finished {} s after the last message was offered; "
+                    "--timeout waits longer\n",
+                    options_.timeout_s);
                 return false;
             }
         }
@@ -159,6 +164,7 @@ class Subscriber {
     int run() {
         const double epoch = Node::epoch_s();
         Progress progress(Node::clock_now(), "messages received", options_.json);
+        Patience patience(options_.timeout_s);
         while (!ended_ && !stop_requested() &&
                (options_.messages == 0 || reader_.counts().messages < options_.messages)) {
             node_.poll();
@@ -166,7 +172,11 @@ class Subscriber {
             if (fragments > 0) {
                 last_ = node_.now();
                 started_ = started_ == Instant{} ? last_ : started_;
-            } else if (started_ != Instant{} && node_.now() - last_ > kStreamSilenceMax) {
+                patience.renew(last_);
+            } else if (started_ != Instant{} && patience.has_run_out(node_.now())) {
+                fmt::print(stderr, "fulmar-perf: no message for {} s, and {}\n", options_.timeout_s,
+                    subscription_.images().empty() ? "the stream has ended"
+                                                   : "the stream is still open; --timeout waits longer");
                 break;
             }
             node_.rest(fragments);

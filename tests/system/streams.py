@@ -1,5 +1,7 @@
 """Messages through drivers: every verb that moves or shows them, and the measuring tool's own checks."""
 import json
+import signal
+import time
 
 from driver_files import Cnc
 from harness import FULMAR, PERF, SystemTest, await_that, json_lines, main, run, udp_port
@@ -27,6 +29,29 @@ class Streams(SystemTest):
                 self.assertEqual(last_json(pub)['sent'], 3)
                 self.assertEqual(sub.wait(), 0, sub.output())
                 self.assertEqual([line['message'] for line in json_lines(sub.stdout)], ['grüße'] * 3)
+
+    def test_a_measured_stream_outlasts_a_machine_that_stands_still(self):
+        driver = self.driver()
+        common = ['--dir', driver.dir, '--channel', self.channel(), '--messages', 100, '--json']
+        sub = self.start([PERF, 'stream', '--role', 'sub', '--timeout', 3, *common])
+        pub = self.start([PERF, 'stream', '--role', 'pub', '--rate', 50, *common])
+        await_that(lambda: any(any(line.get('sub-pos', [])) for line in json_lines(driver.fulmar('streams', '--json').stdout)),
+                   'the first messages', 30)
+        for process in (pub, driver, sub):
+            process.child.send_signal(signal.SIGSTOP)
+        time.sleep(3.2)  # longer than the subscriber's timeout
+        for process in (sub, driver, pub):
+            process.child.send_signal(signal.SIGCONT)
+        self.assertEqual(sub.wait(), 0, sub.output())
+        self.assertEqual(last_json(sub)['messages'], 100)
+
+    def test_a_measured_stream_that_stalls_says_so(self):
+        driver = self.driver()
+        common = ['--dir', driver.dir, '--channel', self.channel(), '--messages', 100, '--json']
+        sub = self.start([PERF, 'stream', '--role', 'sub', '--timeout', 0.2, *common])
+        self.start([PERF, 'stream', '--role', 'pub', '--rate', 1, *common])
+        self.assertEqual(sub.wait(), 1, sub.output())
+        self.assertIn('no message for 0.2 s, and the stream is still open', sub.stderr)
 
     def test_clients_that_are_started_before_their_driver(self):
         common = ['--dir', self.dir, '--channel', self.channel()]
