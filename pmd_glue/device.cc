@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 #include <rte_bus_vdev.h>
 #include <rte_cycles.h>
+#include <rte_dev.h>
 #include <rte_errno.h>
 #include <rte_ethdev.h>
 #include <rte_mbuf.h>
@@ -16,6 +17,8 @@
 #include "pmd_glue/interrupt_thread.h"
 #include "pmd_glue/log_capture.h"
 #include "pmd_glue/pci_check.h"
+#include "pmd_glue/probe_failure.h"
+#include "pmd_glue/script_path.h"
 #include "pmd_glue/signal_scope.h"
 
 namespace fulmar::pmd_glue {
@@ -44,6 +47,23 @@ constexpr Duration kSearchTime = milliseconds(20);
 constexpr int kGreetingPolls = 200;
 constexpr unsigned kGreetingPoll_us = 1000;
 
+/// Most drivers name a port after its device, but mlx4 and mana do not. Where a device has several ports,
+/// this is the first.
+std::optional<std::uint16_t> port_of_device(const std::string& name) {
+    std::uint16_t port_id = 0;
+    if (::rte_eth_dev_get_port_by_name(name.c_str(), &port_id) == 0) {
+        return port_id;
+    }
+    for (port_id = 0; port_id < RTE_MAX_ETHPORTS; ++port_id) {
+        rte_eth_dev_info port{};
+        if (::rte_eth_dev_is_valid_port(port_id) != 0 && ::rte_eth_dev_info_get(port_id, &port) == 0 &&
+            port.device != nullptr && name == ::rte_dev_name(port.device)) {
+            return port_id;
+        }
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 std::string to_string(const DeviceSpec& spec) {
@@ -70,7 +90,7 @@ Result<std::unique_ptr<Device>> Device::open(const DeviceSpec& spec, const Devic
     FULMAR_TRY_VOID(device->configure(options));
     FULMAR_TRY_VOID(device->make_pools(options));
     FULMAR_TRY_VOID(device->setup_queues());
-    FULMAR_TRY_VOID(device->start());
+    FULMAR_TRY_VOID(device->start(options));
     return device;
 }
 
@@ -84,6 +104,10 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
     info_.mtu = options.mtu != 0 ? options.mtu : kDefaultMtu;
     clear_log_lines();
     if (spec.kind == Kind::kPci) {
+        // DPDK has a port for such a device if the kernel shares it.
+        if (const std::string route = default_route_trouble(spec.target); !route.empty()) {
+            return fail(ErrorCode::kGeneric, fmt::format("{}: {}", info_.name, route));
+        }
         return find_port(spec);
     }
     FULMAR_TRY(vdev, vdev_args(spec, options));
@@ -118,15 +142,16 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
 
 Status Device::find_port(const DeviceSpec& spec) {
     const auto& name = vdev_name_.empty() ? spec.target : vdev_name_;
-    if (::rte_eth_dev_get_port_by_name(name.c_str(), &port_id_) != 0) {
-        port_id_ = RTE_MAX_ETHPORTS;
-        auto reason = spec.kind == Kind::kPci ? pci_trouble(name, eal_mode().hugepages) : last_log_line();
-        if (reason.empty()) {
-            reason = "scripts/nic lists what there is";
-        }
-        return fail(ErrorCode::kGeneric, fmt::format("{}: no such device for us: {}", info_.name, reason));
+    if (const auto found = port_of_device(name)) {
+        port_id_ = *found;
+        return Done{};
     }
-    return Done{};
+    std::string reason = spec.kind == Kind::kPci ? pci_trouble(name, eal_mode().hugepages) : last_log_line();
+    if (reason.empty()) {
+        reason = spec.kind == Kind::kPci ? explain_probe_failure(name, eal_mode().complaints)
+                                         : "its driver has made no Ethernet port";
+    }
+    return fail(ErrorCode::kGeneric, fmt::format("{}: no such device for us: {}", info_.name, reason));
 }
 
 Status Device::make_pools(const DeviceOptions& options) {
@@ -155,7 +180,7 @@ Status Device::make_pools(const DeviceOptions& options) {
             return fail(ErrorCode::kGeneric,
                 fmt::format("{}: no memory for {} packet buffers of {} bytes ({}): {}", info_.name, count,
                     room_total, ::rte_strerror(rte_errno),
-                    eal_mode().hugepages ? "reserve more: sudo scripts/hugepages 1g --apply"
+                    eal_mode().hugepages ? "reserve more: sudo " + script_path("hugepages") + " 1g --apply"
                                          : "raise the plain memory limit"));
         }
         pools_.push_back(pool);
@@ -178,10 +203,10 @@ void Device::control(const std::function<void()>& call) {
 }
 
 bool Device::link_up() const {
-    if (!started_ || (reset_ != nullptr && reset_->is_away())) {
+    if (!started_ || is_being_reset()) {
         return false;
     }
-    if (link_watch_ != nullptr) {
+    if (may_have_firmware()) {
         return seen_up_.load(std::memory_order_relaxed);  // relaxed: it tells of nothing else
     }
     if (carrier_.active()) {
@@ -230,9 +255,15 @@ bool Device::retry(Instant now) {
 }
 
 Device::~Device() {
+    control_thread_.reset();
     reset_.reset();
-    link_watch_.reset();
     group_filter_.reset();
+    if (steering_ != nullptr) {
+        steering_->close();
+    }
+    if (isolation_ != nullptr) {
+        isolation_->close();
+    }
     const SigpipeBlocked quiet;
     if (kind_ == Kind::kMemifClient && started_ && !was_up_) {
         for (int poll = 0; poll < kGreetingPolls && !link_up(); ++poll) {

@@ -1,14 +1,15 @@
 /// A poll-mode device: created from a typed description, started, watched and closed. Queues are polled by
 /// drivers/packet_dpdk and the raw engine directly through the device library's burst calls.
-/// threads: control calls from one thread; each queue pair from one thread; stats and link state from any.
+/// threads: opened and closed by one; each queue pair from one thread; stats and link state from any. While
+/// the device runs, a thread of its own makes the control calls.
 #pragma once
 
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -17,18 +18,20 @@
 
 #include "fulmar/result.h"
 #include "fulmar/time.h"
+#include "pmd_glue/control_thread.h"
 #include "pmd_glue/device_reset.h"
+#include "pmd_glue/driver_traits.h"
+#include "pmd_glue/extended_stats.h"
 #include "pmd_glue/group_filter.h"
 #include "pmd_glue/interface_check.h"
-#include "pmd_glue/interrupt_thread.h"
+#include "pmd_glue/isolation.h"
 #include "pmd_glue/region_guard.h"
+#include "pmd_glue/steering.h"
 #include "pmd_glue/xdp_sockets.h"
 
 struct rte_mempool;
 
 namespace fulmar::pmd_glue {
-
-class Steering;
 
 /// Which device, as a user names it.
 struct DeviceSpec {
@@ -61,6 +64,12 @@ struct DeviceOptions {
     bool zero_copy = false;
     bool checksum_offload = true;  ///< where the device offers it
     std::uint16_t vlan = 0;        ///< the one that a device which tells VLANs apart lets in; 0: none
+    /// The port's IPv4 address in host byte order. On a device that the kernel goes on using, the port
+    /// receives only what is sent there. 0: it takes the kernel's frames too.
+    std::uint32_t ip = 0;
+    bool gives_up_root = false;  ///< the process does so once the device is open
+    /// UDP ports that have these bits are steered to the second queue, if there is one. 0: no steering.
+    std::uint16_t steered_bits = 0;
 };
 
 using MacBytes = std::array<std::uint8_t, 6>;
@@ -126,12 +135,18 @@ class Device {
     [[nodiscard]] bool may_poll(std::uint16_t queue) { return reset_ == nullptr || reset_->may_poll(queue); }
     /// How often the device has asked to be reset. threads: any.
     [[nodiscard]] std::uint64_t resets() const { return reset_ == nullptr ? 0 : reset_->count(); }
-    /// Why a reset does not succeed, one line; empty: nothing is wrong. threads: any.
-    [[nodiscard]] std::string trouble() const {
-        return reset_ == nullptr ? std::string() : reset_->trouble();
+    /// The device has not taken all multicast groups. threads: any.
+    [[nodiscard]] bool refuses_groups() const {
+        return group_filter_ != nullptr && group_filter_->is_refused();
     }
-    /// Its rules hold again after a reset. Before anybody polls.
-    void keep(std::shared_ptr<Steering> steering) { steering_ = std::move(steering); }
+    /// Why it has not, or why a reset does not succeed, one line; empty: nothing is wrong. threads: any.
+    [[nodiscard]] std::string trouble() const;
+    /// To the second queue; null: there is nothing to steer.
+    [[nodiscard]] const std::shared_ptr<Steering>& steering() const { return steering_; }
+    /// Null unless the kernel goes on using the device.
+    [[nodiscard]] KernelFrames* kernel_frames() const {
+        return isolation_ == nullptr ? nullptr : &isolation_->kernel_frames();
+    }
     /// As of the last look. Some devices ask the kernel: call at a modest rate.
     [[nodiscard]] bool link_up() const;
     /// Starts again what needs its peer to start (a memif client), once the last attempt had time to come
@@ -139,14 +154,11 @@ class Device {
     bool retry(Instant now);
 
     /// Lets the frames of these multicast groups in, and no others from soon on. threads: one, that may poll.
-    void set_groups(std::span<const std::uint32_t> groups) {
-        if (group_filter_ != nullptr) {
-            group_filter_->set(groups);
-        }
-    }
+    void set_groups(std::span<const std::uint32_t> groups);
 
-    /// While it is being reset, as they were before.
+    /// Never waits for a device. The figures of one that may have firmware are up to half a second old.
     [[nodiscard]] DeviceStats stats() const;
+    [[nodiscard]] const ExtendedStats& extended_stats() const { return *extended_; }
 
   private:
     Device() = default;
@@ -154,12 +166,15 @@ class Device {
     Status create(const DeviceSpec& spec, const DeviceOptions& options);
     Status find_port(const DeviceSpec& spec);
     Status configure(const DeviceOptions& options);
+    Status isolate(const DeviceOptions& options, unsigned interface);
     Status make_pools(const DeviceOptions& options);
     Status apply_configuration();
     Status setup_queues();
     Status start_device();
-    Status start();
-    void look_at_link();
+    Status start(const DeviceOptions& options);
+    void start_control();
+    void control_round();
+    void slow_round();
     Status take_apart();
     Status set_up_again();
     Status restart();
@@ -168,12 +183,18 @@ class Device {
     [[nodiscard]] Unexpected<Error> failure(const std::string& what, int error) const;
     void control(const std::function<void()>& call);
     [[nodiscard]] bool ask_link() const;
+    /// Drivers of the other kinds answer from memory or by a quick system call, and never ask for a reset.
+    [[nodiscard]] bool may_have_firmware() const {
+        return kind_ == DeviceSpec::Kind::kPci || kind_ == DeviceSpec::Kind::kVdev;
+    }
+    [[nodiscard]] bool is_being_reset() const { return reset_ != nullptr && reset_->is_away(); }
     bool is_memif() const {
         return kind_ == DeviceSpec::Kind::kMemifServer || kind_ == DeviceSpec::Kind::kMemifClient;
     }
 
     DeviceSpec::Kind kind_ = DeviceSpec::Kind::kNull;
     DeviceInfo info_;
+    DriverTraits traits_;
     std::string vdev_name_;  ///< empty for PCI
     std::uint16_t port_id_ = 0xFFFF;
     bool configured_ = false;
@@ -189,15 +210,19 @@ class Device {
     std::vector<rte_mempool*> pools_;
     std::vector<std::unique_ptr<RegionGuard>> guards_;
     std::string tapped_interface_;               ///< of the kernel, below a packet tap
+    std::unique_ptr<Isolation> isolation_;       ///< of devices that the kernel goes on using
     std::unique_ptr<GroupFilter> group_filter_;  ///< of devices that could get others' frames
     CarrierProbe carrier_;
     std::optional<XdpSockets> xdp_sockets_;
-    mutable std::mutex stats_mutex_;
-    mutable DeviceStats last_stats_;
-    std::atomic<bool> seen_up_{false};          ///< by link_watch_
-    std::unique_ptr<RepeatedCall> link_watch_;  ///< of devices that may take long to answer
     std::shared_ptr<Steering> steering_;
     std::unique_ptr<DeviceReset> reset_;  ///< of devices that may ask for one
+
+    // Written by the control thread.
+    std::atomic<bool> seen_up_{false};
+    DeviceStats seen_stats_;
+    std::unique_ptr<ExtendedStats> extended_;
+    std::chrono::steady_clock::time_point next_slow_round_;
+    std::unique_ptr<ControlThread> control_thread_;
 };
 
 /// What a port is made of.

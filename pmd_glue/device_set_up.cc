@@ -11,14 +11,12 @@
 #include "pmd_glue/eal.h"
 #include "pmd_glue/log_capture.h"
 #include "pmd_glue/port_lock.h"
-#include "pmd_glue/steering.h"
 
 namespace fulmar::pmd_glue {
 namespace {
 
 using Kind = DeviceSpec::Kind;
 
-constexpr Duration kLinkInterval = milliseconds(10);
 constexpr std::uint16_t kRingDefault = 1024;
 /// Before 23.07, Google's driver took each piece of a frame for a frame, and its pieces have 4 KiB, two bytes
 /// of which are the device's.
@@ -50,6 +48,13 @@ Status Device::configure(const DeviceOptions& options) {
     if (const int result = ::rte_eth_dev_info_get(port_id_, &capabilities); result != 0) {
         return failure("ask for its capabilities", result);
     }
+    traits_ = traits_of(capabilities.driver_name);
+    rte_ether_addr mac{};
+    ::rte_eth_macaddr_get(port_id_, &mac);
+    std::copy_n(mac.addr_bytes, info_.mac.size(), info_.mac.begin());
+    if (traits_.shares_with_kernel && options.ip != 0) {
+        FULMAR_TRY_VOID(isolate(options, capabilities.if_index));
+    }
     info_.queue_pairs = std::min({info_.queue_pairs, capabilities.max_rx_queues, capabilities.max_tx_queues});
     if (const auto most = mtu_max(capabilities); kind_ == Kind::kPci && most != 0 && info_.mtu > most) {
         if (options.mtu != 0) {
@@ -68,7 +73,10 @@ Status Device::configure(const DeviceOptions& options) {
         rx_offloads_ |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
         vlan_ = options.vlan;
     }
-    tx_offloads_ = (info_.tx_checksum_offload ? kTxChecksums : 0) |
+    // sfc refuses the UDP checksum without the TCP checksum.  source: sfc_tx_qcheck_conf
+    const std::uint64_t tx_checksums =
+        kTxChecksums | (capabilities.tx_offload_capa & RTE_ETH_TX_OFFLOAD_TCP_CKSUM);
+    tx_offloads_ = (info_.tx_checksum_offload ? tx_checksums : 0) |
                    (info_.fast_free ? RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE : 0);
 
     auto configured = apply_configuration();
@@ -89,9 +97,20 @@ Status Device::configure(const DeviceOptions& options) {
         (info_.driver == "net_memif" && !info_.zero_copy) || info_.driver == "net_af_packet";
     info_.numa_node = ::rte_eth_dev_socket_id(port_id_);
     info_.frame_max = info_.mtu + kEthernetHeaderBytes;
-    rte_ether_addr mac{};
-    ::rte_eth_macaddr_get(port_id_, &mac);
-    std::copy_n(mac.addr_bytes, info_.mac.size(), info_.mac.begin());
+    return Done{};
+}
+
+Status Device::isolate(const DeviceOptions& options, unsigned interface) {
+    auto isolation = Isolation::begin(port_id_, {.interface = interface,
+                                                    .mac = {info_.mac},
+                                                    .ip = options.ip,
+                                                    .vlan = options.vlan,
+                                                    .takes_all_groups = options.gives_up_root});
+    if (!isolation) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("{}: cannot share it with the kernel: {}", info_.name, isolation.error().message));
+    }
+    isolation_ = std::move(*isolation);
     return Done{};
 }
 
@@ -137,7 +156,8 @@ Status Device::setup_queues() {
 }
 
 Status Device::start_device() {
-    if (kind_ == Kind::kPci) {
+    // On a shared device this is the MTU of the kernel's interface too, which must not shrink.
+    if (kind_ == Kind::kPci && (isolation_ == nullptr || isolation_->interface_mtu() < info_.mtu)) {
         // Not every driver takes the length from the configuration.
         ::rte_eth_dev_set_mtu(port_id_, static_cast<std::uint16_t>(info_.mtu));
     }
@@ -163,59 +183,60 @@ Status Device::start_device() {
     return Done{};
 }
 
-Status Device::start() {
+Status Device::start(const DeviceOptions& options) {
     Status done = start_device();
     started_ = done.has_value();
     if (!started_ && kind_ != Kind::kMemifClient) {
         return done;
     }
-    const bool may_reset = kind_ == Kind::kPci || kind_ == Kind::kVdev;
-    if (may_reset || !tapped_interface_.empty()) {
-        group_filter_ = std::make_unique<GroupFilter>(port_id_, tapped_interface_);
-        group_filter_->set({});
+    if (const Status admitted = isolation_ != nullptr ? isolation_->admit({}) : Status(Done{}); !admitted) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "{}: cannot add the flow rule for the port's address: {}: run as root or with CAP_NET_RAW",
+                info_.name, admitted.error().message));
     }
-    if (may_reset) {
-        seen_up_.store(ask_link(), std::memory_order_relaxed);
-        link_watch_ = std::make_unique<RepeatedCall>([this] { look_at_link(); }, kLinkInterval);
+    if (options.steered_bits != 0 && info_.queue_pairs > 1) {
+        FlowRule common = isolation_ != nullptr ? isolation_->own_packets() : FlowRule{};
+        common.queue = 1;
+        steering_ = std::make_shared<Steering>(
+            port_id_, common, traits_.obeys_port_masks ? options.steered_bits : std::uint16_t{0});
+    }
+    if (may_have_firmware() || !tapped_interface_.empty()) {
+        group_filter_ = std::make_unique<GroupFilter>(port_id_, traits_.group_list_max,
+            isolation_ != nullptr ? isolation_->interface() : tapped_interface_, isolation_.get());
+    }
+    if (may_have_firmware()) {
         reset_ = std::make_unique<DeviceReset>(port_id_, info_.queue_pairs,
-            DeviceReset::Steps{[this] { return take_apart(); }, [this] { return set_up_again(); },
-                info_.driver == "net_ena"});
+            DeviceReset::Steps{
+                [this] { return take_apart(); }, [this] { return set_up_again(); }, traits_.needs_timers});
     }
+    start_control();
     return Done{};
-}
-
-/// On the interrupt thread, which a reset may need: so nobody waits here.
-void Device::look_at_link() {
-    const std::shared_lock lock(port_lock(port_id_), std::try_to_lock);
-    seen_up_.store(lock.owns_lock() && ask_link(), std::memory_order_relaxed);
 }
 
 Status Device::take_apart() {
     const std::lock_guard lock(port_lock(port_id_));
     clear_log_lines();
-    if (steering_ != nullptr) {
-        steering_->pause();
-    }
     int result = ::rte_eth_dev_reset(port_id_);
     if (result == -ENOTSUP) {
         // What is left of a reset for a driver that has none.
         result = ::rte_eth_dev_stop(port_id_);
-    } else if (steering_ != nullptr) {
-        steering_->forget();
+    } else {
+        if (steering_ != nullptr) {
+            steering_->forget();
+        }
+        if (isolation_ != nullptr) {
+            isolation_->forget();
+        }
     }
     return result == 0 ? Status(Done{}) : failure("reset it", result);
 }
 
+/// The control thread gives the device its rules and groups back.
 Status Device::set_up_again() {
-    {
-        const std::lock_guard lock(port_lock(port_id_));
-        FULMAR_TRY_VOID(restart());
-    }
+    const std::lock_guard lock(port_lock(port_id_));
     group_filter_->set_again();
-    if (steering_ != nullptr) {
-        steering_->renew();
-    }
-    return Done{};
+    return restart();
 }
 
 Status Device::restart() {

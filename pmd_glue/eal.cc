@@ -66,10 +66,18 @@ std::vector<std::string> build_args(
     if (options.pci_devices.empty()) {
         args.insert(args.end(), {"--no-pci", "--iova-mode=va"});
     }
-    for (const auto& address : options.pci_devices) {
-        args.insert(args.end(), {"-a", address});
-    }
+    // The first -a for a device counts. So a port's own arguments go before the user's -a, and a bare address
+    // after it.  source: pci_devargs_lookup
+    const auto allow = [&](bool with_arguments) {
+        for (const auto& device : options.pci_devices) {
+            if ((device.find(',') != std::string::npos) == with_arguments) {
+                args.insert(args.end(), {"-a", device});
+            }
+        }
+    };
+    allow(true);
     args.insert(args.end(), options.extra_args.begin(), options.extra_args.end());
+    allow(false);
     return args;
 }
 
@@ -146,6 +154,7 @@ Result<EalMode> start_eal(const EalOptions& options) {
     mode.hugepages = with_hugepages;
     mode.version = ::rte_version();
     mode.file_prefix = prefix;
+    mode.complaints = logged_errors();
     mode.description = with_hugepages ? fmt::format("{}, hugepages ({})", mode.version, hugepages.reason)
                                       : fmt::format("{}, no hugepages ({} MiB of plain memory)", mode.version,
                                             options.memory_mib);

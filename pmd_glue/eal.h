@@ -20,7 +20,8 @@ struct EalOptions {
     std::int32_t hugepage_memory_mib = 64;
     /// Empty: fulmar-<pid>, so that processes never meet.
     std::string file_prefix;
-    /// PCI addresses that will become ports; empty leaves the PCI bus alone.
+    /// PCI addresses that will become ports, each with its driver's arguments after a comma if it has any;
+    /// empty leaves the PCI bus alone.
     std::vector<std::string> pci_devices;
     /// Raw arguments behind ours, an escape for what has no option.
     std::vector<std::string> extra_args;
@@ -32,6 +33,7 @@ struct EalMode {
     std::string version;      ///< of the device library
     std::string description;  ///< one line for start-up output
     std::string file_prefix;
+    std::vector<std::string> complaints;  ///< errors that the library logged while it started
 };
 
 /// Idempotent: later calls return the mode of the first one. The calling thread keeps its affinity.

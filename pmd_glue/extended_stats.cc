@@ -3,14 +3,10 @@
 #include <algorithm>
 #include <rte_ethdev.h>
 
-#include "pmd_glue/port_lock.h"
-
 namespace fulmar::pmd_glue {
 namespace {
 
 constexpr std::array<std::string_view, 6> kTroubles{"err", "drop", "discard", "miss", "no_buf", "nombuf"};
-
-constexpr Duration kInterval = seconds(1);
 
 }  // namespace
 
@@ -19,8 +15,7 @@ bool tells_of_trouble(std::string_view name) {
         kTroubles, [name](std::string_view trouble) { return name.find(trouble) != std::string_view::npos; });
 }
 
-ExtendedStats::ExtendedStats(std::uint16_t port_id)
-    : port_id_(port_id), chosen_(choose(port_id)), reading_([this] { read(); }, kInterval) {}
+ExtendedStats::ExtendedStats(std::uint16_t port_id) : port_id_(port_id), chosen_(choose(port_id)) {}
 
 std::vector<ExtendedStats::Count> ExtendedStats::choose(std::uint16_t port_id) {
     const int count = ::rte_eth_xstats_get_names(port_id, nullptr, 0);
@@ -44,8 +39,7 @@ void ExtendedStats::read() {
         ids[i] = chosen_[i].id;
     }
     const auto size = static_cast<unsigned>(chosen_.size());
-    const std::shared_lock lock(port_lock(port_id_), std::try_to_lock);
-    if (size > 0 && lock.owns_lock() &&
+    if (size > 0 &&
         ::rte_eth_xstats_get_by_id(port_id_, ids.data(), values.data(), size) == static_cast<int>(size)) {
         for (std::size_t i = 0; i < size; ++i) {
             values_[i].store(values[i], std::memory_order_relaxed);

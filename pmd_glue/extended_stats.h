@@ -1,5 +1,5 @@
 /// What a device counts besides the usual totals, as far as it tells of something that went wrong.
-/// threads: made and destroyed by any but the interrupt thread, after start_eal(); values may be read by any.
+/// threads: made and read() by the one that makes the device's control calls; values may be read by any.
 #pragma once
 
 #include <array>
@@ -9,9 +9,6 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
-#include "fulmar/time.h"
-#include "pmd_glue/interrupt_thread.h"
 
 namespace fulmar::pmd_glue {
 
@@ -24,9 +21,12 @@ class ExtendedStats {
 
     explicit ExtendedStats(std::uint16_t port_id);
 
+    /// Asks the device.
+    void read();
+
     [[nodiscard]] std::size_t size() const { return chosen_.size(); }
     [[nodiscard]] std::string_view name(std::size_t index) const { return chosen_[index].name; }
-    /// As it was within the last second.
+    /// As of the last read().
     [[nodiscard]] std::uint64_t value(std::size_t index) const {
         return values_[index].load(std::memory_order_relaxed);  // relaxed: a statistic
     }
@@ -38,12 +38,10 @@ class ExtendedStats {
     };
 
     [[nodiscard]] static std::vector<Count> choose(std::uint16_t port_id);
-    void read();
 
     const std::uint16_t port_id_;
     const std::vector<Count> chosen_;
     std::array<std::atomic<std::uint64_t>, kMax> values_{};
-    RepeatedCall reading_;  // last: it needs the others
 };
 
 }  // namespace fulmar::pmd_glue

@@ -10,6 +10,8 @@
 #include <tuple>
 #include <unistd.h>
 
+#include "pmd_glue/script_path.h"
+
 namespace fulmar::pmd_glue {
 namespace {
 
@@ -76,7 +78,7 @@ HugepageStatus hugepage_status(std::int64_t needed_bytes, const std::string& roo
     if (!status.usable) {
         const auto needed = (needed_bytes + status.page_bytes - 1) / status.page_bytes;
         const auto wanted = status.total - status.free + needed;
-        status.reason += fmt::format(", {} needed: sudo scripts/hugepages {}m{} --apply", needed,
+        status.reason += fmt::format(", {} needed: sudo {} {}m{} --apply", needed, script_path("hugepages"),
             (wanted * status.page_bytes) >> 20,
             status.page_bytes == kUsualPage ? "" : fmt::format(" --page {}m", status.page_bytes >> 20));
     }

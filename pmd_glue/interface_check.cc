@@ -130,6 +130,23 @@ Result<InterfaceInfo> check_tap_interface(const std::string& name) {
     return info;
 }
 
+bool kernel_has_address(std::uint32_t ip) {
+    ifaddrs* list = nullptr;
+    if (::getifaddrs(&list) != 0) {
+        return false;
+    }
+    bool has_it = false;
+    for (const auto* entry = list; entry != nullptr && !has_it; entry = entry->ifa_next) {
+        if (entry->ifa_addr != nullptr && entry->ifa_addr->sa_family == AF_INET) {
+            sockaddr_in address;
+            std::memcpy(&address, entry->ifa_addr, sizeof address);
+            has_it = ntohl(address.sin_addr.s_addr) == ip;
+        }
+    }
+    ::freeifaddrs(list);
+    return has_it;
+}
+
 CarrierProbe::~CarrierProbe() {
     if (fd_ >= 0) {
         ::close(fd_);

@@ -26,6 +26,9 @@ struct InterfaceInfo {
 /// reach; each with the command that mends it.
 [[nodiscard]] Result<InterfaceInfo> check_tap_interface(const std::string& name);
 
+/// Whether an interface of this network namespace has the IPv4 address, given in host byte order.
+[[nodiscard]] bool kernel_has_address(std::uint32_t ip);
+
 /// Carrier state alone, by one ioctl on an own socket.
 class CarrierProbe {
   public:

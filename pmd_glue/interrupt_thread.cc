@@ -31,27 +31,4 @@ void run_on_interrupt_thread(std::function<void()> call) {
     done.wait();
 }
 
-RepeatedCall::RepeatedCall(std::function<void()> call, Duration interval)
-    : call_(std::move(call)), interval_(interval) {
-    set_alarm();
-}
-
-RepeatedCall::~RepeatedCall() {
-    is_over_.store(true, std::memory_order_relaxed);  // relaxed: the cancellation waits for a call under way
-    ::rte_eal_alarm_cancel(run, this);
-}
-
-void RepeatedCall::set_alarm() {
-    const int set = ::rte_eal_alarm_set(static_cast<std::uint64_t>(interval_.ns / 1000), run, this);
-    FULMAR_ASSERT(set == 0, "alarms work once the device library is started");
-}
-
-void RepeatedCall::run(void* self) {
-    auto& repeated = *static_cast<RepeatedCall*>(self);
-    repeated.call_();
-    if (!repeated.is_over_.load(std::memory_order_relaxed)) {
-        repeated.set_alarm();
-    }
-}
-
 }  // namespace fulmar::pmd_glue

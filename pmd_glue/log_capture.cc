@@ -45,8 +45,19 @@ class LineMemory {
         return count == 0 ? std::string{} : lines_[(next_ - 1) % kLines];
     }
 
+    std::vector<std::string> errors() {
+        const std::lock_guard lock(mutex_);
+        std::vector<std::string> found;
+        for (std::size_t i = next_ < kLines ? 0 : next_ - kLines; i < next_; ++i) {
+            if (reads_like_error(lines_[i % kLines])) {
+                found.push_back(lines_[i % kLines]);
+            }
+        }
+        return found;
+    }
+
   private:
-    static constexpr std::size_t kLines = 16;
+    static constexpr std::size_t kLines = 64;
     static constexpr std::size_t kLineBytesMax = 400;
 
     static bool reads_like_error(std::string_view line) {
@@ -79,6 +90,18 @@ ssize_t sink_write(void* /*cookie*/, const char* text, std::size_t length) {
     return static_cast<ssize_t>(length);
 }
 
+/// "EAL: text" and "memif_x(): text" name the source; the reader wants the text.
+std::string without_source(std::string line) {
+    const auto colon = line.find(": ");
+    if (colon != std::string::npos && colon < 40 && line.find(' ') > colon) {
+        line.erase(0, line.find_first_not_of(' ', colon + 1));
+    }
+    while (!line.empty() && (line.back() == '.' || line.back() == ' ')) {
+        line.pop_back();
+    }
+    return line;
+}
+
 }  // namespace
 
 void install_log_sink(bool verbose) {
@@ -102,16 +125,17 @@ void clear_log_lines() {
 }
 
 std::string last_log_line() {
-    auto line = memory().last();
-    // "EAL: text" and "memif_x(): text" name the source; the reader wants the text.
-    const auto colon = line.find(": ");
-    if (colon != std::string::npos && colon < 40 && line.find(' ') > colon) {
-        line.erase(0, colon + 2);
+    return without_source(memory().last());
+}
+
+std::vector<std::string> logged_errors() {
+    auto lines = memory().errors();
+    // DPDK says this at every start.
+    std::erase_if(lines, [](const std::string& line) { return line.starts_with("TELEMETRY: "); });
+    for (std::string& line : lines) {
+        line = without_source(std::move(line));
     }
-    while (!line.empty() && (line.back() == '.' || line.back() == ' ')) {
-        line.pop_back();
-    }
-    return line;
+    return lines;
 }
 
 StdioMute::StdioMute(bool active) {

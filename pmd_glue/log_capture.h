@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace fulmar::pmd_glue {
 
@@ -15,6 +16,9 @@ void clear_log_lines();
 
 /// The last remembered line that reads like an error, else the last line, without its component prefix.
 [[nodiscard]] std::string last_log_line();
+
+/// The remembered lines that read like errors, oldest first, without their component prefixes.
+[[nodiscard]] std::vector<std::string> logged_errors();
 
 /// While alive, what anybody writes to file descriptors 1 and 2 goes nowhere: the library prints usage and
 /// fatal messages there directly. Used around EAL start only, before there are other threads.

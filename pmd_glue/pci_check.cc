@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "pmd_glue/hugepages.h"
+#include "pmd_glue/script_path.h"
 
 namespace fulmar::pmd_glue {
 namespace {
@@ -58,8 +59,8 @@ bool carries_one_of(
     });
 }
 
-/// The kernel's name; empty: it has none. A virtio device has its interface one folder further down.
-std::string interface_of(const std::filesystem::path& device) {
+/// The kernel's names, one for each port of the device. A virtio device has them one folder further down.
+std::set<std::string> interfaces_of(const std::filesystem::path& device) {
     namespace fs = std::filesystem;
     std::error_code error;
     std::vector<fs::path> folders{device / "net"};
@@ -68,12 +69,13 @@ std::string interface_of(const std::filesystem::path& device) {
             folders.push_back(entry.path() / "net");
         }
     }
+    std::set<std::string> names;
     for (const fs::path& folder : folders) {
-        if (const fs::directory_iterator found(folder, error); found != fs::directory_iterator()) {
-            return found->path().filename();
+        for (const auto& entry : fs::directory_iterator(folder, error)) {
+            names.insert(entry.path().filename());
         }
     }
-    return "";
+    return names;
 }
 
 std::string first_line(const std::filesystem::path& path) {
@@ -107,7 +109,8 @@ std::vector<PciNic> pci_nics(const std::string& root) {
         PciNic nic;
         nic.address = device.filename();
         nic.driver = fs::read_symlink(device / "driver", error).filename();
-        nic.interface = interface_of(device);
+        const auto interfaces = interfaces_of(device);
+        nic.interface = interfaces.empty() ? "" : *interfaces.begin();
         const std::string node = first_line(device / "numa_node");
         nic.numa_node = node.empty() ? -1 : std::atoi(node.c_str());
         nic.has_iommu = fs::exists(device / "iommu_group", error);
@@ -117,6 +120,17 @@ std::vector<PciNic> pci_nics(const std::string& root) {
     return nics;
 }
 
+std::string default_route_trouble(const std::string& address, const std::string& root) {
+    const auto routes = default_routes(root);
+    for (const std::string& name : interfaces_of(root + "/sys/bus/pci/devices/" + address)) {
+        if (carries_one_of(routes, name, root)) {
+            return fmt::format(
+                "this machine's default route goes through it ({}): take another device", name);
+        }
+    }
+    return "";
+}
+
 std::string pci_trouble(const std::string& address, bool hugepages, const std::string& root) {
     namespace fs = std::filesystem;
     const fs::path device = fs::path(root + "/sys/bus/pci/devices") / address;
@@ -124,21 +138,21 @@ std::string pci_trouble(const std::string& address, bool hugepages, const std::s
     if (!fs::exists(device, error)) {
         return fmt::format("this machine has no PCI device {}: lspci -D", address);
     }
+    if (std::string route = default_route_trouble(address, root); !route.empty()) {
+        return route;
+    }
     const std::string driver = fs::read_symlink(device / "driver", error).filename();
     if (std::ranges::find(kStaying, driver) != kStaying.end()) {
         return "";
     }
-    if (const std::string name = interface_of(device);
-        !name.empty() && carries_one_of(default_routes(root), name, root)) {
-        return fmt::format("this machine's default route goes through it ({}): take another device", name);
-    }
     if (std::ranges::find(kHandingOver, driver) == kHandingOver.end()) {
-        return fmt::format("{}: sudo scripts/nic bind {} --apply",
-            driver.empty() ? "no driver has it" : "the kernel's driver " + driver + " has it", address);
+        return fmt::format("{}: sudo {} bind {} --apply",
+            driver.empty() ? "no driver has it" : "the kernel's driver " + driver + " has it",
+            script_path("nic"), address);
     }
     if (driver == "uio_pci_generic" && !has_legacy_interrupts(device)) {
-        return fmt::format(
-            "{} does not pass its interrupts on: sudo scripts/nic bind {} --apply", driver, address);
+        return fmt::format("{} does not pass its interrupts on: sudo {} bind {} --apply", driver,
+            script_path("nic"), address);
     }
     if (!hugepages && !fs::exists(device / "iommu_group", error)) {
         const auto pages = hugepage_status(kOfAPort, root);

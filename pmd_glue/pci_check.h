@@ -18,6 +18,9 @@ struct PciNic {
 /// By address.
 [[nodiscard]] std::vector<PciNic> pci_nics(const std::string& root = "");
 
+/// One line if this machine's default route goes through the device, else empty.
+[[nodiscard]] std::string default_route_trouble(const std::string& address, const std::string& root = "");
+
 /// One line that ends with what mends it; empty: nothing is known to be wrong.
 /// address: with domain, in small letters.  hugepages: whether the device library has any.  root: has /sys
 /// and /proc; tests have their own.

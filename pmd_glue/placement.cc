@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <sched.h>
 #include <system_error>
+#include <utility>
 
 namespace fulmar::pmd_glue {
 namespace {
@@ -117,12 +118,12 @@ Result<std::vector<CpuInfo>> usable_cpus() {
     ::sched_getaffinity(0, sizeof allowed, &allowed);
     const auto isolated = isolated_cpus();
     std::vector<CpuInfo> cpus;
+    std::vector<int> affinity;
     for (hwloc_obj_t unit = nullptr;
          (unit = ::hwloc_get_next_obj_by_type(topology.get(), HWLOC_OBJ_PU, unit)) != nullptr;) {
         const int number = static_cast<int>(unit->os_index);
-        // Isolated processors are outside the inherited affinity, yet ours to ask for.
-        if (!CPU_ISSET(unit->os_index, &allowed) && !contains(isolated, number)) {
-            continue;
+        if (CPU_ISSET(unit->os_index, &allowed)) {
+            affinity.push_back(number);
         }
         const auto* core = ::hwloc_get_ancestor_obj_by_type(topology.get(), HWLOC_OBJ_CORE, unit);
         const int node = unit->nodeset != nullptr ? ::hwloc_bitmap_first(unit->nodeset) : 0;
@@ -130,6 +131,20 @@ Result<std::vector<CpuInfo>> usable_cpus() {
             std::max(node, 0), contains(isolated, number)});
     }
     std::sort(cpus.begin(), cpus.end(), [](const CpuInfo& a, const CpuInfo& b) { return a.cpu < b.cpu; });
+    return usable_cpus(cpus, affinity);
+}
+
+std::vector<CpuInfo> usable_cpus(std::span<const CpuInfo> machine, std::span<const int> affinity) {
+    const bool is_default = std::ranges::all_of(
+        machine, [&](const CpuInfo& cpu) { return contains(affinity, cpu.cpu) != cpu.isolated; });
+    std::vector<CpuInfo> cpus;
+    for (CpuInfo cpu : machine) {
+        const bool is_allowed = contains(affinity, cpu.cpu);
+        if (is_allowed || cpu.isolated) {
+            cpu.only_by_name = !is_allowed && !is_default;
+            cpus.push_back(cpu);
+        }
+    }
     return cpus;
 }
 
@@ -167,22 +182,24 @@ Result<Plan> plan_placement(const PlacementRequest& request) {
 }
 
 Result<Plan> plan_placement(const PlacementRequest& request, std::span<const CpuInfo> cpus) {
+    std::vector<CpuInfo> ours(cpus.begin(), cpus.end());
+    std::erase_if(
+        ours, [&](const CpuInfo& cpu) { return cpu.only_by_name && !contains(request.cpus, cpu.cpu); });
     std::vector<CpuInfo> candidates;
     if (request.cpus.empty()) {
-        candidates = by_preference(cpus, request.numa_node);
+        candidates = by_preference(ours, request.numa_node);
     } else {
-        FULMAR_TRY(listed, listed_cpus(request.cpus, cpus));
+        FULMAR_TRY(listed, listed_cpus(request.cpus, ours));
         candidates = std::move(listed);
     }
     Plan plan;
-    plan.cores_usable = count_cores(cpus);
-    plan.memory_node = request.numa_node;
+    plan.cores_usable = count_cores(ours);
     const bool chosen_by_user = !request.cpus.empty();
     for (std::size_t i = 0; i < request.roles.size(); ++i) {
         Assignment assignment{request.roles[i]};
         // Without a core for everybody pinning only gets in the scheduler's way, unless the user asked for
         // it.
-        const bool pin = chosen_by_user || (cpus.size() > request.roles.size() && i < candidates.size());
+        const bool pin = chosen_by_user || (ours.size() > request.roles.size() && i < candidates.size());
         if (pin && !candidates.empty()) {
             const auto& cpu = candidates[i % candidates.size()];
             assignment.cpu = cpu.cpu;
@@ -190,12 +207,35 @@ Result<Plan> plan_placement(const PlacementRequest& request, std::span<const Cpu
             const bool alone = candidates.size() >= request.roles.size();
             assignment.exclusive = alone && (chosen_by_user || cpu.isolated);
         }
-        if (plan.memory_node < 0) {
-            plan.memory_node = assignment.numa_node;
-        }
         plan.assignments.push_back(std::move(assignment));
     }
     return plan;
+}
+
+Result<Plan> claim_placement(const PlacementRequest& request, std::vector<CpuInfo> cpus, CpuClaims& claims) {
+    const auto avoid_core_of = [&cpus](int number) {
+        const int core = std::ranges::find(cpus, number, &CpuInfo::cpu)->core;
+        for (CpuInfo& cpu : cpus) {
+            cpu.only_by_name = cpu.only_by_name || cpu.core == core;
+        }
+    };
+    for (const CpuInfo& cpu : cpus) {
+        if (cpu.isolated && claims.is_taken(cpu.cpu)) {
+            avoid_core_of(cpu.cpu);
+        }
+    }
+    while (true) {
+        FULMAR_TRY(plan, plan_placement(request, cpus));
+        const auto lost = std::ranges::find_if(plan.assignments, [&](const Assignment& assignment) {
+            return request.cpus.empty() && assignment.exclusive && !claims.take(assignment.cpu);
+        });
+        if (lost == plan.assignments.end()) {
+            return plan;
+        }
+        // Another driver is starting at the same moment.
+        avoid_core_of(lost->cpu);
+        claims.release();
+    }
 }
 
 std::string Plan::to_text() const {
@@ -220,10 +260,21 @@ Status pin_this_thread(int cpu) {
     return Done{};
 }
 
-void prefer_memory_of(int numa_node) {
+int numa_node_of(int cpu) {
+    return cpu < 0 || ::numa_available() < 0 ? -1 : ::numa_node_of_cpu(cpu);
+}
+
+PreferredMemory::PreferredMemory(int numa_node) {
     int policy = MPOL_DEFAULT;
     if (numa_node >= 0 && ::get_mempolicy(&policy, nullptr, 0, nullptr, 0) == 0 && policy == MPOL_DEFAULT) {
         ::numa_set_preferred(numa_node);
+        is_set_ = true;
+    }
+}
+
+PreferredMemory::~PreferredMemory() {
+    if (is_set_) {
+        (void)::set_mempolicy(MPOL_DEFAULT, nullptr, 0);
     }
 }
 

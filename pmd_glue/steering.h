@@ -3,61 +3,47 @@
 /// Devices differ: some take a range of ports as one rule, some each port alone, many none. What no rule
 /// covers comes by the device's own choice of queue.
 ///
-/// threads: any; bindings may be closed after the device.
+/// threads: add() and remove() by any, also after the device is closed; they never call the device. The rest
+/// by the thread that makes the device's control calls.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <mutex>
-#include <vector>
+#include <set>
 
-struct rte_flow;
+#include "pmd_glue/flow_rules.h"
 
 namespace fulmar::pmd_glue {
 
 class Steering {
   public:
-    /// port_id: of a started device.
-    Steering(std::uint16_t port_id, std::uint16_t queue) : port_id_(port_id), queue_(queue) {}
-    ~Steering() { close(); }
-    Steering(const Steering&) = delete;
-    Steering& operator=(const Steering&) = delete;
+    /// `common` has the queue, and what all rules match besides a port. All ports that have the bits of
+    /// `range_bits` get one rule; 0: each port gets its own.
+    Steering(std::uint16_t port_id, const FlowRule& common, std::uint16_t range_bits)
+        : common_(common), range_bits_(range_bits), rules_(port_id) {}
 
-    /// Steers all UDP ports that equal `udp_port` in the bits of `mask`, until close(). False: the device
-    /// takes no such rule.
-    bool add_range(std::uint16_t udp_port, std::uint16_t mask);
-    /// Steers one port, unless a range has it. False: the device does not.
-    bool add(std::uint16_t udp_port);
+    /// These take effect with the next apply().
+    void add(std::uint16_t udp_port);
     void remove(std::uint16_t udp_port);
-    /// Takes all rules back. The device closes after it.
-    void close();
 
-    // Around a reset of the device: what is added or removed meanwhile holds after it.
-
-    /// The device is not spoken to any more.
-    void pause();
-    /// The device has no rules any more.
+    /// Tells the device what has changed.
+    void apply();
+    /// A reset has taken all rules from the device. The next apply() gives them back.
     void forget();
-    /// The device gets its rules again.
-    void renew();
+    /// Takes all rules back. The device closes after it.
+    void close() { (void)rules_.set({}); }
 
   private:
-    [[nodiscard]] rte_flow* create(std::uint16_t udp_port, std::uint16_t mask) const;
-    void destroy(rte_flow* rule) const;
-    [[nodiscard]] bool is_in_range(std::uint16_t udp_port) const {
-        return range_mask_ != 0 && (udp_port & range_mask_) == range_port_;
-    }
+    [[nodiscard]] FlowRule rule_for(std::uint16_t udp_port, std::uint16_t mask) const;
+    [[nodiscard]] std::set<FlowRule> rules_for(const std::set<std::uint16_t>& udp_ports) const;
+
+    const FlowRule common_;
+    std::uint16_t range_bits_;
+    FlowRules rules_;
 
     std::mutex mutex_;
-    const std::uint16_t port_id_;
-    const std::uint16_t queue_;
-    bool closed_ = false;
-    bool paused_ = false;
-    rte_flow* range_ = nullptr;
-    std::uint16_t range_port_ = 0;
-    std::uint16_t range_mask_ = 0;              ///< 0: there is none
-    std::map<std::uint16_t, rte_flow*> rules_;  ///< of single ports; null: the device does not have it now
-    std::vector<rte_flow*> unwanted_;           ///< removed during a pause
+    std::set<std::uint16_t> udp_ports_;
+    bool has_changed_ = true;
 };
 
 }  // namespace fulmar::pmd_glue

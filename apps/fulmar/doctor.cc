@@ -14,6 +14,7 @@
 #include "pmd_glue/hugepages.h"
 #include "pmd_glue/pci_check.h"
 #include "pmd_glue/placement.h"
+#include "pmd_glue/script_path.h"
 #include "port/abandoned.h"
 #include "ring/shm_mpsc_ring.h"
 
@@ -108,8 +109,8 @@ void check_isolation(Findings& findings) {
         isolated
             ? fmt::format("agents have processors {} to themselves", list)
             : fmt::format("the kernel runs other threads beside agents, which adds to the longest delays: "
-                          "sudo scripts/cpus {} --keep --apply",
-                  list));
+                          "sudo {} {} --keep --apply",
+                  pmd_glue::script_path("cpus"), list));
 }
 
 void check_nics(Findings& findings, bool hugepages) {
@@ -168,8 +169,9 @@ int examine(const Common& common) {
     check_shared_memory(findings);
     check_locked_memory(findings);
     findings.add(geteuid() == 0 ? Health::kOk : Health::kNote, "privileges",
-        geteuid() == 0 ? "root: every device"
-                       : "not root: memif and udp only; af_packet, af_xdp, tap and pci need it");
+        geteuid() == 0
+            ? "root: every device"
+            : "not root: memif and udp, and pci where a udev rule grants the device; af_packet, af_xdp and tap need capabilities");
     check_driver(findings, common.dir);
     return findings.status();
 }

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <utility>
 
+#include "base/statistic.h"
 #include "drivers/driver_runtime/idle.h"
 #include "pmd_glue/eal.h"
 #include "pmd_glue/placement.h"
@@ -36,7 +37,6 @@ Status AgentRunner::prepare() const {
     if (options_.cpu >= 0) {
         FULMAR_TRY_VOID(pmd_glue::pin_this_thread(options_.cpu));
     }
-    pmd_glue::prefer_memory_of(options_.memory_node);
     if (options_.polls_devices && !pmd_glue::adopt_data_thread()) {
         return fail(ErrorCode::kGeneric, "too many threads poll devices in this process");
     }
@@ -48,7 +48,13 @@ void AgentRunner::run() {
     // relaxed: only asks the loop to end, publishes nothing.
     while (!stop_.load(std::memory_order_relaxed)) {
         idle.idle(poll_(clock_.now()));
+        base::count(polls_);
     }
+}
+
+bool AgentRunner::has_polled() {
+    const std::uint64_t before = std::exchange(polls_seen_, base::read_count(polls_));
+    return polls_seen_ != before;
 }
 
 void AgentRunner::stop() {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <thread>
@@ -17,9 +18,8 @@ namespace fulmar::drivers {
 class AgentRunner {
   public:
     struct Options {
-        std::string name;      ///< of the thread; the system cuts it to 15 characters
-        int cpu = -1;          ///< -1: wherever the scheduler likes
-        int memory_node = -1;  ///< NUMA node of the pages that it allocates; -1: where it runs
+        std::string name;  ///< of the thread; the system cuts it to 15 characters
+        int cpu = -1;      ///< -1: wherever the scheduler likes
         config::IdleStrategy idle = config::IdleStrategy::kBackoff;
         bool polls_devices = false;  ///< needs an identity in the device library
     };
@@ -34,6 +34,8 @@ class AgentRunner {
     [[nodiscard]] Status start();
     /// Returns when the thread has ended. Idempotent.
     void stop();
+    /// The thread has finished a poll since the last call.
+    [[nodiscard]] bool has_polled();
 
   private:
     [[nodiscard]] Status prepare() const;
@@ -43,6 +45,8 @@ class AgentRunner {
     port::Clock& clock_;
     Poll poll_;
     std::atomic<bool> stop_{false};
+    std::uint64_t polls_ = 0;  ///< a statistic of the thread
+    std::uint64_t polls_seen_ = 0;
     std::thread thread_;
 };
 

@@ -21,6 +21,7 @@
 #include "drivers/workers/worker_threads.h"
 #include "fulmar/client.h"
 #include "pmd_glue/eal.h"
+#include "pmd_glue/placement.h"
 
 extern char** environ;
 
@@ -77,9 +78,10 @@ class RunningDriver final : public MediaDriver {
                        : terminated_.load(std::memory_order_relaxed);  // relaxed: a flag alone
     }
     void close() override;
+    [[nodiscard]] bool agents_have_polled();
 
   private:
-    Status start_threads(const ThreadingPlan& plan);
+    Status start_threads();
     Status start_resource_thread();
     Status run(AgentRunner::Options options, AgentRunner::Poll poll);
     AgentRunner::Poll poll_of(const std::string& role);
@@ -99,7 +101,8 @@ class RunningDriver final : public MediaDriver {
     OpenPorts ports_;
     std::unique_ptr<agent::DriverCore> core_;
     std::unique_ptr<pmd_glue::TelemetryCommands> telemetry_;  // none: no port is a device
-    std::vector<std::unique_ptr<AgentRunner>> runners_;
+    ThreadingPlan plan_;
+    std::vector<std::unique_ptr<AgentRunner>> runners_;  // those of the plan first
     std::string dir_;
     std::vector<std::string> description_;
     std::atomic<bool> terminated_{false};
@@ -125,7 +128,10 @@ Status RunningDriver::start(DriverSettings settings) {
     dir_ = settings.dir;
     FULMAR_TRY(plan, plan_threading(settings, agent::PortTable(ports_.ports).needs_one_network_thread(),
                          ports_.numa_node));
-    settings.threading = aeron_name(plan.mode);
+    plan_ = std::move(plan);
+    // For cnc.dat and the agents' queues. The threads that start here inherit it, and they make the logs.
+    const pmd_glue::PreferredMemory near_agents(plan_.memory_node);
+    settings.threading = aeron_name(plan_.mode);
     notes.insert(notes.end(), ports_.notes.begin(), ports_.notes.end());
 
     if (settings.has_name_table) {
@@ -147,7 +153,7 @@ Status RunningDriver::start(DriverSettings settings) {
     parts.resolver =
         table_resolver_ != nullptr ? static_cast<port::Resolver*>(table_resolver_.get()) : &resolver_;
     // An inline driver without a thread of its own has its files made where it is polled.
-    const bool has_threads = plan.mode != ThreadingMode::kInvoker || has_resource_thread_;
+    const bool has_threads = plan_.mode != ThreadingMode::kInvoker || has_resource_thread_;
     parts.workers = has_threads ? &workers_ : nullptr;
     parts.error_listener = &listener_;
     parts.seed = random_seed();
@@ -170,12 +176,12 @@ Status RunningDriver::start(DriverSettings settings) {
     }
     describe(notes);
     describe(ports_.description);
-    describe({plan.description + ports_.queues});
-    inline_ = plan.mode == ThreadingMode::kInvoker;
+    describe({plan_.description + ports_.queues});
+    inline_ = plan_.mode == ThreadingMode::kInvoker;
     if (inline_) {
         return has_resource_thread_ ? start_resource_thread() : Status(Done{});
     }
-    return start_threads(plan);
+    return start_threads();
 }
 
 int RunningDriver::poll_conductor(Instant now) {
@@ -212,13 +218,11 @@ Status RunningDriver::run(AgentRunner::Options options, AgentRunner::Poll poll) 
 Status RunningDriver::start_resource_thread() {
     AgentRunner::Options options;
     options.name = "fulmar-resource";
-    // This thread and its workers allocate the logs, and they may run on any node.
-    options.memory_node = ports_.numa_node;
     return run(std::move(options), [this](Instant now) { return core_->poll_resource(now); });
 }
 
-Status RunningDriver::start_threads(const ThreadingPlan& plan) {
-    for (const ThreadPlan& thread : plan.threads) {
+Status RunningDriver::start_threads() {
+    for (const ThreadPlan& thread : plan_.threads) {
         AgentRunner::Options options;
         options.name = "fulmar-" + thread.role;
         options.cpu = thread.cpu;
@@ -229,11 +233,21 @@ Status RunningDriver::start_threads(const ThreadingPlan& plan) {
     return start_resource_thread();
 }
 
+/// The resource thread is left out, since its calls may block.
+bool RunningDriver::agents_have_polled() {
+    bool have_all = true;
+    for (std::size_t i = 0; i < plan_.threads.size() && i < runners_.size(); ++i) {
+        have_all = runners_[i]->has_polled() && have_all;
+    }
+    return have_all;
+}
+
 void RunningDriver::close() {
     for (const auto& runner : runners_) {
         runner->stop();
     }
     runners_.clear();
+    plan_.claims.release();
     telemetry_.reset();
     if (core_ != nullptr) {
         core_->close(clock_.now());
@@ -308,6 +322,10 @@ Result<std::unique_ptr<MediaDriver>> start_driver(
     auto driver = std::make_unique<RunningDriver>(std::move(callbacks), has_resource_thread);
     FULMAR_TRY_VOID(driver->start(std::move(settings)));
     return std::unique_ptr<MediaDriver>(std::move(driver));
+}
+
+bool agents_have_polled(MediaDriver& driver) {
+    return static_cast<RunningDriver&>(driver).agents_have_polled();
 }
 
 }  // namespace fulmar::drivers

@@ -23,4 +23,10 @@ struct DriverCallbacks {
 [[nodiscard]] Result<std::unique_ptr<MediaDriver>> start_driver(
     DriverSettings settings, DriverCallbacks callbacks, bool has_resource_thread = false);
 
+/// Conductor, sender and receiver have each finished a poll since the last call: what a watchdog wants to
+/// know. Always true for a driver that its program polls. `driver` comes from start_driver() or
+/// MediaDriver::start().
+/// threads: one, and not during close().
+[[nodiscard]] bool agents_have_polled(MediaDriver& driver);
+
 }  // namespace fulmar::drivers

@@ -52,7 +52,7 @@ Status start_devices(
     options.hugepages = settings.hugepages;
     for (const config::PortSpec& spec : specs) {
         if (spec.kind == DeviceKind::kPci) {
-            options.pci_devices.push_back(spec.device);
+            options.pci_devices.push_back(spec.pci_device_text());
         }
     }
     std::istringstream words(settings.eal);
@@ -80,10 +80,11 @@ Result<std::unique_ptr<port::PacketPort>> open_udp(const config::PortSpec& spec,
 }
 
 Result<std::unique_ptr<port::PacketPort>> open_device(
-    const config::PortSpec& spec, bool two_threads, OpenPorts& out) {
+    const config::PortSpec& spec, const DriverSettings& settings, bool two_threads, OpenPorts& out) {
     DpdkPortOptions options;
     options.device = device_spec_of(spec);
     options.device_options.mtu = spec.mtu;
+    options.device_options.gives_up_root = !settings.identity.user.empty();
     options.queue_pairs = static_cast<std::uint16_t>(spec.queues);
     options.two_threads = two_threads;
     options.ip = spec.ip;
@@ -148,7 +149,8 @@ Result<OpenPorts> open_ports(const DriverSettings& settings, const net::FaultSpe
     }
     FULMAR_TRY(two_threads, wants_two_network_threads(settings));
     for (const config::PortSpec& spec : parsed) {
-        FULMAR_TRY(port, spec.has_kernel_stack() ? open_udp(spec, out) : open_device(spec, two_threads, out));
+        FULMAR_TRY(port,
+            spec.has_kernel_stack() ? open_udp(spec, out) : open_device(spec, settings, two_threads, out));
         if (!spec.fault.empty() || usual_fault != net::FaultSpec()) {
             FULMAR_TRY(own_fault, net::parse_fault_spec(spec.fault));
             const net::FaultSpec& fault = spec.fault.empty() ? usual_fault : own_fault;

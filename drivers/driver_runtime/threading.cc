@@ -57,7 +57,8 @@ int affinity_of(const DriverSettings& settings, const std::string& role) {
                : first_given({settings.conductor_cpu, settings.sender_cpu, settings.receiver_cpu});
 }
 
-Result<pmd_glue::Plan> place(const DriverSettings& settings, std::vector<std::string> roles, int numa_node) {
+Result<pmd_glue::Plan> place(const DriverSettings& settings, std::vector<std::string> roles, int numa_node,
+    pmd_glue::CpuClaims& claims) {
     pmd_glue::PlacementRequest request;
     request.roles = std::move(roles);
     request.numa_node = numa_node;
@@ -65,7 +66,14 @@ Result<pmd_glue::Plan> place(const DriverSettings& settings, std::vector<std::st
         FULMAR_TRY(cpus, pmd_glue::parse_cpu_list(settings.cpus));
         request.cpus = std::move(cpus);
     }
-    return pmd_glue::plan_placement(request);
+    FULMAR_TRY(usable, pmd_glue::usable_cpus());
+    return pmd_glue::claim_placement(request, std::move(usable), claims);
+}
+
+/// Only looks: the claims end with the call.
+Result<pmd_glue::Plan> try_placing(const DriverSettings& settings, ThreadingMode mode, int numa_node) {
+    pmd_glue::CpuClaims claims;
+    return place(settings, roles_of(mode), numa_node, claims);
 }
 
 struct Choice {
@@ -79,11 +87,11 @@ Result<Choice> choose_mode(const DriverSettings& settings, bool one_network_thre
     if (choice.mode == ThreadingMode::kAuto) {
         const ThreadingMode wanted =
             one_network_thread ? ThreadingMode::kSharedNetwork : ThreadingMode::kDedicated;
-        const std::vector<std::string> roles = roles_of(wanted);
-        FULMAR_TRY(plan, place(settings, roles, numa_node));
+        FULMAR_TRY(plan, try_placing(settings, wanted, numa_node));
         choice.mode = plan.enough() ? wanted : ThreadingMode::kShared;
         choice.why = std::to_string(plan.cores_usable) + " usable cores, " +
-                     std::to_string(roles.size() + 1) + " would do for " + std::string(to_string(wanted));
+                     std::to_string(plan.assignments.size() + 1) + " would do for " +
+                     std::string(to_string(wanted));
     }
     if (choice.mode == ThreadingMode::kDedicated && one_network_thread) {
         choice.mode = ThreadingMode::kSharedNetwork;
@@ -103,7 +111,7 @@ Result<bool> wants_two_network_threads(const DriverSettings& settings) {
     if (settings.threading_mode != ThreadingMode::kAuto) {
         return settings.threading_mode == ThreadingMode::kDedicated;
     }
-    FULMAR_TRY(plan, place(settings, roles_of(ThreadingMode::kDedicated), -1));
+    FULMAR_TRY(plan, try_placing(settings, ThreadingMode::kDedicated, -1));
     return plan.enough();
 }
 
@@ -111,13 +119,14 @@ Result<ThreadingPlan> plan_threading(const DriverSettings& settings, bool one_ne
     ThreadingPlan out;
     FULMAR_TRY(choice, choose_mode(settings, one_network_thread, numa_node));
     out.mode = choice.mode;
+    out.memory_node = numa_node;
     if (out.mode == ThreadingMode::kInvoker) {
         out.description = "threading invoker: the application polls";
         return out;
     }
     out.description = "threading " + std::string(to_string(out.mode)) + ", " + choice.why + ":";
     const std::vector<std::string> roles = roles_of(out.mode);
-    FULMAR_TRY(plan, place(settings, roles, numa_node));
+    FULMAR_TRY(plan, place(settings, roles, numa_node, out.claims));
     for (std::size_t i = 0; i < roles.size(); ++i) {
         ThreadPlan thread{roles[i], affinity_of(settings, roles[i]), idle_of(settings, roles[i])};
         const auto& assigned = plan.assignments[i];
@@ -130,6 +139,14 @@ Result<ThreadingPlan> plan_threading(const DriverSettings& settings, bool one_ne
             thread.idle = IdleStrategy::kSpin;
         }
         out.description += (i == 0 ? " " : ", ") + text_of(thread);
+        // A processor that the user has named is obeyed, also where another driver has it.
+        if (thread.cpu >= 0 && !out.claims.take(thread.cpu)) {
+            out.description += " WARNING: another driver has that cpu";
+        }
+        // The last role is the receiver's or includes it, and the receiver writes most.
+        if (numa_node < 0 && thread.cpu >= 0) {
+            out.memory_node = pmd_glue::numa_node_of(thread.cpu);
+        }
         out.threads.push_back(std::move(thread));
     }
     return out;

@@ -8,6 +8,7 @@
 #include "config/settings.h"
 #include "drivers/driver_runtime/driver_settings.h"
 #include "fulmar/result.h"
+#include "pmd_glue/cpu_claims.h"
 
 namespace fulmar::drivers {
 
@@ -21,6 +22,8 @@ struct ThreadingPlan {
     config::ThreadingMode mode = config::ThreadingMode::kShared;  ///< never kAuto
     std::vector<ThreadPlan> threads;                              ///< none when the application polls
     std::string description;  ///< one line: mode, reason, and each thread with its core
+    int memory_node = -1;     ///< the NUMA node of the first device, else of the last pinned thread; -1: any
+    pmd_glue::CpuClaims claims;  ///< other drivers keep off the threads' processors while it lives
 };
 
 /// Whether ports should be opened for a sender and a receiver on threads of their own: as configured, or

@@ -19,12 +19,15 @@ class DpdkBinding final : public port::Binding {
   public:
     static constexpr std::uint16_t kNoIndex = 0xFFFF;
 
-    /// It has taken local.port, and gives it back. steering: of that port; none: it has no rule.
+    /// It has taken local.port, and gives it back. `steering` has that port meanwhile, and may be null.
     DpdkBinding(port::Endpoint local, const port::BindRequest& request, std::shared_ptr<UdpPorts> ports,
         std::shared_ptr<pmd_glue::Steering> steering = nullptr)
         : DpdkBinding(local, request) {
         ports_ = std::move(ports);
         steering_ = std::move(steering);
+        if (steering_ != nullptr) {
+            steering_->add(local_.port);
+        }
     }
     /// It has joined the group local.ip, and leaves it.
     DpdkBinding(port::Endpoint local, const port::BindRequest& request, std::shared_ptr<PortGroups> groups)

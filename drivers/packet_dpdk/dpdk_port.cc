@@ -6,6 +6,7 @@
 
 #include "base/statistic.h"
 #include "layout/port_counters.h"
+#include "pmd_glue/placement.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -68,6 +69,8 @@ Result<std::unique_ptr<DpdkPort>> DpdkPort::open(const DpdkPortOptions& options)
     device_options.queue_pairs = pairs;
     device_options.checksum_offload = options.checksums == DpdkPortOptions::Checksums::kAuto;
     device_options.vlan = options.vlan;
+    device_options.ip = ip.to_v4();
+    device_options.steered_bits = UdpPorts::kSenderBits;
     device_options.buffers_lent =
         std::max(pairs, parts.devices) > 1 || options.two_threads ? kHandedBuffers : 0;
     Devices devices;
@@ -76,6 +79,7 @@ Result<std::unique_ptr<DpdkPort>> DpdkPort::open(const DpdkPortOptions& options)
         FULMAR_TRY(device, pmd_glue::Device::open(options.device, device_options));
         devices.push_back(std::move(device));
     }
+    const pmd_glue::PreferredMemory near_device(devices.front()->info().numa_node);
     return std::unique_ptr<DpdkPort>(new DpdkPort(options, ip, std::move(parts), std::move(devices)));
 }
 
@@ -86,8 +90,7 @@ DpdkPort::DpdkPort(
       queue_pairs_(static_cast<std::uint16_t>(
           std::max<std::size_t>(devices.size(), devices.front()->info().queue_pairs))),
       parts_(std::move(made_of)),
-      devices_(std::move(devices)),
-      extended_(devices_.front()->port_id()) {
+      devices_(std::move(devices)) {
     auto stack = stack_options(options, ip, devices_.front()->info());
     if (options.two_threads || queue_pairs_ > 1) {
         stack.shares_address = true;
@@ -101,12 +104,6 @@ DpdkPort::DpdkPort(
     sender_ = receiver_ = queues_.front().get();
 }
 
-DpdkPort::~DpdkPort() {
-    if (steering_ != nullptr) {
-        steering_->close();
-    }
-}
-
 /// The sender at each end should be joined to the receiver at the other. So the first memif joins the
 /// client's sender and the server's receiver, and the second one the other two.
 void DpdkPort::make_two_queues(const DpdkPortOptions& options, const net::IpStackOptions& stack) {
@@ -116,9 +113,6 @@ void DpdkPort::make_two_queues(const DpdkPortOptions& options, const net::IpStac
     DpdkQueueParts sender{devices_.back().get(), 0, queue_pairs_ > 1, to_receiver_.get(), to_sender_.get()};
     if (devices_.size() == 1 && queue_pairs_ > 1) {
         sender.index = 1;
-        steering_ = std::make_shared<pmd_glue::Steering>(device().port_id(), sender.index);
-        steering_->add_range(UdpPorts::kSenderBits, UdpPorts::kSenderBits);
-        devices_.front()->keep(steering_);
     } else if (devices_.size() > 1 && options.device.kind == Kind::kMemifClient) {
         std::swap(sender.device, receiver.device);
     }
@@ -158,9 +152,8 @@ Result<std::unique_ptr<port::Binding>> DpdkPort::open(const port::BindRequest& r
                                              : fmt::format("{}: no ephemeral UDP port is free", name()));
     }
     local.port = taken;
-    const bool is_steered = request.is_for_sender && steering_ != nullptr && steering_->add(taken);
-    return std::unique_ptr<port::Binding>(
-        std::make_unique<DpdkBinding>(local, request, udp_ports_, is_steered ? steering_ : nullptr));
+    return std::unique_ptr<port::Binding>(std::make_unique<DpdkBinding>(
+        local, request, udp_ports_, request.is_for_sender ? device().steering() : nullptr));
 }
 
 Result<std::unique_ptr<port::Binding>> DpdkPort::open_in_group(const port::BindRequest& request) {
@@ -233,6 +226,7 @@ void DpdkPort::statistics(port::StatisticsList& out) const {
             to_receiver_->dropped() + to_sender_->dropped());
     }
     out.add(types::kPortResets, "resets", devices_.front()->resets());
+    out.add_level(types::kPortGroupsRefused, "groups-refused", devices_.front()->refuses_groups() ? 1 : 0);
     out.add_level(types::kPortLink, "link", is_link_up() ? 1 : 0);
     add_dpdk_counters(device, out);
 }

@@ -11,7 +11,6 @@
 #include "drivers/packet_dpdk/udp_ports.h"
 #include "fulmar/result.h"
 #include "pmd_glue/device.h"
-#include "pmd_glue/extended_stats.h"
 #include "port/packet_port.h"
 
 namespace fulmar::drivers {
@@ -45,7 +44,6 @@ class DpdkPort final : public port::PacketPort {
   public:
     /// errors: kInvalidChannel for the address; kGeneric for the device, one line with the mending command.
     [[nodiscard]] static Result<std::unique_ptr<DpdkPort>> open(const DpdkPortOptions& options);
-    ~DpdkPort() override;
 
     [[nodiscard]] std::string_view name() const override { return device().info().name; }
     [[nodiscard]] std::int32_t payload_max() const override;
@@ -83,13 +81,11 @@ class DpdkPort final : public port::PacketPort {
     int prefix_length_;
     std::uint16_t queue_pairs_;
     const pmd_glue::PortParts parts_;
-    Devices devices_;  ///< one, or a memif for each queue
-    const pmd_glue::ExtendedStats extended_;
+    Devices devices_;                        ///< one, or a memif for each queue
     std::unique_ptr<HandOver> to_receiver_;  ///< none: one queue
     std::unique_ptr<HandOver> to_sender_;
     std::shared_ptr<PortGroups> groups_ = std::make_shared<PortGroups>();
     std::vector<std::unique_ptr<DpdkQueue>> queues_;
-    std::shared_ptr<pmd_glue::Steering> steering_;  ///< to the sender's queue; none: nothing to steer
     DpdkQueue* sender_ = nullptr;
     DpdkQueue* receiver_ = nullptr;
     std::shared_ptr<UdpPorts> udp_ports_ = std::make_shared<UdpPorts>();

@@ -100,7 +100,10 @@ void DpdkQueue::check_link(Instant now) {
     bool by_other = false;
     if (to_other_ != nullptr) {
         to_other_->tell_link(own_up);
-        by_other = !own_up && from_other_->link_up();
+        // Fast free returns all buffers of a queue pair to one pool, and each pair has its own. Two pairs of
+        // a device share its link, so the other queue has just not seen it fall yet.
+        const bool keeps_to_own_pool = has_pair_ && device_.info().fast_free;
+        by_other = !own_up && !keeps_to_own_pool && from_other_->link_up();
     }
     const bool up = own_up || by_other;
     if (up && !link_up_) {
@@ -111,6 +114,28 @@ void DpdkQueue::check_link(Instant now) {
     }
     link_up_ = up;
     sends_by_other_ = by_other;
+    if (auto* const frames = device_.kernel_frames(); frames != nullptr && stack_.options().speaks_igmp) {
+        hear_kernel(now, *frames);
+    }
+}
+
+/// ARP and IGMP, which a device that is shared with the kernel does not give to the port.
+void DpdkQueue::hear_kernel(Instant now, pmd_glue::KernelFrames& frames) {
+    pmd_glue::KernelFrame frame;
+    for (std::size_t taken = 0; taken < kBurst && frames.take(frame); ++taken) {
+        auto* const buffer = ::rte_pktmbuf_alloc(pool_);
+        if (buffer == nullptr) {
+            break;
+        }
+        auto* const bytes = rte_pktmbuf_mtod(buffer, std::byte*);
+        std::memcpy(bytes, frame.bytes.data(), frame.length);
+        pmd_glue::set_length(*buffer, frame.length);
+        net::Datagram none;
+        if (!is_for_other(stack_.classify(now, {bytes, frame.length}, {}, none), *buffer)) {
+            ::rte_pktmbuf_free(buffer);
+        }
+    }
+    hand_over();
 }
 
 std::size_t DpdkQueue::receive(Instant now, std::span<port::RxPacket> out) {

@@ -72,6 +72,7 @@ class DpdkQueue final : public port::PacketQueue {
 
     void attach_thread();
     void check_link(Instant now);
+    void hear_kernel(Instant now, pmd_glue::KernelFrames& frames);
     [[nodiscard]] std::size_t take_burst(Instant now, std::span<rte_mbuf*> buffers, port::RxPacket* out);
     void deliver(
         rte_mbuf& buffer, std::byte* frame, const net::Datagram& datagram, port::RxPacket& out) const {

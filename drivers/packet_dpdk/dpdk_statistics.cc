@@ -58,8 +58,9 @@ void DpdkPort::add_dpdk_counters(const pmd_glue::DeviceStats& device, port::Stat
         out.add(types::kDpdkQueueDrops, "dpdk queue drops", to_receiver_->dropped() + to_sender_->dropped());
     }
     out.add_level(types::kDpdkFreeBuffers, "dpdk free buffers", free_buffers);
-    for (std::size_t i = 0; i < extended_.size(); ++i) {
-        out.add(types::kDpdkExtended, extended_.name(i), extended_.value(i));
+    const pmd_glue::ExtendedStats& extended = devices_.front()->extended_stats();
+    for (std::size_t i = 0; i < extended.size(); ++i) {
+        out.add(types::kDpdkExtended, extended.name(i), extended.value(i));
     }
 }
 

@@ -1,5 +1,6 @@
 #include "agent/port_counters.h"
 
+#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
@@ -72,12 +73,24 @@ void PortCounters::tell_reset(Port& entry) const {
 }
 
 void PortCounters::tell_trouble(Port& entry) const {
-    std::string trouble = entry.has_link ? std::string() : entry.port->trouble();
+    std::string trouble = entry.port->trouble();
     if (trouble != entry.told_trouble) {
         entry.told_trouble = std::move(trouble);
         if (!entry.told_trouble.empty() && on_notice_) {
             on_notice_(entry.told_trouble + "; the driver goes on trying");
         }
+    }
+}
+
+/// Says it once, since a device steers as well as it can from the start.
+void PortCounters::watch_hand_over(Port& entry, const Traffic& traffic) const {
+    constexpr std::uint64_t kPacketsMin = 1000;  // ARP always changes hands
+    const bool is_most = 2 * traffic.handed_over > std::max(traffic.received, traffic.sent);
+    if (traffic.handed_over >= kPacketsMin && is_most && !std::exchange(entry.has_told_hand_over, true) &&
+        on_notice_) {
+        on_notice_("port " + std::string(entry.port->name()) +
+                   " hands most packets from one thread to the other, because its device does not put them "
+                   "into the right queue; --threading shared-network may be faster");
     }
 }
 
@@ -89,6 +102,7 @@ void PortCounters::update() {
         }
         port::StatisticsList list(statistics);
         entry.port->statistics(list);
+        Traffic traffic;
         for (std::size_t i = 0; i < list.size() && i < entry.counters.size(); ++i) {
             const std::uint64_t value = statistics[i].value;
             if (statistics[i].is_level) {
@@ -102,10 +116,19 @@ void PortCounters::update() {
             const std::uint64_t grown = value >= entry.last[i] ? value - entry.last[i] : value;
             entry.last[i] = value;
             entry.counters[i].set_release(entry.counters[i].get_relaxed() + static_cast<std::int64_t>(grown));
-            if (statistics[i].counter_type == layout::counter_type::kPortResets && grown != 0) {
-                tell_reset(entry);
+            switch (statistics[i].counter_type) {
+                case layout::counter_type::kPortRxPackets: traffic.received = grown; break;
+                case layout::counter_type::kPortTxPackets: traffic.sent = grown; break;
+                case layout::counter_type::kPortHandedOver: traffic.handed_over = grown; break;
+                case layout::counter_type::kPortResets:
+                    if (grown != 0) {
+                        tell_reset(entry);
+                    }
+                    break;
+                default: break;
             }
         }
+        watch_hand_over(entry, traffic);
         tell_trouble(entry);
     }
 }

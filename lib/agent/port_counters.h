@@ -1,5 +1,5 @@
 /// Shows what each port counts in the driver's counters, where every tool looks, and says when one loses its
-/// link and has it again, and when its device is reset.
+/// link and has it again, when its device is reset or in trouble, and when it does not steer.
 /// threads: the conductor's; the ports' statistics may be read by any.
 #pragma once
 
@@ -40,11 +40,19 @@ class PortCounters {
         bool has_link = false;
         bool has_lost_link = false;  ///< now, or before
         std::string told_trouble;
+        bool has_told_hand_over = false;
+    };
+    /// Packets of a port since the last update.
+    struct Traffic {
+        std::uint64_t received = 0;
+        std::uint64_t sent = 0;
+        std::uint64_t handed_over = 0;
     };
     void show_fault(Port& entry);
     void watch_link(Port& entry, bool has_link) const;
     void tell_reset(Port& entry) const;
     void tell_trouble(Port& entry) const;
+    void watch_hand_over(Port& entry, const Traffic& traffic) const;
 
     std::vector<Port> ports_;
     observe::CountersManager* manager_ = nullptr;

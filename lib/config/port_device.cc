@@ -137,8 +137,13 @@ Status parse_device(std::string_view text, PortSpec& out) {
             continue;
         }
         std::string_view device = text.substr(row.prefix.size());
-        if (row.kind == DeviceKind::kVdev && device.starts_with('[')) {
+        if ((row.kind == DeviceKind::kVdev || row.kind == DeviceKind::kPci) && device.starts_with('[')) {
             device = device.substr(1, device.size() - 2);
+        }
+        if (const std::size_t comma = device.find(',');
+            row.kind == DeviceKind::kPci && comma != std::string_view::npos) {
+            out.pci_arguments = device.substr(comma + 1);
+            device = device.substr(0, comma);
         }
         FULMAR_TRY_VOID(check_device(row, device));
         out.kind = row.kind;
@@ -148,6 +153,10 @@ Status parse_device(std::string_view text, PortSpec& out) {
     const std::size_t colon = text.find(':');
     if (text.substr(0, colon) == "memif") {
         return bad_device("memif is memif:server:/path or memif:client:/path");
+    }
+    if (text.substr(0, colon) == "netvsc" || text.substr(0, colon) == "vmbus") {
+        return bad_device(
+            "netvsc and other devices on Hyper-V's vmbus are not supported: take udp, or af_xdp:INTERFACE");
     }
     const std::string_view name = colon == std::string_view::npos ? text : text.substr(0, colon + 1);
     std::string list;

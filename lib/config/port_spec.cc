@@ -33,18 +33,31 @@ Unexpected<Error> wrong(std::string message) {
     return fail(ErrorCode::kGeneric, std::move(message));
 }
 
+/// Drivers' arguments may have brackets of their own, as in `representor=[0-3]`.
+std::size_t closing_bracket(std::string_view text) {
+    int depth = 0;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        depth += text[i] == '[' ? 1 : 0;
+        if (text[i] == ']' && --depth == 0) {
+            return i;
+        }
+    }
+    return text.find(']');
+}
+
 /// Splits the device off the front; `options` starts after its comma.
 Result<std::string_view> take_device_text(std::string_view text, std::string_view& options) {
     std::size_t end = text.find(',');
-    constexpr std::string_view kBracket = "vdev:[";
-    if (text.starts_with(kBracket)) {
-        const std::size_t close = text.find(']');
+    if (text.starts_with("vdev:[") || text.starts_with("pci:[")) {
+        const std::string opening(text.substr(0, text.find('[') + 1));
+        const std::size_t close = closing_bracket(text);
         if (close == std::string_view::npos) {
-            return wrong("vdev:[ misses its closing ]");
+            return wrong(opening + " misses its closing ]");
         }
         end = close + 1;
         if (end < text.size() && text[end] != ',') {
-            return wrong(quoted(text.substr(end)) + " follows the ] of vdev:[...], only ,key=value may");
+            return wrong(
+                quoted(text.substr(end)) + " follows the ] of " + opening + "...], only ,key=value may");
         }
     }
     options = end < text.size() ? text.substr(end + 1) : std::string_view{};
@@ -109,8 +122,11 @@ Status parse_option(std::string_view key, std::string_view value, PortSpec& out)
         out.fault = value;
         return Done{};
     }
+    const std::string hint = out.kind == DeviceKind::kPci
+                                 ? "; arguments for the device's driver go into pci:[ADDRESS,key=value]"
+                                 : "";
     return wrong("option " + quoted(key) + " is unknown" + suggestion(key, kOptionNames) +
-                 " (known: ip gw vlan mtu queues csum fault)");
+                 " (known: ip gw vlan mtu queues csum fault)" + hint);
 }
 
 Status parse_options(std::string_view options, PortSpec& out) {

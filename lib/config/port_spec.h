@@ -1,8 +1,9 @@
 /// What a user types for a port:
 /// `DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=auto|on|off][,fault=SPEC]` with DEVICE one of
-/// `udp`, `pci:ADDR`, `af_packet:IF`, `af_xdp:IF`, `memif:server:/path`, `memif:client:/path`, `tap:NAME`,
-/// `ring:NAME`, `null:`, `vdev:[raw,string]`. Only vdev takes commas, inside its brackets. threads: values,
-/// no sharing.
+/// `udp`, `pci:ADDR`, `pci:[ADDR,driver's,arguments]`, `af_packet:IF`, `af_xdp:IF`, `memif:server:/path`,
+/// `memif:client:/path`, `tap:NAME`, `ring:NAME`, `null:`, `vdev:[raw,string]`. A device takes commas only
+/// inside its brackets.
+/// threads: values, no sharing.
 #pragma once
 
 #include <cstdint>
@@ -39,10 +40,15 @@ struct PortSpec {
     std::int32_t mtu = 0;     ///< IP packet; 0: as the device has it
     std::int32_t queues = 0;  ///< 0: as many as the threading mode wants and the device has
     ChecksumMode checksum = ChecksumMode::kAuto;
-    std::string fault;  ///< text for the fault model; empty: none
-    std::string text;   ///< as typed
+    std::string fault;          ///< text for the fault model; empty: none
+    std::string text;           ///< as typed
+    std::string pci_arguments;  ///< for the driver of a PCI device; empty: none
 
     [[nodiscard]] bool has_kernel_stack() const { return kind == DeviceKind::kUdp; }
+    /// A PCI device as DPDK takes it after -a.
+    [[nodiscard]] std::string pci_device_text() const {
+        return pci_arguments.empty() ? device : device + "," + pci_arguments;
+    }
     [[nodiscard]] bool is_memif() const {
         return kind == DeviceKind::kMemifServer || kind == DeviceKind::kMemifClient;
     }

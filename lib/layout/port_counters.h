@@ -25,5 +25,7 @@ inline constexpr std::int32_t kPortHandOverDropped = 7112;  ///< the other did n
 /// 1 while the device has a link; labelled `port <device> link`.
 inline constexpr std::int32_t kPortLink = 7113;
 inline constexpr std::int32_t kPortResets = 7114;  ///< that the device has asked for
+/// 1 while the device does not let all multicast groups of the port in.
+inline constexpr std::int32_t kPortGroupsRefused = 7115;
 
 }  // namespace fulmar::layout::counter_type

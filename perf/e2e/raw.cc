@@ -57,7 +57,7 @@ Result<Opened> open_device(const Options& options) {
     pmd_glue::EalOptions eal;
     eal.hugepages = hugepages_of(options.hugepages);
     if (spec.kind == config::DeviceKind::kPci) {
-        eal.pci_devices.push_back(spec.device);
+        eal.pci_devices.push_back(spec.pci_device_text());
     }
     FULMAR_TRY(mode, pmd_glue::start_eal(eal));
     pmd_glue::DeviceOptions device_options;

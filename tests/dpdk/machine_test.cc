@@ -154,3 +154,13 @@ TEST_CASE("pci: what keeps a device from us is named with what mends it") {
     machine.add_configuration("0000:01:00.4", std::string(64, '\0'));  // as of a virtual function
     CHECK(has(trouble("0000:01:00.4"), "interrupts on: sudo scripts/nic bind 0000:01:00.4 --apply"));
 }
+
+TEST_CASE("pci: a card that the kernel shares is not recommended if any of its ports has the default route") {
+    Machine machine;
+    machine.add_device("0000:01:00.0", "mlx4_core", false);
+    machine.put_below("0000:01:00.0", "eth0", "bond0");
+    CHECK(pmd_glue::pci_trouble("0000:01:00.0", true, machine.path()).empty());
+    machine.add_default_route("0000:01:00.0", "eth1");
+    CHECK(has(
+        pmd_glue::pci_trouble("0000:01:00.0", true, machine.path()), "default route goes through it (eth1)"));
+}

@@ -17,6 +17,17 @@ foreach name : ['placement', 'machine', 'device', 'drivers', 'memif', 'queues', 
             env: ['FULMAR_PORT_PEER=' + port_peer.full_path(), 'FULMAR_TEST_HUGEPAGES=1'], depends: port_peer)
     endif
 endforeach
+# A stand-in plays cards that are not at hand.
+stand_in_dep = declare_dependency(sources: 'stand_in.cc', include_directories: [lib_inc, root_inc],
+    dependencies: [unit_dep, packet_dpdk_dep, pmd_glue_dep, fmt_dep])
+test('dpdk_cards', executable('dpdk_cards_test', 'cards_test.cc', dependencies: stand_in_dep),
+    suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: false)
+test('dpdk_shared_card', find_program('with_veth.sh'),
+    args: executable('dpdk_shared_card_test', 'shared_card_test.cc', dependencies: stand_in_dep),
+    suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: false)
+test('dpdk_driver_placement',
+    executable('dpdk_driver_placement_test', 'driver_placement_test.cc', dependencies: [unit_dep, driver_runtime_dep]),
+    suite: 'dpdk', protocol: 'exitcode', timeout: 120, is_parallel: false)
 test('dpdk_af_xdp', find_program('with_veth.sh'),
     args: executable('dpdk_af_xdp_test', 'xdp_test.cc',
         include_directories: [lib_inc, root_inc],

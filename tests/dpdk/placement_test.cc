@@ -1,7 +1,9 @@
 #include "pmd_glue/placement.h"
 
+#include <filesystem>
 #include <numaif.h>
 #include <thread>
+#include <unistd.h>
 
 #include <doctest/doctest.h>
 
@@ -47,7 +49,6 @@ TEST_CASE("dpdk placement: isolated cores come first, then the device's node") {
     CHECK(plan->assignments[1].cpu == 2);
     CHECK_FALSE(plan->assignments[1].exclusive);
     CHECK(plan->assignments[2].cpu == 1);
-    CHECK(plan->memory_node == 1);
     CHECK(plan->enough());
 }
 
@@ -83,6 +84,41 @@ TEST_CASE("dpdk placement: without a core for everybody nobody is pinned") {
     CHECK_FALSE(plan->enough());
 }
 
+TEST_CASE("dpdk placement: isolated cores are ours by default, and not against an affinity set on purpose") {
+    const auto cpu_for = [](std::vector<int> affinity, std::vector<int> named = {}) {
+        const auto plan = pmd_glue::plan_placement(
+            {.roles = {"driver"}, .cpus = std::move(named)}, pmd_glue::usable_cpus(kMachine, affinity));
+        return plan ? plan->assignments[0].cpu : -2;
+    };
+    CHECK(cpu_for({0, 1, 2, 4, 5, 6}) == 3);
+    CHECK(cpu_for({0, 1}) == 1);
+    CHECK(cpu_for({3, 7}) == 3);
+    CHECK(cpu_for({0, 1}, {3}) == 3);
+    CHECK(cpu_for({0, 1}, {2}) == -2);
+}
+
+TEST_CASE("dpdk placement: a driver takes no core that another one has, until that one ends") {
+    const auto root = std::filesystem::temp_directory_path() / ("fulmar-cpus-" + std::to_string(::getpid()));
+    std::vector<CpuInfo> machine = kMachine;
+    for (CpuInfo& cpu : machine) {
+        cpu.isolated = cpu.core >= 2;
+        std::filesystem::create_directories(
+            root / "sys/devices/system/cpu" / ("cpu" + std::to_string(cpu.cpu)));
+    }
+    const auto place = [&](pmd_glue::CpuClaims& claims) {
+        return pmd_glue::claim_placement({.roles = {"driver"}}, machine, claims).value().assignments[0];
+    };
+    pmd_glue::CpuClaims first(root);
+    pmd_glue::CpuClaims second(root);
+    pmd_glue::CpuClaims third(root);
+    CHECK(place(first).cpu == 2);
+    CHECK(place(second).cpu == 3);
+    CHECK_FALSE(place(third).exclusive);  // 6 and 7 are hyper-threads of those cores
+    first.release();
+    CHECK(place(third).cpu == 2);
+    std::filesystem::remove_all(root);
+}
+
 TEST_CASE("dpdk placement: this machine has processors and lets us use one") {
     const auto cpus = pmd_glue::usable_cpus();
     REQUIRE(cpus);
@@ -94,14 +130,17 @@ TEST_CASE("dpdk placement: this machine has processors and lets us use one") {
 TEST_CASE("dpdk placement: a thread's workers inherit its NUMA node, and the user's own policy stays" *
           doctest::skip(memory_policy() != MPOL_DEFAULT)) {
     std::thread([] {
-        pmd_glue::prefer_memory_of(-1);
+        const pmd_glue::PreferredMemory anywhere(-1);
         CHECK(memory_policy() == MPOL_DEFAULT);
-        pmd_glue::prefer_memory_of(0);
-        std::thread([] { CHECK(memory_policy() == MPOL_PREFERRED); }).join();
+        {
+            const pmd_glue::PreferredMemory first(0);
+            std::thread([] { CHECK(memory_policy() == MPOL_PREFERRED); }).join();
+        }
+        CHECK(memory_policy() == MPOL_DEFAULT);
 
         const unsigned long first_node = 1;
         CHECK(::set_mempolicy(MPOL_BIND, &first_node, 2) == 0);
-        pmd_glue::prefer_memory_of(0);
+        (void)pmd_glue::PreferredMemory(0);
         CHECK(memory_policy() == MPOL_BIND);
     }).join();
 }

@@ -186,10 +186,9 @@ TEST_CASE("dpdk reset: once both queues have stopped, the device gets back all t
     const auto collect = [&](std::vector<std::string>& calls) {
         const auto more = told().take();
         calls.insert(calls.end(), more.begin(), more.end());
-        return tells_of_group(calls);
+        return tells_of_group(calls) && contains(calls, "rule for 5000");
     };
     poll_until({&sender, &receiver}, [&] { return collect(first) && port.is_link_up(); });
-    CHECK(contains(first, "rule for 5000"));
 
     ask_for_reset("net_null81");
     const auto patience = test::monotonic_now() + milliseconds(50);  // five times as long as the sender needs
@@ -210,7 +209,9 @@ TEST_CASE("dpdk reset: once both queues have stopped, the device gets back all t
 
     // A rule that the device has lost is not taken back, a new one is.
     steered.value().reset();
-    CHECK(told().take() == std::vector<std::string>{"no rule"});
+    std::vector<std::string> last;
+    poll_until({&sender, &receiver}, [&] { return !(last = told().take()).empty(); });
+    CHECK(last == std::vector<std::string>{"no rule"});
 }
 
 TEST_CASE("dpdk reset: one that fails says why, and is tried until it works") {

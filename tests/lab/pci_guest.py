@@ -102,11 +102,11 @@ class Pair:
             assert json_lines(ping.stdout)[-1]['messages'] == 50, ping.output()
 
     def stream(self, messages=2000, size='32-1300', more='', channel=None):
-        common = ['--channel', (channel or self.channel) + more, '--size', size, '--messages', messages, '--json']
+        common = ['--channel', (channel or self.channel) + more, '--size', size, '--messages', messages, '--json',
+                  '--timeout', 120]
         with Process([PERF, 'stream', '--role', 'sub', '--dir', self.drivers[1].dir, *common]) as sub, \
                 Process([PERF, 'stream', '--role', 'pub', '--dir', self.drivers[0].dir, '--warmup', 0, *common]) as pub:
-            assert pub.wait() == 0, f'{pub.output()} {sub.output()}'
-            assert sub.wait() == 0, sub.output()
+            assert pub.wait() == 0 and sub.wait() == 0, f'{pub.output()} {sub.output()} {self.progress()}'
             figures = json_lines(sub.stdout)[-1]
         assert figures['messages'] == messages and not any(figures[fault] for fault in FAULTS), figures
 
@@ -114,6 +114,11 @@ class Pair:
         """Of each stream's session, as the driver at that end counts them."""
         lines = json_lines(self.drivers[end].fulmar('streams', '--json').stdout)
         return {line['session_id']: line[name] for line in lines if name in line}
+
+    def progress(self):
+        """Shows where a stream has stopped: in the publisher, a driver, the cable or the subscriber."""
+        return {name: self.positions(end, name)
+                for end, name in ((0, 'pub-pos'), (0, 'snd-pos'), (0, 'snd-lmt'), (1, 'rcv-hwm'), (1, 'rcv-pos'))}
 
     def is_behind(self):
         published = self.positions(0, 'pub-pos')
@@ -202,23 +207,32 @@ class Pair:
         with Process([FULMAR, 'sub', '--dir', self.drivers[1].dir, '--channel', self.channel]) as sub, \
                 Process([FULMAR, 'pub', '--dir', self.drivers[0].dir, '--channel', self.channel, '--timeout', 600],
                         stdin=subprocess.PIPE) as pub:
-            pub.send(''.join(lines))
+            pub.send(lines[0])
+            sub.await_line(lines[0], 60)
+            await_that(lambda: self.steered_packets() > 0, 'a rule', 60)
+            # The rule is added while the stream begins, and the counters follow within a second.
+            shown = self.port_counter('rx-packets')
+            await_that(lambda: self.port_counter('rx-packets') > shown, 'new counts', 60)
+            before = self.port_counter('handed-over')
+            pub.send(''.join(lines[1:]))
             sub.await_line(lines[-1], 60)
             await_that(lambda: self.steered_packets() >= 50, 'packets that a rule has steered')
             # What neighbours say changes hands, so that both threads know them.
-            assert self.handed_over() < 5, f'{self.handed_over()} packets were handed over, {self.steered_packets()} steered'
+            handed = self.port_counter('handed-over') - before
+            assert handed < 5, f'{handed} packets were handed over, {self.steered_packets()} steered'
         self.close()
 
-    def handed_over(self):
+    def port_counter(self, name):
         """As the first driver counts them."""
         return next(line['value'] for line in json_lines(self.drivers[0].fulmar('stat', '--json').stdout)
-                    if line.get('label', '').endswith(' handed-over'))
+                    if line.get('label', '').endswith(f' {name}'))
 
     @staticmethod
     def steered_packets():
         """As the kernel counts them."""
         rules = command('tc', '-s', 'filter', 'show', 'dev', 'steered', 'parent', '1:')
-        assert 'skbedit queue_mapping 1' in rules, f'no rule: {rules}'
+        if 'skbedit queue_mapping 1' not in rules:
+            return 0
         return sum(map(int, re.findall(r'Sent \d+ bytes (\d+) pkt', rules)))
 
     def kill(self):

@@ -26,11 +26,13 @@ class NamedPort final : public port::PacketPort {
         out.add(layout::counter_type::kPortRxPackets, "rx-packets", packets);
         out.add(layout::counter_type::kPortResets, "resets", resets);
         out.add_level(layout::counter_type::kPortLink, "link", has_link ? 1 : 0);
+        out.add(layout::counter_type::kPortHandedOver, "handed-over", handed_over);
     }
     [[nodiscard]] std::string trouble() const override { return what_is_wrong; }
 
     std::uint64_t packets = 0;
     std::uint64_t resets = 0;
+    std::uint64_t handed_over = 0;
     bool has_link = false;
     std::string what_is_wrong;
 
@@ -138,6 +140,33 @@ TEST_CASE("port counters: totals go on, levels are as they are, and a link that 
     look(2, true);
     REQUIRE(lines.size() == 2);
     CHECK(lines[1] == "port device has its link again");
+}
+
+TEST_CASE("port counters: a port with a link tells its trouble, and once that it hands most packets over") {
+    constexpr std::size_t kCounters = 8;
+    std::vector<std::byte> metadata(kCounters * layout::kCounterMetadataLength);
+    std::vector<std::byte> values(kCounters * layout::kCounterValueLength);
+    observe::CountersManager manager(metadata, values, 0);
+    NamedPort device("device", port::IpAddress::v4(10, 77, 0, 1), 24, true);
+    device.has_link = true;
+    std::vector<std::string> lines;
+    PortCounters counters(
+        {&device}, manager, 0, seconds(1), [&](const std::string& line) { lines.push_back(line); });
+    const auto receive = [&](std::uint64_t packets, std::uint64_t handed_over) {
+        device.packets += packets;
+        device.handed_over += handed_over;
+        counters.update();
+    };
+    receive(10, 10);
+    receive(100'000, 2000);
+    CHECK(lines.empty());
+    receive(5000, 4000);
+    receive(5000, 4000);
+    REQUIRE(lines.size() == 1);
+    CHECK(lines[0].starts_with("port device hands most packets from one thread to the other"));
+    device.what_is_wrong = "device: no groups";
+    counters.update();
+    CHECK(lines.back().starts_with("device: no groups"));
 }
 
 TEST_CASE("port counters: a reset is told once, with what keeps it from success") {

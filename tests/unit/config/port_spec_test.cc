@@ -48,6 +48,14 @@ TEST_CASE("config: each device is read with its name") {
     }
 }
 
+TEST_CASE("port spec: a PCI device takes arguments for its driver in brackets") {
+    const auto spec = parse_port_spec("pci:[3B:00.0,rx_low_latency=1,representor=[0,1]],ip=10.0.0.1/24");
+    REQUIRE(spec.has_value());
+    CHECK(spec->device == "0000:3b:00.0");
+    CHECK(spec->pci_device_text() == "0000:3b:00.0,rx_low_latency=1,representor=[0,1]");
+    CHECK(parse_port_spec("pci:[3b:00.0],ip=10.0.0.1/24").value().pci_device_text() == "0000:3b:00.0");
+}
+
 TEST_CASE("config: the options of a port arrive typed") {
     const auto spec = parse_port_spec(
         "pci:0000:3b:00.0,ip=10.0.0.1/"
@@ -102,6 +110,10 @@ TEST_CASE("config: a port that cannot be is refused with what to write instead")
         {"vdev:,ip=10.0.0.1/24", "needs a device string"},
         {"vdev:[],ip=10.0.0.1/24", "needs a device string"},
         {"vdev:[a,b", "closing ]"},
+        {"pci:[0000:3b:00.0,a=1", "pci:[ misses its closing ]"},
+        {"pci:[eth0,a=1],ip=10.0.0.1/24", "is not domain:bus:device.function"},
+        {"pci:0000:3b:00.0,rx_low_latency=1", "pci:[ADDRESS,key=value]"},
+        {"netvsc:eth1,ip=10.0.0.1/24", "vmbus are not supported"},
         {"vdev:[a]b", "follows the ]"},
         {"null:,ip=10.0.0.1", "address/length"},
         {"null:,ip=10.0.0.1/33", "address/length"},
