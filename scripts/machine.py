@@ -45,6 +45,9 @@ class Run:
 
 
 Step = Union[Write, Remove, Run]
+HERE = pathlib.Path(__file__).resolve().parent
+# How a user names this folder: a package has it elsewhere than a checkout.
+SCRIPTS = 'scripts' if (HERE.parent / 'meson.build').exists() else str(HERE)
 
 
 class Machine:
@@ -73,7 +76,7 @@ class Machine:
         return sorted(f'/{path.relative_to(self.root)}' for path in self.root.glob(pattern.lstrip('/')))
 
     def refuse(self, why: str) -> NoReturn:
-        print(f'scripts/{self.name}: {why}', file=sys.stderr)
+        print(f'{SCRIPTS}/{self.name}: {why}', file=sys.stderr)
         sys.exit(1)
 
     def show(self, state: dict[str, Any], text: str) -> None:
@@ -124,7 +127,9 @@ class Machine:
             self.refuse(f'"{step}" failed: {getattr(error, "strerror", None) or error}')
 
     def _remember(self) -> None:
-        self._write(self.memory, json.dumps(self.before))
+        """In one step, since udev may be reading it."""
+        self._write(f'{self.memory}.new', json.dumps(self.before))
+        self.path(f'{self.memory}.new').replace(self.path(self.memory))
 
     def _write(self, path: str, text: str) -> None:
         self.path(path).parent.mkdir(parents=True, exist_ok=True)
@@ -132,7 +137,7 @@ class Machine:
 
 
 def parser(description: str, epilog: str) -> argparse.ArgumentParser:
-    arguments = argparse.ArgumentParser(description=description, epilog=epilog,
+    arguments = argparse.ArgumentParser(description=description, epilog=epilog.replace('scripts/', f'{SCRIPTS}/'),
                                         formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument('--apply', action='store_true', help='take the steps that are otherwise only shown')
     arguments.add_argument('--undo', action='store_true', help='restore what was here before')

@@ -29,6 +29,14 @@ def libraries_of(programs: list[pathlib.Path]) -> dict[pathlib.Path, str]:
     return {path: packages.get(path.name, '') for path in paths if packages.get(path.name) != 'libc6'}
 
 
+def copy_machine_scripts(prefix: pathlib.Path) -> None:
+    """The programs' messages name them, and look for them in this place (pmd_glue/script_path.h)."""
+    folder = prefix / 'share/fulmar/scripts'
+    folder.mkdir(parents=True)
+    for name in ('nic', 'hugepages', 'cpus', 'machine.py'):
+        shutil.copy(HERE.parent / name, folder)
+
+
 def write_tarball(programs: list[pathlib.Path], name: str, to: pathlib.Path) -> pathlib.Path:
     with tempfile.TemporaryDirectory(prefix='fulmar-tarball-') as folder:
         top = pathlib.Path(folder, name)
@@ -46,6 +54,7 @@ def write_tarball(programs: list[pathlib.Path], name: str, to: pathlib.Path) -> 
         shutil.copy(HERE.parents[1] / 'LICENSE', top / 'licenses/fulmar')
         shutil.copytree(HERE.parent / 'prometheus', top / 'prometheus')
         shutil.copy(HERE / 'selftest', top)
+        copy_machine_scripts(top)
         file = to / f'{name}.tar.gz'
         subprocess.run(['tar', '--create', '--use-compress-program', 'gzip -1', '--owner=0', '--group=0', '--mode=a+rX',
                         '--file', file, '--directory', folder, name], check=True)

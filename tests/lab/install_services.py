@@ -7,7 +7,9 @@ import shutil
 import subprocess
 import tempfile
 
+import install_card as card
 from server import Server, make_disk
+from vm import install_modules
 
 # One member makes a cluster here: an emulated processor has too much to do with three. Other labs have them.
 UNITS = 'fulmard@main fulmar-archive@main fulmar-node@0'
@@ -130,11 +132,15 @@ def play_services(debian, old_package, step):
     with tempfile.TemporaryDirectory(prefix='fulmar-server-') as folder:
         shutil.copy(old_package or older(f'{debian.root}/packages/{package}', folder), f'{debian.root}/packages/older.deb')
         debian.do('dpkg --install --force-downgrade --force-confnew /packages/older.deb')
+        debian.install(*card.PACKAGES)
         with debian.files() as root:
+            install_modules(card.MODULES, root)
             make_disk(root, f'{folder}/disk')
-        with Server(f'{folder}/disk') as server:
+        with Server(f'{folder}/disk', card.ARGUMENTS, card.KERNEL_SETTINGS) as server:
             play_first_start(server, f'/packages/{package}', step)
+            card.play_first_start(server, step)
             server.end('reboot')
-        with Server(f'{folder}/disk') as server:
+        with Server(f'{folder}/disk', card.ARGUMENTS, card.KERNEL_SETTINGS) as server:
+            card.play_second_start(server, step)
             play_second_start(server, step)
             server.end('poweroff')

@@ -35,9 +35,10 @@ def make_disk(root, image):
 class Server:
     """One start of it. The disk keeps what was written, for the next one."""
 
-    def __init__(self, image):
+    def __init__(self, image, devices=(), settings=''):
         disk = ['-drive', f'file={image},format=raw,if=virtio,cache=unsafe']
-        self.machine = Machine([], disk, settings='DISK=/dev/vda systemd.show_status=0', memory_mib=4096, cores=2)
+        self.machine = Machine([], [*devices, *disk], settings=f'DISK=/dev/vda systemd.show_status=0 {settings}',
+                               memory_mib=4096, cores=2)
         try:
             self._read()
             # Whatever starts by itself has started.

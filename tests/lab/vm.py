@@ -45,6 +45,26 @@ def _kernel():
     return tree
 
 
+def _copy_modules(modules, names, target):
+    """With those that they need."""
+    with open(f'{modules}/modules.dep') as lines:
+        needs = {os.path.basename(file)[:-len('.ko')]: [file, *others.split()]
+                 for file, others in (line.split(':') for line in lines)}
+    for file in {file for name in names for file in needs[name]}:
+        os.makedirs(os.path.dirname(f'{target}/{file}'), exist_ok=True)
+        shutil.copy(f'{modules}/{file}', f'{target}/{file}')
+
+
+def install_modules(names, root):
+    """Gives the system in the folder `root` these modules of the machine's kernel."""
+    modules = glob.glob(f'{_kernel()}/lib/modules/*')[0]
+    release = os.path.basename(modules)
+    _copy_modules(modules, names, f'{root}/lib/modules/{release}')
+    for file in ('modules.order', 'modules.builtin', 'modules.builtin.modinfo'):
+        shutil.copy(f'{modules}/{file}', f'{root}/lib/modules/{release}')
+    _run('/usr/sbin/depmod', '-b', root, release)
+
+
 def _first_files(modules, target):
     """An archive with busybox, the first process and the modules that it needs."""
     with tempfile.TemporaryDirectory() as root:
@@ -55,12 +75,7 @@ def _first_files(modules, target):
         shutil.copy(f'{HERE}/vm_init', f'{root}/init')
         os.chmod(f'{root}/init', 0o755)
         shutil.copy(f'{modules}/modules.dep', inside)
-        with open(f'{modules}/modules.dep') as lines:
-            needs = {os.path.basename(file)[:-len('.ko')]: [file, *others.split()]
-                     for file, others in (line.split(':') for line in lines)}
-        for file in {file for module in FIRST_MODULES for file in needs[module]}:
-            os.makedirs(os.path.dirname(f'{inside}/{file}'), exist_ok=True)
-            shutil.copy(f'{modules}/{file}', f'{inside}/{file}')
+        _copy_modules(modules, FIRST_MODULES, inside)
         names = '\n'.join(os.path.relpath(os.path.join(folder, name), root)
                           for folder, folders, files in os.walk(root) for name in folders + files)
         with open(target, 'wb') as archive:

@@ -138,6 +138,36 @@ class Nic(MachineTest):
         self.write(f'{DEVICES}/{FIRST}/vendor', '0x1d0f')
         self.assertIn('modprobe igb_uio', self.take('bind', FIRST))
 
+    def test_igb_uio_combines_writes_also_after_a_restart(self):
+        self.assertIn('modprobe igb_uio wc_activate=1', self.take('bind', FIRST, '--driver', 'igb_uio'))
+        self.call('bind', FIRST, '--driver', 'igb_uio', '--keep', '--apply')
+        self.assertEqual(self.read(f'/etc/modprobe.d/fulmar-nic-{FIRST}.conf'), 'options igb_uio wc_activate=1')
+        self.take('--undo')
+        self.assertEqual(os.listdir(f'{self.root}/etc/modprobe.d'), [])
+
+    def test_tells_udev_which_iommu_groups_it_has_bound(self):
+        for address, group in ((FIRST, 7), (SECOND, 8)):
+            self.link(f'{DEVICES}/{address}/iommu_group', f'/sys/kernel/iommu_groups/{group}')
+            os.unlink(f'{self.root}{DEVICES}/{address}/driver')
+            self.link(f'{DEVICES}/{address}/driver', '/sys/bus/pci/drivers/vfio-pci')  # by somebody else
+
+        def groups():
+            return [group for group in '78' if self.call('--has-group', group).returncode == 0]
+        self.assertEqual(groups(), [])
+        self.write('/usr/lib/udev/rules.d/70-fulmar.rules', '')
+        self.write('/run/udev/control', '')
+        self.assertIn('udevadm trigger', self.take('bind', FIRST, '--keep', '--apply'))
+        self.assertEqual(groups(), ['7'])
+        shutil.rmtree(f'{self.root}/run')  # the machine starts again
+        self.assertEqual(groups(), ['7'])
+        self.take('--undo')
+        self.assertEqual(groups(), [])
+
+    def test_does_not_recommend_a_shared_card_with_the_default_route(self):
+        self.write(f'{DEVICES}/{SECOND}/net/eth2/mtu', '1500')
+        self.write('/proc/net/route', 'Iface\tDestination\neth2\t00000000')
+        self.assert_refused(['bind', SECOND], 'default route', 'eth2')
+
     def test_hands_a_device_over(self):
         self.assertIn('modprobe uio_pci_generic', self.take('bind', '03:00.0'))
         self.assertEqual(self.read(f'{DEVICES}/{FIRST}/driver_override'), '(null)')
