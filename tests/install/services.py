@@ -1,4 +1,5 @@
 """Programs as services of systemd: each says when it is ready, that it is alive, and that it ends."""
+import ctypes
 import glob
 import os
 import shutil
@@ -12,6 +13,21 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../
 from harness import FULMARD, SystemTest, limit, main, run, udp_port, udp_ports  # noqa: E402
 
 UNITS = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../scripts/packaging')
+
+PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
+WAIT_FOR_THREADS = 0x40000000
+
+
+def thread_of(process, name):
+    for path in glob.glob(f'/proc/{process.child.pid}/task/*/comm'):
+        with open(path, encoding='ascii') as file:
+            if file.read().strip() == name:
+                return int(path.split('/')[-2])
+    raise AssertionError(f'no thread is called {name}')
+
+
+def ptrace(request, thread):
+    return ctypes.CDLL(None).ptrace(ctypes.c_long(request), ctypes.c_long(thread), None, None)
 
 
 class Services(SystemTest):
@@ -28,6 +44,33 @@ class Services(SystemTest):
                 word = supervisor.recv(100)
             self.assertEqual(word, b'STOPPING=1')
             self.assertEqual(process.wait(), 0, process.output())
+
+    def hang(self, command, threads):
+        """The watchdog hears nothing while one of the threads stands still."""
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as supervisor:
+            supervisor.bind(f'{self.scratch}/notify')
+            supervisor.settimeout(limit(30))
+            process = self.start(command, env={'NOTIFY_SOCKET': f'{self.scratch}/notify', 'WATCHDOG_USEC': '300000'})
+            self.assertEqual(supervisor.recv(100), b'READY=1')
+            for name in threads:
+                thread = thread_of(process, name)
+                if ptrace(PTRACE_SEIZE, thread) != 0:
+                    self.skipTest('this machine does not let a test stop one thread')
+                ptrace(PTRACE_INTERRUPT, thread)
+                os.waitpid(thread, WAIT_FOR_THREADS)
+                supervisor.settimeout(1)
+                try:
+                    with self.assertRaises(TimeoutError, msg=f'{name} hangs, and the program says that it is alive'):
+                        for _ in range(30):  # some were sent before
+                            supervisor.recv(100)
+                finally:
+                    ptrace(PTRACE_DETACH, thread)
+                supervisor.settimeout(limit(30))
+                self.assertEqual(supervisor.recv(100), b'WATCHDOG=1')
+
+    def test_driver_whose_agent_hangs(self):
+        self.hang([FULMARD, '--dir', self.dir, '--threading', 'dedicated', '--counters-buffer-length', '1m'],
+                  ['fulmar-sender', 'fulmar-receiver'])
 
     def test_driver_with_threads(self):
         self.follow([FULMARD, '--dir', self.dir, '--threading', 'shared', '--counters-buffer-length', '1m'])
