@@ -8,7 +8,6 @@
 #include "apps/daemon/invocation.h"
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmard/event_log.h"
-#include "apps/fulmard/pulse.h"
 #include "apps/watch/status_pages.h"
 #include "drivers/driver_runtime/driver_settings.h"
 #include "drivers/driver_runtime/idle.h"
@@ -46,15 +45,14 @@ void request_stop() {
 constexpr const char* kAskedByClient = "a client asked for it";
 constexpr const char* kSignal = "signal";
 
-/// Tells the supervisor for as long as the conductor's thread is at work.
-const char* wait_for_end(int signal_fd, const std::string& dir, daemon::Supervisor& supervisor) {
+/// Tells the supervisor for as long as conductor, sender and receiver are at work.
+const char* wait_for_end(int signal_fd, MediaDriver& driver, daemon::Supervisor& supervisor) {
     pollfd watched[2] = {{signal_fd, POLLIN, 0}, {stop_event(), POLLIN, 0}};
     const std::optional<Duration> interval = supervisor.alive_interval();
-    auto pulse = interval ? Pulse::open(dir) : fail(ErrorCode::kGeneric, "nobody asks");
-    const int timeout_ms = pulse ? static_cast<int>(interval->ns / 1'000'000) : -1;
+    const int timeout_ms = interval ? static_cast<int>(interval->ns / 1'000'000) : -1;
     int events = 0;
     while ((events = ::poll(watched, 2, timeout_ms)) == 0 || (events < 0 && errno == EINTR)) {
-        if (events == 0 && pulse->has_beaten()) {
+        if (events == 0 && drivers::agents_have_polled(driver)) {
             supervisor.tell_alive();
         }
     }
@@ -117,7 +115,7 @@ int run(drivers::DriverSettings settings, const watch::HttpOptions& http, const 
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
     const char* why = is_polled ? poll_until_end(**driver, idle, signal_fd, supervisor)
-                                : wait_for_end(signal_fd, (*driver)->dir(), supervisor);
+                                : wait_for_end(signal_fd, **driver, supervisor);
     supervisor.tell_ending();
     (*driver)->close();
     drivers::print_line(std::string("ended: ") + why);

@@ -110,7 +110,7 @@ void add_directory(SettingTable& table, DriverSettings& s) {
 void add_ports(SettingTable& table, DriverSettings& s) {
     table.add_list({"port"}, s.ports,
         "Where packets come and go, may be repeated: DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N]"
-        "[,csum=MODE][,fault=SPEC]. With queues=2 sender and receiver have a queue each. DEVICE is udp (kernel sockets), pci:ADDRESS, af_packet:INTERFACE, af_xdp:INTERFACE, "
+        "[,csum=MODE][,fault=SPEC]. With queues=2 sender and receiver have a queue each. DEVICE is udp (kernel sockets), pci:ADDRESS, pci:[ADDRESS,DRIVER_ARGUMENTS], af_packet:INTERFACE, af_xdp:INTERFACE, "
         "memif:server:/PATH, memif:client:/PATH, tap:NAME, ring:NAME, null: or vdev:[RAW].");
     table.add({"eal"}, s.eal, Text{}, "Arguments handed to the DPDK environment as they are.");
     table.add({"hugepages"}, s.hugepages, Words<Hugepages>{kHugepageWords},
