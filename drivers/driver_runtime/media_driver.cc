@@ -3,7 +3,6 @@
 #include <atomic>
 #include <filesystem>
 #include <random>
-#include <unistd.h>
 #include <utility>
 
 #include "agent/driver_core.h"
@@ -11,6 +10,7 @@
 #include "config/text.h"
 #include "drivers/driver_runtime/agent_runner.h"
 #include "drivers/driver_runtime/driver_telemetry.h"
+#include "drivers/driver_runtime/inline_directory.h"
 #include "drivers/driver_runtime/port_factory.h"
 #include "drivers/driver_runtime/small_memory.h"
 #include "drivers/driver_runtime/system_resolver.h"
@@ -18,6 +18,7 @@
 #include "drivers/driver_runtime/threading.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/memory_map/user_path.h"
 #include "drivers/workers/worker_threads.h"
 #include "fulmar/client.h"
 #include "pmd_glue/eal.h"
@@ -267,18 +268,6 @@ ThreadingMode mode_of(MediaDriverOptions::Threading threading) {
     return ThreadingMode::kInvoker;
 }
 
-/// Our own directory, so that several inline drivers, and this and that process, never collide.
-std::string inline_directory() {
-    static std::atomic<int> count{0};
-    const int index = count.fetch_add(1, std::memory_order_relaxed);  // relaxed: a number alone
-    std::string dir = "/dev/shm/fulmar-" + std::to_string(::getpid());
-    if (index > 0) {
-        dir += '-';
-        dir += std::to_string(index);
-    }
-    return dir;
-}
-
 Status apply_setting(config::SettingsLoader& loader, const std::string& setting) {
     const auto equals = setting.find('=');
     if (equals == std::string::npos) {
@@ -295,7 +284,7 @@ void apply_options(
     if (!options.dir.empty()) {
         settings.dir = options.dir;
     } else if (is_inline && !names_dir) {
-        settings.dir = inline_directory();
+        settings.dir = new_inline_directory(settings.log_dir);
         settings.dir_delete_on_shutdown = true;
     } else if (settings.dir.empty()) {
         settings.dir = default_directory();
@@ -346,6 +335,11 @@ Result<std::unique_ptr<MediaDriver>> MediaDriver::start(MediaDriverOptions optio
     for (const std::string& name : loader.unused()) {
         settings.notes.push_back("unused setting: " + name);
     }
+    for (const std::string& warning : loader.warnings()) {
+        settings.notes.push_back("warning: " + warning);
+    }
+    FULMAR_TRY(dir, drivers::expand_home(options.dir));
+    options.dir = std::move(dir);
     drivers::apply_options(options, loader, settings);
     drivers::fit_terms(settings, loader);
     return drivers::start_driver(std::move(settings),
