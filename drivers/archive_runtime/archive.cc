@@ -17,6 +17,7 @@
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/mark_link.h"
 #include "drivers/driver_runtime/agent_runner.h"
+#include "drivers/driver_runtime/media_driver.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/secret_file/secret_file.h"
@@ -305,7 +306,7 @@ Status RunningArchive::start_threads() {
 }
 
 bool RunningArchive::has_polled() {
-    bool has_each = true;
+    bool has_each = driver_ == nullptr || agents_have_polled(*driver_);
     for (std::size_t i = 0; i < runners_.size(); ++i) {
         const std::uint64_t before = std::exchange(rounds_seen_[i], base::read_count(rounds_[i]));
         has_each = has_each && rounds_seen_[i] != before;
