@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "archive/checksum.h"
+#include "archive/segment.h"
 #include "base/bytes.h"
 
 namespace fulmar::archive {
@@ -54,7 +55,7 @@ bool MigrationPlan::is_of(const Catalog& catalog) const {
             ? destination.start_position == destination_start || destination.start_position == source_start
             : destination.start_position == destination_start &&
                   (destination.stop_position == destination_stop || destination.stop_position == source_stop);
-    return is_destination && source.start_position == source_start &&
+    return is_destination && SegmentShape::of(source).has_value() && source.start_position == source_start &&
            (source.stop_position == source_stop || source.stop_position == source_start);
 }
 
