@@ -317,8 +317,12 @@ Status RunningNode::reopen_member() {
 }
 
 int RunningNode::poll() {
-    const Instant now = clock_.now();
+    Instant now = clock_.now();
     int work = driver_->poll(now);
+    if (work > 0) {
+        // A message must not get a timestamp from before it arrived.
+        now = clock_.now();
+    }
     if (const int done = member_->poll(now); done > 0) {
         work += done + driver_->flush();
     }
