@@ -13,8 +13,6 @@ namespace fulmar::cluster {
 namespace {
 
 constexpr Duration kHealthInterval = milliseconds(20);
-/// A clock that is set again and again causes no more warnings than one in this time.
-constexpr Duration kClockWarningInterval = seconds(10);
 
 /// Returns a length of time such as "12 ms" or "3600 s".
 std::string rounded_time(Duration time) {
@@ -23,6 +21,15 @@ std::string rounded_time(Duration time) {
 }
 
 }  // namespace
+
+bool HealthWatch::Lasting::is_due(bool is_troubled, Instant now) {
+    if (!is_troubled) {
+        *this = {};
+        return false;
+    }
+    since_ = since_.value_or(now);
+    return now - *since_ >= seconds(1) && !std::exchange(is_reported_, true);
+}
 
 HealthWatch::HealthWatch(const Parts& parts)
     : parts_(parts), vitals_(parts.options, parts.links, parts.clock), disk_(parts.storage) {
@@ -113,20 +120,14 @@ void HealthWatch::look_at_clocks(Instant now) {
     time_.advance(now, parts_.node.role() == raft::Role::kLeader);
     parts_.node.campaign_last(verdict.is_own_wrong);
 
-    const bool was_wrong = std::exchange(health_.is_clock_wrong, verdict.is_own_wrong);
+    health_.is_clock_wrong = verdict.is_own_wrong;
     const std::int64_t cluster_ns = std::max(time_.at(now), parts_.state.time_ns());
     health_.time_ahead = Duration{time_.is_known() ? cluster_ns - time_.quorum_at(now) : 0};
-    const bool was_ahead = std::exchange(is_time_ahead_, health_.time_ahead > kTimeAheadMax);
-    if (now < clock_warning_at_) {
-        return;
-    }
-    if (health_.is_clock_wrong && !was_wrong) {
-        clock_warning_at_ = now + kClockWarningInterval;
+    if (wrong_clock_.is_due(health_.is_clock_wrong, now)) {
         warn("this member's clock is " + describe_clocks() +
              ", so it campaigns last: check the time synchronisation of these machines");
     }
-    if (is_time_ahead_ && !was_ahead) {
-        clock_warning_at_ = now + kClockWarningInterval;
+    if (time_ahead_.is_due(health_.time_ahead > kTimeAheadMax, now)) {
         warn(
             "the cluster's time is " + rounded_time(health_.time_ahead) +
             " ahead of the members' clocks, which were set back; it never decreases, and loses 1 ms a second "

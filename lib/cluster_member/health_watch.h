@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string>
 
 #include "cluster_member/disk_room.h"
 #include "cluster_member/leader_time.h"
@@ -47,6 +49,17 @@ class HealthWatch {
     [[nodiscard]] std::int64_t clock_ns(Instant now) const { return vitals_.clocks().own_offset() + now.ns; }
 
   private:
+    /// Clocks are set one after another, so a difference is reported only after it has lasted.
+    class Lasting {
+      public:
+        /// Returns true once for each time that the trouble has lasted a second.
+        [[nodiscard]] bool is_due(bool is_troubled, Instant now);
+
+      private:
+        std::optional<Instant> since_;
+        bool is_reported_ = false;
+    };
+
     void look(Instant now);
     void look_at_clocks(Instant now);
     void look_at_members(Instant now);
@@ -61,8 +74,8 @@ class HealthWatch {
     DiskRoom disk_;
     MemberHealth health_;
     Instant look_at_{};
-    Instant clock_warning_at_{};  // not earlier
-    bool is_time_ahead_ = false;
+    Lasting wrong_clock_;
+    Lasting time_ahead_;
 };
 
 }  // namespace fulmar::cluster

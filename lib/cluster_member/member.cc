@@ -59,7 +59,6 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
     : options_(telling_once(std::move(init.options), *ports.clock)),
       client_(*ports.client),
       storage_(*ports.storage),
-      epoch_offset_ns_(ports.clock->epoch_ms() * 1'000'000 - ports.clock->now().ns),
       now_(ports.clock->now()),
       vote_file_(opening.log().take_vote_file()),
       log_(opening.log().take_store()),

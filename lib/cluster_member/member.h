@@ -166,7 +166,6 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     const MemberOptions options_;
     Client& client_;
     archive::StorageHub& storage_;
-    const std::int64_t epoch_offset_ns_;  // the time since 1970 is `now` and this
     Instant now_;
     Instant chores_at_;
     int turns_until_chores_ = 0;
