@@ -85,7 +85,7 @@ TEST_CASE("dpdk placement: without a core for everybody nobody is pinned") {
 }
 
 TEST_CASE("dpdk placement: isolated cores are ours by default, and not against an affinity set on purpose") {
-    const auto cpu_for = [](std::vector<int> affinity, std::vector<int> named = {}) {
+    const auto cpu_for = [](const std::vector<int>& affinity, std::vector<int> named = {}) {
         const auto plan = pmd_glue::plan_placement(
             {.roles = {"driver"}, .cpus = std::move(named)}, pmd_glue::usable_cpus(kMachine, affinity));
         return plan ? plan->assignments[0].cpu : -2;

@@ -58,10 +58,10 @@ class Services(SystemTest):
                     self.skipTest('this machine does not let a test stop one thread')
                 ptrace(PTRACE_INTERRUPT, thread)
                 os.waitpid(thread, WAIT_FOR_THREADS)
-                supervisor.settimeout(1)
+                supervisor.settimeout(2.5)  # the conductor alone shows life once a second
                 try:
                     with self.assertRaises(TimeoutError, msg=f'{name} hangs, and the program says that it is alive'):
-                        for _ in range(30):  # some were sent before
+                        for _ in range(15):  # some were sent before
                             supervisor.recv(100)
                 finally:
                     ptrace(PTRACE_DETACH, thread)
