@@ -237,7 +237,10 @@ LogScan LogStore::look_behind(const Image& image, LogScan scan) const {
 }
 
 void LogStore::release(Image& image, std::int64_t applied) const {
-    const std::int64_t until = std::min(written_, std::max(applied, written_ - lag_max_));
+    // Nothing of an unfinished message can be applied, and its rest may not fit into the receiver's window.
+    const bool is_within_message = written_ > end();
+    const std::int64_t until =
+        is_within_message ? written_ : std::min(written_, std::max(applied, written_ - lag_max_));
     while (image.position() < until) {
         // An image moves at most to the end of a term at a time.
         const std::int64_t at = image.position();
