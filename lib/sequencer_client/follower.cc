@@ -133,6 +133,8 @@ void Follower::Core::watch_cluster() {
     } else if (!has_connected_ && max_length_ != 0 && unopened() == nullptr) {
         has_connected_ = true;
         wait_.reset();
+    } else if (has_connected_ && host_.index() == 0 && is_at_end_) {
+        wait_.reset();  // an order has no ticks before its first writer
     } else if (!is_patient && wait_.waited() >= timeout) {
         end({EndReason::kTimedOut,
             "it gives up after " + std::to_string(timeout.ns / 1'000'000) + " ms: " + awaited()});

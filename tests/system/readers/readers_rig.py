@@ -40,7 +40,7 @@ class ReadersTest(SystemTest):
     def ask(self, *messages, **options):
         """The answers."""
         gateway = self.peer('ask', '--say', ','.join(messages), **options)
-        self.assertEqual(gateway.wait(90), 0, gateway.output())
+        self.assertEqual(gateway.wait(45), 0, gateway.output())
         lines = gateway.stdout.splitlines()
         self.assertEqual((lines[0], lines[-1]), ('open: NONE', 'end: NONE'), gateway.output())
         return lines[1:-1]
