@@ -47,6 +47,9 @@ void FeedReplay::poll(Instant now) {
             address_ = std::string(*config::ChannelUri::parse(*resolved)->find("endpoint"));
         }
     }
+    if (subscription_ != nullptr) {
+        discard_abandoned();
+    }
     if (!is_asked()) {
         return;
     }
@@ -56,6 +59,24 @@ void FeedReplay::poll(Instant now) {
     look_at_image();
     if (!has_image_ && now - sent_at_ > kAskAgain) {
         send_request(now);
+    }
+}
+
+/// A driver keeps an image and its memory until the reader has reached its end.
+void FeedReplay::discard_abandoned() {
+    for (Image* image : subscription_->images()) {
+        const std::int32_t session_id = image->session_id();
+        const bool is_wanted = session_id == asked_.session_id ||
+                               std::ranges::find(earlier_, session_id, &Asked::session_id) != earlier_.end();
+        if (is_wanted || image->block_poll([](auto&&...) {}, image->term_length()) == 0) {
+            continue;
+        }
+        // The first request to stop may have been lost. On a fixed port the replay may be another reader's.
+        if (own_.find("endpoint").value_or("").ends_with(":0")) {
+            for (std::size_t member = 0; member < ingress_->members().size(); ++member) {
+                send_stop({member, session_id});
+            }
+        }
     }
 }
 

@@ -62,6 +62,7 @@ class FeedReplay {
     void send_request(Instant now);
     void send_stop(const Asked& asked);
     void stop_earlier();
+    void discard_abandoned();
     void look_at_earlier();
     void look_at_image();
 
