@@ -21,7 +21,8 @@ class Limits(ReadersTest):
         for replica in replicas:
             self.await_error(replica, f'with 17000000 bytes, which is refused: the log takes {limit}')
             self.assertEqual(replica.stop(), 0, replica.output())
-            self.assertEqual([line for line in replica.stderr.splitlines() if 'is refused' not in line and 'waiting' not in line], [])
+            others = [line for line in replica.stderr.splitlines() if 'is refused' not in line and 'waiting' not in line]
+            self.assertEqual(others, [])
 
     def test_a_record_that_is_too_long_fails_one_snapshot(self):
         self.members()

@@ -56,7 +56,8 @@ class Waiting(ReadersTest):
         standby = self.peer('replica', '--replica', 'standby', '--standby', '--json')
 
         def await_live(is_live):
-            await_that(lambda: standby.stdout and json_lines(standby.stdout)[-1]['live'] == is_live, f'live is {is_live}', 30, standby)
+            await_that(lambda: standby.stdout and json_lines(standby.stdout)[-1]['live'] == is_live,
+                       f'live is {is_live}', 30, standby)
         await_live(True)
         self.clients.child.send_signal(signal.SIGSTOP)
         await_live(False)
