@@ -35,13 +35,15 @@ void add_member_addresses(CLI::App& verb, MemberAddresses& addresses) {
     verb.add_option("--members", addresses.members, "the members' addresses: 0=host:port,1=host:port,...")
         ->required();
     verb.add_option("--channel", addresses.channel,
-        "where members can reach this program; by default, the address from which it reaches them");
+            "where members can reach this program; by default, the address from which it reaches them")
+        ->needs("--members");
 }
 
 void add_member_login(CLI::App& verb, MemberLogin& login, const std::string& who) {
     add_member_addresses(verb, login.addresses);
     verb.add_option("--credentials-file", login.credentials_file,
-        "log in as " + who + "; the file has one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
+            "log in as " + who + "; the file has one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]")
+        ->needs("--members");
     verb.add_option("--timeout", login.timeout_s, "seconds to wait for the answer")
         ->capture_default_str()
         ->check(CLI::PositiveNumber);

@@ -54,6 +54,21 @@ Status await_member_driver(const std::string& dir) {
                                                                                : no_member_in(dir);
 }
 
+/// Returns the first status that names a leader. A command would get lost on its way to a dead one.
+Result<MemberStatus> await_leader(OperatorLine& line, Instant end) {
+    for (;;) {
+        FULMAR_TRY(status, line.status());
+        if (status->get<"leaderId">() >= 0) {
+            return status;
+        }
+        if (line.now() > end || !wait_seconds(kRepeatPause_s)) {
+            return fail(ErrorCode::kGeneric,
+                fmt::format("there is no leader now: `fulmar cluster status --dir {}` says why",
+                    shell_word(line.dir())));
+        }
+    }
+}
+
 bool is_worth_repeating(const sbe::Decoder<cluster::OperatorAnswer>& outcome) {
     return outcome.get<"isTransient">().value_or(0) != 0;
 }
@@ -156,7 +171,7 @@ Result<std::vector<std::byte>> OperatorLine::ask(cluster::OperatorVerb verb, std
 Status OperatorLine::command(cluster::OperatorVerb verb, std::int32_t member) {
     const Instant end = now() + timeout_;
     for (;;) {
-        FULMAR_TRY(before, status());
+        FULMAR_TRY(before, verb == cluster::OperatorVerb::kShutdown ? status() : await_leader(*this, end));
         FULMAR_TRY(bytes, ask(verb, member));
         FULMAR_TRY(outcome, Outcome::read(std::move(bytes)));
         const Status done = status_of(*outcome);
@@ -183,7 +198,7 @@ Status OperatorLine::command(sequencer::ControlVerb verb, std::string_view name,
     std::vector<std::byte> buffer(
         sbe::encoded_length<cluster::SequencerCommand> + name.size() + replica.size());
     for (;;) {
-        FULMAR_TRY(before, status());
+        FULMAR_TRY(before, await_leader(*this, end));
         if (before->acting_version() < kHealthVersion) {
             return fail(ErrorCode::kNotSupported,
                 "this member is of an older version, which only obeys its `admins`: upgrade it, or log in as one "

@@ -49,6 +49,11 @@ void tell_health(sbe::Encoder<StatusAnswer>& answer, const MemberHealth& health,
     answer.data<"snapshotFailure">(std::string_view(health.snapshot_failure).substr(0, kSnapshotFailureMax));
 }
 
+/// The consensus goes on naming a silent leader until another one is elected, which may be never.
+raft::MemberId present_leader(const raft::Node& node) {
+    return node.role() == raft::Role::kLeader || node.hears_leader() ? node.leader() : raft::kNobody;
+}
+
 bool has_lost_disk(const MemberHealth& health, raft::MemberId member) {
     const auto peer = std::ranges::find(health.peers, member, &PeerHealth::id);
     return peer != health.peers.end() && peer->standing == Standing::kOtherDisk;
@@ -58,7 +63,7 @@ bool has_lost_disk(const MemberHealth& health, raft::MemberId member) {
 
 void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     answer.set<"memberId">(options_.id)
-        .set<"leaderId">(node_.leader())
+        .set<"leaderId">(present_leader(node_))
         .set<"term">(node_.term())
         .set<"beginPosition">(log_->begin_position())
         .set<"endPosition">(node_.log_end())
@@ -107,7 +112,7 @@ Status Member::on_sequencer(sbe::Encoder<SequencerAnswer>& answer, std::int32_t 
         return fulmar::fail(ErrorCode::kNotSupported, std::string(kNoSequencer));
     }
     answer.set<"memberId">(options_.id)
-        .set<"leaderId">(node_.leader())
+        .set<"leaderId">(present_leader(node_))
         .set<"index">(state_.order().index())
         .set<"time">(state_.order().time_ns())
         .set<"clock">(clock_ns())

@@ -92,6 +92,7 @@ class LostDisks(ClusterTest):
         self.assertIn('cluster replace', done.stdout, done.output())
         self.start_member(survivor)
         self.assertEqual(self.leader(), survivor)
+        self.empty(lost[0])
         await_that(lambda: self.status(survivor)['removed'] == lost, 'members that were given up', 30)
         replaced = follow(self.verb(survivor, 'status').stdout, 'replace')
         self.assertEqual(replaced.returncode, 0, replaced.output())

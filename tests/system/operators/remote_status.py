@@ -47,6 +47,7 @@ class RemoteStatus(ClusterTest):
         text = self.remote(*login).stdout
         for words in ('no leader known', 'too few voters', f'this is the view of member {follower}'):
             self.assertIn(words, text)
+        self.assert_refused(self.verb(follower, 'snapshot', '--timeout', 0.2), 1, 'there is no leader now')
 
     def test_it_tells_older_members_from_absent_ones(self):
         self.assert_refused(self.remote('--timeout', 0.5), 1, 'no member listens')
