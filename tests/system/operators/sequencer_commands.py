@@ -53,8 +53,9 @@ class SequencerCommands(SequencerTest):
 
         standby.kill()
         await_that(lambda: 'refused: counter is away' in self.status(), 'refused inputs', 30)
-        self.peer('ask', '--name', 'late', '--count', 3)
+        late = self.peer('ask', '--name', 'late', '--count', 3)
         await_that(lambda: json.loads(self.status(None, '--json'))['refused'] > 0, 'refused messages', 30)
+        late.kill()
         self.assert_refused(self.at(self.follower(), 'continue', 'counter'), 1, "'counter' is not held")
         self.assert_says(follow(self.status(), 'halt'), "'counter' is halted")
         self.assertTrue(self.source('counter')['halted'])
