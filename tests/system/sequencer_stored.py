@@ -40,7 +40,9 @@ class StoredSequencer(SequencerTest):
         self.members(3, fill, **{**SETTINGS, 'session-timeout': '10s'})
         order = self.control('log', '--json', '--end')
         self.assertEqual(order.returncode, 0, order.output())
-        self.assertEqual(json_lines(order.stdout)[:len(self.order)], self.order)
+        # A line may have new keys.
+        lines = [{key: line.get(key) for key in known} for line, known in zip(json_lines(order.stdout), self.order)]
+        self.assertEqual(lines, self.order)
         for known in self.sources:
             source = self.source(known['name'])
             with self.subTest(source=known['name']):
