@@ -11,7 +11,7 @@ import time
 
 import lab
 from cluster import Cluster
-from harness import FULMAR, FULMARD, Process, await_that
+from harness import FULMAR, FULMARD, Process, await_that, limit
 from network import Loopback
 
 PROGRAMS = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange')
@@ -50,7 +50,8 @@ class Exchange:
         self.gateways += 1
         self.files[name] = f'{self.out}/{name}.{self.gateways}'
         self.processes[name] = self.start('load', '--name', name, '--rate', self.rate, '--count', 10**9, '--seed',
-                                          self.seed + self.gateways, '--out', self.files[name])
+                                          self.seed + self.gateways, '--out', self.files[name],
+                                          '--patience', round(limit(30)))
 
     def told(self, name):
         """How much the newest gateway of this name has heard. units: bytes"""

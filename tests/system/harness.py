@@ -149,6 +149,9 @@ class Process:
         return ''.join(self._lines['stderr'])
 
     def output(self):
+        if self.child.poll() is not None:
+            for reader in self._readers:
+                reader.join(1)  # its last words may still be in the pipe
         return f'stdout: {self.stdout!r} stderr: {self.stderr!r}'
 
     def poll(self):
