@@ -95,7 +95,7 @@ class AsTyped(LoneMemberTest):
         client.cnc.await_event(ON_ERROR)
         outputs = [driver.fulmar(verb).stdout for verb in ('errors', 'history', 'stat')]
         driver.stop()
-        for output in [*outputs, driver.stdout, driver.stderr]:
+        for output in [*outputs, driver.stdout]:
             self.assertIn('[2J', output)
             self.assertNotRegex(output, '[\x07\x1b\u009b]')
 

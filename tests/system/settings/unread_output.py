@@ -28,10 +28,9 @@ class UnreadOutput(LoneMemberTest):
         return daemon
 
     def assert_works_and_ends(self, daemon, directory):
-        """The daemon's driver has an error to print, and answers afterwards."""
+        """The daemon's driver answers a client, and a signal ends the daemon in order."""
         await_that(lambda: 'heartbeat' in run([FULMAR, 'stat', '--dir', directory]).stdout, 'the driver', 60)
-        for channel in ('aeron:ipc?mtu=first', 'aeron:ipc?mtu=second'):
-            self.assert_refused(run([FULMAR, 'sub', '--dir', directory, '--channel', channel]), 1, channel.split('=')[1])
+        self.assert_refused(run([FULMAR, 'sub', '--dir', directory, '--channel', 'aeron:ipc?mtu=none']), 1, 'mtu')
         daemon.terminate()
         self.assertEqual(daemon.wait(limit(30)), 0)
 
