@@ -1,5 +1,6 @@
 // Sends random orders to an exchange, and prints as JSON whether each was answered once, and how soon. The
 // exit status is 1 if anything was lost or came twice, or if no order was accepted.
+#include <algorithm>
 #include <cerrno>
 #include <nlohmann/json.hpp>
 #include <system_error>
@@ -57,6 +58,7 @@ int main(int argc, char** argv) {
     if (!client) {
         return failed(client.error());
     }
+    flags.sequencer.connect_timeout = std::max(flags.sequencer.connect_timeout, fulmar::seconds(patience_s));
     auto gateway = fulmar::Gateway::open(**client, {.sequencer = flags.sequencer, .name = name});
     if (!gateway) {
         return failed(gateway.error());
