@@ -135,6 +135,16 @@ Table table_of(const std::vector<metrics::RecordingRow>& rows) {
     return table;
 }
 
+Table table_of(const std::vector<metrics::PortRow>& rows) {
+    Table table("~<>>>", {"port", "link", "received", "sent", "missed"});
+    for (const auto& row : rows) {
+        table.add({row.name, row.has_link ? "up" : "down", std::to_string(row.received),
+                      std::to_string(row.sent), std::to_string(row.missed)},
+            row.severity, row.matter);
+    }
+    return table;
+}
+
 Table table_of(const std::vector<metrics::StreamRow>& rows, bool shows_own) {
     Table table(
         "<~>?~>>>?", {"", "channel", "stream", "session", "clients", "rate", "backlog", "delay", "NAKs/s"});
@@ -163,7 +173,7 @@ std::string verdict_line(const watch::Overview& overview, const Screen& screen) 
         }
     };
     [&](const auto&... lists) { (count(lists), ...); }(overview.clusters, overview.members, overview.sources,
-        overview.applications, overview.archives, overview.recordings, overview.streams);
+        overview.applications, overview.archives, overview.recordings, overview.ports, overview.streams);
     const std::string verdict =
         problems == 0 ? "No problems" : fmt::format("{} problem{}", problems, problems == 1 ? "" : "s");
     const bool is_followers_view = !overview.clusters.empty() && !overview.clusters.front().is_leaders_view;
@@ -192,7 +202,7 @@ std::vector<std::string> top_lines(const watch::Overview& overview, const TopVie
     const Screen& screen = view.screen;
     std::vector tables{table_of(overview.clusters), table_of(overview.members),
         applications_of(overview.sources), gateways_of(overview.sources), table_of(overview.applications),
-        table_of(overview.archives), table_of(overview.recordings),
+        table_of(overview.archives), table_of(overview.recordings), table_of(overview.ports),
         table_of(overview.streams, view.shows_own_streams)};
     const std::size_t folded = overview.streams.size() - tables.back().size();
     std::erase_if(tables, [](const Table& table) { return table.size() == 0; });

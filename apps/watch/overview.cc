@@ -70,6 +70,11 @@ ordered_json fields_of(const metrics::ApplicationRow& row) {
         {"service_time_s", in_seconds(row.service_time)}, {"waiting", row.waiting}};
 }
 
+ordered_json fields_of(const metrics::PortRow& row) {
+    return {{"kind", "port"}, {"name", row.name}, {"link", row.has_link}, {"received", row.received},
+        {"sent", row.sent}, {"missed", row.missed}};
+}
+
 template <class Row>
 ordered_json list_of(const std::vector<Row>& rows) {
     constexpr std::array kSeverities{"none", "notice", "warning", "critical"};
@@ -89,7 +94,7 @@ ordered_json to_json(const Overview& overview) {
         {"clusters", list_of(overview.clusters)}, {"sources", list_of(overview.sources)},
         {"archives", list_of(overview.archives)}, {"members", list_of(overview.members)},
         {"recordings", list_of(overview.recordings)}, {"applications", list_of(overview.applications)},
-        {"streams", list_of(overview.streams)}};
+        {"ports", list_of(overview.ports)}, {"streams", list_of(overview.streams)}};
 }
 
 }  // namespace fulmar::watch

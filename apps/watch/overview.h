@@ -11,6 +11,7 @@
 #include "metrics/archive_rows.h"
 #include "metrics/cluster_watch.h"
 #include "metrics/member_watch.h"
+#include "metrics/port_rows.h"
 #include "metrics/recording_watch.h"
 #include "metrics/source_rows.h"
 #include "metrics/stream_watch.h"
@@ -28,11 +29,12 @@ struct Overview {
     std::vector<metrics::ClusterRow> clusters;
     std::vector<metrics::SourceRow> sources;  ///< the applications and gateways that a member here knows
     std::vector<metrics::ArchiveRow> archives;
+    std::vector<metrics::PortRow> ports;
 };
 
 /// The keys of an overview's JSON that hold a list of rows.
 inline constexpr const char* kOverviewLists[] = {
-    "streams", "members", "recordings", "applications", "clusters", "sources", "archives"};
+    "streams", "members", "recordings", "applications", "clusters", "sources", "archives", "ports"};
 
 [[nodiscard]] nlohmann::ordered_json to_json(const Overview& overview);
 

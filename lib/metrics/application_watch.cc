@@ -22,7 +22,7 @@ std::vector<ApplicationRow> ApplicationWatch::rows(const Look& look) {
                 row().service_time = nanoseconds(counter.value);
                 break;
             case sequencer::counter_type::kWaiting: row().waiting = counter.value; break;
-            case kFailedSnapshotsType: row().failed_snapshots = counter.value; break;
+            case sequencer::counter_type::kFailedSnapshots: row().failed_snapshots = counter.value; break;
             default: break;
         }
     }

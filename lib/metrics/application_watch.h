@@ -14,8 +14,6 @@
 
 namespace fulmar::metrics {
 
-inline constexpr std::int32_t kFailedSnapshotsType = 7224;
-
 struct ApplicationRow {
     std::string name;        ///< a gateway's name, or `APPLICATION/REPLICA`
     std::int64_t index = 0;  ///< the last index of the order that it has handled

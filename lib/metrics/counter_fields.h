@@ -1,8 +1,12 @@
-/// Reads fields out of a counter's label and key. Any client may write both, so a field may be missing.
+/// Reads fields out of a counter's label, key and value. Any client may write them, so a field may be
+/// missing.
 /// threads: any.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -26,5 +30,38 @@ template <class T>
 [[nodiscard]] T key_field(std::span<const std::byte> key, std::size_t offset) {
     return key.size() < offset + sizeof(T) ? T{-1} : base::load_le<T>(key.data(), offset);
 }
+
+/// Returns the device in a label of the form `port DEVICE STATISTIC`.
+[[nodiscard]] inline std::string_view port_of(std::string_view label) {
+    const std::size_t begin = label.find(' ');
+    const std::size_t end = label.rfind(' ');
+    return begin == std::string_view::npos || begin == end ? "" : label.substr(begin + 1, end - begin - 1);
+}
+
+/// The values of counters, by their type. Aeron's members and those of older builds lack most types.
+class CounterValues {
+  public:
+    void set(std::int32_t type, std::int64_t value) { by_type_[type] = value; }
+
+    [[nodiscard]] std::optional<std::int64_t> find(std::int32_t type) const {
+        const auto found = by_type_.find(type);
+        return found == by_type_.end() ? std::nullopt : std::optional(found->second);
+    }
+    /// Like find(), for a counter that is negative while its value is not known.
+    [[nodiscard]] std::optional<std::int64_t> known(std::int32_t type) const {
+        const auto value = find(type);
+        return value >= 0 ? value : std::nullopt;
+    }
+    [[nodiscard]] bool is_set(std::int32_t type) const { return find(type) > 0; }
+    /// Returns nothing for a number that no enumeration of one byte can hold.
+    template <class Enum>
+    [[nodiscard]] std::optional<Enum> state(std::int32_t type) const {
+        const auto value = known(type);
+        return value && *value <= UINT8_MAX ? std::optional(static_cast<Enum>(*value)) : std::nullopt;
+    }
+
+  private:
+    std::map<std::int32_t, std::int64_t> by_type_;
+};
 
 }  // namespace fulmar::metrics

@@ -65,13 +65,6 @@ std::string member_labels(std::span<const std::byte> key) {
            Exposition::label("member", std::to_string(key_field<std::int32_t>(key, cluster::kMemberIdInKey)));
 }
 
-/// `port <device> <statistic>`
-std::string_view port_of(std::string_view label) {
-    const std::size_t begin = label.find(' ');
-    const std::size_t end = label.rfind(' ');
-    return begin == std::string_view::npos || begin == end ? "" : label.substr(begin + 1, end - begin - 1);
-}
-
 std::string labels_of(const Family& family, const observe::CounterView& counter) {
     const auto label = &Exposition::label;
     switch (family.by) {

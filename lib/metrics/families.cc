@@ -8,7 +8,6 @@
 #include "cluster_member/member_counters.h"
 #include "layout/counters.h"
 #include "layout/port_counters.h"
-#include "metrics/application_watch.h"
 #include "sequencer_client/process_counters.h"
 
 namespace fulmar::metrics {
@@ -207,7 +206,7 @@ constexpr std::array kTyped{
     Typed{sequencer::counter_type::kWaiting,
         gauge("fulmar_sequencer_waiting_messages",
             "Messages of a process that are not known to be in the order yet.", By::kProcess)},
-    Typed{kFailedSnapshotsType,
+    Typed{sequencer::counter_type::kFailedSnapshots,
         gauge("fulmar_sequencer_failed_snapshots",
             "Snapshots of a replica that have failed since it last stored one.", By::kProcess)},
     Typed{types::kPortDeviceRxPackets, counter("fulmar_port_device_received_packets_total",
@@ -233,6 +232,9 @@ constexpr std::array kTyped{
     Typed{types::kPortHandOverDropped, counter("fulmar_port_hand_over_dropped_packets_total",
                                            "Packets that the other queue did not take in time.", By::kPort)},
     Typed{types::kPortLink, gauge("fulmar_port_link", "1 while a device has a link.", By::kPort)},
+    Typed{
+        types::kPortGroupsRefused, gauge("fulmar_port_groups_refused",
+                                       "1 while a device does not let all multicast groups in.", By::kPort)},
     Typed{types::kPortResets,
         counter("fulmar_port_resets_total", "Resets that a device has asked for.", By::kPort)},
 };

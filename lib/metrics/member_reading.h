@@ -9,35 +9,10 @@
 #include <string_view>
 #include <vector>
 
+#include "metrics/counter_fields.h"
 #include "metrics/look.h"
 
 namespace fulmar::metrics {
-
-/// The values of counters, by their type. Aeron's members and those of older builds lack most types.
-class CounterValues {
-  public:
-    void set(std::int32_t type, std::int64_t value) { by_type_[type] = value; }
-
-    [[nodiscard]] std::optional<std::int64_t> find(std::int32_t type) const {
-        const auto found = by_type_.find(type);
-        return found == by_type_.end() ? std::nullopt : std::optional(found->second);
-    }
-    /// Like find(), for a counter that is negative while its value is not known.
-    [[nodiscard]] std::optional<std::int64_t> known(std::int32_t type) const {
-        const auto value = find(type);
-        return value >= 0 ? value : std::nullopt;
-    }
-    [[nodiscard]] bool is_set(std::int32_t type) const { return find(type) > 0; }
-    /// Returns nothing for a number that no enumeration of one byte can hold.
-    template <class Enum>
-    [[nodiscard]] std::optional<Enum> state(std::int32_t type) const {
-        const auto value = known(type);
-        return value && *value <= UINT8_MAX ? std::optional(static_cast<Enum>(*value)) : std::nullopt;
-    }
-
-  private:
-    std::map<std::int32_t, std::int64_t> by_type_;
-};
 
 struct MemberReading {
     std::int64_t client = 0;  ///< the owner of the counters

@@ -148,6 +148,18 @@ tests:
               description: The driver goes on by itself when the link is back. Look at cable and switch.
   - interval: 5s
     input_series:
+      - {series: 'fulmar_port_groups_refused{port="p"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarPortRefusesGroups}
+      - eval_time: 3m
+        alertname: FulmarPortRefusesGroups
+        exp_alerts:
+          - exp_labels: {severity: critical, port: p}
+            exp_annotations:
+              summary: p does not let all multicast groups in.
+              description: Streams of some groups get nothing. Use fewer groups on this port.
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_port_missed_packets_total{port="p"}', values: '0x12 1+1x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarPortOverrun}

@@ -84,6 +84,13 @@ groups:
         annotations:
           summary: "{{ $labels.port }} has no link."
           description: The driver goes on by itself when the link is back. Look at cable and switch.
+      - alert: FulmarPortRefusesGroups
+        expr: fulmar_port_groups_refused == 1
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.port }} does not let all multicast groups in."
+          description: Streams of some groups get nothing. Use fewer groups on this port.
       - alert: FulmarPortOverrun
         expr: rate(fulmar_port_missed_packets_total[5m]) > 0
         for: 1m

@@ -7,6 +7,7 @@ let isPointerDown = false;
 const NAMES = {
     cluster: row => `cluster ${row.cluster_id}`,
     source: row => `${row.role} ${row.name}`,
+    port: row => `port ${row.name}`,
     archive: row => `archive ${row.archive_id}`,
     stream: row => row.purpose || `stream ${row.stream_id} ${row.channel}`,
     member: row => `member ${row.member_id ?? ''}`,

@@ -52,6 +52,9 @@ const TABLES = {
     recordings: {title: 'Active recordings', limit: 10, columns: [
         column('Recording', 'recording_id', ''), CHANNEL, STREAM, POSITION, RATE, trend('Last minute'),
         column('Unsynced', 'backlog', 'number', sizeText), DELAY, MATTER]},
+    ports: {title: 'Ports', limit: 10, columns: [
+        column('Port', 'name', 'name'), column('Link', 'link', '', isUp => isUp ? 'up' : 'down'),
+        count('Packets received', 'received'), count('Sent', 'sent'), count('Missed', 'missed'), MATTER]},
     streams: {title: 'Streams', limit: 50, columns: [
         column('Way', 'direction', ''), {...CHANNEL, show: channelWithPurpose}, STREAM,
         column('Session', 'session_id', 'number quiet', id => String(id || '–')),

@@ -23,7 +23,7 @@ TEST_CASE(
     CHECK(busy.matter.empty());
     CHECK(look(1500, {}, 5).matter == "its messages do not get into the order");
     CHECK(look(1600, seconds(2), 0).matter == "it is behind the end of the order");
-    CHECK(looks.next({{kFailedSnapshotsType, 1}}).at(0).severity == Severity::kWarning);
+    CHECK(looks.next({{sequencer::counter_type::kFailedSnapshots, 1}}).at(0).severity == Severity::kWarning);
     looks.silence_ms = 5000;
     CHECK(look(1600, {}, 0).matter == "its process has been silent for 5.0 s");
 }

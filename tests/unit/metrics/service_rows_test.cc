@@ -3,9 +3,11 @@
 #include "archive_server/counters.h"
 #include "cluster_member/member_counters.h"
 #include "cluster_member/sequencer_counters.h"
+#include "layout/port_counters.h"
 #include "looks.h"
 #include "metrics/archive_rows.h"
 #include "metrics/own_streams.h"
+#include "metrics/port_rows.h"
 #include "metrics/source_rows.h"
 
 namespace fulmar::metrics::test {
@@ -75,6 +77,18 @@ TEST_CASE("archive rows: a disk is nearly full at the threshold in the counter's
     CHECK(with_free(1001).matter.empty());
     CHECK(with_free(1000).severity == Severity::kCritical);
     CHECK(with_free(-1).matter.empty());
+}
+
+TEST_CASE(
+    "port rows: a device without a link or with refused groups is in trouble, and sockets have no row") {
+    using namespace layout::counter_type;
+    const auto rows = Looks<Calling<port_rows>>().next(
+        {{kPortLink, 1, "port a link"}, {kPortLink, 0, "port b link"}, {kPortLink, 1, "port c link"},
+            {kPortGroupsRefused, 1, "port c groups-refused"}, {kPortRxPackets, 5, "port udp rx"}});
+    REQUIRE(rows.size() == 3);
+    CHECK(rows[0].matter.empty());
+    CHECK(rows[1].matter == "it has no link");
+    CHECK(rows[2].severity == Severity::kCritical);
 }
 
 TEST_CASE("own streams: a user's stream with the same id, or with a user among its readers, stays a user's") {
