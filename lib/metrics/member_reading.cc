@@ -51,6 +51,10 @@ std::vector<MemberReading> read_members(const Look& look) {
                 member.id = key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey);
             }
         }
+        // A member that asks whether it would be elected still names the leader that it has lost.
+        if (role.value == 1) {
+            member.own.set(kLeaderId, raft::kNobody);
+        }
         std::erase_if(member.peers, [](const auto& each) { return !each.second.known(kPeerLink); });
     }
     return members;

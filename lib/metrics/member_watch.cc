@@ -58,7 +58,7 @@ MemberRow local_row(const MemberReading& member) {
     if (const auto age = own.known(of_member::kSnapshotAge)) {
         row.snapshot_age = nanoseconds(*age);
     }
-    if (campaigns || own.find(of_member::kLeaderId) == raft::kNobody) {
+    if (own.find(of_member::kLeaderId) == raft::kNobody) {
         add_matter(row, Severity::kCritical, "it knows no leader");
     }
     judge_standing(row, own.state<Standing>(of_member::kStanding));

@@ -61,7 +61,12 @@ void name_own_streams(std::vector<StreamRow>& rows, const Look& look) {
     const auto parts = parts_by_client(look);
     for (StreamRow& row : rows) {
         const auto belongs_to = [&](unsigned wanted) {
-            return !row.clients.empty() && std::ranges::all_of(row.clients, [&](const std::string& client) {
+            // An image lingers without readers for some seconds after its sender has gone.
+            if (row.clients.empty()) {
+                return std::ranges::any_of(
+                    parts, [wanted](const auto& part) { return (part.second & wanted) != 0; });
+            }
+            return std::ranges::all_of(row.clients, [&](const std::string& client) {
                 const auto found = parts.find(client);
                 return found != parts.end() && (found->second & wanted) != 0;
             });

@@ -170,13 +170,14 @@ tests:
             exp_annotations:
               summary: p loses packets, as nobody takes them in time.
               description: Give the receiver a processor of its own with `scripts/cpus`, or a queue of its own with `--threading dedicated`.
-  # The member b stays without a leader, while another cluster with its id has one. Aeron's members have only a role.
+  # The members b and e have no leader, while another cluster with their id has one. Aeron's members have only a role.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_role{instance="a",cluster="0"}', values: '2x36'}
       - {series: 'fulmar_cluster_leader{instance="a",cluster="0",member="0"}', values: '0x36'}
       - {series: 'fulmar_cluster_role{instance="b",cluster="0"}', values: '0x11 1x25'}
-      - {series: 'fulmar_cluster_leader{instance="b",cluster="0",member="1"}', values: '0x11 -1x25'}
+      - {series: 'fulmar_cluster_leader{instance="b",cluster="0",member="1"}', values: '0x36'}
+      - {series: 'fulmar_cluster_leader{instance="e",cluster="0",member="2"}', values: '0x12 -1x24'}
       - {series: 'fulmar_cluster_role{job="aeron",instance="c",cluster="0"}', values: '2x12 0x24'}
       - {series: 'fulmar_cluster_role{job="aeron",instance="d",cluster="0"}', values: '0x36'}
     alert_rule_test:
@@ -185,6 +186,10 @@ tests:
         alertname: FulmarClusterWithoutLeader
         exp_alerts:
           - exp_labels: {severity: critical, instance: b, cluster: "0"}
+            exp_annotations:
+              summary: Cluster 0 has no leader.
+              description: It needs more than half of its members. `fulmar cluster status` tells what each one says.
+          - exp_labels: {severity: critical, instance: e, cluster: "0"}
             exp_annotations:
               summary: Cluster 0 has no leader.
               description: It needs more than half of its members. `fulmar cluster status` tells what each one says.

@@ -101,10 +101,11 @@ groups:
 
   - name: fulmar-cluster
     rules:
-      # Aeron's own members do not say whom they follow, so the second part looks for a leader within their job.
+      # A member that stands for election may still name its last leader. Aeron's own members name none, so the last part looks
+      # for a leader within their job.
       - alert: FulmarClusterWithoutLeader
         expr: >-
-          max without (member) (fulmar_cluster_leader) == -1
+          max without (member) (fulmar_cluster_leader) == -1 or fulmar_cluster_role == 1
           or max without (instance) (fulmar_cluster_role unless ignoring (member) fulmar_cluster_leader) < 2
         for: 5s
         labels: {severity: critical}

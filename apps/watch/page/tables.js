@@ -25,7 +25,7 @@ const TABLES = {
         column('Leader', 'leader', '', id => id === null ? 'none' : `member ${id}`),
         column('Failures it can bear', 'failures_bearable', 'number', left => countText(left && Math.max(left, 0))),
         ...[column('Inputs', 'inputs', '', state => state || '–'), count('Index', 'index'), count('Messages/s', 'messages_per_s'),
-            trend('Last minute'), count('Refused', 'refused'), count('Gateways', 'gateways')].map(ofSequencer), MATTER]},
+            trend('Last minute'), count('Refused', 'refused'), count('Open gateways', 'gateways')].map(ofSequencer), MATTER]},
     members: {title: 'Members', limit: 20, columns: [
         column('Member', 'member_id', '', (id, row) => `${id ?? '–'}${row.local ? ' (here)' : ''}`),
         column('Cluster', 'cluster_id', ''),

@@ -50,6 +50,13 @@ TEST_CASE("cluster watch: it warns of time that is ahead, and of log that an app
     CHECK(cluster_matter({{kLogNeeded, 501}}).starts_with("an application needs a snapshot"));
 }
 
+TEST_CASE("cluster watch: a member that stands for election has no leader, whichever it still names") {
+    CHECK(Looks<ClusterWatch>().next(leader_with({})).at(0).leader == 1);
+    auto counters = leader_with({});
+    counters.front().value = 1;
+    CHECK(!Looks<ClusterWatch>().next(counters).at(0).leader);
+}
+
 TEST_CASE("cluster watch: it tells the rate of the order, and nothing of a member that is silent") {
     using cluster::counter_type::kSequencerIndex;
     Looks<ClusterWatch> looks;
