@@ -69,9 +69,9 @@ constexpr std::array kServiceFamilies{
             "How far the cluster's time is ahead of the members' clocks.", kNanoseconds)},
     Typed{of_service::kDiskFree,
         known_gauge("fulmar_cluster_disk_free_bytes", "Free space on a member's disk.")},
-    Typed{of_service::kDiskLow,
-        member_gauge("fulmar_cluster_disk_low",
-            "1 if a member's disk has less room than the log needs until the next snapshot.")},
+    Typed{
+        of_service::kDiskLow, member_gauge("fulmar_cluster_disk_low",
+                                  "1 if a member's disk has room for fewer than eight segments of the log.")},
     Typed{of_service::kSnapshotAge, known_gauge("fulmar_cluster_snapshot_age_seconds",
                                         "Age of a member's newest snapshot.", kNanoseconds)},
     Typed{of_service::kSnapshotFailing,

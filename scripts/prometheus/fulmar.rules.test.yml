@@ -328,7 +328,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
             exp_annotations:
               summary: The disk of member 1 of cluster 0 is nearly full.
-              description: Make room, or run `fulmar cluster snapshot` so that old log can go.
+              description: Make room, or run `fulmar cluster snapshot` twice so that old log is removed.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_snapshot_failing{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}

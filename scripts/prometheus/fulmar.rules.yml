@@ -187,7 +187,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The disk of member {{ $labels.member }} of cluster {{ $labels.cluster }} is nearly full.
-          description: Make room, or run `fulmar cluster snapshot` so that old log can go.
+          description: Make room, or run `fulmar cluster snapshot` twice so that old log is removed.
       - alert: FulmarClusterSnapshotFailing
         expr: fulmar_cluster_snapshot_failing == 1
         labels: {severity: warning}

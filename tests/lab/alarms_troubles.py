@@ -111,7 +111,7 @@ def full_member_disk(world):
     disk = world.small_disk()
     world.start_cluster(disk)
     yield world.daemon_of(world.cluster.members[0])
-    world.leave_room(disk, 8)
+    world.leave_room(disk, 4)
     yield
     world.leave_room(disk, 1024)
 
@@ -190,6 +190,6 @@ def dead_driver(world):
 def full_archive_disk(world):
     disk = world.small_disk()
     yield world.start_archive(f'{disk}/archive')
-    world.leave_room(disk, 8)
+    world.leave_room(disk, 4)
     yield
     world.leave_room(disk, 1024)
