@@ -105,7 +105,8 @@ class Writers(SequencerTest):
                 cluster.start_all()
                 cluster.leader()
                 driver = self.driver(directory=os.path.join(self.scratch, 'elsewhere'), netns=elsewhere)
-                counted = run([COUNTER_CLIENT, '--dir', driver.dir, '--members', cluster.ingress(), '--count', 2], netns=elsewhere)
+                command = [COUNTER_CLIENT, '--dir', driver.dir, '--members', cluster.ingress(), '--count', 2]
+                counted = run(command, netns=elsewhere)
                 self.assertEqual(counted.stdout.splitlines()[:2], ['1', '2'], counted.output())
 
 
