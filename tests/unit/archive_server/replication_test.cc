@@ -124,10 +124,10 @@ TEST_CASE("archive replication: a copy has stopped when the request to stop it i
 
 TEST_CASE("archive replication: it waits until its destination's old segments are deleted") {
     RecordedRig at;
-    const std::int64_t copy = at.record(0, RecordedRig::kSegment);
+    const std::int64_t copy = at.record(0, 2 * RecordedRig::kSegment);
     const std::int64_t source = at.record(0, 2 * RecordedRig::kSegment);
     at.storage().held_back = port::StorageRequest::Op::kRemove;
-    REQUIRE(at.session->truncate_recording(copy, 0));
+    REQUIRE(at.session->truncate_recording(copy, RecordedRig::kFrame));
     REQUIRE(at.session->replicate(source, kControlChannel, 10, {.dst_recording_id = copy}));
     at.run(seconds(1));
     at.storage().held_back.reset();
