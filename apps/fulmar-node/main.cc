@@ -36,7 +36,8 @@ struct Role {
 Role role_of(const cluster::Member& member) {
     const raft::Node& consensus = member.consensus();
     const bool leads = member.is_serving();
-    const bool follows = consensus.leader() != raft::kNobody && consensus.role() != raft::Role::kLeader;
+    const bool follows = consensus.leader() != raft::kNobody && consensus.role() != raft::Role::kLeader &&
+                         consensus.role() != raft::Role::kPreCandidate;
     return leads || follows ? Role{leads, consensus.leader(), consensus.term()} : Role();
 }
 

@@ -74,7 +74,7 @@ void MemberCounters::renew_progress(
             pending.set(value);
         }
     };
-    renew(leader_, node.leader());
+    renew(leader_, node.role() == raft::Role::kPreCandidate ? raft::kNobody : node.leader());
     renew(applied_, applied);
     for (Peer& peer : peers_) {
         renew(peer.acknowledged, node.role() == raft::Role::kLeader ? node.acknowledged_by(peer.id) : -1);
