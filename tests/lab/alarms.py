@@ -80,7 +80,7 @@ def try_trouble(trouble, browser):
 
 
 def play(this_run):
-    assert CHROMIUM and shutil.which('promtool'), 'this lab needs chromium and promtool; install the packages chromium and prometheus'
+    assert CHROMIUM and shutil.which('promtool'), 'chromium or promtool is missing; install the packages chromium and prometheus'
     if this_run.out:
         os.environ['FULMAR_SCREENSHOTS'] = this_run.out
     results = []

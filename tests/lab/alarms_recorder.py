@@ -9,12 +9,13 @@ import urllib.request
 
 RULES = pathlib.Path(__file__).resolve().parents[2] / 'scripts/prometheus/fulmar.rules.yml'
 SAMPLE = re.compile(r'^(\w+)(?:\{(.*)\})? (\S+)$', re.M)
+WITHOUT_PROXY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def fetch(address, path, seconds):
     """Returns None if the daemon does not answer, or answers with an error."""
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f'http://{address}{path}', timeout=seconds) as answer:
+        with WITHOUT_PROXY.open(f'http://{address}{path}', timeout=seconds) as answer:
             return answer.read().decode()
     except OSError:
         return None
@@ -79,7 +80,8 @@ class Recorder:
         query = f'min(min_over_time(timestamp(ALERTS{{alertname="{alert}",alertstate="firing"}})[{until + 1}s:1s]))'
         test = {'interval': '1s', 'input_series': list(self._series(until)),
                 'promql_expr_test': [{'expr': query, 'eval_time': f'{until}s', 'exp_samples': []}]}
-        self._file.write_text(json.dumps({'rule_files': [str(RULES)], 'evaluation_interval': '1s', 'tests': [test]}), encoding='utf-8')
+        tests = {'rule_files': [str(RULES)], 'evaluation_interval': '1s', 'tests': [test]}
+        self._file.write_text(json.dumps(tests), encoding='utf-8')
         done = subprocess.run(['promtool', 'test', 'rules', self._file], capture_output=True, text=True, check=False)
         if done.returncode == 0:
             return None

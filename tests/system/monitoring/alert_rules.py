@@ -34,7 +34,8 @@ class AlertRules(unittest.TestCase):
     def test_the_metrics_exist(self):
         sources = ''.join(file.read_text(encoding='utf-8') for folder in ('lib/metrics', 'apps/watch')
                           for file in (ROOT / folder).glob('*.cc'))
-        wanted = {name.removesuffix('_bucket') for name in re.findall(r'\bfulmar_[a-z_]+', ' '.join([RULES, MANUAL, *dashboard_queries()]))}
+        text = ' '.join([RULES, MANUAL, *dashboard_queries()])
+        wanted = {name.removesuffix('_bucket') for name in re.findall(r'\bfulmar_[a-z_]+', text)}
         self.assertEqual(wanted - set(re.findall(r'"(fulmar_[a-z_]+)"', sources)), set())
 
     @unittest.skipUnless(shutil.which('promtool'), "promtool is missing; install Debian's package prometheus")

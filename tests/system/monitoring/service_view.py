@@ -103,7 +103,8 @@ class ServiceView(SequencerTest):
             return {name for name, _ in samples(self.clients.fulmar('metrics').stdout)}
         self.assertIn('fulmar_sent_bytes_total', names())
         self.clients.kill()
-        await_that(lambda: time.sleep(1) or names() == {'fulmar_up', 'fulmar_heartbeat_age_seconds'}, 'only the signs of life', 30)
+        signs_of_life = {'fulmar_up', 'fulmar_heartbeat_age_seconds'}
+        await_that(lambda: time.sleep(1) or names() == signs_of_life, 'only the signs of life', 30)
 
 
 if __name__ == '__main__':
