@@ -239,8 +239,12 @@ LogScan LogStore::look_behind(const Image& image, LogScan scan) const {
 void LogStore::release(Image& image, std::int64_t applied) const {
     // Nothing of an unfinished message can be applied, and its rest may not fit into the receiver's window.
     const bool is_within_message = written_ > end();
+    // A catch-up, which has no term's session id, may bring more than a window of earlier terms. None of that
+    // is committed before the rest has come.
+    const bool is_catchup = image.session_id() < 0;
+    const std::int64_t lag = is_catchup ? std::min<std::int64_t>(lag_max_, kHoldMax) : lag_max_;
     const std::int64_t until =
-        is_within_message ? written_ : std::min(written_, std::max(applied, written_ - lag_max_));
+        is_within_message ? written_ : std::min(written_, std::max(applied, written_ - lag));
     while (image.position() < until) {
         // An image moves at most to the end of a term at a time.
         const std::int64_t at = image.position();
