@@ -56,8 +56,11 @@ class SequencerFeed(SystemTest):
         before = self.answered(gateway)
         await_that(lambda: self.answered(gateway) >= before + more, f'{more} more answers', 60, gateway)
 
-    def replace_leader(self, gateway):
+    def replace_leader(self, gateway, spared=None):
         leader = self.cluster.leader()
+        if leader is spared:
+            # A busy machine has caused an election already. Another member dies instead.
+            leader = next(member for member in self.cluster.members if member is not spared)
         leader.kill()
         self.cluster.leader(besides=leader)
         self.await_answers(gateway, 500)
@@ -99,7 +102,7 @@ class SequencerFeed(SystemTest):
         follower = next(member for member in self.cluster.members if member is not leader)
         reader = self.subscriber(self.feed(follower))
         self.await_answers(gateway, 500)
-        self.replace_leader(gateway)
+        self.replace_leader(gateway, spared=follower)
         self.assert_all_was_read(reader, gateway)
 
 
