@@ -42,7 +42,10 @@ Conductor::Conductor(ConductorContext context)
 Conductor::~Conductor() = default;
 
 int Conductor::poll(Instant now) {
-    check_for_stall(now);
+    if (!started_ || now - last_poll_ > options_.stall_threshold) [[unlikely]] {
+        on_late_poll(now);
+    }
+    last_poll_ = now;
     int work = services_.events.flush(now);
     work += poll_resource(now);
     work += services_.to_sender.flush() + services_.to_receiver.flush();
@@ -62,11 +65,11 @@ int Conductor::poll(Instant now) {
     return work;
 }
 
-void Conductor::check_for_stall(Instant now) {
-    if (started_ && now - last_poll_ > options_.stall_threshold) {
+/// This poll is the first, or the first after a stall.
+void Conductor::on_late_poll(Instant now) {
+    if (started_) {
         // We did not run, so we cannot say who else did not: everybody gets a whole time-out from now.
         clients_.restart_liveness();
-        ring_progress_ = now;
         network_publications_.on_conductor_stall();
         ipc_publications_.on_conductor_stall();
         context_.stalls.increment_relaxed();
@@ -76,11 +79,8 @@ void Conductor::check_for_stall(Instant now) {
                                " ms: nobody counts as silent for that");
         }
     }
-    if (!started_) {
-        ring_progress_ = now;  // A client may be writing its first command.
-    }
+    ring_progress_ = now;  // A client may be writing a command.
     started_ = true;
-    last_poll_ = now;
 }
 
 int Conductor::poll_resource(Instant now) {

@@ -80,7 +80,7 @@ class Conductor {
     int poll_agent_events();
     int poll_life_cycles(Instant now);
     void on_timer(Instant now);
-    void check_for_stall(Instant now);
+    void on_late_poll(Instant now);
     void check_for_blocked_command(Instant now);
     void release_client(Instant now, std::int64_t client_id);
     void on_sender_event(std::int32_t type, std::span<const std::byte> record);

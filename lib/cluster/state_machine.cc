@@ -83,6 +83,10 @@ Status StateMachine::apply(std::span<const std::byte> message, std::int64_t posi
         state_.note(static_cast<std::uint64_t>(position));
         state_.note(archive::crc32c(message));
         // Commands are most of a cluster's log, so they skip the general dispatch.
+        if (message.size() < sbe::header_length<Command> ||
+            base::load_le<std::uint16_t>(message.data(), kSchemaIdAt) != Command::Schema::kId) {
+            return apply_any(message);
+        }
         const auto command = sbe::Decoder<Command>::decode(message);
         if (!command) {
             return apply_any(message);
