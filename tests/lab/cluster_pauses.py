@@ -45,7 +45,7 @@ class Pauses(unittest.TestCase):
             load = cluster.load('--clients', 2, '--in-flight', 512, '--no-judge')
             load.await_answers(10_000)
             for follower in followers:
-                history = run([FULMAR, 'history', '--dir', follower.driver_dir]).stdout
+                history = run([FULMAR, 'history', '--count', '1000', '--dir', follower.driver_dir]).stdout
                 self.assertIn('add subscription', history)
                 self.assertNotIn('remove subscription', history)
 
