@@ -124,8 +124,12 @@ Result<bool> SnapshotFolder::load(const Taker& take) {
             return true;
         }
         if (const Status taken = take(std::span(piece).first(static_cast<std::size_t>(count))); !taken) {
-            return fail(taken.error().code,
-                path + ": " + taken.error().message + "; remove it to begin from what there is without it");
+            const bool is_foreign = taken.error().code == ErrorCode::kNotSupported;
+            return fail(ErrorCode::kGeneric,
+                path + ": " + taken.error().message +
+                    (is_foreign
+                            ? "; leave it there, and give this program a folder of its own with --snapshots"
+                            : "; move it out of the folder to begin from the snapshot before it, or from the log"));
         }
     }
 }

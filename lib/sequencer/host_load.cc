@@ -23,6 +23,11 @@ bool may_come_behind(std::uint16_t last, std::uint16_t next) {
     }
 }
 
+/// The snapshot is sound, and another program needs it. The code lets the store give the right advice.
+Unexpected<Error> foreign(const std::string& why) {
+    return fail(ErrorCode::kNotSupported, "the snapshot belongs to another program: " + why);
+}
+
 }  // namespace
 
 Unexpected<Error> HostLoad::refuse(const std::string& why) const {
@@ -137,8 +142,8 @@ Status HostLoad::take_as(std::span<const std::byte> record) {
 Status HostLoad::on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const std::byte>) {
     groups_ = begin.get<"groups">();
     if (groups_ != host_.replicas_.size()) {
-        return refuse("it is of " + std::to_string(groups_) + " applications, and this program runs " +
-                      std::to_string(host_.replicas_.size()));
+        return foreign("it is of " + std::to_string(groups_) + " applications, and this program runs " +
+                       std::to_string(host_.replicas_.size()));
     }
     host_.order_.restore(begin.get<"index">(), begin.get<"time">());
     host_.position_ = begin.get<"position">();
@@ -178,7 +183,7 @@ Status HostLoad::on(const sbe::Decoder<SnapshotGroup>& group, std::span<const st
     Replica& replica = *host_.replicas_[begun_];
     const std::string name(group.data<"name">());
     if (name != replica.group_) {
-        return refuse("it is of '" + name + "' where this program runs '" + replica.group_ + "'");
+        return foreign("it is of '" + name + "' where this program runs '" + replica.group_ + "'");
     }
     const std::uint64_t first = group.get<"first">();
     const SourceState* source = host_.order_.find(name);

@@ -134,6 +134,7 @@ TEST_CASE("host snapshot: one of other applications is refused") {
     host.add("engine", 1, application);
     CHECK(HostLoad(host).take(file).error().message.find("of 2 applications, and this program runs 1") !=
           std::string::npos);
+    CHECK(HostLoad(host).take(file).error().code == ErrorCode::kNotSupported);
     ApplicationHost other;
     other.add("engine", 1, application);
     other.add("engineer", 1, application);

@@ -77,11 +77,13 @@ TEST_CASE("snapshot folder: says which file cannot be loaded, and what to do") {
     const auto folder = SnapshotFolder::open(directory.path());
     (*folder)->store(5, content("other"));
     (*folder)->wait();
-    const auto refused =
-        (*folder)->load([](auto) { return Status(fail(ErrorCode::kGeneric, "it is of 'risk'")); });
-    REQUIRE_FALSE(refused);
-    CHECK(refused.error().message.find("snapshot-00000000000000000005: it is of 'risk'; remove it") !=
+    const auto advice = [&](ErrorCode code) {
+        return (*folder)->load([code](auto) { return Status(fail(code, "no")); }).error().message;
+    };
+    CHECK(advice(ErrorCode::kGeneric).find("snapshot-00000000000000000005: no; move it out") !=
           std::string::npos);
+    // It may be the only snapshot of another application.
+    CHECK(advice(ErrorCode::kNotSupported).find("no; leave it there") != std::string::npos);
 }
 
 TEST_CASE("snapshot folder: a snapshot that cannot be stored is told of, and the one before stays") {
