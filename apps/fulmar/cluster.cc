@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -69,7 +70,7 @@ constexpr std::array kVerbs{
     Verb{"remove", "count a member no more", OperatorVerb::kRemove, true,
         [](const MemberStatus& status, std::int32_t member) { return !lists_member(status, member); },
         "member {0} is removed from the membership, and can be stopped",
-        "the leader has begun to remove member {0}: another member's status shows when it is done"},
+        "the leader has begun to remove member {0}: keep it running until another member's status no longer lists it"},
 };
 
 /// Returns whether the effect was seen.
@@ -82,10 +83,15 @@ Result<bool> carry_out(OperatorLine& line, const Verb& known, const MemberStatus
     FULMAR_TRY_VOID(line.command(known.verb, member));
     // A member may never hear that it was removed.
     const bool is_own_removal = known.verb == OperatorVerb::kRemove && member == before->get<"memberId">();
+    std::optional<std::int64_t> logged_until;
     while (known.has_effect != nullptr) {
         const auto status = line.status();
         if (status && known.has_effect(*status, member)) {
-            return true;
+            // A membership shows before it is committed.
+            logged_until = logged_until.value_or((*status)->get<"endPosition">());
+            if (known.verb != OperatorVerb::kRemove || (*status)->get<"commitPosition">() >= *logged_until) {
+                return true;
+            }
         }
         if (!status || is_own_removal || line.now() > end || !wait_seconds(kEffectPause_s)) {
             break;

@@ -57,19 +57,35 @@ bool is_first_start(const MemberStatus& status) {
     return status->get<"leaderId">() < 0 && !names_disks;
 }
 
+/// A member that the others do not admit hears no leader, although they may have one.
+std::string look_elsewhere(const MemberStatus& status) {
+    std::string addresses;
+    for (const auto member : status->group<"members">()) {
+        if (!member.data<"ingress">().empty()) {
+            addresses += fmt::format(
+                "{}{}={}", addresses.empty() ? "" : ",", member.get<"id">(), member.data<"ingress">());
+        }
+    }
+    return fmt::format("`fulmar cluster status --members {}`", shell_word(addresses));
+}
+
 void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vector<std::string>& lines) {
     const bool is_in_memory =
         status->get<"durability">() == static_cast<std::uint8_t>(raft::Durability::kMemory);
     if (status->get<"needsRecovery">().value_or(0) != 0) {
+        lines.push_back(fmt::format(
+            "this member knows too many others by other disks; if {} shows a leader, this member's own directory is "
+            "old or another cluster's: empty it, start the member, and follow the leader's status",
+            look_elsewhere(status)));
         lines.emplace_back(
             is_in_memory
-                ? "too many members have restarted under durability `memory` to elect a leader: stop all members, "
-                  "empty their directories, and start them"
-                : "too many disks are lost to elect a leader: stop a member that still has its disk, and run "
-                  "`fulmar cluster recover DIR` with the `dir` of its configuration");
+                ? "only if no member leads, too many have restarted under durability `memory`: stop all "
+                  "members, empty their directories, and start them"
+                : "only if no member leads, too many disks are lost: stop a member that still has its disk, "
+                  "and run `fulmar cluster recover DIR` with the `dir` of its configuration");
         return;
     }
-    const char* const when = status->get<"leaderId">() < 0 ? "once the other voters have a leader, " : "";
+    const char* const when = status->get<"leaderId">() < 0 ? "once the voters have a leader, " : "";
     for (const std::int32_t id : members_that_are(status, Standing::kOtherDisk)) {
         lines.push_back(fmt::format("member {} has lost its disk and has no vote: {}take it in with {}", id,
             when, advice.command(fmt::format("cluster replace {}", id))));
@@ -78,9 +94,9 @@ void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vect
         // A member that was removed hears no leader, so it cannot pass the command on.
         const std::string words = fmt::format("cluster replace {}", id);
         lines.push_back(fmt::format(
-            "member {} is configured, but not in the membership: to take it in, start it with an empty directory "
+            "member {} is configured, but not in the membership: to take it in, {}start it with an empty directory "
             "and run {}",
-            id,
+            id, when,
             id == status->get<"memberId">() ? fmt::format("`fulmar {}` with another member's --dir", words)
                                             : advice.command(words)));
     }
@@ -91,11 +107,12 @@ std::vector<std::string> troubles_of(const MemberStatus& status, const Advice& a
     std::vector<std::string> lines;
     const std::int32_t own = status->get<"memberId">();
     if (is_first_start(status)) {
+        lines.push_back(fmt::format(
+            "this member's directory is new: if the cluster has run before, {} says whether `replace` or `recover` "
+            "helps",
+            look_elsewhere(status)));
         lines.emplace_back(
-            "first start: a leader is elected when all voters are there; later a quorum is enough");
-        lines.emplace_back(
-            "if the cluster has run before, this member has lost its disk: the status of one that has its disk "
-            "says whether `replace` or `recover` helps");
+            "at a cluster's first start, a leader is elected when all voters are there; later a quorum is enough");
     }
     advise_on_disks(status, advice, lines);
     if (status->get<"isSuspended">() != 0) {
@@ -209,7 +226,7 @@ void print_health(const MemberStatus& status) {
     const std::int32_t bearable = status->get<"failuresBearable">().value_or(0);
     if (bearable > 0) {
         fmt::print("the cluster can bear {} more failure{}\n", bearable, bearable == 1 ? "" : "s");
-    } else {
+    } else if (!is_first_start(status)) {  // A new member does not know who the voters are.
         fmt::print("{}\n", bearable == 0 ? "the cluster can bear no more failures: the next one stops it"
                                          : "too few voters are there for a quorum");
     }

@@ -54,9 +54,34 @@ raft::MemberId present_leader(const raft::Node& node) {
     return node.role() == raft::Role::kLeader || node.hears_leader() ? node.leader() : raft::kNobody;
 }
 
-bool has_lost_disk(const MemberHealth& health, raft::MemberId member) {
+bool is_peer(const MemberHealth& health, raft::MemberId member, Standing standing) {
     const auto peer = std::ranges::find(health.peers, member, &PeerHealth::id);
-    return peer != health.peers.end() && peer->standing == Standing::kOtherDisk;
+    return peer != health.peers.end() && peer->standing == standing;
+}
+
+/// A removal counts as soon as it is in the log, so the voters that remain must be able to commit it.
+Status check_removal(const raft::Node& leader, const MemberHealth& health, raft::MemberId removed) {
+    const raft::Member* listed = leader.membership().find(removed);
+    if (listed == nullptr || !listed->is_voter) {
+        return Done{};
+    }
+    std::size_t voters = 0;
+    std::size_t missing = 0;
+    std::string names;
+    for (const raft::Member& member : leader.membership().members) {
+        if (member.is_voter && member.id != removed) {
+            ++voters;
+            if (member.id != leader.leader() && !is_peer(health, member.id, Standing::kVoter)) {
+                names += (++missing == 1 ? "member " : " and member ") + std::to_string(member.id);
+            }
+        }
+    }
+    if (missing == 0 || 2 * missing < voters) {
+        return Done{};
+    }
+    return fail(ErrorCode::kResourceTemporarilyUnavailable,
+        "removing member " + std::to_string(removed) + " would stop the cluster, since it cannot count on " +
+            names + ": first start, replace or remove what `fulmar cluster status` shows as missing");
 }
 
 }  // namespace
@@ -163,17 +188,25 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
                                                              " differs from a quorum and cannot lead: see "
                                                              "`fulmar cluster status`");
             }
-            if (has_lost_disk(health(), member)) {
+            if (is_peer(health(), member, Standing::kOtherDisk)) {
                 return fulmar::fail(ErrorCode::kGeneric,
                     "member " + std::to_string(member) +
                         " has lost its disk and cannot lead: see `fulmar cluster status`");
+            }
+            // The log would take nothing while the leader waits for it.
+            if (is_peer(health(), member, Standing::kUnreachable)) {
+                return fulmar::fail(ErrorCode::kResourceTemporarilyUnavailable,
+                    "member " + std::to_string(member) + " does not answer and cannot lead: start it first");
             }
             return node_.transfer(member);
         case OperatorVerb::kSnapshot: return append_action(ClusterAction::kSnapshot);
         case OperatorVerb::kSuspend: return append_action(ClusterAction::kSuspend);
         case OperatorVerb::kResume: return append_action(ClusterAction::kResume);
         case OperatorVerb::kReplace: return membership_.replace(member);
-        case OperatorVerb::kRemove: return membership_.remove(member);
+        case OperatorVerb::kRemove: {
+            FULMAR_TRY_VOID(check_removal(node_, health(), member));
+            return membership_.remove(member);
+        }
         case OperatorVerb::kStatus:
         case OperatorVerb::kSequencer:
         case OperatorVerb::kStandbys:

@@ -85,8 +85,10 @@ bool MembershipSteps::take_in() {
 bool MembershipSteps::promote() {
     for (const raft::Member& member : node_.membership().members) {
         const auto known = disks_.find(member.id);
-        const bool is_there = known != disks_.end() && known->second == member.disk &&
-                              node_.acknowledged_by(member.id) >= node_.log_end() - kCaughtUp;
+        // A learner that has acknowledged nothing may be dead, and its vote would raise the quorum.
+        const bool is_there =
+            known != disks_.end() && known->second == member.disk &&
+            node_.acknowledged_by(member.id) >= std::max(node_.log_end() - kCaughtUp, std::int64_t{0});
         if (member.is_voter || !is_there) {
             continue;
         }

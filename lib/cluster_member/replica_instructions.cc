@@ -15,6 +15,8 @@ using sequencer::Writer;
 
 /// A standby that is still reading what was there before it came heeds only a later instruction.
 constexpr Duration kRepeatInterval = seconds(1);
+/// An answer names no further replicas after so many bytes.
+constexpr std::size_t kWaitingNamesMax = 400;
 /// Nobody waits longer.
 constexpr Duration kTimeoutMax = seconds(24 * 3600);
 
@@ -30,6 +32,19 @@ bool is_writing(const SourceState* source, std::string_view replica) {
 
 Unexpected<Error> refuse(const std::string& why) {
     return fail(ErrorCode::kGeneric, why);
+}
+
+/// Names the replicas that wait behind the one whose turn it is, which is the last of `left`.
+std::string name_waiting(const std::vector<ReplicaInstructions::Instructed>& left) {
+    std::string names;
+    for (std::size_t i = left.size() - 1; i > 0; --i) {
+        if (names.size() > kWaitingNamesMax) {
+            return names + " and " + std::to_string(i) + " more";
+        }
+        names += names.empty() ? "; not asked yet, so give each its own command: '" : ", '";
+        names += left[i - 1].replica + "' of '" + left[i - 1].application + "'";
+    }
+    return names;
 }
 
 }  // namespace
@@ -113,7 +128,8 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
         if (!is_done && now < open.deadline) {
             return false;
         }
-        open.asker.answer(is_done ? std::string() : explain_delay(open.left.back()));
+        open.asker.answer(
+            is_done ? std::string() : explain_delay(open.left.back()) + name_waiting(open.left));
         return true;
     });
 }
@@ -168,8 +184,8 @@ std::string ReplicaInstructions::explain_delay(const Instructed& wanted) const {
     }
     if (wanted.verb == ControlVerb::kSnapshot) {
         return "replica '" + wanted.replica + "'" + of +
-               " has not stored its snapshot in time: a large one needs a longer --timeout, and a replica that has "
-               "diverged takes none";
+               " has not stored its snapshot in time: if that has failed, the replica's output says why; a large one "
+               "needs a longer --timeout, and a replica that has diverged takes none";
     }
     return (wanted.replica.empty() ? "no standby" + of : "no standby '" + wanted.replica + "'" + of) +
            " has begun to write: does one run, and has it read all of the log?";

@@ -85,6 +85,7 @@ class LostDisks(ClusterTest):
         for member in MEMBERS:
             await_that(lambda: 'recover' in self.verb(member, 'status').stdout, f'recover at {member}', 30)
         self.assertTrue(self.status(survivor)['needs_recovery'])
+        self.assertRegex(self.verb(survivor, 'status').stdout, r'(?s)status --members .*only if no member leads')
 
         self.assertEqual(self.nodes[survivor].stop(), 0)
         plan = run([FULMAR, 'cluster', 'recover', self.directory(survivor)])
@@ -94,7 +95,12 @@ class LostDisks(ClusterTest):
         self.assertEqual(self.leader(), survivor)
         self.empty(lost[0])
         await_that(lambda: self.status(survivor)['removed'] == lost, 'members that were given up', 30)
-        replaced = follow(self.verb(survivor, 'status').stdout, 'replace')
+        # The emptied member hears no leader, and points to the status that has one.
+        text = self.verb(lost[0], 'status').stdout
+        self.assertNotIn('too few voters', text)
+        remote = follow(text, 'status', env={'FULMAR_DIR': f'{self.scratch}/none'})
+        self.assertIn(f'leader is member {survivor}', remote.stdout, remote.output())
+        replaced = follow(remote.stdout, 'replace')
         self.assertEqual(replaced.returncode, 0, replaced.output())
         await_that(lambda: self.readiness(lost[0])[0] == 200, 'a second voter', 30)
 

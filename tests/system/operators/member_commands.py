@@ -40,6 +40,19 @@ class MemberCommands(ClusterTest):
         self.assert_says(run([FULMAR, 'cluster', 'delete', 'colour', *where]), "deleted 'colour'")
         self.assert_says(run([FULMAR, 'cluster', 'delete', 'colour', *where]), "'colour' had no value")
 
+    def test_a_command_that_would_stop_the_cluster_is_refused(self):
+        self.start_all(more='idle = "sleep"')
+        leader = self.leader()
+        live, dead = (member for member in MEMBERS if member != leader)
+        await_that(lambda: self.status(leader)['failures_bearable'] == 1, 'three sound voters', 30)
+        self.nodes[dead].kill()
+        await_that(lambda: self.status(leader)['members'][dead]['standing'] == 'unreachable', 'a dead member', 30)
+        for member in (live, leader):
+            self.assert_refused(self.verb(leader, 'remove', member, '--timeout', 0.5), 1,
+                                'would stop the cluster', f'cannot count on member {dead}')
+        self.assert_refused(self.verb(leader, 'transfer', dead, '--timeout', 0.5), 1, 'does not answer')
+        self.assert_says(self.verb(leader, 'remove', dead, '--timeout', 30), f'member {dead} is removed')
+
     def test_a_command_without_a_directory_names_the_members_of_this_machine(self):
         directory = tempfile.mkdtemp(prefix='fulmar-system-', dir='/dev/shm')
         self.addCleanup(shutil.rmtree, directory, ignore_errors=True)

@@ -146,6 +146,18 @@ TEST_CASE("replica instructions: an operator hears which replica stores no snaps
     CHECK(at.answer() == "-");
 }
 
+TEST_CASE("replica instructions: an operator hears that a snapshot may have failed, and who was not asked") {
+    Operators at;
+    for (const char* name : {"a", "b", "c"}) {
+        at.tell_snapshot(at.open("engine", SourceKind::kGroup, name), name);
+    }
+    at.ask(ControlVerb::kSnapshot, "engine");
+    at.run(seconds(1));
+    const std::string answer = at.answer();
+    CHECK(answer.find("if that has failed, the replica's output says why") != std::string::npos);
+    CHECK(answer.ends_with("'b' of 'engine', 'c' of 'engine'"));
+}
+
 TEST_CASE("replica instructions: an operator hears at once what cannot be done") {
     Operators at;
     (void)at.open("gate");
