@@ -26,7 +26,9 @@ Result<std::shared_ptr<const Overview>> Monitor::look() {
     if (age < 0 || age > kDriverSilenceMax) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
             age < 0
-                ? fmt::format("the driver in {} has shut down; start it with: fulmard --dir {}", dir_, dir_)
+                ? fmt::format(
+                      "the driver in {} has shut down; start the fulmar-node, fulmar-archive or fulmard that ran it",
+                      dir_)
                 : fmt::format("the driver in {} has been silent for {} s; look at process {}", dir_,
                       age / 1000, driver.cnc().pid()));
     }
@@ -65,6 +67,7 @@ Overview Monitor::read(const DriverView& driver) {
     overview.members = watches_.members.rows(look);
     overview.recordings = watches_.recordings.rows(look);
     overview.applications = watches_.applications.rows(look);
+    metrics::mark_stopped_readers(overview.applications, overview.streams, look);
     return overview;
 }
 

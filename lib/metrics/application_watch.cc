@@ -56,4 +56,30 @@ std::vector<ApplicationRow> ApplicationWatch::rows(const Look& look) {
     return rows;
 }
 
+void mark_stopped_readers(
+    std::vector<ApplicationRow>& rows, const std::vector<StreamRow>& streams, const Look& look) {
+    constexpr std::int32_t kFeedStream = 110;
+    const auto& counters = look.counters();
+    for (const StreamRow& stream : streams) {
+        if (stream.stream != kFeedStream || stream.severity != Severity::kCritical ||
+            stream.delay < kBehindAfter) {
+            continue;
+        }
+        const auto reader = std::ranges::find(counters, stream.backlog_counter, &observe::CounterView::id);
+        const auto index = std::ranges::find_if(counters, [&](const observe::CounterView& counter) {
+            return reader != counters.end() && counter.owner_id == reader->owner_id &&
+                   counter.type_id == sequencer::counter_type::kLastIndex;
+        });
+        for (ApplicationRow& row : rows) {
+            if (index != counters.end() && row.name == label_field(index->label, ": ", "\n") &&
+                row.messages_per_s == 0 && row.severity != Severity::kCritical) {
+                row.lag = std::max(row.lag, stream.delay);
+                add_matter(
+                    row, Severity::kCritical, "it has stopped reading the order; a handler may be blocked");
+            }
+        }
+    }
+    std::ranges::stable_sort(rows, std::greater(), &ApplicationRow::severity);
+}
+
 }  // namespace fulmar::metrics

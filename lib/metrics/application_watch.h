@@ -11,6 +11,7 @@
 
 #include "metrics/look.h"
 #include "metrics/severity.h"
+#include "metrics/stream_watch.h"
 
 namespace fulmar::metrics {
 
@@ -35,5 +36,10 @@ class ApplicationWatch {
     Instant looked_;
     std::map<std::pair<std::string, std::int64_t>, ApplicationRow> rows_;  // by name, and the counters' owner
 };
+
+/// Marks the processes that have stopped reading the order. One that hangs in a handler renews none of its
+/// own counters, so only the driver's view of its stream shows it.
+void mark_stopped_readers(
+    std::vector<ApplicationRow>& rows, const std::vector<StreamRow>& streams, const Look& look);
 
 }  // namespace fulmar::metrics

@@ -1,5 +1,6 @@
 #include "metrics/cluster_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster_member/member_counters.h"
@@ -15,15 +16,21 @@ namespace {
 
 namespace of_cluster = cluster::counter_type;
 
-void judge_quorum(ClusterRow& row, const MemberReading& member) {
+void judge_quorum(ClusterRow& row, const MemberReading& member, const Look& look) {
+    const auto configured_peers = std::ranges::count_if(look.counters(), [&](const auto& counter) {
+        return counter.type_id == of_cluster::kPeerLink && counter.owner_id == member.client;
+    });
     if (member.own.is_set(of_cluster::kNeedsRecovery)) {
         add_matter(row, Severity::kCritical,
             "too many disks are lost to elect a leader; run `fulmar cluster recover`");
     } else if (row.failures_bearable && *row.failures_bearable < 0) {
         add_matter(row, Severity::kCritical, "too few members are left to go on");
-    } else if (row.failures_bearable == 0 && member.peers.size() >= 2) {
-        // A cluster of one or two members never bears a failure, so that is no news.
+    } else if (row.failures_bearable == 0 && configured_peers >= 2) {
+        // A cluster that is configured with one or two members never bears a failure, so that is no news.
         add_matter(row, Severity::kWarning, "the next failure of a member stops it");
+        if (configured_peers > std::ssize(member.peers)) {
+            row.matter += "; take the removed members in with `fulmar cluster replace`";
+        }
     }
 }
 
@@ -79,7 +86,7 @@ std::vector<ClusterRow> ClusterWatch::rows(const Look& look) {
             row.messages_per_s = rate_of(*row.index, before.index.value_or(0), interval);
         }
         judge_inputs(row, own);
-        judge_quorum(row, member);
+        judge_quorum(row, member, look);
         judge_time_and_log(row, own);
         rows.push_back(rows_[member.client] = row);
     }

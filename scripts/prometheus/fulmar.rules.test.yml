@@ -209,12 +209,12 @@ tests:
             exp_annotations:
               summary: Cluster 0 has lost too many disks to elect a leader.
               description: Stop the members that are left, and run `fulmar cluster recover` on the one with the longest log.
-  # The cluster of b has one member.
+  # Member 2 is removed from the cluster of a. The cluster of b has one member.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_failures_bearable{instance="a",cluster="0",member="1"}', values: '1x12 0x24'}
       - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="0"}', values: '1x36'}
-      - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="2"}', values: '1x12 0x24'}
+      - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="2"}', values: '1x12 -1x24'}
       - {series: 'fulmar_cluster_failures_bearable{instance="b",cluster="0",member="0"}', values: '0x36'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarClusterCannotBearFailure}

@@ -119,11 +119,11 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} has lost too many disks to elect a leader.
           description: Stop the members that are left, and run `fulmar cluster recover` on the one with the longest log.
-      # A cluster of one or two members never bears a failure, so that is no news.
+      # A cluster that is configured with one or two members never bears a failure, so that is no news.
       - alert: FulmarClusterCannotBearFailure
         expr: >-
           max without (member) (fulmar_cluster_failures_bearable) <= 0
-          and count without (member) (fulmar_cluster_peer_link >= 0) >= 2
+          and count without (member) (fulmar_cluster_peer_link) >= 2
         for: 5s
         labels: {severity: warning}
         annotations:

@@ -28,4 +28,27 @@ TEST_CASE(
     CHECK(look(1600, {}, 0).matter == "its process has been silent for 5.0 s");
 }
 
+TEST_CASE("application watch: a replica that hangs in a handler is found by its unread feed") {
+    const Look look(Instant{}, 0,
+        {{.id = 4, .type_id = layout::counter_type::kSubscriberPosition, .owner_id = 9},
+            {.id = 5,
+                .type_id = sequencer::counter_type::kLastIndex,
+                .owner_id = 8,
+                .label = "index: risk/a"},
+            {.id = 6,
+                .type_id = sequencer::counter_type::kLastIndex,
+                .owner_id = 9,
+                .label = "index: risk/b"}});
+    std::vector<ApplicationRow> rows{{.name = "risk/a"}, {.name = "risk/b"}};
+    StreamRow feed{.is_receiving = true, .stream = 110, .delay = seconds(5), .backlog_counter = 4};
+    mark_stopped_readers(rows, {feed}, look);
+    CHECK(rows[1].matter.empty());
+    feed.severity = Severity::kCritical;
+    mark_stopped_readers(rows, {feed}, look);
+    CHECK(rows[0].name == "risk/b");
+    CHECK(rows[0].severity == Severity::kCritical);
+    CHECK(rows[0].lag == seconds(5));
+    CHECK(rows[1].matter.empty());
+}
+
 }  // namespace fulmar::metrics::test
