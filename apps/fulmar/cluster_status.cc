@@ -128,9 +128,9 @@ std::vector<std::string> troubles_of(const MemberStatus& status, const Advice& a
             metrics::duration_text(nanoseconds(ahead))));
     }
     if (status->get<"isDiskLow">().value_or(0) != 0) {
-        lines.push_back(
-            fmt::format("the disk of member {} is nearly full: make room, or shorten the log with {}", own,
-                advice.command("cluster snapshot")));
+        lines.push_back(fmt::format(
+            "the disk of member {} is nearly full: make room for snapshots, then run {} twice to shorten the log; followers take the snapshots, so their own status shows a failure",
+            own, advice.command("cluster snapshot")));
     }
     if (const std::string_view why = status->data<"snapshotFailure">(); !why.empty()) {
         lines.push_back(fmt::format("the last snapshot of member {} failed: {}", own, base::printable(why)));

@@ -27,7 +27,9 @@ constexpr Duration kOutcomePatience = seconds(2);
 
 Unexpected<Error> no_member_in(const std::string& dir) {
     return fail(ErrorCode::kGeneric,
-        fmt::format("no member answers in {}: give --dir the `driver-dir` of a running fulmar-node", dir));
+        fmt::format(
+            "no member answers in {}: give --dir the `driver-dir` of a running fulmar-node; if one runs there, it is stopped or busy in a service's handler",
+            dir));
 }
 
 Unexpected<Error> no_outcome() {

@@ -203,7 +203,8 @@ Unexpected<Error> RemoteLine::explain_silence() const {
             "on a member's machine, without --members and with its `driver-dir` as --dir");
     }
     return fail(ErrorCode::kGeneric,
-        "no member listens at " + options_.ingress_endpoints + ": start the members, or correct --members");
+        "no member answers at " + options_.ingress_endpoints +
+            ": start the members, or correct --members; if they run, they are stopped or busy in a service's handler, so try a longer --timeout");
 }
 
 Status RemoteLine::choose_member() {

@@ -50,7 +50,7 @@ class RemoteStatus(ClusterTest):
         self.assert_refused(self.verb(follower, 'snapshot', '--timeout', 0.2), 1, 'there is no leader now')
 
     def test_it_tells_older_members_from_absent_ones(self):
-        self.assert_refused(self.remote('--timeout', 0.5), 1, 'no member listens')
+        self.assert_refused(self.remote('--timeout', 0.5), 1, 'no member answers', 'busy')
         # An older member listens for clients on stream 101, and for nothing else.
         driver = self.driver()
         self.start([FULMAR, 'sub', '--dir', driver.dir, '--channel', f'aeron:udp?endpoint=127.0.0.1:{self.ports[0]}',
