@@ -21,6 +21,10 @@ void end_on_signal() {
     const auto end = [](int) { must_end.store(true, std::memory_order_relaxed); };
     (void)std::signal(SIGINT, end);
     (void)std::signal(SIGTERM, end);
+    // The application may print too, and a reader that has left must not end it. Its own handler stays.
+    if (const auto before = std::signal(SIGPIPE, SIG_IGN); before != SIG_DFL) {
+        (void)std::signal(SIGPIPE, before);
+    }
 }
 
 /// A name that no other replica has, as long as its user gives none.

@@ -1,8 +1,9 @@
 """A message, a record or a handler that goes past a limit ends nobody."""
 import os
+import sys
 
 from harness import main
-from readers_rig import ReadersTest
+from readers_rig import PEER, ReadersTest
 
 REFUSED = 'refused: it is longer than the log takes'
 
@@ -34,6 +35,15 @@ class Limits(ReadersTest):
         self.ask('record 500000')
         self.assertEqual(replica.stop(), 0, replica.output())
         self.assertGreater(os.path.getsize(os.path.join(folder, max(os.listdir(folder)))), 500000)
+
+    def test_an_application_that_prints_to_a_closed_pipe_goes_on(self):
+        self.members()
+        closed_output = 'import os, signal, sys; r, w = os.pipe(); os.close(r); os.dup2(w, 1); ' \
+                        'signal.signal(signal.SIGPIPE, signal.SIG_DFL); os.execv(sys.argv[1], sys.argv[1:])'
+        replica = self.start([sys.executable, '-c', closed_output, PEER, 'replica', '--dir', self.dir,
+                              '--members', self.cluster.ingress()])
+        self.assertEqual(self.ask('reply 3'), ['3 bytes'])
+        self.assertEqual(replica.stop(), 0, replica.output())
 
     def test_a_handler_that_stands_still_keeps_its_bytes_and_misses_nothing(self):
         self.members(**{'log-term-length': '1m', 'session-timeout': '120s'})

@@ -67,6 +67,7 @@ class Obedient final : public Application {
         }
         turn.reply(as_bytes(std::to_string(verb == "max" ? turn.max_length() : message.bytes.size())));
     }
+    void on_live(std::uint64_t) override { say("caught up"); }
     bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
         writer.write(std::vector(record_length_, kFill));
         return true;
