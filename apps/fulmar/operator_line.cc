@@ -52,8 +52,14 @@ Status await_member_driver(const std::string& dir) {
             fmt::format(
                 "{} is closed to this user: run the command as the member's user, or join its group", dir));
     }
-    return wait_for([&dir] { return is_driver_running(dir); }, kMemberStart_s) ? Status(Done{})
-                                                                               : no_member_in(dir);
+    // The heartbeat of a member whose clock differs from ours looks old, but it gets younger with each beat.
+    std::int64_t age_ms = -1;
+    const auto beats = [&] {
+        const auto driver = watch::DriverView::open(dir);
+        const std::int64_t before = std::exchange(age_ms, driver ? driver->heartbeat_age_ms() : -1);
+        return age_ms >= 0 && (age_ms <= watch::kDriverSilenceMax || age_ms < before);
+    };
+    return wait_for(beats, kMemberStart_s) ? Status(Done{}) : no_member_in(dir);
 }
 
 /// Returns the first status that names a leader. A command would get lost on its way to a dead one.

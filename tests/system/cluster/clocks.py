@@ -105,6 +105,15 @@ class Clocks(SystemTest):
         self.set_clocks(0, [leader])
         await_that(lambda: leader.counter(CLOCK_WRONG) == 0, 'the alarm ends')
 
+    def test_a_member_that_starts_an_hour_late_answers_and_follows_the_correction(self):
+        with open(os.path.join(self.scratch, 'shift0'), 'w', encoding='ascii') as file:
+            file.write('-3600')
+        member = self.start_members('gateway', members=1)
+        await_that(lambda: member.status()['serving'], 'it serves')
+        self.set_clocks(0)
+        await_that(lambda: self.probe(1)[0][1] > time.time_ns() - 60 * SECOND_NS, 'time follows the step', 5)
+        self.assert_true_time()
+
     def test_aerons_clients_get_the_unit_of_the_setting(self):
         self.start_members('aeron', members=1, **{'time-unit': 'ms'})
         before, stamp, after = self.probe(1)[0]
