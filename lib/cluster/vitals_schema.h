@@ -17,9 +17,10 @@ struct VitalsQuestion : sbe::Message<VitalsSchema, "VitalsQuestion", 1, ClusterI
                             sbe::Field<"askedAt", 4, std::int64_t>> {};
 
 /// clock: the sender's wall clock, in nanoseconds since 1970. standing: a Standing (member_health.h).
-struct VitalsAnswer : sbe::Message<VitalsSchema, "VitalsAnswer", 2, ClusterIdField, FromField, ToField,
-                          sbe::Field<"askedAt", 4, std::int64_t>, sbe::Field<"clock", 5, std::int64_t>,
-                          sbe::Field<"standing", 6, std::uint8_t>> {};
+struct VitalsAnswer
+    : sbe::Message<VitalsSchema, "VitalsAnswer", 2, ClusterIdField, FromField, ToField,
+          sbe::Field<"askedAt", 4, std::int64_t>, sbe::Field<"clock", 5, std::int64_t>,
+          sbe::Field<"standing", 6, std::uint8_t>, sbe::Field<"isSnapshotFailing", 7, std::uint8_t>> {};
 
 /// In the order of their template ids.
 using VitalsMessages = sbe::Messages<VitalsQuestion, VitalsAnswer>;

@@ -41,7 +41,7 @@ HealthWatch::HealthWatch(const Parts& parts)
 }
 
 bool HealthWatch::on_message(const Direction& way, std::span<const std::byte> message) {
-    if (!vitals_.on_message(way, message, health_.standing)) {
+    if (!vitals_.on_message(way, message, {health_.standing, !parts_.snapshots.failure().empty()})) {
         return false;
     }
     if (!time_.is_known()) {
@@ -72,6 +72,16 @@ void HealthWatch::look(Instant now) {
     health_.is_suspended = parts_.state.is_suspended();
     health_.snapshot_time_ns = parts_.snapshots.newest_time_ns();
     health_.snapshot_failure = parts_.snapshots.failure();
+    // A leader takes no snapshots. It copies those of its followers, so their failures are its own.
+    if (health_.snapshot_failure.empty() && parts_.node.role() == raft::Role::kLeader) {
+        for (const PeerHealth& peer : health_.peers) {
+            const auto told = vitals_.told(peer.id);
+            if (told && told->is_snapshot_failing && vitals_.answers(peer.id, now)) {
+                health_.snapshot_failure = "member " + std::to_string(peer.id) +
+                                           " could not take it, and that member's status and output say why";
+            }
+        }
+    }
 }
 
 void HealthWatch::look_at_members(Instant now) {
@@ -97,8 +107,9 @@ void HealthWatch::look_at_members(Instant now) {
 
     for (PeerHealth& peer : health_.peers) {
         const bool lags = leads && node.acknowledged_by(peer.id) < 0;
-        const Standing told =
-            vitals_.told_standing(peer.id).value_or(lags ? Standing::kCatchingUp : Standing::kVoter);
+        const Standing told = vitals_.told(peer.id)
+                                  .value_or(PeerVitals::Told{lags ? Standing::kCatchingUp : Standing::kVoter})
+                                  .standing;
         peer.standing = standing_of(
             {peer.id, vitals_.answers(peer.id, now), parts_.former.disk_of(peer.id), told}, membership);
         peer.clock_difference = vitals_.clocks().difference(peer.id, now);
@@ -107,8 +118,9 @@ void HealthWatch::look_at_members(Instant now) {
     count_failures(health_, parts_.options.id, membership, parts_.options.durability);
     if (health_.needs_recovery && !needed_recovery) {
         warn(
-            "no leader can be elected, because too many members have lost their disks: stop all members, and "
-            "run `fulmar cluster recover` on the directory that has the longest log");
+            "this member's log knows too many members by other disks, so it can elect no leader: if `fulmar cluster "
+            "status --members` shows a leader, this directory is of another cluster; if not, stop all members and run "
+            "`fulmar cluster recover` on the directory that has the longest log");
     }
 }
 

@@ -49,32 +49,34 @@ void PeerVitals::poll(Instant now, bool is_urgent) {
     }
 }
 
-bool PeerVitals::on_message(const Direction& way, std::span<const std::byte> message, Standing own) {
+bool PeerVitals::on_message(const Direction& way, std::span<const std::byte> message, Told own) {
     bool is_taken = false;
-    (void)sbe::dispatch<VitalsMessages>(message, [&](const auto& told) {
-        if (direction_of(told) == way) {
+    (void)sbe::dispatch<VitalsMessages>(message, [&](const auto& vitals) {
+        if (direction_of(vitals) == way) {
             is_taken = true;
-            on(way.from, told, own);
+            on(way.from, vitals, own);
         }
     });
     return is_taken;
 }
 
-void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsQuestion>& question, Standing own) {
+void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsQuestion>& question, Told own) {
     links_.send<VitalsAnswer>(from, [&](auto& answer) {
         answer.template set<"askedAt">(question.get<"askedAt">())
             .template set<"clock">(clock_.epoch_ns())
-            .template set<"standing">(static_cast<std::uint8_t>(own));
+            .template set<"standing">(static_cast<std::uint8_t>(own.standing))
+            .template set<"isSnapshotFailing">(own.is_snapshot_failing ? 1 : 0);
     });
 }
 
-void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answer, Standing /*own*/) {
+void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answer, Told /*own*/) {
     // The turn's time was read before this message arrived, and would make the round trip look shorter.
     const Instant now = clock_.now();
     clocks_.on_reading(from, Instant{answer.get<"askedAt">()}, now, answer.get<"clock">());
-    const std::uint8_t told = answer.get<"standing">();
-    const bool is_known = told <= static_cast<std::uint8_t>(Standing::kRemoved);
-    peers_[from] = {now, is_known ? static_cast<Standing>(told) : Standing::kCatchingUp};
+    const std::uint8_t standing = answer.get<"standing">();
+    const bool is_known = standing <= static_cast<std::uint8_t>(Standing::kRemoved);
+    peers_[from] = {now, Told{is_known ? static_cast<Standing>(standing) : Standing::kCatchingUp,
+                             answer.get<"isSnapshotFailing">() != 0}};
 }
 
 bool PeerVitals::answers(raft::MemberId member, Instant now) const {
@@ -83,9 +85,9 @@ bool PeerVitals::answers(raft::MemberId member, Instant now) const {
            now - found->second.heard <= std::max(kVitalsSilenceMax, options_.election_timeout * 2);
 }
 
-std::optional<Standing> PeerVitals::told_standing(raft::MemberId member) const {
+std::optional<PeerVitals::Told> PeerVitals::told(raft::MemberId member) const {
     const auto found = peers_.find(member);
-    return found == peers_.end() ? std::nullopt : found->second.standing;
+    return found == peers_.end() ? std::nullopt : found->second.told;
 }
 
 }  // namespace fulmar::cluster

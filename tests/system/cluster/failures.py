@@ -39,6 +39,7 @@ class Failures(ClusterTest):
             await_that(lambda: 'wrote a record of 1100000 bytes' in self.nodes[member].stderr, 'the reason')
             self.assertEqual([name for name in os.listdir(self.directory(member)) if 'taken' in name], [])
             self.assertEqual(self.counter(member, SNAPSHOT_AGE), -1)
+        await_that(lambda: self.counter(leader, SNAPSHOT_FAILING) == 1, 'the leader has the alarm too')
 
         # A restart applies the same action again.
         self.assertEqual(self.nodes[followers[0]].stop(), 0)
