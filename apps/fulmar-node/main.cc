@@ -18,6 +18,8 @@ namespace {
 
 constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
+constexpr const char* kNoLeader = "the member knows no leader";
+constexpr const char* kApart = "the member differs from a quorum: `fulmar cluster status` says how";
 
 int report(const Error& error, int code) {
     drivers::print_error_line("fulmar-node: " + error.message);
@@ -54,7 +56,7 @@ void tell(const Role& role) {
 
 /// Looks for signals between rounds, more rarely while there is work.
 void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy strategy,
-    daemon::Supervisor& supervisor, std::atomic<bool>& has_leader) {
+    daemon::Supervisor& supervisor, std::atomic<const char*>& why_not_ready) {
     drivers::Idle idle(strategy, drivers::kNodeParkMax);
     Role told;
     int rounds = 0;
@@ -66,8 +68,8 @@ void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy 
             if (const Role role = role_of(node.member()); role != told) {
                 tell(role);
                 told = role;
-                has_leader = role != Role();
             }
+            why_not_ready = node.member().is_apart() ? kApart : told == Role() ? kNoLeader : "";
             if (drivers::is_signalled(signal_fd) || node.member().is_shutdown_asked()) {
                 return;
             }
@@ -96,16 +98,16 @@ int run(
     for (const std::string& line : (*node)->description()) {
         drivers::print_line(line);
     }
-    std::atomic<bool> has_leader = false;
-    const auto pages = watch::serve_pages(http, (*node)->driver_dir(),
-        [&has_leader] { return has_leader ? "" : "the member knows no leader"; });
+    std::atomic<const char*> why_not_ready = kNoLeader;
+    const auto pages =
+        watch::serve_pages(http, (*node)->driver_dir(), [&why_not_ready] { return why_not_ready.load(); });
     if (!pages) {
         return report(pages.error(), kExitFailed);
     }
     drivers::print_line("ready: member " + std::to_string(id));
     daemon::Supervisor supervisor;
     supervisor.tell_ready();
-    poll_until_signal(**node, signal_fd, idle, supervisor, has_leader);
+    poll_until_signal(**node, signal_fd, idle, supervisor, why_not_ready);
     supervisor.tell_ending();
     if ((*node)->error()) {
         return report(*(*node)->error(), kExitFailed);

@@ -78,6 +78,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] const MemberHealth& health() const { return health_.health(); }
     /// Returns this member's own wall clock.  units: ns since 1970
     [[nodiscard]] std::int64_t clock_ns() const { return health_.clock_ns(now_); }
+    /// Its services or its state differ from a quorum's, so it serves no clients.
+    [[nodiscard]] bool is_apart() const { return comparison_.is_apart(); }
     /// Clients are served here.
     [[nodiscard]] bool is_serving() const { return leadership_.is_ours; }
     [[nodiscard]] const ClientSessions& sessions() const { return sessions_; }
