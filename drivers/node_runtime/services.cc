@@ -2,6 +2,7 @@
 
 #include <array>
 #include <dlfcn.h>
+#include <exception>
 
 #include "cluster_services/builtin.h"
 #include "drivers/memory_map/user_path.h"
@@ -40,7 +41,15 @@ Result<std::unique_ptr<ClusterService>> load(const std::string& path, const std:
     }
     const auto make = reinterpret_cast<ClusterServiceFactory>(factory);
     std::array<char, 512> why{};
-    std::unique_ptr<ClusterService> service(make(settings.c_str(), why.data(), why.size() - 1));
+    std::unique_ptr<ClusterService> service;
+    try {
+        service.reset(make(settings.c_str(), why.data(), why.size() - 1));
+    } catch (const std::exception& exception) {
+        return fail(ErrorCode::kGeneric, "the service " + path + " does not start: " + exception.what());
+    } catch (...) {
+        return fail(ErrorCode::kGeneric,
+            "the service " + path + " does not start: it threw something that is no std::exception");
+    }
     if (service == nullptr) {
         return fail(ErrorCode::kGeneric, "the service " + path + " does not start: " + why.data());
     }

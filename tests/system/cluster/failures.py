@@ -53,5 +53,11 @@ class Failures(ClusterTest):
                        'the alarm ends')
 
 
+class Starting(ClusterTest):
+    def test_a_service_that_throws_when_it_is_made_is_refused(self):
+        member = self.launch(0, services=[f'{os.environ["FAULTY_SERVICE"]}?throw'], members=[0])
+        self.assert_refused(member, 1, 'does not start: no licence')
+
+
 if __name__ == '__main__':
     main()

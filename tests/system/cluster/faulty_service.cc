@@ -1,5 +1,6 @@
 // A cluster's service for tests of failures and of time. It answers each command with the cluster's time.
 // A query throws, and a snapshot has a record that is too long while the file of its settings exists.
+// With the settings `throw` it does not start.
 #include <cstdint>
 #include <stdexcept>
 #include <string>
@@ -38,5 +39,8 @@ class FaultyService final : public ClusterService {
 
 extern "C" ClusterService* fulmar_cluster_service(
     const char* settings, char* /*error*/, std::size_t /*length*/) {
+    if (std::string(settings) == "throw") {
+        throw std::runtime_error("no licence");
+    }
     return new FaultyService(settings);
 }
