@@ -26,7 +26,8 @@ Unexpected<Error> is_active(port::MemoryMap& memory, const std::string& dir) {
         }
     }
     return fail(ErrorCode::kGeneric,
-        "a driver is active in " + dir + whose + ": stop it, or choose another directory with --dir");
+        "a driver is active in " + dir + whose +
+            ": stop it, or choose another directory with --dir (in a member, with --driver-dir)");
 }
 
 /// Where a driver's heartbeat is.
