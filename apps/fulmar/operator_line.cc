@@ -182,7 +182,7 @@ Status OperatorLine::command(cluster::OperatorVerb verb, std::int32_t member) {
         FULMAR_TRY(before, verb == cluster::OperatorVerb::kShutdown ? status() : await_leader(*this, end));
         FULMAR_TRY(bytes, ask(verb, member));
         FULMAR_TRY(outcome, Outcome::read(std::move(bytes)));
-        const Status done = status_of(*outcome);
+        Status done = status_of(*outcome);
         // An older member only takes commands while it serves, and does not say whether to try again.
         const std::int32_t leader = before->get<"leaderId">();
         const bool is_older_and_idle =
