@@ -55,9 +55,12 @@ class Waiting(ReadersTest):
         self.members()
         standby = self.peer('replica', '--replica', 'standby', '--standby', '--json')
 
+        def reports():
+            """The application prints a line of its own among them."""
+            return json_lines(standby.stdout.replace('caught up\n', ''))
+
         def await_live(is_live):
-            await_that(lambda: standby.stdout and json_lines(standby.stdout)[-1]['live'] == is_live,
-                       f'live is {is_live}', 30, standby)
+            await_that(lambda: reports() and reports()[-1]['live'] == is_live, f'live is {is_live}', 30, standby)
         await_live(True)
         self.clients.child.send_signal(signal.SIGSTOP)
         await_live(False)
@@ -65,7 +68,7 @@ class Waiting(ReadersTest):
         await_live(True)
         self.clients.stop()
         self.assertEqual(standby.wait(), 1, standby.output())
-        last = json_lines(standby.stdout)[-1]
+        last = reports()[-1]
         self.assertEqual((last['live'], last['end_reason']), (False, 'DRIVER_GONE'))
         self.assertIn('the media driver has shut down', standby.stderr)
 
