@@ -65,7 +65,9 @@ std::string why_member_is_not_ready(const Look& look) {
     for (const MemberReading& member : read_members(look)) {
         cluster::MemberHealth health;
         health.standing = member.own.state<cluster::Standing>(kStanding).value_or(cluster::Standing::kVoter);
-        health.has_leader = member.own.find(kLeaderId) != raft::kNobody;
+        // A new counter holds 0 until the member sets it, and our term 0 never has a leader.
+        const bool is_before_first_term = member.own.find(kStanding) && member.own.find(kTerm) == 0;
+        health.has_leader = member.own.find(kLeaderId) != raft::kNobody && !is_before_first_term;
         if (!member.silence.empty()) {
             return "the member does not work: " + member.silence;
         }
