@@ -13,8 +13,8 @@
 #include "cluster/messages.h"
 #include "cluster/snapshot_schema.h"
 #include "fulmar/sbe/describe.h"
-#include "sequencer/schema.h"
-#include "sequencer/snapshot_schema.h"
+#include "sequencer/application/snapshot_schema.h"
+#include "sequencer/order/schema.h"
 
 namespace fulmar::cli {
 namespace {

@@ -15,10 +15,10 @@
 #include "apps/fulmar/stream_options.h"
 #include "base/printable.h"
 #include "fulmar/sbe/dispatch.h"
-#include "sequencer/batch.h"
-#include "sequencer/order.h"
-#include "sequencer/refusal.h"
-#include "sequencer_client/feed_reader.h"
+#include "sequencer/client/feed_reader.h"
+#include "sequencer/order/batch.h"
+#include "sequencer/order/order_state.h"
+#include "sequencer/order/refusal.h"
 
 namespace fulmar::cli {
 

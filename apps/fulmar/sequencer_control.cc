@@ -16,7 +16,7 @@
 #include "cluster_client/endpoints.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
-#include "sequencer/schema.h"
+#include "sequencer/order/schema.h"
 
 namespace fulmar::cli {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "apps/fulmar/member_line.h"
-#include "cluster_member/sequencer_counters.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::cli {
 

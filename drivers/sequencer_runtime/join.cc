@@ -1,8 +1,8 @@
 // The functions of fulmar/sequencer.h that need files or this machine's addresses.
 #include "drivers/sequencer_runtime/snapshot_folder.h"
 #include "fulmar/route.h"
-#include "sequencer_client/follower_core.h"
-#include "sequencer_client/gateway_core.h"
+#include "sequencer/client/follower_core.h"
+#include "sequencer/client/gateway_core.h"
 
 namespace fulmar {
 namespace {

@@ -1,4 +1,4 @@
-# What a program links to use fulmar/sequencer.h: lib/sequencer_client with files for snapshots, and a main().
+# What a program links to use fulmar/sequencer.h: lib/sequencer/client with files for snapshots, and a main().
 sequencer_runtime_deps = [sequencer_client_dep, client_runtime_dep, memory_map_dep, output_dep, secret_file_dep, threads_dep]
 sequencer_runtime_lib = static_library('fulmar_sequencer_runtime',
     'follow.cc', 'join.cc', 'snapshot_folder.cc', 'start.cc',

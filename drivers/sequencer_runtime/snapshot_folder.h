@@ -13,7 +13,7 @@
 #include <thread>
 #include <vector>
 
-#include "sequencer_client/snapshot_store.h"
+#include "sequencer/client/snapshot_store.h"
 
 namespace fulmar::drivers {
 

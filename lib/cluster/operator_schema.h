@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "fulmar/sbe/description.h"
-#include "sequencer/schema.h"
+#include "sequencer/order/schema.h"
 
 namespace fulmar::cluster {
 

@@ -10,7 +10,7 @@
 #include "cluster/timer_table.h"
 #include "raft/membership.h"
 #include "raft/types.h"
-#include "sequencer/order.h"
+#include "sequencer/order/order_state.h"
 
 namespace fulmar::cluster {
 

@@ -6,8 +6,8 @@
 
 #include "cluster/cluster_schema.h"
 #include "cluster/consensus_schema.h"
-#include "sequencer/dispute.h"
-#include "sequencer/schema.h"
+#include "sequencer/order/dispute.h"
+#include "sequencer/order/schema.h"
 
 namespace fulmar::cluster {
 
@@ -50,7 +50,7 @@ struct SnapshotTimer : sbe::Message<SnapshotSchema, "SnapshotTimer", 4, sbe::Fie
 struct SnapshotOrder : sbe::Message<SnapshotSchema, "SnapshotOrder", 7, sbe::Field<"index", 1, std::uint64_t>,
                            sbe::Field<"timestamp", 2, ClusterTime>> {};
 
-/// In the order of ids, which are 1, 2, 3 ...: a source, as sequencer/order.h has it. Where its replicas have
+/// In the order of ids, which are 1, 2, 3 ...: a source, as sequencer/order/order_state.h has it. Where its replicas have
 /// differed from the order, a SnapshotDispute follows the block. Older builds pass over that.
 struct SnapshotSource
     : sbe::Message<SnapshotSchema, "SnapshotSource", 8, sbe::Field<"source", 1, std::uint16_t>,

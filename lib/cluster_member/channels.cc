@@ -1,7 +1,7 @@
 #include "cluster_member/channels.h"
 
 #include "base/position.h"
-#include "sequencer/feed.h"
+#include "sequencer/order/feed.h"
 
 namespace fulmar::cluster {
 namespace {

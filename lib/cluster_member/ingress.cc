@@ -2,10 +2,10 @@
 
 #include "cluster/session_details.h"
 #include "cluster_member/channels.h"
-#include "cluster_member/feed_replays.h"
-#include "cluster_member/sequencer_control.h"
-#include "cluster_member/sequencer_desk.h"
 #include "fulmar/sbe/dispatch.h"
+#include "sequencer/leader/control_requests.h"
+#include "sequencer/leader/feed_replays.h"
+#include "sequencer/leader/leader.h"
 
 namespace fulmar::cluster {
 namespace {

@@ -12,12 +12,12 @@
 #include <span>
 #include <vector>
 
-#include "cluster_member/batch_intake.h"
 #include "cluster_member/busy_images.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/subscription_group.h"
 #include "fulmar/fragment_assembler.h"
+#include "sequencer/leader/batch_intake.h"
 
 namespace fulmar::cluster {
 

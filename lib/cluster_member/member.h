@@ -20,8 +20,6 @@
 #include "cluster_member/client_connects.h"
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/consensus_links.h"
-#include "cluster_member/feed_publisher.h"
-#include "cluster_member/feed_replays.h"
 #include "cluster_member/former_members.h"
 #include "cluster_member/health_counters.h"
 #include "cluster_member/health_watch.h"
@@ -35,11 +33,13 @@
 #include "cluster_member/membership_steps.h"
 #include "cluster_member/operator_desk.h"
 #include "cluster_member/options.h"
-#include "cluster_member/sequencer_desk.h"
-#include "cluster_member/sequencer_monitor.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "port/clock.h"
 #include "raft/node.h"
+#include "sequencer/leader/feed_publisher.h"
+#include "sequencer/leader/feed_replays.h"
+#include "sequencer/leader/leader.h"
+#include "sequencer/leader/monitor.h"
 
 namespace fulmar::cluster {
 

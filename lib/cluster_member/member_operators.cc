@@ -3,8 +3,8 @@
 
 #include "cluster_member/member.h"
 #include "cluster_member/operator_answers.h"
-#include "cluster_member/sequencer_status.h"
 #include "raft/given_up_disks.h"
+#include "sequencer/leader/status.h"
 
 namespace fulmar::cluster {
 namespace {

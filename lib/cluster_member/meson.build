@@ -1,16 +1,13 @@
 cluster_member_sources = files(
-    'backup_refusals.cc', 'batch_intake.cc', 'busy_images.cc', 'catchup_server.cc', 'channels.cc', 'client_connects.cc',
-    'client_sessions.cc', 'consensus_links.cc', 'dispute_notices.cc', 'egress.cc', 'feed_publisher.cc', 'feed_replays.cc',
-    'former_members.cc', 'gateway_shares.cc', 'health_counters.cc', 'health_watch.cc', 'ingress.cc', 'input_guard.cc',
+    'backup_refusals.cc', 'busy_images.cc', 'catchup_server.cc', 'channels.cc', 'client_connects.cc', 'client_sessions.cc',
+    'consensus_links.cc', 'egress.cc', 'former_members.cc', 'health_counters.cc', 'health_watch.cc', 'ingress.cc',
     'log_appender.cc', 'log_follower.cc', 'log_publisher.cc', 'log_replay.cc', 'member.cc', 'member_addresses.cc',
     'member_clients.cc', 'member_comparison.cc', 'member_counters.cc', 'member_opening.cc', 'member_operators.cc',
     'member_orders.cc', 'member_snapshots.cc', 'membership_steps.cc', 'operator_answers.cc', 'operator_commands.cc',
-    'operator_desk.cc', 'peer_vitals.cc', 'quorum_clock.cc', 'replica_instructions.cc', 'sequencer_answers.cc',
-    'sequencer_batches.cc', 'sequencer_control.cc', 'sequencer_desk.cc', 'sequencer_health.cc', 'sequencer_monitor.cc',
-    'sequencer_notices.cc', 'sequencer_openings.cc', 'sequencer_status.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc',
-    'snapshot_server.cc', 'standings.cc', 'state_hashes.cc', 'status_server.cc', 'subscription_group.cc')
+    'operator_desk.cc', 'peer_vitals.cc', 'quorum_clock.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc', 'snapshot_server.cc',
+    'standings.cc', 'state_hashes.cc', 'status_server.cc', 'subscription_group.cc')
 cluster_member_deps = [cluster_log_dep, cluster_dep, archive_streams_dep, raft_dep, client_dep]
-cluster_member_lib = static_library('fulmar_cluster_member', cluster_member_sources,
+cluster_member_lib = static_library('fulmar_cluster_member', cluster_member_sources, sequencer_leader_sources,
     include_directories: lib_inc,
     dependencies: cluster_member_deps)
 cluster_member_dep = declare_dependency(link_with: cluster_member_lib, include_directories: lib_inc,

@@ -1,6 +1,6 @@
 #include "cluster_member/operator_answers.h"
 
-#include "cluster_member/sequencer_status.h"
+#include "sequencer/leader/status.h"
 
 namespace fulmar::cluster {
 

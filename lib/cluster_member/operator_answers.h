@@ -10,7 +10,7 @@
 
 #include "cluster/operator_schema.h"
 #include "cluster_member/operator_handler.h"
-#include "sequencer/order.h"
+#include "sequencer/order/order_state.h"
 
 namespace fulmar::cluster {
 

@@ -18,8 +18,8 @@
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/operator_answers.h"
-#include "cluster_member/sequencer_desk.h"
 #include "fulmar/sbe/decoder.h"
+#include "sequencer/leader/leader.h"
 
 namespace fulmar::cluster {
 

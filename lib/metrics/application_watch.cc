@@ -5,7 +5,7 @@
 
 #include "metrics/counter_fields.h"
 #include "metrics/trail.h"
-#include "sequencer_client/process_counters.h"
+#include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics {
 

@@ -5,11 +5,11 @@
 
 #include "cluster_member/member_counters.h"
 #include "cluster_member/member_health.h"
-#include "cluster_member/sequencer_counters.h"
 #include "metrics/families.h"
 #include "metrics/member_reading.h"
 #include "metrics/trail.h"
 #include "metrics/units.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics {
 namespace {

@@ -8,10 +8,10 @@
 
 #include "base/bytes.h"
 #include "cluster_member/member_counters.h"
-#include "cluster_member/sequencer_counters.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
 #include "metrics/units.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics {
 namespace {

@@ -8,7 +8,7 @@
 #include "cluster_member/member_counters.h"
 #include "layout/counters.h"
 #include "layout/port_counters.h"
-#include "sequencer_client/process_counters.h"
+#include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics {
 namespace {

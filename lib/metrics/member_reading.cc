@@ -4,9 +4,9 @@
 
 #include "cluster_member/member_counters.h"
 #include "cluster_member/member_health.h"
-#include "cluster_member/sequencer_counters.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "archive_server/counters.h"
 #include "cluster_member/member_counters.h"
-#include "sequencer_client/process_counters.h"
+#include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics {
 namespace {

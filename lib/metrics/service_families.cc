@@ -1,8 +1,8 @@
 #include <array>
 
 #include "cluster_member/member_counters.h"
-#include "cluster_member/sequencer_counters.h"
 #include "metrics/families.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics {
 namespace {

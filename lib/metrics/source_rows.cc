@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster_member/sequencer_counters.h"
 #include "metrics/families.h"
 #include "metrics/member_reading.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics {
 namespace {

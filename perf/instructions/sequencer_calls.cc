@@ -5,7 +5,7 @@
 
 #include "perf/instructions/calls.h"
 #include "perf/instructions/members.h"
-#include "sequencer_client/follower_core.h"
+#include "sequencer/client/follower_core.h"
 
 namespace fulmar::instructions {
 namespace {

@@ -17,7 +17,8 @@ pkgconfig.generate(fulmar_lib,
 
 if cli11_dep.found()
     fulmar_sequencer_lib = static_library('fulmar_sequencer',
-        link_whole: [sequencer_runtime_lib, output_lib, secret_file_lib, sequencer_client_lib, sequencer_lib],
+        link_whole: [sequencer_runtime_lib, output_lib, secret_file_lib, sequencer_client_lib, sequencer_bench_lib,
+            sequencer_application_lib, sequencer_order_lib],
         build_by_default: not is_part, install: not is_part)
     meson.override_dependency('fulmar-sequencer', declare_dependency(link_with: fulmar_sequencer_lib, dependencies: fulmar_part))
     pkgconfig.generate(

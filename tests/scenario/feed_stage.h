@@ -15,12 +15,12 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster_member/feed_publisher.h"
-#include "cluster_member/feed_replays.h"
 #include "cluster_member/subscription_group.h"
 #include "fulmar/sbe/dispatch.h"
-#include "sequencer/feed.h"
-#include "sequencer_client/feed_reader.h"
+#include "sequencer/client/feed_reader.h"
+#include "sequencer/leader/feed_publisher.h"
+#include "sequencer/leader/feed_replays.h"
+#include "sequencer/order/feed.h"
 #include "tests/sim/node.h"
 #include "tests/sim/world.h"
 #include "tests/unit/cluster_log/log_rig.h"

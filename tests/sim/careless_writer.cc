@@ -5,7 +5,7 @@
 
 #include "fulmar/sbe/dispatch.h"
 #include "fulmar/sbe/encoder.h"
-#include "sequencer/batch.h"
+#include "sequencer/order/batch.h"
 
 namespace fulmar::sim {
 namespace {

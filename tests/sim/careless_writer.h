@@ -11,7 +11,7 @@
 #include "base/prng.h"
 #include "cluster_client/connector.h"
 #include "fulmar/sequencer.h"
-#include "sequencer/schema.h"
+#include "sequencer/order/schema.h"
 #include "tests/sim/sequencer_oracle.h"
 #include "tests/sim/sim_process.h"
 

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "sequencer_client/feed_reader.h"
-#include "sequencer_client/follower_core.h"
-#include "sequencer_client/gateway_core.h"
+#include "sequencer/client/feed_reader.h"
+#include "sequencer/client/follower_core.h"
+#include "sequencer/client/gateway_core.h"
 #include "tests/sim/sequencer_engine.h"
 #include "tests/sim/sequencer_oracle.h"
 #include "tests/sim/sim_process.h"

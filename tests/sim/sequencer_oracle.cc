@@ -4,8 +4,8 @@
 
 #include "base/digest.h"
 #include "cluster/log_messages.h"
-#include "sequencer/batch.h"
-#include "sequencer/sequenced.h"
+#include "sequencer/order/batch.h"
+#include "sequencer/order/sequenced.h"
 
 namespace fulmar::sim {
 

@@ -18,7 +18,7 @@
 
 #include "fulmar/application.h"
 #include "fulmar/sbe/decoder.h"
-#include "sequencer/schema.h"
+#include "sequencer/order/schema.h"
 #include "tests/sim/sequencer_votes.h"
 #include "tests/sim/verdict.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "sequencer/feed.h"
+#include "sequencer/order/feed.h"
 #include "tests/sim/careless_writer.h"
 #include "tests/sim/cluster_world_inside.h"
 #include "tests/sim/sequencer_lives.h"

@@ -21,7 +21,7 @@
 #include "drivers/secret_file/credentials.h"
 #include "fulmar/idle.h"
 #include "fulmar/sequencer.h"
-#include "sequencer_client/source_writer.h"
+#include "sequencer/client/source_writer.h"
 
 using namespace fulmar;
 using namespace fulmar::examples;

@@ -37,7 +37,7 @@ def records(path):
     with open(path, 'rb') as file:
         content = file.read()
     is_members = path.endswith('.snapshot')
-    # lib/cluster/snapshot_file.h and lib/sequencer/snapshot_format.h: what comes before the first.
+    # lib/cluster/snapshot_file.h and lib/sequencer/application/snapshot_format.h: what comes before the first.
     at = 32 + struct.unpack_from('<I', content, 12)[0] if is_members else 16
     found = []
     while at < len(content):

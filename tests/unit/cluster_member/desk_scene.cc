@@ -1,7 +1,7 @@
 #include "tests/unit/cluster_member/desk_scene.h"
 
 #include "fulmar/sbe/dispatch.h"
-#include "sequencer/refusal.h"
+#include "sequencer/order/refusal.h"
 
 namespace fulmar::cluster::test {
 

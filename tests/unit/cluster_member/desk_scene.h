@@ -14,15 +14,15 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster_member/batch_intake.h"
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/ingress.h"
 #include "cluster_member/log_appender.h"
-#include "cluster_member/sequencer_control.h"
-#include "cluster_member/sequencer_desk.h"
 #include "fulmar/fragment_assembler.h"
-#include "sequencer/batch.h"
-#include "sequencer/schema.h"
+#include "sequencer/leader/batch_intake.h"
+#include "sequencer/leader/control_requests.h"
+#include "sequencer/leader/leader.h"
+#include "sequencer/order/batch.h"
+#include "sequencer/order/schema.h"
 #include "tests/unit/agent/driver_harness.h"
 
 namespace fulmar::cluster::test {

@@ -1,5 +1,5 @@
 // What a leader does with an application whose replicas differ from the order.
-#include "sequencer/group_copies.h"
+#include "sequencer/order/group_copies.h"
 #include "tests/unit/cluster_member/desk_scene.h"
 
 namespace fulmar::cluster::test {

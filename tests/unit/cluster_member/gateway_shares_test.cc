@@ -1,5 +1,5 @@
 // What a flood does to others' messages, on a model of the way from the leader to an application and back.
-#include "cluster_member/gateway_shares.h"
+#include "sequencer/leader/gateway_shares.h"
 
 #include <algorithm>
 #include <deque>

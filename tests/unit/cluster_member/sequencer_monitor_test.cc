@@ -1,5 +1,5 @@
 // What a sequencer's counters show and what its leader warns of.
-#include "cluster_member/sequencer_monitor.h"
+#include "sequencer/leader/monitor.h"
 
 #include "base/bytes.h"
 #include "tests/unit/cluster_member/desk_scene.h"

@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "looks.h"
-#include "sequencer_client/process_counters.h"
+#include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics::test {
 

@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "cluster_member/member_counters.h"
-#include "cluster_member/sequencer_counters.h"
 #include "looks.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics::test {
 

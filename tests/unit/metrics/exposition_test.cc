@@ -5,10 +5,10 @@
 #include <doctest/doctest.h>
 
 #include "cluster_member/member_counters.h"
-#include "cluster_member/sequencer_counters.h"
 #include "layout/counter_keys.h"
 #include "layout/port_counters.h"
 #include "looks.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics::test {
 namespace {

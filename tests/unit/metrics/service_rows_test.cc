@@ -2,13 +2,13 @@
 
 #include "archive_server/counters.h"
 #include "cluster_member/member_counters.h"
-#include "cluster_member/sequencer_counters.h"
 #include "layout/port_counters.h"
 #include "looks.h"
 #include "metrics/archive_rows.h"
 #include "metrics/own_streams.h"
 #include "metrics/port_rows.h"
 #include "metrics/source_rows.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics::test {
 

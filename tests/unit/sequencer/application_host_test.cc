@@ -1,4 +1,4 @@
-#include "sequencer/application_host.h"
+#include "sequencer/application/application_host.h"
 
 #include <algorithm>
 

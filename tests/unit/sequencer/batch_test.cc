@@ -1,4 +1,4 @@
-#include "sequencer/batch.h"
+#include "sequencer/order/batch.h"
 
 #include "order_log.h"
 

@@ -1,6 +1,6 @@
 // Whether an application's replicas that differ from the order outnumber those that agree.
 #include "order_log.h"
-#include "sequencer/order.h"
+#include "sequencer/order/order_state.h"
 
 using namespace fulmar;
 using namespace fulmar::sequencer;

@@ -1,11 +1,11 @@
 // Replicas race to write the same messages. The order takes from each what goes on from what it has.
-#include "sequencer/group_copies.h"
+#include "sequencer/order/group_copies.h"
 
 #include <string>
 
 #include <doctest/doctest.h>
 
-#include "sequencer/output_sum.h"
+#include "sequencer/order/output_sum.h"
 
 using namespace fulmar;
 using namespace fulmar::sequencer;

@@ -1,4 +1,4 @@
-#include "sequencer/host_snapshot.h"
+#include "sequencer/application/host_snapshot.h"
 
 #include "base/prng.h"
 #include "scripted_application.h"

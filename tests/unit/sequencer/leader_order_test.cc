@@ -1,4 +1,4 @@
-#include "sequencer/leader_order.h"
+#include "sequencer/order/leader_order.h"
 
 #include "order_log.h"
 

@@ -10,9 +10,9 @@
 #include <doctest/doctest.h>
 
 #include "fulmar/sbe/encoder.h"
-#include "sequencer/batch.h"
-#include "sequencer/order.h"
-#include "sequencer/schema.h"
+#include "sequencer/order/batch.h"
+#include "sequencer/order/order_state.h"
+#include "sequencer/order/schema.h"
 
 namespace fulmar::sequencer::test {
 

@@ -1,4 +1,4 @@
-#include "sequencer/order.h"
+#include "sequencer/order/order_state.h"
 
 #include "order_log.h"
 

@@ -1,4 +1,4 @@
-#include "sequencer/outbox.h"
+#include "sequencer/order/outbox.h"
 
 #include <deque>
 

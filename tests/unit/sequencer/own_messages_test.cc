@@ -1,4 +1,4 @@
-#include "sequencer/own_messages.h"
+#include "sequencer/order/own_messages.h"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 // while.
 #include "base/bytes.h"
 #include "order_log.h"
-#include "sequencer/application_host.h"
+#include "sequencer/application/application_host.h"
 #include "tests/unit/allocations.h"
 
 using namespace fulmar;

@@ -1,4 +1,4 @@
-#include "sequencer_client/batch_sender.h"
+#include "sequencer/client/batch_sender.h"
 
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "sequencer_client/inbox.h"
+#include "sequencer/client/inbox.h"
 
 #include <string>
 #include <vector>
@@ -6,7 +6,7 @@
 #include <doctest/doctest.h>
 
 #include "fulmar/sbe/encoder.h"
-#include "sequencer/batch.h"
+#include "sequencer/order/batch.h"
 
 using namespace fulmar;
 using namespace fulmar::sequencer;

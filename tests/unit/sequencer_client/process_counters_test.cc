@@ -1,4 +1,4 @@
-#include "sequencer_client/process_counters.h"
+#include "sequencer/client/process_counters.h"
 
 #include "tests/unit/cluster_client/scripted_cluster.h"
 

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "sequencer/batch.h"
-#include "sequencer/leader_order.h"
-#include "sequencer/order.h"
+#include "sequencer/order/batch.h"
+#include "sequencer/order/leader_order.h"
+#include "sequencer/order/order_state.h"
 #include "tests/unit/cluster_client/scripted_cluster.h"
 
 namespace fulmar::sequencer::test {

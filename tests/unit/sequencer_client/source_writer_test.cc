@@ -1,4 +1,4 @@
-#include "sequencer_client/source_writer.h"
+#include "sequencer/client/source_writer.h"
 
 #include "scripted_sequencer.h"
 

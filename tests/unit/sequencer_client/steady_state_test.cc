@@ -1,6 +1,6 @@
 // Once traffic has shown its sizes a writer takes no memory.
 #include "scripted_sequencer.h"
-#include "sequencer_client/source_writer.h"
+#include "sequencer/client/source_writer.h"
 #include "tests/unit/allocations.h"
 
 using namespace fulmar;

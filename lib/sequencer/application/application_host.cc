@@ -1,0 +1,187 @@
+#include "sequencer/application/application_host.h"
+
+#include <string>
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "sequencer/order/batch.h"
+#include "sequencer/order/refusal.h"
+#include "sequencer/order/sequenced.h"
+
+namespace fulmar::sequencer {
+
+ApplicationHost::ApplicationHost(const Options& options) : compare_mask_(options.compare_interval - 1) {
+    FULMAR_ASSERT(base::is_power_of_two(options.compare_interval), "states are compared at powers of two");
+}
+
+Replica& ApplicationHost::add(std::string_view group, std::uint32_t version, Application& application) {
+    FULMAR_ASSERT(index() == 0, "applications are added before the first message");
+    return *replicas_.emplace_back(std::make_unique<Replica>(group, version, application));
+}
+
+Status ApplicationHost::apply(std::span<const std::byte> message, std::int64_t position) {
+    Status applied = Done{};
+    if (const auto header = sbe::read_header<SequencerSchema>(message); header) {
+        switch (header->template_id) {
+            case Batch::kId: applied = apply_as<Batch>(message); break;
+            case Opened::kId: applied = apply_as<Opened>(message); break;
+            case Gone::kId: applied = apply_as<Gone>(message); break;
+            case Refused::kId: applied = apply_as<Refused>(message); break;
+            case Tick::kId: applied = apply_as<Tick>(message); break;
+            case StateHash::kId: applied = apply_as<StateHash>(message); break;
+            case Diverged::kId: applied = apply_as<Diverged>(message); break;
+            case Snapshot::kId: applied = apply_as<Snapshot>(message); break;
+            case Instruction::kId: applied = apply_as<Instruction>(message); break;
+            default:
+                applied = fail(ErrorCode::kGeneric,
+                    "the log has an event of kind " + std::to_string(header->template_id) +
+                        ", which this program does not know: update it to the version of the cluster");
+        }
+    }
+    if (applied) {
+        position_ = position;
+    }
+    return applied;
+}
+
+template <class M>
+Status ApplicationHost::apply_as(std::span<const std::byte> message) {
+    const auto event = sbe::Decoder<M>::decode(message);
+    if (!event) [[unlikely]] {
+        return fail(
+            ErrorCode::kGeneric, "the log's event behind index " + std::to_string(index()) +
+                                     " cannot be read: " + std::string(sbe::to_string(event.error().fault)));
+    }
+    return on(*event, message.subspan(event->encoded_length()));
+}
+
+void ApplicationHost::on_live() {
+    if (is_live_) {
+        return;
+    }
+    is_live_ = true;
+    for (const auto& replica : replicas_) {
+        replica->on_live(index());
+    }
+}
+
+Status ApplicationHost::on(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages) {
+    const std::uint64_t before = order_.index();
+    FULMAR_TRY_VOID(order_.apply(batch));
+    // Half of an order is what applications wrote, and a single application can take its own batch at once.
+    const bool passes_comparison = (before | compare_mask_) < order_.index();
+    if (replicas_.size() == 1 && !passes_comparison && replicas_.front()->confirm(batch, messages)) {
+        return Done{};
+    }
+    if (!is_sound(messages, batch.get<"count">())) [[unlikely]] {
+        // No leader writes one; all readers treat it alike.
+        tell_refused(batch, explain(RefusalReason::kMalformed));
+        return Done{};
+    }
+    each_message(batch, messages, [this](Sequenced& message) {
+        for (const auto& replica : replicas_) {
+            replica->on_message(message);
+        }
+        note_state(message.index);
+    });
+    return Done{};
+}
+
+template <class Each>
+void ApplicationHost::tell(Each&& each) {
+    for (const auto& replica : replicas_) {
+        replica->pass(order_.index(), order_.time_ns());
+        each(*replica);
+    }
+    note_state(order_.index());
+}
+
+template <class M>
+void ApplicationHost::tell_refused(const sbe::Decoder<M>& event, const std::string& why) {
+    const Sequenced first{.index = order_.index(),
+        .time_ns = order_.time_ns(),
+        .from = event.template get<"source">(),
+        .sequence = event.template get<"sequence">()};
+    tell([&](Replica& replica) { replica.on_refused(first, event.template get<"count">(), why); });
+}
+
+void ApplicationHost::tell_source(const SourceState& source, SourceEvent event) {
+    tell([&](Replica& replica) { replica.on_source(source, event, order_.index()); });
+}
+
+Status ApplicationHost::on(const sbe::Decoder<Opened>& event, std::span<const std::byte>) {
+    const SourceState* before = order_.find(event.data<"name">());
+    const std::uint32_t epoch = before == nullptr ? 0 : before->epoch;
+    const bool was_gone = before != nullptr && before->is_gone;
+    const SourceState* source = nullptr;
+    FULMAR_TRY_VOID(order_.apply(event, source));
+    if (source == nullptr || (source->epoch == epoch && !was_gone)) {
+        tell([](Replica&) {});  // no room for another source, or one more replica of a group
+    } else {
+        tell_source(*source, epoch == 0 ? SourceEvent::kOpened : SourceEvent::kAgain);
+    }
+    return Done{};
+}
+
+Status ApplicationHost::on(const sbe::Decoder<Gone>& event, std::span<const std::byte>) {
+    const SourceState* before = order_.find(event.get<"source">());
+    const bool was_gone = before != nullptr && before->is_gone;
+    FULMAR_TRY_VOID(order_.apply(event));
+    const SourceState* source = order_.find(event.get<"source">());
+    if (source != nullptr && source->epoch == event.get<"epoch">()) {
+        if (event.get<"reason">() == GoneReason::kHalted) {
+            for (const auto& replica : replicas_) {
+                replica->on_halt(*source, index());
+            }
+        }
+        if (!was_gone) {
+            tell_source(*source, SourceEvent::kGone);
+            return Done{};
+        }
+    }
+    tell([](Replica&) {});
+    return Done{};
+}
+
+Status ApplicationHost::on(const sbe::Decoder<Refused>& event, std::span<const std::byte>) {
+    FULMAR_TRY_VOID(order_.apply(event));
+    tell_refused(event, explain(event.get<"reason">(), event.data<"awaited">()));
+    return Done{};
+}
+
+Status ApplicationHost::on(const sbe::Decoder<Tick>& event, std::span<const std::byte>) {
+    FULMAR_TRY_VOID(order_.apply(event));
+    tell([](Replica&) {});
+    return Done{};
+}
+
+Status ApplicationHost::on(const sbe::Decoder<StateHash>& event, std::span<const std::byte>) {
+    FULMAR_TRY_VOID(order_.apply(event));
+    tell([&](Replica& replica) {
+        if (replica.source() == event.get<"source">() && replica.version() == event.get<"version">()) {
+            replica.on_state_hash({event.get<"atIndex">(), event.get<"hash">()});
+        }
+    });
+    return Done{};
+}
+
+Status ApplicationHost::on(const sbe::Decoder<Diverged>& event, std::span<const std::byte>) {
+    FULMAR_TRY_VOID(order_.apply(event));
+    tell([](Replica&) {});
+    return Done{};
+}
+
+Status ApplicationHost::on(const sbe::Decoder<Snapshot>& event, std::span<const std::byte>) {
+    FULMAR_TRY_VOID(order_.apply(event));
+    tell([](Replica&) {});
+    return Done{};
+}
+
+/// It is for whoever runs the replica: to the application only time passes.
+Status ApplicationHost::on(const sbe::Decoder<Instruction>& event, std::span<const std::byte>) {
+    FULMAR_TRY_VOID(order_.apply(event));
+    tell([](Replica&) {});
+    return Done{};
+}
+
+}  // namespace fulmar::sequencer

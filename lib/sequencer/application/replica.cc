@@ -1,0 +1,224 @@
+#include "sequencer/application/replica.h"
+
+#include <algorithm>
+#include <cstring>
+#include <exception>
+#include <utility>
+
+#include "base/digest.h"
+#include "sequencer/order/batch.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+Output copy_of(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause) {
+    return {{bytes.begin(), bytes.end()}, to, cause};
+}
+
+/// The algorithms of the library take std::byte one by one.
+bool has_same_bytes(std::span<const std::byte> one, std::span<const std::byte> other) {
+    return one.size() == other.size() &&
+           (one.empty() || std::memcmp(one.data(), other.data(), one.size()) == 0);
+}
+
+/// Call it only in a catch block.
+std::string what_was_thrown() {
+    try {
+        throw;
+    } catch (const std::exception& thrown) {
+        return std::string("threw: ") + thrown.what();
+    } catch (...) {
+        return "threw something that is no std::exception";
+    }
+}
+
+}  // namespace
+
+static_assert(Turn::kDefaultMaxLength == max_length_in_log(16 << 20));
+
+template <class Call>
+void Replica::call(std::uint64_t index, SourceId writer, Call&& call) {
+    if (error_) [[unlikely]] {
+        return;
+    }
+    cause_ = index;
+    writer_ = writer;
+    try {
+        call();
+    } catch (...) {
+        stop(EndReason::kApplicationFailed, index, "it " + what_was_thrown());
+    }
+}
+
+Status Replica::attempt(std::string_view name, const std::function<void()>& call) {
+    try {
+        call();
+    } catch (...) {
+        return fail(ErrorCode::kGeneric, std::string(name) + " " + what_was_thrown());
+    }
+    return Done{};
+}
+
+void Replica::report(const std::string& what) const {
+    if (on_error_) {
+        on_error_({ErrorCode::kGeneric, "the application '" + group_ + "' " + what});
+    }
+}
+
+void Replica::stop(EndReason reason, std::uint64_t index, const std::string& why) {
+    if (!error_) {
+        error_.emplace(
+            reason, "the application '" + group_ + "' ended at index " + std::to_string(index) + ": " + why);
+    }
+}
+
+void Replica::tell(Sequenced& message) {
+    message.answers = message.cause == 0 ? 0 : own_.find(message.cause);
+    call(message.index, message.from, [&] { application_.on_message(message, *this); });
+}
+
+void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
+    const std::int64_t last_ns = time_ns_;
+    timers_.fire(time_ns, [&](std::uint64_t timer, std::int64_t deadline_ns) {
+        time_ns_ = std::max(deadline_ns, last_ns);
+        call(index, kEverybody, [&] { application_.on_timer(timer, *this); });
+    });
+}
+
+void Replica::send(SourceId to, std::span<const std::byte> bytes) {
+    if (bytes.size() > max_length_) [[unlikely]] {
+        // It takes its number like any other, and the log refuses it. No log takes kMessageLengthMax either.
+        report_length(bytes.size());
+        bytes = bytes.first(std::min(bytes.size(), kMessageLengthMax));
+    }
+    if (!divergence_) {
+        outbox_.add(bytes, to, cause_);
+    }
+}
+
+void Replica::report_length(std::size_t length) const {
+    report("answered index " + std::to_string(cause_) + " with " + std::to_string(length) +
+           " bytes, which is refused: the log takes " + std::to_string(max_length_) +
+           "; split such messages by Turn::max_length()");
+}
+
+void Replica::compare(const Sequenced& logged) {
+    own_.add({logged.index, logged.sequence, 1});
+    if (divergence_ || error_) [[unlikely]] {
+        return;
+    }
+    // What causes a message comes before it, so that a replica has computed it by now.
+    if (logged.sequence < outbox_.next()) [[likely]] {
+        const Outbox::Message own = outbox_.at(logged.sequence);
+        if (own.to == logged.to && own.cause == logged.cause && has_same_bytes(own.bytes, logged.bytes))
+            [[likely]] {
+            return outbox_.release(logged.sequence);
+        }
+    }
+    differ_from(logged);
+}
+
+bool Replica::confirm(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages) {
+    const Outbox::Run run{
+        .first = batch.get<"sequence">(), .cause = batch.get<"cause">(), .count = batch.get<"count">()};
+    const std::int64_t last_ns = batch.get<"time">() + run.count - 1;
+    if (batch.get<"source">() != source_ || !may_write() || timers_.deadline() <= last_ns ||
+        !outbox_.equals(run, messages)) {
+        return false;
+    }
+    time_ns_ = last_ns;
+    own_.add({batch.get<"index">(), run.first, run.count});
+    outbox_.release(run.first + run.count - 1);
+    return true;
+}
+
+void Replica::differ_from(const Sequenced& logged) {
+    Divergence divergence{.index = logged.index,
+        .sequence = logged.sequence,
+        .logged = copy_of(logged.bytes, logged.to, logged.cause)};
+    if (logged.sequence < outbox_.next()) {
+        const Outbox::Message own = outbox_.at(logged.sequence);
+        divergence.own = copy_of(own.bytes, own.to, own.cause);
+    }
+    diverge(std::move(divergence));
+}
+
+void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::string_view why) {
+    if (first.from != source_ || !may_write()) {
+        return;
+    }
+    Sequenced refused = first;
+    refused.is_refused = true;
+    refused.bytes = std::as_bytes(std::span(why));
+    for (std::uint16_t i = 0; i < count; ++i, ++refused.sequence) {
+        if (refused.sequence >= outbox_.next()) {
+            return diverge({.index = refused.index, .sequence = refused.sequence});
+        }
+        const Outbox::Message own = outbox_.at(refused.sequence);
+        refused.to = own.to;
+        refused.cause = own.cause;
+        outbox_.release(refused.sequence);
+        call(refused.index, kEverybody, [&] { application_.on_message(refused, *this); });
+    }
+}
+
+void Replica::on_source(const SourceState& source, SourceEvent event, std::uint64_t index) {
+    if (source.name == group_) {
+        source_ = source.id;
+        if (source.kind != SourceKind::kGroup) {
+            stop(EndReason::kNameTaken, index, "a gateway has its name: give one of them another");
+        }
+    }
+    call(index, source.id, [&] { application_.on_source({source.id, source.name}, event, *this); });
+}
+
+void Replica::on_live(std::uint64_t index) {
+    call(index, kEverybody, [&] { application_.on_live(index); });
+}
+
+std::uint64_t Replica::state_hash() const {
+    std::uint64_t hash = base::digest(outbox_.next(), application_.state_hash());
+    for (const auto& [deadline_ns, timer] : timers_.all()) {
+        hash = base::digest(timer, base::digest(static_cast<std::uint64_t>(deadline_ns), hash));
+    }
+    return hash;
+}
+
+void Replica::note_state(std::uint64_t index) {
+    if (!may_write()) {
+        return;
+    }
+    StateAt state{.index = index};
+    if (const Status hashed = attempt("state_hash", [&] { state.hash = state_hash(); }); !hashed) {
+        return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
+                      hashed.error().message);
+    }
+    newest_state_ = (newest_state_ + 1) % kStatesKept;
+    states_[newest_state_] = state;
+}
+
+void Replica::on_state_hash(const StateAt& state) {
+    // The log's first hash of an index is the group's, as its first copy of a message is.
+    const auto own = std::ranges::find(states_, state.index, &StateAt::index);
+    if (state.index <= settled_ || own == states_.end() || divergence_) {
+        return;
+    }
+    settled_ = state.index;
+    if (own->hash != state.hash) {
+        diverge({.index = state.index, .own_digest = own->hash, .logged_digest = state.hash});
+    }
+}
+
+void Replica::diverge(Divergence divergence) {
+    divergence.group = group_;
+    if (divergence.own) {
+        divergence.own_digest = digest_of(*divergence.own);
+    }
+    if (divergence.logged) {
+        divergence.logged_digest = digest_of(*divergence.logged);
+    }
+    divergence_ = std::move(divergence);
+    outbox_.restart(outbox_.next() - 1);
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,225 @@
+#include "sequencer/bench/bench_group.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <utility>
+
+#include "base/assert.h"
+#include "sequencer/application/host_snapshot.h"
+#include "sequencer/order/sequenced.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// units: entries of the log
+constexpr std::size_t kCompareEvery = 16;
+constexpr std::size_t kSnapshotEvery = 64;
+constexpr std::size_t kSnapshotsKept = 3;
+
+constexpr std::string_view kAdvice =
+    "\nAn application may depend on nothing but what it is told. What replicas usually differ by: a clock, a "
+    "random number,\nan address, memory that was never written, the order in which a hash table is iterated, or "
+    "state that take_snapshot\nleaves out.\n";
+
+std::string hash_text(std::uint64_t hash) {
+    std::array<char, 17> digits;
+    std::snprintf(digits.data(), digits.size(), "%016llx", static_cast<unsigned long long>(hash));
+    return digits.data();
+}
+
+/// The message at this index, for whoever asks what an answer is about.
+std::string quote(const BenchLog& log, std::uint64_t index) {
+    const BenchLog::Entry* entry = log.find(index);
+    const auto batch = entry == nullptr ? sbe::Result<sbe::Decoder<Batch>>(sbe::Error{})
+                                        : sbe::Decoder<Batch>::decode(entry->bytes);
+    if (!batch) {
+        return "";  // an event without messages: a tick, say, that brought a timer's time
+    }
+    std::string text;
+    each_message(
+        *batch, std::span(entry->bytes).subspan(batch->encoded_length()), [&](const Sequenced& message) {
+            if (message.index == index) {
+                text = "\nIndex " + std::to_string(index) + " is a message of '" +
+                       log.order().find(message.from)->name + "', " + std::to_string(message.bytes.size()) +
+                       " bytes\n" + dump(message.bytes);
+            }
+        });
+    return text;
+}
+
+std::optional<Output> copy_of(const Outbox& outbox, std::uint64_t number) {
+    if (number < outbox.first() || number >= outbox.next()) {
+        return std::nullopt;
+    }
+    const Outbox::Message message = outbox.at(number);
+    return Output{{message.bytes.begin(), message.bytes.end()}, message.to, message.cause};
+}
+
+}  // namespace
+
+BenchGroup::BenchGroup(std::string_view name, SequencerBench::Factory factory,
+    const SequencerBench::GroupOptions& options, std::uint64_t seed)
+    : name_(name), factory_(std::move(factory)), version_(options.version), random_(seed) {
+    FULMAR_ASSERT(options.replicas > 0, "a group has replicas");
+    processes_.resize(static_cast<std::size_t>(options.replicas));
+}
+
+void BenchGroup::find(const std::string& what) {
+    if (finding_.empty()) {
+        finding_ = what + std::string(kAdvice);
+    }
+}
+
+void BenchGroup::start(std::size_t replica) {
+    Process& process = processes_[replica];
+    process.application = factory_();
+    process.host = std::make_unique<ApplicationHost>();
+    process.host->add(name_, version_, *process.application);
+    process.read = 0;
+    process.equal_index = 0;
+    std::string life = "replica " + std::to_string(replica + 1);
+    if (snapshots_.empty() || random_.chance(0.2)) {
+        life += ", which was told everything since index 1";
+    } else {
+        const Snapshot& snapshot = snapshots_[random_.below(snapshots_.size())];
+        life += ", which came back from the snapshot behind index " + std::to_string(snapshot.index);
+        HostLoad load(*process.host);
+        if (const Status loaded = load.take(snapshot.file); !loaded) {
+            find("Replica " + std::to_string(replica + 1) + " of '" + name_ +
+                 "' cannot come back from the snapshot behind index " + std::to_string(snapshot.index) +
+                 ", which " + who(snapshot.life) + ", has taken.\n" + loaded.error().message + "\n");
+        }
+        process.read = snapshot.read;
+    }
+    lives_.push_back(std::move(life));
+    process.life = static_cast<int>(lives_.size());
+}
+
+void BenchGroup::crash(std::size_t replica) {
+    processes_[replica].host.reset();
+    processes_[replica].application.reset();
+    ++crashes_;
+}
+
+void BenchGroup::read(std::size_t replica, const BenchLog& log, std::size_t entries_max) {
+    Process& process = processes_[replica];
+    for (; entries_max > 0 && process.read < log.committed().size() && finding_.empty(); --entries_max) {
+        const BenchLog::Entry& entry = log.committed()[process.read++];
+        const Status applied = process.host->apply(entry.bytes, entry.position);
+        FULMAR_ASSERT(applied, "the bench's log can be read");
+        check(process, log);
+        if (process.read % kCompareEvery == 0 && finding_.empty()) {
+            compare_state(process);
+        }
+        if (process.read % kSnapshotEvery == 0 && finding_.empty() && random_.chance(0.5)) {
+            take_snapshot(process, log);
+        }
+    }
+}
+
+std::uint64_t BenchGroup::waiting() const {
+    std::uint64_t fewest = UINT64_MAX;
+    for (const Process& process : processes_) {
+        if (process.host) {
+            fewest = std::min(fewest, process.host->replicas().front()->outbox().size());
+        }
+    }
+    return fewest == UINT64_MAX ? 0 : fewest;
+}
+
+void BenchGroup::check(const Process& process, const BenchLog& log) {
+    const Replica& replica = *process.host->replicas().front();
+    if (replica.error()) {
+        find(replica.error()->message + "\n(" + who(process.life) + ")\n");
+    } else if (replica.divergence()) {
+        const Divergence& found = *replica.divergence();
+        report({log.find(found.index)->author, found.logged}, {process.life, found.own}, found.sequence, log);
+    }
+}
+
+void BenchGroup::report(
+    const Computed& one, const Computed& other, std::uint64_t number, const BenchLog& log) {
+    std::string text = "Two replicas of '" + name_ + "' have computed different messages with number " +
+                       std::to_string(number) + ".\n";
+    std::uint64_t cause = UINT64_MAX;
+    for (const Computed* each : {&one, &other}) {
+        text +=
+            "\nBy " + who(each->life) + ":\n" + (each->output ? describe(*each->output) : "it has none\n");
+        cause = each->output ? std::min(cause, each->output->cause) : cause;
+    }
+    find(text + quote(log, cause));
+}
+
+void BenchGroup::finish(std::size_t replica, const BenchLog& log) {
+    if (finding_.empty()) {
+        compare_state(processes_[replica]);
+    }
+    if (finding_.empty()) {
+        take_snapshot(processes_[replica], log);
+    }
+}
+
+void BenchGroup::compare_state(Process& process) {
+    const std::uint64_t hash = process.host->replicas().front()->state_hash();
+    const std::uint64_t index = process.host->index();
+    const auto [found, is_first] = states_.try_emplace(process.read, State{hash, process.life});
+    const State& other = found->second;
+    if (other.hash != hash) {
+        find("Two replicas of '" + name_ + "' have different states behind index " + std::to_string(index) +
+             ", though all their messages before it are equal.\n" + hash_text(other.hash) + ": " +
+             who(other.life) + "\n" + hash_text(hash) + ": " + who(process.life) + "\n" +
+             (process.equal_index == 0 ? "They were not compared before.\n"
+                                       : "States were still equal behind index " +
+                                             std::to_string(process.equal_index) + ".\n"));
+    } else if (!is_first) {
+        process.equal_index = index;
+    }
+}
+
+void BenchGroup::take_snapshot(Process& process, const BenchLog& log) {
+    Snapshot snapshot{process.read, process.host->index(), {}, process.life};
+    HostSnapshot taking(*process.host);
+    for (bool is_all = false; !is_all;) {
+        const auto done = taking.step(snapshot.file);
+        if (!done) {
+            return find(done.error().message + "\n");
+        }
+        is_all = *done;
+    }
+    ++taken_;
+    const auto same = std::ranges::find(snapshots_, snapshot.read, &Snapshot::read);
+    if (same == snapshots_.end()) {
+        snapshots_.push_back(std::move(snapshot));
+        if (snapshots_.size() > kSnapshotsKept) {
+            snapshots_.pop_front();
+        }
+    } else if (same->file != snapshot.file) {
+        report_snapshots(*same, snapshot, log);
+    }
+}
+
+void BenchGroup::report_snapshots(const Snapshot& one, const Snapshot& other, const BenchLog& log) {
+    // They also hold what the order does not have yet, so that a message may be what differs.
+    const std::unique_ptr<Application> applications[] = {factory_(), factory_()};
+    ApplicationHost hosts[2];
+    for (int i = 0; i < 2; ++i) {
+        hosts[i].add(name_, version_, *applications[i]);
+        (void)HostLoad(hosts[i]).take((i == 0 ? one : other).file);
+    }
+    const Outbox& first = hosts[0].replicas().front()->outbox();
+    const Outbox& second = hosts[1].replicas().front()->outbox();
+    for (std::uint64_t number = first.first(); number < std::max(first.next(), second.next()); ++number) {
+        const Computed computed[] = {
+            {one.life, copy_of(first, number)}, {other.life, copy_of(second, number)}};
+        if (computed[0].output != computed[1].output) {
+            return report(computed[0], computed[1], number, log);
+        }
+    }
+    find("Two replicas of '" + name_ + "' write different snapshots behind index " +
+         std::to_string(one.index) + ".\n" + std::to_string(one.file.size()) + " bytes: " + who(one.life) +
+         "\n" + std::to_string(other.file.size()) + " bytes: " + who(other.life) +
+         "\nReplicas with equal states must write equal records, in one order.\n");
+}
+
+}  // namespace fulmar::sequencer

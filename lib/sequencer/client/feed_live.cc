@@ -1,0 +1,220 @@
+#include "sequencer/client/feed_live.h"
+
+#include <algorithm>
+
+#include "config/text.h"
+#include "fulmar/counters_reader.h"
+#include "sequencer/order/feed.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+constexpr Duration kAskDriverAgain = seconds(1);
+/// Until a member that was just asked for its feed is sure to send it.
+constexpr Duration kTimeToBegin = milliseconds(100);
+
+/// Members wait for no reader, so that a burst has to find room here.
+constexpr std::string_view kBuffer = "4m";
+constexpr std::string_view kWindow = "2m";
+
+/// What the reader's channel says besides where it is reached, such as rcv-wnd.
+std::string live_channel(config::ChannelUri own, bool has_large_window) {
+    own.erase("endpoint");
+    own.set("tether", "true");  // the driver must not reuse memory that a handler reads
+    if (!own.find("so-rcvbuf")) {
+        own.set("so-rcvbuf", std::string(kBuffer));
+    }
+    if (has_large_window && !own.find("rcv-wnd")) {
+        own.set("rcv-wnd", std::string(kWindow));
+    }
+    own.set("control-mode", "manual");
+    own.set("session-id", std::to_string(kFeedSessionId));
+    return own.text();
+}
+
+/// The reader's endpoint for the member with this index.
+std::string own_endpoint(const config::ChannelUri& own, std::size_t index) {
+    std::string endpoint(own.find("endpoint").value_or(""));
+    const std::size_t colon = endpoint.rfind(':');
+    const auto port = colon == std::string::npos
+                          ? std::nullopt
+                          : config::parse_int32(std::string_view(endpoint).substr(colon + 1));
+    if (!port || *port == 0) {
+        return endpoint;
+    }
+    return endpoint.substr(0, colon + 1) + std::to_string(*port + 1 + static_cast<std::int32_t>(index));
+}
+
+std::vector<std::string> endpoints_of(const std::vector<FeedLive::Feed>& feeds) {
+    std::vector<std::string> endpoints;
+    endpoints.reserve(feeds.size());
+    for (const FeedLive::Feed& feed : feeds) {
+        endpoints.push_back(feed.endpoint);
+    }
+    return endpoints;
+}
+
+}  // namespace
+
+FeedLive::FeedLive(
+    Client& client, const config::ChannelUri& own, const std::vector<Feed>& feeds, std::size_t first)
+    : client_(client),
+      beside_(client, endpoints_of(feeds)),
+      channel_(live_channel(own, true)),
+      small_channel_(live_channel(own, false)),
+      first_(first % feeds.size()) {
+    for (const Feed& feed : feeds) {
+        destinations_.push_back({.member = feed.member,
+            .channel = "aeron:udp?endpoint=" + own_endpoint(own, destinations_.size()) +
+                       "|control=" + feed.endpoint + "|control-mode=dynamic"});
+    }
+    choose();
+}
+
+/// Wants the feeds of a majority.
+void FeedLive::choose() {
+    const std::size_t members = destinations_.size();
+    std::size_t wanted = members / 2 + 1;
+    const bool can_spare = wanted < members;
+    for (std::size_t i = 0; i < members; ++i) {
+        Destination& destination = destinations_[(first_ + i) % members];
+        destination.is_wanted = wanted > 0 && !(can_spare && destination.member == spared_);
+        wanted -= destination.is_wanted ? 1 : 0;
+    }
+}
+
+void FeedLive::spare(std::int32_t member) {
+    if (member != spared_) {
+        spared_ = member;
+        choose();
+        close_unwanted_at_ = {};
+    }
+}
+
+void FeedLive::poll(Instant now, std::int64_t next) {
+    beside_.poll(now);
+    if (const Image* image = beside_.image(); image == nullptr) {
+        is_beside_ = false;
+    } else if (!is_beside_) {
+        // The reader keeps the network's image until it has reached this one, and while this member is
+        // behind the others.
+        is_beside_ =
+            (image->position() <= next && beside_.has_reached(next)) || image_from_network() == nullptr;
+    }
+    if (is_beside_) {
+        return close_network();
+    }
+    if (subscription_ == nullptr) {
+        if (now < retry_at_) {
+            return;
+        }
+        Status status =
+            subscription_.is_asked() ? Done{} : subscription_.ask(client_, channel_, kFeedStreamId);
+        status = status ? subscription_.look() : status;
+        if (!status && channel_ != small_channel_) {
+            // The system allows no socket buffers of that size.
+            channel_ = small_channel_;
+        } else if (!status) {
+            trouble_ = status.error().message;
+            retry_at_ = now + kAskDriverAgain;
+        }
+    }
+    if (subscription_ != nullptr) {
+        for (Destination& destination : destinations_) {
+            if (destination.is_wanted) {
+                open(destination, now);
+            }
+        }
+        if (now >= close_unwanted_at_) [[unlikely]] {
+            close_unwanted(now);
+        }
+    }
+}
+
+/// Once those that are wanted instead have had time to begin.
+void FeedLive::close_unwanted(Instant now) {
+    const bool are_there = std::ranges::all_of(
+        destinations_, [](const Destination& each) { return each.is_there || !each.is_wanted; });
+    if (!are_there) {
+        return;
+    }
+    if (close_unwanted_at_ == Instant{}) {
+        close_unwanted_at_ = now + kTimeToBegin;
+        return;
+    }
+    close_unwanted_at_ = Instant::never();
+    for (Destination& destination : destinations_) {
+        // One that the driver was asked for and has not confirmed goes as well.
+        if (destination.request != -1 && !destination.is_wanted) {
+            (void)subscription_->async_remove_destination(destination.channel);
+            destination.is_there = false;
+            destination.request = -1;
+        }
+    }
+}
+
+void FeedLive::open(Destination& destination, Instant now) {
+    if (destination.is_there || now < destination.retry_at) {
+        return;
+    }
+    Status status = Done{};
+    if (destination.request == -1) {
+        auto request = subscription_->async_add_destination(destination.channel);
+        request ? void(destination.request = *request) : void(status = Unexpected{request.error()});
+    } else if (auto done = client_.find_operation(destination.request)) {
+        destination.is_there = *done;
+    } else {
+        status = Unexpected{done.error()};
+    }
+    if (!status) {
+        trouble_ = status.error().message;
+        destination.request = -1;
+        destination.retry_at = now + kAskDriverAgain;
+    }
+}
+
+Image* FeedLive::image_from_network() const {
+    Image* image = subscription_ != nullptr ? subscription_->image_by_session_id(kFeedSessionId) : nullptr;
+    return image != nullptr && !image->is_closed() ? image : nullptr;
+}
+
+void FeedLive::renew(Instant now) {
+    if (is_beside_) {
+        beside_.give_up(now);
+        is_beside_ = false;
+        return;
+    }
+    close_network();
+    first_ = (first_ + 1) % destinations_.size();
+    choose();
+}
+
+void FeedLive::close_network() {
+    if (subscription_.is_asked()) {
+        subscription_ = {};
+        for (Destination& destination : destinations_) {
+            destination.request = -1;
+            destination.is_there = false;
+            destination.retry_at = {};
+        }
+    }
+}
+
+std::int64_t FeedLive::overruns() const {
+    return client_.counters().value(static_cast<std::int32_t>(layout::SystemCounter::kFlowControlOverRuns));
+}
+
+bool FeedLive::has_more(std::int64_t position) {
+    const Image* image = is_beside_ ? nullptr : image_from_network();
+    if (image == nullptr) {
+        return false;
+    }
+    const CountersReader counters = client_.counters();
+    if (image->correlation_id() != image_seen_) {
+        image_seen_ = image->correlation_id();
+        hwm_id_ = counters.find(layout::counter_type::kReceiverHwm, image_seen_).value_or(kNullCounterId);
+    }
+    return counters.value(hwm_id_) > position;
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,290 @@
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/digest.h"
+#include "sequencer/client/ends.h"
+#include "sequencer/client/follower_core.h"
+
+namespace fulmar {
+
+using sequencer::Ending;
+using sequencer::FeedReader;
+using sequencer::Replica;
+using sequencer::ReplicaWriter;
+
+void Follower::Core::add(std::string_view group, std::uint32_t version, Application& application) {
+    FULMAR_ASSERT(!feed_, "applications are added before the first poll");
+    members_.push_back(
+        {.replica = &host_.add(group, version, application), .writer = nullptr, .beacon = nullptr});
+    members_.back().replica->report_to(options_.sequencer.on_error);
+}
+
+void Follower::Core::begin(Instant now) {
+    const std::uint64_t seed = base::digest(
+        static_cast<std::uint64_t>(client_.next_correlation_id()), static_cast<std::uint64_t>(now.ns));
+    feed_.emplace(client_,
+        FeedReader::Options{.members = options_.sequencer.members,
+            .channel = options_.sequencer.channel,
+            .position = host_.position(),
+            .spares_leader = !options_.writes},
+        seed);
+    std::string name = options_.replica;
+    for (const Member& member : members_) {
+        name = member.replica->group() + (name.empty() ? "" : "/" + name);
+    }
+    counters_.emplace(client_, name);
+    stored_ = {host_.index(), host_.position()};
+    for (Member& member : members_) {
+        if (options_.writes) {
+            start_writing(member);
+        } else if (!options_.replica.empty()) {
+            member.beacon = std::make_unique<sequencer::StandbyBeacon>(client_, options_, *member.replica);
+        }
+    }
+    // Replicas that begin together do not all pause at once.
+    snapshot_at_ = now + options_.snapshot_interval / 2 +
+                   nanoseconds(static_cast<std::int64_t>(
+                       seed % static_cast<std::uint64_t>(options_.snapshot_interval.ns)));
+}
+
+void Follower::Core::start_writing(Member& member) {
+    member.beacon.reset();
+    member.writer = std::make_unique<ReplicaWriter>(client_, options_, *member.replica, host_.order());
+    member.writer->set_max_length(max_length_);
+    if (snapshots_ != nullptr) {
+        member.writer->on_snapshot(stored_.index, stored_.position);
+    }
+}
+
+int Follower::Core::poll(Instant now) {
+    if (error_) {
+        return 0;
+    }
+    if (!feed_) [[unlikely]] {
+        if (snapshots_ != nullptr) {
+            if (const Status loaded = load_snapshot(); !loaded) {
+                end({EndReason::kSnapshotUnusable, loaded.error()});
+                return 0;
+            }
+            now = client_.now();
+        }
+        begin(now);
+    }
+    if (snapshots_ != nullptr) {
+        step_snapshot(now);
+    }
+    // Nothing is told while a snapshot is taken.
+    const int work = taking_ ? 1 : read(now);
+    return error_ ? work : work + write(now);
+}
+
+int Follower::Core::read(Instant now) {
+    Status applied = Done{};
+    const int work = feed_->poll(
+        now,
+        [this, &applied](std::span<const std::byte> message, std::int64_t position) {
+            if (max_length_ == 0) [[unlikely]] {
+                learn_max_length();
+            }
+            applied = host_.apply(message, position);
+            if (const auto header = sbe::read_header<sequencer::SequencerSchema>(message);
+                header && header->template_id == sequencer::Instruction::kId) [[unlikely]] {
+                obey(message);
+            }
+            return static_cast<bool>(applied);
+        },
+        kMessagesPerPoll);
+    is_at_end_ = feed_->is_live() && work < kMessagesPerPoll;
+    const Instant read_at = work > 0 ? client_.now() : now;
+    counters_->on_round(now, read_at, host_.index(), is_at_end_);
+    wait_.on_round(read_at, work == 0);
+    if (!applied) {
+        end({EndReason::kLogUnreadable, applied.error()});
+    } else if (feed_->error()) {
+        end(*feed_->error());
+    } else if (work > 0 && has_connected_) [[likely]] {
+        wait_.reset();
+    } else {
+        watch_cluster();
+    }
+    if (is_at_end_ && max_length_ != 0 && !error_) {
+        host_.on_live();
+    }
+    return work;
+}
+
+void Follower::Core::learn_max_length() {
+    max_length_ = sequencer::max_length_in_log(feed_->term_length());
+    for (const Member& member : members_) {
+        member.replica->set_max_length(max_length_);
+        if (member.writer != nullptr) {
+            member.writer->set_max_length(max_length_);
+        }
+    }
+}
+
+void Follower::Core::watch_cluster() {
+    const Duration timeout = options_.sequencer.connect_timeout;
+    const bool is_patient = has_connected_ || options_.waits_for_cluster;
+    if (client_.is_closed()) {
+        end(sequencer::without_driver(client_));
+    } else if (!has_connected_ && max_length_ != 0 && unopened() == nullptr) {
+        has_connected_ = true;
+        wait_.reset();
+    } else if (has_connected_ && host_.index() == 0 && is_at_end_) {
+        wait_.reset();  // an order has no ticks before its first writer
+    } else if (!is_patient && wait_.waited() >= timeout) {
+        end({EndReason::kTimedOut,
+            "it gives up after " + std::to_string(timeout.ns / 1'000'000) + " ms: " + awaited()});
+    } else if (is_patient && wait_.take_reminder()) {
+        report({ErrorCode::kResourceTemporarilyUnavailable,
+            "waiting for the cluster for " + std::to_string(wait_.waited().ns / 1'000'000'000) +
+                " s: " + awaited()});
+    }
+}
+
+const ReplicaWriter* Follower::Core::unopened() const {
+    const auto found = std::ranges::find_if(members_,
+        [](const Member& member) { return member.writer != nullptr && !member.writer->has_opened(); });
+    return found != members_.end() ? found->writer.get() : nullptr;
+}
+
+std::string Follower::Core::awaited() const {
+    if (const ReplicaWriter* writer = unopened(); writer != nullptr && max_length_ != 0 && !has_connected_) {
+        return "the feed has come, but the replica still needs " + std::string(writer->step());
+    }
+    return "no feed of the log came to " + options_.sequencer.channel + " from " +
+           options_.sequencer.members +
+           "; do the members run with a [sequencer] table, have they a leader, and can they reach that address?" +
+           (feed_->trouble().empty() ? "" : " The driver says: " + feed_->trouble());
+}
+
+void Follower::Core::obey(std::span<const std::byte> message) {
+    const auto instruction = sbe::Decoder<sequencer::Instruction>::decode(message);
+    // What was wanted before this process came is of the past: its own options say how it begins.
+    if (!instruction || !host_.is_live()) {
+        return;
+    }
+    const std::string_view replica = instruction->data<"replica">();
+    if (!replica.empty() && replica != options_.replica) {
+        return;
+    }
+    for (Member& member : members_) {
+        if (member.replica->group() != instruction->data<"application">()) {
+            continue;
+        }
+        if (instruction->get<"verb">() == sequencer::ControlVerb::kSnapshot) {
+            snapshot_at_ = {};
+        } else if (instruction->get<"verb">() == sequencer::ControlVerb::kPromote) {
+            // One without a name is an observer, which could not be told from others.
+            member.is_promoted = !options_.replica.empty();
+        }
+    }
+}
+
+int Follower::Core::write(Instant now) {
+    int work = 0;
+    bool is_any_left = members_.empty();
+    std::uint64_t waiting = 0;
+    for (Member& member : members_) {
+        if (member.is_promoted && member.writer == nullptr && member.replica->may_write()) [[unlikely]] {
+            start_writing(member);
+        }
+        if (member.writer != nullptr && member.writer->is_halted()) {
+            member.replica->halt();
+            member.writer.reset();
+        }
+        look_at(member);
+        is_any_left = is_any_left || !member.replica->error();
+        if (member.writer != nullptr) {
+            waiting += member.replica->outbox().size();
+            work += member.writer->poll(now, host_.index(), is_at_end_ && !taking_);
+            if (member.writer->error()) {
+                end({member.writer->end_reason(), *member.writer->error()});
+            }
+        } else if (member.beacon != nullptr) {
+            member.beacon->poll(now, host_.is_live() ? host_.index() : 0);
+        }
+    }
+    counters_->set_waiting(waiting);
+    if (!is_any_left) {
+        end(*members_.front().replica->error());
+    }
+    return work;
+}
+
+void Follower::Core::look_at(Member& member) {
+    const Replica& replica = *member.replica;
+    if (member.has_told || (replica.may_write() && !replica.error())) [[likely]] {
+        return;
+    }
+    member.has_told = true;
+    if (replica.error()) {
+        // If no other goes on, error() says it.
+        return members_.size() > 1 ? report(*replica.error()) : void();
+    }
+    std::string text = replica.divergence()->summary();
+    if (snapshots_ != nullptr) {
+        const std::string path = snapshots_->keep(
+            replica.group() + "-diverged-" + std::to_string(replica.divergence()->index) + ".txt",
+            replica.divergence()->text());
+        text += path.empty() ? "" : "; both are in " + path;
+    }
+    report({ErrorCode::kGeneric, text});
+}
+
+void Follower::Core::close() {
+    if (feed_ && !error_ && snapshots_ != nullptr) {
+        take_last_snapshot();
+    }
+    end({EndReason::kClosed, "the follower was closed"});
+    members_.clear();
+    feed_.reset();
+    snapshots_.reset();
+}
+
+/// The first reason stays.
+void Follower::Core::end(const Ending& ending) {
+    if (!error_) {
+        error_ = static_cast<const Error&>(ending);
+        end_reason_ = ending.reason;
+    }
+}
+
+void Follower::Core::report(const Error& error) const {
+    if (options_.sequencer.on_error) {
+        options_.sequencer.on_error(error);
+    }
+}
+
+Follower::Follower(std::unique_ptr<Core> core) : core_(std::move(core)) {}
+Follower::~Follower() = default;
+
+void Follower::add(std::string_view group, std::uint32_t version, Application& application) {
+    core_->add(group, version, application);
+}
+int Follower::poll(Instant now) {
+    return core_->poll(now);
+}
+std::uint64_t Follower::index() const {
+    return core_->index();
+}
+bool Follower::is_live() const {
+    return core_->is_live();
+}
+const std::optional<Error>& Follower::error() const {
+    return core_->error();
+}
+EndReason Follower::end_reason() const {
+    return core_->end_reason();
+}
+std::size_t Follower::max_length() const {
+    return core_->max_length();
+}
+void Follower::close() {
+    core_->close();
+}
+
+}  // namespace fulmar

@@ -1,0 +1,178 @@
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "fulmar/idle.h"
+#include "sequencer/client/ends.h"
+#include "sequencer/client/gateway_core.h"
+
+namespace fulmar {
+
+using sequencer::Ending;
+using sequencer::FeedReader;
+using sequencer::Inbox;
+using sequencer::SourceWriter;
+
+Gateway::Core::Core(Client& client, GatewayOptions options)
+    : client_(client),
+      options_(std::move(options)),
+      writer_(client,
+          {.sequencer = options_.sequencer, .name = options_.name, .replica = "", .needs_confirmation = true},
+          outbox_) {}
+
+bool Gateway::Core::begin(Instant now) {
+    (void)writer_.poll(now);
+    if (!writer_.opening()) {
+        return false;
+    }
+    if (!feed_) {
+        const SourceWriter::Opening& opening = *writer_.opening();
+        inbox_.emplace(
+            Inbox::Owner{options_.name, opening.id, opening.epoch, writer_.open_id(), opening.index},
+            options_.from);
+        previous_ = {opening.previous, opening.previous_index};
+        counters_.emplace(client_, options_.name);
+        feed_.emplace(client_,
+            FeedReader::Options{.members = options_.sequencer.members,
+                .channel = options_.sequencer.channel,
+                .position = options_.from == 0 ? opening.position : 0},
+            writer_.open_id());
+    }
+    // What comes stays where it is, until the application polls.
+    bool has_come = false;
+    (void)feed_->poll(
+        now,
+        [&has_come](auto, std::int64_t) {
+            has_come = true;
+            return false;
+        },
+        1);
+    if (feed_->error()) {
+        writer_.end(*feed_->error());
+    }
+    if (has_come) {
+        writer_.set_max_length(sequencer::max_length_in_log(feed_->term_length()));
+        writer_.confirm();
+    }
+    return has_come;
+}
+
+std::string Gateway::Core::step() const {
+    return feed_ ? "the log's feed, which members send to " + options_.sequencer.channel
+                 : std::string(writer_.step());
+}
+
+SendResult Gateway::Core::send(std::span<const std::byte> message) {
+    if (error()) {
+        return SendResult::closed();
+    }
+    if (message.size() > writer_.max_length()) {
+        return SendResult::bad_length();
+    }
+    if (outbox_.size() >= kOpenMessagesMax || outbox_.bytes() >= kOpenBytesMax) {
+        return SendResult::back_pressured();
+    }
+    const std::uint64_t number = outbox_.add(message, kEverybody, 0);
+    gathered_ += sequencer::length_in_batch(message.size());
+    if (gathered_ >= kGatheredMax) {
+        gathered_ = 0;
+        (void)writer_.send(false);
+    }
+    return SendResult::taken(number);
+}
+
+int Gateway::Core::poll(Instant now, const Handler& handler) {
+    int work = writer_.poll(now);
+    if (error()) {
+        return work;
+    }
+    const int read = feed_->poll(
+        now,
+        [this, &handler](std::span<const std::byte> message, std::int64_t) {
+            (void)inbox_->take(message, handler);
+            return true;
+        },
+        kMessagesPerPoll);
+    work += read;
+    counters_->on_round(
+        now, read > 0 ? client_.now() : now, inbox_->index(), feed_->is_live() && read < kMessagesPerPoll);
+    if (inbox_->error()) {
+        writer_.end(*inbox_->error());
+    } else if (feed_->error()) {
+        writer_.end(*feed_->error());
+    }
+    outbox_.release(std::max(inbox_->sequenced(), writer_.sequenced()));
+    counters_->set_waiting(outbox_.size());
+    return work + flush();
+}
+
+int Gateway::Core::flush() {
+    gathered_ = 0;
+    return writer_.send(true);
+}
+
+Result<Done, Ending> Gateway::Core::await_opening() {
+    FULMAR_TRY_VOID(client_.check_may_wait());
+    const Duration timeout = options_.sequencer.connect_timeout;
+    const Instant deadline = client_.now() + timeout;
+    BackoffIdle idle(microseconds(1), microseconds(100));
+    const auto pause = [&] {
+        if (!client_.wait_step()) {
+            idle.idle(0);
+        }
+    };
+    while (!begin(client_.now())) {
+        if (client_.is_closed()) {
+            return Unexpected{sequencer::without_driver(client_)};
+        }
+        if (error()) {
+            return Unexpected{Ending(writer_.end_reason(), *error())};
+        }
+        if (client_.now() >= deadline) {
+            return Unexpected{Ending(EndReason::kTimedOut, "the gateway did not open within " +
+                                                               std::to_string(timeout.ns / 1'000'000) +
+                                                               " ms: it waits for " + step())};
+        }
+        pause();
+    }
+    // The log is told that this opening has succeeded, so it must not fail any more. If the log is slow to
+    // confirm that, poll() goes on telling it.
+    while (!writer_.is_confirmed() && !error() && client_.now() < deadline) {
+        pause();
+        (void)writer_.poll(client_.now());
+    }
+    return Done{};
+}
+
+Gateway::Gateway(std::unique_ptr<Core> core) : core_(std::move(core)) {}
+Gateway::~Gateway() = default;
+
+const Gateway::Previous& Gateway::previous() const {
+    return core_->previous();
+}
+SourceId Gateway::id() const {
+    return core_->writer().opening()->id;
+}
+SendResult Gateway::send(std::span<const std::byte> message) {
+    return core_->send(message);
+}
+void Gateway::flush() {
+    (void)core_->flush();
+}
+std::size_t Gateway::max_length() const {
+    return core_->writer().max_length();
+}
+int Gateway::poll(Instant now, const Handler& handler) {
+    return core_->poll(now, handler);
+}
+std::uint64_t Gateway::open_messages() const {
+    return core_->open_messages();
+}
+const std::optional<Error>& Gateway::error() const {
+    return core_->error();
+}
+EndReason Gateway::end_reason() const {
+    return core_->writer().end_reason();
+}
+
+}  // namespace fulmar

@@ -1,0 +1,100 @@
+#include "sequencer/client/inbox.h"
+
+#include "sequencer/client/ends.h"
+#include "sequencer/order/batch.h"
+#include "sequencer/order/refusal.h"
+#include "sequencer/order/sequenced.h"
+
+namespace fulmar::sequencer {
+
+int Inbox::take(std::span<const std::byte> message, const Gateway::Handler& handler) {
+    const auto header = sbe::read_header<SequencerSchema>(message);
+    if (!header) {
+        return 0;  // the cluster's own
+    }
+    // Each event has it at the same place.
+    index_ = base::load_le<std::uint64_t>(
+        message.data(), sbe::header_length<Batch> + sbe::offset_of<Batch, "index">);
+    switch (header->template_id) {
+        case Batch::kId: return take_as<Batch>(message, handler);
+        case Refused::kId: return take_as<Refused>(message, handler);
+        case Opened::kId: return take_as<Opened>(message, handler);
+        case Gone::kId: return take_as<Gone>(message, handler);
+        default: return 0;  // of replicas, and of time
+    }
+}
+
+template <class M>
+int Inbox::take_as(std::span<const std::byte> message, const Gateway::Handler& handler) {
+    const auto event = sbe::Decoder<M>::decode(message);
+    return event ? on(*event, message.subspan(event->encoded_length()), handler) : 0;
+}
+
+int Inbox::on(
+    const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages, const Gateway::Handler& handler) {
+    const std::uint16_t count = batch.get<"count">();
+    const bool is_own = batch.get<"source">() == owner_.id;
+    index_ += count - 1U;
+    if (!is_sound(messages, count)) [[unlikely]] {
+        // No leader writes one; all readers treat it alike.
+        return is_own ? refuse(batch, count - 1U, explain(RefusalReason::kMalformed), handler) : 0;
+    }
+    if (is_own) {
+        own_.add({batch.get<"index">(), batch.get<"sequence">(), count});
+        note(batch.get<"epoch">(), batch.get<"sequence">() + count - 1);
+    }
+    int handed_out = 0;
+    each_message(batch, messages, [&](Sequenced& message) {
+        if ((is_own || message.to == kEverybody || message.to == owner_.id) && message.index >= from_) {
+            message.answers = message.cause == 0 ? 0 : own_.find(message.cause);
+            handler(message);
+            ++handed_out;
+        }
+    });
+    return handed_out;
+}
+
+int Inbox::on(
+    const sbe::Decoder<Refused>& event, std::span<const std::byte>, const Gateway::Handler& handler) {
+    return event.get<"source">() == owner_.id
+               ? refuse(event, 0, explain(event.get<"reason">(), event.data<"awaited">()), handler)
+               : 0;
+}
+
+template <class M>
+int Inbox::refuse(const sbe::Decoder<M>& event, std::uint64_t indexes_behind, const std::string& why,
+    const Gateway::Handler& handler) {
+    const std::uint16_t count = event.template get<"count">();
+    Sequenced refused{.index = event.template get<"index">() + indexes_behind,
+        .time_ns = event.template get<"time">() + static_cast<std::int64_t>(indexes_behind),
+        .from = owner_.id,
+        .sequence = event.template get<"sequence">(),
+        .is_refused = true,
+        .bytes = std::as_bytes(std::span(why))};
+    note(event.template get<"epoch">(), refused.sequence + count - 1);
+    if (refused.index < from_) {
+        return 0;
+    }
+    for (std::uint16_t i = 0; i < count; ++i, ++refused.sequence) {
+        handler(refused);
+    }
+    return count;
+}
+
+int Inbox::on(const sbe::Decoder<Opened>& event, std::span<const std::byte>, const Gateway::Handler&) {
+    const bool is_other = event.get<"index">() > owner_.opened_at && event.data<"name">() == owner_.name &&
+                          event.get<"openId">() != owner_.open_id;
+    if (is_other && !error_) {
+        error_ = fenced(owner_.name);
+    }
+    return 0;
+}
+
+int Inbox::on(const sbe::Decoder<Gone>& event, std::span<const std::byte>, const Gateway::Handler&) {
+    if (event.get<"source">() == owner_.id && event.get<"epoch">() == owner_.epoch && !error_) {
+        error_ = event.get<"reason">() == GoneReason::kHalted ? halted(owner_.name) : given_up(owner_.name);
+    }
+    return 0;
+}
+
+}  // namespace fulmar::sequencer

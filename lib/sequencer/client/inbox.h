@@ -1,0 +1,69 @@
+/// What a gateway hears of the order: its own messages, those to it and to everybody, and refusals.
+/// threads: one owner. Nothing is allocated per message.
+/// errors: error() says why the log lets this gateway write no more.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "fulmar/application.h"
+#include "fulmar/result.h"
+#include "fulmar/sbe/decoder.h"
+#include "fulmar/sequencer.h"
+#include "sequencer/application/ending.h"
+#include "sequencer/order/own_messages.h"
+#include "sequencer/order/schema.h"
+
+namespace fulmar::sequencer {
+
+class Inbox {
+  public:
+    struct Owner {
+        std::string name;
+        SourceId id = 0;
+        std::uint32_t epoch = 0;
+        std::uint64_t open_id = 0;
+        std::uint64_t opened_at = 0;  ///< index of the opening
+    };
+
+    /// from: the first index that is handed out.
+    Inbox(Owner owner, std::uint64_t from) : owner_(std::move(owner)), from_(from) {}
+
+    /// The next message of the log. Returns how much of it was handed out.
+    int take(std::span<const std::byte> message, const Gateway::Handler& handler);
+
+    /// The order has the owner's messages up to this number.
+    [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
+    /// The last that was taken.
+    [[nodiscard]] std::uint64_t index() const { return index_; }
+    [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
+
+  private:
+    template <class M>
+    int take_as(std::span<const std::byte> message, const Gateway::Handler& handler);
+    int on(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages,
+        const Gateway::Handler& handler);
+    int on(const sbe::Decoder<Refused>& event, std::span<const std::byte>, const Gateway::Handler& handler);
+    int on(const sbe::Decoder<Opened>& event, std::span<const std::byte>, const Gateway::Handler&);
+    int on(const sbe::Decoder<Gone>& event, std::span<const std::byte>, const Gateway::Handler&);
+    /// Messages of the owner are not in the order. indexes_behind: of the refusal, behind the event's first.
+    template <class M>
+    int refuse(const sbe::Decoder<M>& event, std::uint64_t indexes_behind, const std::string& why,
+        const Gateway::Handler& handler);
+    void note(std::uint32_t epoch, std::uint64_t last) {
+        if (epoch == owner_.epoch) {
+            sequenced_ = last;
+        }
+    }
+
+    const Owner owner_;
+    const std::uint64_t from_;
+    OwnMessages own_;
+    std::uint64_t sequenced_ = 0;
+    std::uint64_t index_ = 0;
+    std::optional<Ending> error_;
+};
+
+}  // namespace fulmar::sequencer

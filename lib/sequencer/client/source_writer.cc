@@ -1,0 +1,335 @@
+#include "sequencer/client/source_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/prng.h"
+#include "fulmar/sbe/dispatch.h"
+#include "sequencer/client/ends.h"
+#include "sequencer/order/group_copies.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// An opening that a dying leader swallowed is asked for again. The log takes each one that comes.
+constexpr Duration kAskInterval = milliseconds(250);
+constexpr std::size_t kNameMax = 255;
+/// For what a replica has to read before it sends to another leader.
+constexpr Duration kReadPatience = milliseconds(100);
+
+EndReason reason_of(const ClusterError& failed_connect) {
+    switch (failed_connect.cluster_code) {
+        case ClusterErrorCode::kTimeout: return EndReason::kTimedOut;
+        case ClusterErrorCode::kAuthenticationRejected: return EndReason::kAuthenticationRejected;
+        case ClusterErrorCode::kRefused: return EndReason::kRefused;
+        default: break;
+    }
+    return failed_connect.code == ErrorCode::kInvalidChannel ? EndReason::kInvalidOptions : EndReason::kOther;
+}
+
+}  // namespace
+
+/// Messages to this session; others may share the stream.
+struct SourceWriter::Receiver {
+    SourceWriter* writer;
+
+    void operator()(const sbe::Decoder<OpenAnswer>& answer) const {
+        if (answer.get<"clusterSessionId">() == writer->session_->id()) {
+            writer->on_answer(answer);
+        }
+    }
+    void operator()(const sbe::Decoder<OpenRefusal>& refusal) const {
+        if (refusal.get<"clusterSessionId">() == writer->session_->id() &&
+            refusal.get<"openId">() == writer->open_id_) {
+            writer->end({writer->refusal_reason_,
+                "'" + writer->options_.name + "' cannot write: " + std::string(refusal.data<"reason">())});
+        }
+    }
+    void operator()(const sbe::Decoder<Denial>& denial) const {
+        if (denial.get<"clusterSessionId">() == writer->session_->id() &&
+            denial.get<"openId">() == writer->open_id_) {
+            writer->on_denial(denial.get<"cause">());
+        }
+    }
+    void operator()(const sbe::Decoder<Progress>& progress) const {
+        if (progress.get<"clusterSessionId">() == writer->session_->id()) {
+            writer->on_progress(progress);
+        }
+    }
+};
+
+int SourceWriter::poll(Instant now) {
+    now_ = now;
+    if (error_) {
+        session_.reset();
+        return 0;
+    }
+    if (session_ == nullptr) {
+        return connect();
+    }
+    const int work = session_->poll(now);
+    if (error_) {
+        session_.reset();  // it ended the writer, and could not end itself meanwhile
+    } else if (!session_->is_open()) {
+        on_session_end();
+    } else if (sender_) {
+        sender_->watch(now);
+        if (confirmation_ == Confirmation::kAsked && now >= ask_at_) [[unlikely]] {
+            ask();
+        }
+    } else if (now >= ask_at_) {
+        ask();
+    }
+    return work;
+}
+
+ClusterClientOptions SourceWriter::session_options() const {
+    ClusterClientOptions session;
+    session.ingress_endpoints = options_.sequencer.members;
+    session.egress_channel = options_.sequencer.channel;
+    session.message_timeout = options_.sequencer.connect_timeout;
+    session.credentials = options_.sequencer.credentials;
+    session.client_name = options_.replica.empty() ? options_.name : options_.name + "/" + options_.replica;
+    session.client_name.resize(std::min(session.client_name.size(), std::size_t{100}));
+    return session;
+}
+
+int SourceWriter::connect() {
+    if (connector_ == nullptr) {
+        if (options_.name.empty() || options_.name.size() > kNameMax || options_.replica.size() > kNameMax) {
+            end({options_.name.empty() ? EndReason::kInvalidOptions : EndReason::kTooLong,
+                "a source's name has 1 to 255 characters, and so has a replica's"});
+            return 0;
+        }
+        auto connector = cluster_client::Connector::create(client_, session_options());
+        if (!connector) {
+            end({EndReason::kInvalidOptions, connector.error()});
+            return 0;
+        }
+        connector_ = std::move(*connector);
+    }
+    auto session = connector_->poll();
+    if (!session) {
+        connector_.reset();
+        on_connect_failure(session.error());
+        return 0;
+    }
+    if (*session == nullptr) {
+        return 0;
+    }
+    connector_.reset();
+    session_ = std::move(*session);
+    session_->set_companion(this);
+    unanswered_ = 0;
+    if (open_id_ == 0) {
+        // A cluster gives each session an id of its own, so that no other source has the same seed.
+        open_id_ = base::Prng(static_cast<std::uint64_t>(session_->id()), static_cast<std::uint64_t>(now_.ns))
+                       .next() |
+                   1;
+    }
+    ask();
+    return 1;
+}
+
+void SourceWriter::on_connect_failure(const ClusterError& why) {
+    if (client_.is_closed()) {
+        return end(without_driver(client_));
+    }
+    const EndReason reason = reason_of(why);
+    // Replicas come back whenever the cluster does.
+    const bool tries_again = opening_ ? options_.kind == SourceKind::kGroup
+                                      : options_.waits_for_cluster && reason == EndReason::kTimedOut;
+    if (tries_again && reason != EndReason::kAuthenticationRejected) {
+        return report(why);
+    }
+    end({reason, Error{why.code, "'" + options_.name + "' cannot write: " + why.message}});
+}
+
+void SourceWriter::confirm() {
+    if (confirmation_ == Confirmation::kNotAsked) {
+        confirmation_ = Confirmation::kAsked;
+        ask_at_ = {};
+        if (sender_) {
+            ask();
+        }
+    }
+}
+
+std::string_view SourceWriter::replica_or_step() const {
+    if (options_.kind == SourceKind::kGroup) {
+        return options_.replica;
+    }
+    if (!opening_) {
+        return options_.needs_confirmation ? gateway_step::kTrial : "";
+    }
+    return sender_ ? gateway_step::kConfirm : gateway_step::kReturn;
+}
+
+void SourceWriter::ask() {
+    std::array<std::byte, sbe::encoded_length<Opened> + 2 * kNameMax> buffer;
+    sbe::Encoder<Opened> opening(buffer);
+    opening.set<"clusterSessionId">(session_->id()).set<"openId">(open_id_).set<"kind">(options_.kind);
+    opening.data<"name">(options_.name);
+    opening.data<"replica">(replica_or_step());
+    const std::span<const std::byte> bytes = *opening.finish();
+    if (session_->offer_as_is({&bytes, 1}).is_ok()) {
+        ask_at_ = now_ + kAskInterval;
+        unanswered_ += sender_ ? 0 : 1;
+    }
+}
+
+void SourceWriter::on_session_end() {
+    const ClusterError why = *session_->error();
+    session_.reset();
+    sender_.reset();
+    if (client_.is_closed()) {
+        return end(without_driver(client_));
+    }
+    report(why);
+}
+
+void SourceWriter::on_message(std::span<const std::byte> message) {
+    // Later versions may say more to a writer than this one knows.
+    (void)sbe::dispatch<sbe::Messages<OpenAnswer, Progress, OpenRefusal, Denial>>(message, Receiver{this});
+}
+
+void SourceWriter::on_denial(DenialCause cause) {
+    switch (cause) {
+        case DenialCause::kFenced: return end(fenced(options_.name));
+        case DenialCause::kHalted: return end(halted(options_.name));
+        case DenialCause::kGone: return end(given_up(options_.name));
+        case DenialCause::kNameTaken: refusal_reason_ = EndReason::kNameTaken; break;
+    }
+}
+
+void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
+    if (answer.get<"openId">() != open_id_ || error_) {
+        return;
+    }
+    if (unanswered_ > 0) {
+        --unanswered_;
+    } else if (sender_ && confirmation_ == Confirmation::kAsked) {
+        confirmation_ = Confirmation::kLogged;
+    }
+    if (sender_) {
+        return;  // answered twice, as it was asked twice
+    }
+    const std::uint32_t epoch = answer.get<"epoch">();
+    if (opening_ && options_.kind == SourceKind::kGateway && opening_->epoch != epoch) {
+        return end(given_up(options_.name));
+    }
+    const std::uint64_t sequence = answer.get<"sequence">();
+    if (!opening_) {
+        opening_ = Opening{answer.get<"source">(), epoch, sequence, answer.get<"previous">(),
+            answer.get<"previousIndex">(), answer.get<"index">(), answer.get<"position">()};
+    }
+    if (max_length_ == 0) {
+        max_length_ = session_->message_length() - length_in_batch(0) - kBatchHeader;
+    }
+    sender_.emplace(outbox_, session_->frame_length());
+    sender_->on_progress(sequence + 1, sequence, now_);
+    read_until_ = sequence;
+    read_by_ = now_ + kReadPatience;
+    sequenced_ = std::max(sequenced_, sequence);
+}
+
+void SourceWriter::on_progress(const sbe::Decoder<Progress>& progress) {
+    const std::int64_t term = progress.get<"leadershipTerm">();
+    if (!sender_ || progress.get<"source">() != opening_->id ||
+        term < session_->leader().leadership_term_id) {
+        return;
+    }
+    session_->heard_of(term);
+    if (progress.get<"epoch">() != opening_->epoch) {
+        return end(fenced(options_.name));
+    }
+    sender_->on_progress(progress.get<"next">(), progress.get<"sequenced">(), now_);
+    if (term > told_term_) {
+        told_term_ = term;
+        read_until_ = progress.get<"sequenced">();
+    }
+    sequenced_ = std::max(sequenced_, progress.get<"sequenced">());
+}
+
+void SourceWriter::on_new_leader() {
+    unanswered_ = 0;
+    ask_at_ = {};
+    if (sender_) {
+        sender_->on_new_leader(now_);
+        if (session_->leader().leadership_term_id > told_term_) {
+            read_until_.reset();
+        }
+        read_by_ = now_ + kReadPatience;
+    } else {
+        ask();
+    }
+}
+
+int SourceWriter::send(bool is_last_call) {
+    if (!is_open() || has_to_read()) {
+        return 0;
+    }
+    int sent = 0;
+    while (const auto batch = sender_->next(is_last_call)) {
+        std::array<std::byte, kBatchHeader> head;
+        sbe::Encoder<Batch> encoder(head);
+        const CopySums copies = options_.kind == SourceKind::kGroup
+                                    ? CopySums::of(outbox_, batch->sequence, batch->count)
+                                    : CopySums();
+        encoder.set<"leadershipTerm">(static_cast<std::int64_t>(copies.place()))
+            .set<"index">(copies.sums())
+            .set<"time">(session_->id())
+            .set<"sequence">(batch->sequence)
+            .set<"cause">(batch->cause)
+            .set<"source">(opening_->id)
+            .set<"count">(batch->count)
+            .set<"epoch">(opening_->epoch);
+        const std::array<std::span<const std::byte>, 2> pieces{*encoder.finish(), batch->messages};
+        OfferResult result = session_->offer_as_is(pieces);
+        if (result.is_bad_length()) [[unlikely]] {
+            result = offer_long(pieces[0], pieces[1]);
+        }
+        if (!result.is_ok()) {
+            break;
+        }
+        sender_->on_sent(now_);
+        ++sent;
+    }
+    return sent;
+}
+
+/// Streams begin with short terms, which cost little memory. Few writers ever need longer ones.
+OfferResult SourceWriter::offer_long(std::span<const std::byte> head, std::span<const std::byte> message) {
+    if (message.size() <= length_in_batch(max_length_)) {
+        session_->widen(head.size() + message.size());
+        return OfferResult(OfferResult::kNotConnected);
+    }
+    const std::array<std::span<const std::byte>, 2> announcement{head, message.first(kMessageHeader)};
+    return session_->offer_as_is(announcement);
+}
+
+std::string_view SourceWriter::step() const {
+    if (connector_ != nullptr) {
+        return connector_->step();
+    }
+    return sender_ ? "nothing" : "the answer to the opening; is the cluster a sequencer?";
+}
+
+void SourceWriter::end(const Ending& ending) {
+    if (error_) {
+        return;
+    }
+    // The session may be what is calling; poll() drops it.
+    error_ = static_cast<const Error&>(ending);
+    end_reason_ = ending.reason;
+    sender_.reset();
+    connector_.reset();
+}
+
+void SourceWriter::report(const Error& error) const {
+    if (options_.sequencer.on_error) {
+        options_.sequencer.on_error(error);
+    }
+}
+
+}  // namespace fulmar::sequencer

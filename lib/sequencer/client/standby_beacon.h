@@ -1,0 +1,40 @@
+/// Tells the members that a standby runs, so that operators see whether a fail-over would work.
+///
+/// A standby has no session and does not know who leads, so it tells every member. The beacon has streams of
+/// its own, because a suspended member of an earlier build stops reading a stream at such a message.
+/// threads: one.  errors: none, since the standby works without it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "cluster_client/ingress.h"
+#include "fulmar/client.h"
+#include "fulmar/sequencer.h"
+#include "sequencer/application/replica.h"
+
+namespace fulmar::sequencer {
+
+class StandbyBeacon {
+  public:
+    /// The replica outlives the beacon.
+    StandbyBeacon(Client& client, const FollowerOptions& options, const Replica& replica);
+
+    /// applied: the last index that the standby has handled, or 0 until it has caught up.
+    void poll(Instant now, std::uint64_t applied) {
+        if (now >= tell_at_) [[unlikely]] {
+            tell(now, applied);
+        }
+    }
+
+  private:
+    void tell(Instant now, std::uint64_t applied);
+
+    const Replica& replica_;
+    const std::string name_;
+    std::unique_ptr<cluster_client::Ingress> ingress_;  ///< Null if the list of members is malformed.
+    Instant tell_at_{};
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,79 @@
+#include "sequencer/leader/application_health.h"
+
+#include <algorithm>
+
+#include "sequencer/leader/leader.h"
+
+namespace fulmar::cluster {
+
+using sequencer::SourceState;
+
+ApplicationHealth health_of(
+    const SourceState& application, const sequencer::Order& applied, const SequencerDesk& desk) {
+    ApplicationHealth health;
+    const auto note_version = [&health](std::uint32_t version) {
+        health.version_lowest = std::min(health.version_lowest.value_or(version), version);
+        health.version_highest = std::max(health.version_highest.value_or(version), version);
+    };
+    for (const sequencer::Writer& replica : application.writers) {
+        const ReplicaReport* report = desk.reports().find(replica.session);
+        if (application.dispute.find(replica.session) != nullptr) {
+            ++health.diverged;
+        } else if (report != nullptr && report->applied > 0) {
+            ++health.live;
+            const std::uint64_t lag = applied.index() - std::min(applied.index(), report->applied);
+            health.lag = std::min(health.lag.value_or(lag), lag);
+        }
+        if (const auto version = desk.roster().version(replica.session)) {
+            note_version(*version);
+        }
+    }
+    for (const StandbyReport& standby : desk.roster().standbys()) {
+        if (is_standby_of(application, standby)) {
+            health.standbys += standby.applied > 0 ? 1 : 0;
+            note_version(standby.version);
+        }
+    }
+    if (const sequencer::ReplicaSnapshot* snapshot = application.newest_snapshot()) {
+        health.snapshot_age = nanoseconds(applied.time_ns() - snapshot->time_ns);
+    }
+    health.state = desk.guard().state_of(application, applied.index(), desk.reports());
+    health.is_awaited = application.answers() && health.state != ApplicationState::kRunning;
+    return health;
+}
+
+bool is_standby_of(const SourceState& application, const StandbyReport& report) {
+    return report.application == application.id &&
+           std::ranges::find(application.writers, report.name, &sequencer::Writer::replica) ==
+               application.writers.end();
+}
+
+InputState input_state(const SequencerDesk& desk, bool is_suspended) {
+    if (is_suspended) {
+        return InputState::kSuspended;
+    }
+    switch (desk.guard().verdict()) {
+        case InputGuard::Verdict::kTake: break;
+        case InputGuard::Verdict::kHold: return InputState::kHeld;
+        case InputGuard::Verdict::kRefuse: return InputState::kRefused;
+    }
+    return InputState::kTaken;
+}
+
+std::optional<std::int64_t> needed_from(const SourceState& source) {
+    if (source.kind != sequencer::SourceKind::kGroup || source.is_halted) {
+        return std::nullopt;
+    }
+    const sequencer::ReplicaSnapshot* snapshot = source.newest_snapshot();
+    return snapshot == nullptr ? 0 : snapshot->position;
+}
+
+LogClaim log_claim(const SourceState& source, const LogExtent& log) {
+    const std::optional<std::int64_t> from = needed_from(source);
+    if (from && *from < log.begin) {
+        return LogClaim::kLost;
+    }
+    return from == 0 && log.has_snapshot ? LogClaim::kWholeLog : LogClaim::kNone;
+}
+
+}  // namespace fulmar::cluster

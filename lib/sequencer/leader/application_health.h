@@ -1,0 +1,51 @@
+/// How a sequencer's applications are doing, as its leader sees them. Counters, warnings and `fulmar
+/// sequencer status` all show this.
+/// threads: the member's.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "fulmar/time.h"
+#include "sequencer/leader/counters.h"
+#include "sequencer/leader/replica_roster.h"
+#include "sequencer/order/order_state.h"
+
+namespace fulmar::cluster {
+
+class SequencerDesk;
+
+struct ApplicationHealth {
+    ApplicationState state = ApplicationState::kRunning;
+    bool is_awaited = false;  ///< Inputs are held or refused for its sake.
+    std::size_t live = 0;     ///< replicas that write and have caught up
+    std::size_t diverged = 0;
+    std::size_t standbys = 0;  ///< those that have caught up
+    std::optional<std::uint32_t> version_lowest;
+    std::optional<std::uint32_t> version_highest;
+    std::optional<Duration> snapshot_age;
+    std::optional<std::uint64_t> lag;  ///< messages that its fastest live replica has not handled
+};
+
+/// The part of the log that a member has, and how much it may keep for applications.  units: bytes
+struct LogExtent {
+    std::int64_t begin = 0;
+    std::int64_t end = 0;
+    std::int64_t allowed = 0;
+    bool has_snapshot = false;  ///< Until the member has a snapshot of its own, it removes no log anyway.
+};
+
+/// The member leads.
+[[nodiscard]] ApplicationHealth health_of(
+    const sequencer::SourceState& application, const sequencer::Order& applied, const SequencerDesk& desk);
+/// Whether the report is of a standby of this application that has not been promoted since.
+[[nodiscard]] bool is_standby_of(const sequencer::SourceState& application, const StandbyReport& report);
+[[nodiscard]] InputState input_state(const SequencerDesk& desk, bool is_suspended);
+
+/// The position from which the application needs the log in order to start. It is empty for a gateway and
+/// for a halted application.
+[[nodiscard]] std::optional<std::int64_t> needed_from(const sequencer::SourceState& source);
+[[nodiscard]] LogClaim log_claim(const sequencer::SourceState& source, const LogExtent& log);
+
+}  // namespace fulmar::cluster

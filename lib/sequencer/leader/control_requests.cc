@@ -1,0 +1,68 @@
+#include "sequencer/leader/control_requests.h"
+
+#include <algorithm>
+
+#include "sequencer/order/schema.h"
+
+namespace fulmar::cluster {
+namespace {
+
+using sequencer::ControlAnswer;
+using sequencer::ControlRequest;
+using sequencer::ControlVerb;
+
+/// Why a request is not even tried; empty: it is.
+std::string_view find_fault(
+    const sbe::Decoder<ControlRequest>& request, bool is_admin, const MemberOptions& options) {
+    if (!is_admin) {
+        return options.admins.empty()
+                   ? "the members' configuration has no `admins`: run the command on a member's machine, without "
+                     "--members and with its `driver-dir` as --dir"
+                   : "only the `admins` of the members' configuration may: log in as one of them, or run the "
+                     "command on a member's machine, without --members and with its `driver-dir` as --dir";
+    }
+    if (std::max(request.data<"name">().size(), request.data<"replica">().size()) > SequencerDesk::kNameMax) {
+        return "names have at most 255 characters";
+    }
+    return sbe::known<sequencer::ControlVerbType>(request.get<"verb">())
+               ? ""
+               : "this member does not know that command: it is of an older version";
+}
+
+}  // namespace
+
+void answer_operator(
+    ClientSessions& sessions, SessionId session, std::int64_t correlation_id, std::string_view refusal) {
+    sessions.post<ControlAnswer>(session, [&](auto& message) {
+        message.template set<"clusterSessionId">(session).template set<"correlationId">(correlation_id);
+        message.template data<"refusal">(refusal);
+    });
+}
+
+ControlledAction obey(std::span<const std::byte> message, const ControlContext& context) {
+    const auto request = sbe::Decoder<ControlRequest>::decode(message);
+    const SessionId id = request ? request->get<"clusterSessionId">() : -1;
+    ClientSessions::Session* session = context.sessions.find(id);
+    if (session == nullptr || session->is_ending) {
+        return ControlledAction::kContinue;  // it asks again whoever leads
+    }
+    session->heard = context.now;
+    const auto correlation_id = request->get<"correlationId">();
+    const std::string_view fault =
+        find_fault(*request, context.options.is_admin(session->principal), context.options);
+    if (!fault.empty()) {
+        answer_operator(context.sessions, id, correlation_id, fault);
+    } else if (request->get<"verb">() != ControlVerb::kHalt) {
+        context.sequencer.instruct(*request, context.now);
+    } else {
+        const auto done = context.sequencer.halt(request->data<"name">());
+        if (!done) {
+            return ControlledAction::kAbort;
+        }
+        answer_operator(
+            context.sessions, id, correlation_id, *done ? std::string_view() : done->error().message);
+    }
+    return ControlledAction::kContinue;
+}
+
+}  // namespace fulmar::cluster

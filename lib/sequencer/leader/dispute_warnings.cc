@@ -1,0 +1,79 @@
+#include "sequencer/leader/dispute_warnings.h"
+
+#include <array>
+#include <cstdio>
+
+namespace fulmar::cluster {
+namespace {
+
+using sequencer::Dispute;
+using sequencer::SourceState;
+using sequencer::Witness;
+using sequencer::Writer;
+
+/// A line names so many replicas that differ, and so many that agree.
+constexpr std::size_t kNamedMax = 8;
+
+std::string hex(std::uint64_t value) {
+    std::array<char, 17> digits;
+    std::snprintf(digits.data(), digits.size(), "%016llx", static_cast<unsigned long long>(value));
+    return digits.data();
+}
+
+void add(std::string& list, const std::string& item, std::size_t number) {
+    if (number <= kNamedMax) {
+        list += (list.empty() ? "" : ", ") + item;
+    } else if (number == kNamedMax + 1) {
+        list += " and others";
+    }
+}
+
+}  // namespace
+
+std::string describe_dispute(const SourceState& application, bool is_held) {
+    std::string differing;
+    std::string agreeing;
+    std::size_t against = 0;
+    std::size_t others = 0;
+    for (const Writer& writer : application.writers) {
+        const std::string name = "'" + writer.replica + "'";
+        if (const Witness* witness = application.dispute.find(writer.session)) {
+            add(differing,
+                name + " has " + hex(witness->own_digest) + " at index " + std::to_string(witness->at_index) +
+                    ", and the order " + hex(witness->logged_digest),
+                ++against);
+        } else {
+            add(agreeing, name, ++others);
+        }
+    }
+    const std::string outcome =
+        is_held ? "it is held until an operator decides: `fulmar sequencer continue " + application.name +
+                      "` lets it go on by the order, `fulmar sequencer halt " + application.name + "` ends it"
+        : application.dispute.verdict() == Dispute::Verdict::kNone
+            ? "who differs writes no more"
+            : "who differs writes no more; no majority says who is right, and by `sequencer.on-divergence` "
+              "the application goes on";
+    return "replicas of '" + application.name + "' differ: " + differing + "; " +
+           (agreeing.empty() ? "no replica that is connected agrees" : agreeing + " agrees") +
+           " with the order; " + outcome;
+}
+
+void DisputeNotices::look(const sequencer::Order& applied, const InputGuard& guard) {
+    for (const SourceState& source : applied.sources()) {
+        const auto witnesses = source.dispute.witnesses();
+        if (witnesses.empty() || witnesses.back().at_index <= source.dispute.settled()) [[likely]] {
+            continue;
+        }
+        if (source.id >= told_.size()) {
+            told_.resize(source.id + std::size_t{1}, Writer::kNoSession);
+        }
+        if (told_[source.id] != witnesses.back().session) {
+            told_[source.id] = witnesses.back().session;
+            if (options_.on_error) {
+                options_.on_error({ErrorCode::kGeneric, describe_dispute(source, guard.holds(source))});
+            }
+        }
+    }
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,153 @@
+#include "sequencer/leader/feed_publisher.h"
+
+#include <algorithm>
+
+#include "client/offer_again.h"
+#include "cluster_member/channels.h"
+#include "wire/frame.h"
+
+namespace fulmar::cluster {
+namespace {
+
+/// In one turn, so that a long log holds up no heartbeat.
+constexpr int kFeedMessagesMax = 256;
+/// The driver may still be ending the feed before, and refuses another one of the same session until then. So
+/// a refusal is tried again soon, then ever later, and said when it lasts.
+constexpr Duration kBeginAgain = milliseconds(5);
+constexpr Duration kRefusalLasts = milliseconds(100);
+constexpr Duration kRetryMax = seconds(1);
+constexpr Duration kTimeToCatchUp = milliseconds(200);
+
+/// What a message takes in the log, with its headers.
+std::int64_t length_in_log(std::int64_t length, std::int64_t mtu) {
+    const std::int64_t payload_max = mtu - wire::kDataHeaderLength;
+    const std::int64_t rest = length % payload_max;
+    const bool has_rest = rest > 0 || length == 0;
+    return length / payload_max * mtu +
+           (has_rest ? wire::align_frame(static_cast<std::int32_t>(rest) + wire::kDataHeaderLength) : 0);
+}
+
+}  // namespace
+
+void FeedPublisher::begin(Instant now, std::int64_t commit) {
+    if (now < next_begin_ || (reader_ != nullptr && !reader_->close())) {
+        return;
+    }
+    reader_ = std::make_unique<LogReader>(storage_, log_, commit);
+    is_begun_ = true;
+    is_off_ = false;
+    if (const Status asked =
+            publication_.ask(client_, feed_channel(options_, commit), options_.feed_stream_id);
+        !asked) {
+        return try_later(now, asked.error());
+    }
+    if (const Status asked = spy_.ask(client_, feed_spy_channel(options_), options_.feed_stream_id); !asked) {
+        try_later(now, asked.error());
+    }
+}
+
+void FeedPublisher::end(Instant now) {
+    publication_ = {};
+    spy_ = {};
+    is_begun_ = false;
+    next_begin_ = now + kBeginAgain;
+}
+
+void FeedPublisher::try_later(Instant now, const Error& why) {
+    end(now);
+    retry_ = std::clamp(retry_ * 2, kBeginAgain, kRetryMax);
+    next_begin_ = now + retry_;
+    if (retry_ > kRefusalLasts && options_.on_error) {
+        options_.on_error({why.code, "this member has no feed for readers now: " + why.message});
+    }
+}
+
+void FeedPublisher::look(Instant now) {
+    if (publication_ == nullptr) {
+        if (const Status looked = publication_.look(); !looked) {
+            return try_later(now, looked.error());
+        }
+        if (publication_ != nullptr) {
+            ++begins_;
+            retry_ = {};
+            hurry_from_ = now + kTimeToCatchUp;
+        }
+    }
+    if (spy_ == nullptr) {
+        if (const Status looked = spy_.look(); !looked) {
+            try_later(now, looked.error());
+        }
+    }
+}
+
+int FeedPublisher::poll(Instant now, std::int64_t commit, Image* source) {
+    if (error_) {
+        return 0;
+    }
+    if (!is_begun_) {
+        begin(now, commit);
+    }
+    if (is_begun_) {
+        look(now);
+    }
+    if (publication_ == nullptr) {
+        return 0;
+    }
+    follow_by_spy();
+    const int messages = reader_->poll(now, commit, source, kFeedMessagesMax,
+        [this](std::span<const std::byte> message, std::int64_t end) { return publish(message, end); });
+    error_ = reader_->error();
+    const bool is_late = now >= hurry_from_ && commit - reader_->position() > options_.log_term_length / 4;
+    if (is_off_ || is_late || publication_->is_closed()) {
+        end(now);
+    }
+    return messages;
+}
+
+/// False: it has no room now, or stands where it must not.
+bool FeedPublisher::publish(std::span<const std::byte> message, std::int64_t end) {
+    if (!pad_until(end - length_in_log(std::ssize(message), options_.log_mtu))) {
+        return false;
+    }
+    const OfferResult result =
+        client::offer_again([&] { return publication_->offer(message, leader_mark_); });
+    is_off_ = result.is_ok() && publication_->position() != end;
+    return result.is_ok() && !is_off_;
+}
+
+/// The log has padding where a leader's stream ended, and not only at the ends of terms.
+bool FeedPublisher::pad_until(std::int64_t position) {
+    while (publication_->position() != position) {
+        const std::int64_t from = publication_->position();
+        const std::int64_t term_end = from - from % options_.log_term_length + options_.log_term_length;
+        const std::int64_t length =
+            std::min({position, term_end,
+                from + publication_->max_message_length() / wire::kFrameAlignment * wire::kFrameAlignment}) -
+            from;
+        is_off_ = length < wire::kDataHeaderLength;
+        if (is_off_ ||
+            !publication_->append_padding(static_cast<std::int32_t>(length) - wire::kDataHeaderLength)
+                 .is_ok()) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/// What the spy has passed is as good as received, where nobody else receives.
+void FeedPublisher::follow_by_spy() {
+    Image* image = spy_ != nullptr ? spy_->image_by_session_id(publication_->session_id()) : nullptr;
+    if (image == nullptr) {
+        return;
+    }
+    const std::int64_t end = publication_->position();
+    while (image->position() < end) {
+        const std::int64_t term_end =
+            image->position() - image->position() % image->term_length() + image->term_length();
+        if (!image->set_position(std::min(end, term_end))) {
+            return;
+        }
+    }
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,84 @@
+#include "sequencer/leader/feed_replays.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "cluster_member/channels.h"
+#include "wire/frame.h"
+
+namespace fulmar::cluster {
+namespace {
+
+constexpr std::string_view kReaderChannel = "aeron:udp?endpoint=";
+
+/// `host:port` of a channel that says nothing else; empty: it is another one. The log says what shape its
+/// streams have.
+std::string_view reader_address(std::string_view channel) {
+    if (!channel.starts_with(kReaderChannel) || channel.find('|') != std::string_view::npos) {
+        return {};
+    }
+    return channel.substr(kReaderChannel.size());
+}
+
+}  // namespace
+
+void FeedReplays::on_request(const sbe::Decoder<sequencer::ReplayRequest>& request, Instant /*now*/) {
+    const auto session_id = request.get<"sessionId">();
+    const bool is_known = std::any_of(replays_.begin(), replays_.end(),
+        [session_id](const Replay& replay) { return replay.session_id == session_id; });
+    if (is_known || replays_.size() == kReplaysMax || log_.is_cutting()) {
+        return;
+    }
+    const std::int64_t position = std::max(request.get<"position">(), log_.begin_position());
+    const std::string_view address = reader_address(request.data<"channel">());
+    if (position % wire::kFrameAlignment != 0 || address.empty()) {
+        return report("a reader of the feed asks for a replay from position " + std::to_string(position) +
+                      " to a channel that is not aeron:udp?endpoint=host:port, or from within a frame");
+    }
+    auto replay = std::make_unique<LogReplay>(client_, storage_,
+        LogReplay::Log{log_.shape(), log_.recording_id(), log_.begin_position(), committed_}, position);
+    const Status opened = replay->open(
+        catchup_channel(options_, std::string(address), session_id, position), options_.feed_stream_id);
+    if (!opened) {
+        return report("a reader of the feed cannot be reached: " + opened.error().message);
+    }
+    replays_.push_back({session_id, std::move(replay)});
+}
+
+void FeedReplays::on_stop(const sbe::Decoder<sequencer::ReplayStop>& stop) {
+    for (const Replay& replay : replays_) {
+        if (replay.session_id == stop.get<"sessionId">()) {
+            replay.replay->stop();
+        }
+    }
+}
+
+int FeedReplays::poll(Instant now, std::int64_t commit) {
+    // SYNC(recording.position): release; the bytes below are in the files.
+    committed_->position.store(std::min(commit, log_.written()), std::memory_order_release);
+    int work = 0;
+    for (const Replay& replay : replays_) {
+        if (log_.is_cutting()) {
+            replay.replay->stop();  // what it reads ahead may go
+        }
+        work += replay.replay->poll(now);
+    }
+    std::erase_if(replays_, [this](const Replay& replay) {
+        const bool is_over = replay.replay->is_over();
+        if (is_over && !replay.replay->trouble().empty()) {
+            report("a reader of the feed gets no replay from position " +
+                   std::to_string(replay.replay->begin_position()) + ": " + replay.replay->trouble());
+        }
+        return is_over;
+    });
+    return work;
+}
+
+void FeedReplays::report(const std::string& what) const {
+    if (options_.on_error) {
+        options_.on_error({ErrorCode::kGeneric, what});
+    }
+}
+
+}  // namespace fulmar::cluster

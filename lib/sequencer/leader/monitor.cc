@@ -1,0 +1,180 @@
+#include "sequencer/leader/monitor.h"
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <optional>
+
+#include "base/bytes.h"
+#include "cluster_member/member_counters.h"
+#include "sequencer/leader/leader.h"
+
+namespace fulmar::cluster {
+namespace {
+
+constexpr std::int64_t kNotKnownHere = -1;
+
+template <class T>
+std::int64_t counter_value(const std::optional<T>& value) {
+    return value ? static_cast<std::int64_t>(*value) : kNotKnownHere;
+}
+
+std::int64_t whole_milliseconds(Duration duration) {
+    return duration.ns / milliseconds(1).ns;
+}
+
+/// A writer chooses its name, and labels are printed on terminals.
+std::string name_in_counter(std::string_view name) {
+    std::string shown(name.substr(0, kNameInKeyMax));
+    std::ranges::replace_if(
+        shown, [](char c) { return c < ' ' || c > '~'; }, '?');
+    return shown;
+}
+
+}  // namespace
+
+void SequencerMonitor::set(
+    Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value) {
+    client::PendingCounter& counter = subject.counters[type_id];
+    if (!counter.is_asked()) {
+        std::array<std::byte, kNameInKey + kNameInKeyMax> key{};
+        base::store_le<std::int32_t>(key.data(), 0, options_.cluster_id);
+        base::store_le<std::int32_t>(key.data(), kMemberIdInKey, options_.id);
+        base::store_le(key.data(), kNameLengthInKey, static_cast<std::int32_t>(subject.name.size()));
+        std::memcpy(key.data() + kNameInKey, subject.name.data(), subject.name.size());
+        const std::string text = "Sequencer " + std::string(label) + (subject.name.empty() ? "" : ": ") +
+                                 subject.name + " - memberId=" + std::to_string(options_.id) +
+                                 " clusterId=" + std::to_string(options_.cluster_id);
+        counter = {client_, {.type_id = type_id, .key = key, .label = text}};
+    }
+    if (counter.poll()) {
+        counter.set(value);
+    }
+}
+
+void SequencerMonitor::renew(Instant now, const Facts& facts) {
+    renew_at_ = now + kRenewInterval;
+    leads_ = facts.leads;
+    std::int64_t from = facts.log.end;
+    for (const sequencer::SourceState& source : applied_.sources()) {
+        from = std::min(from, needed_from(source).value_or(from));
+    }
+    set(whole_, counter_type::kSequencerIndex, "index", static_cast<std::int64_t>(applied_.index()));
+    set(whole_, counter_type::kMessagesRefused, "messages refused",
+        static_cast<std::int64_t>(desk_.counts().refused_in_log));
+    set(whole_, counter_type::kLogNeeded, "log needed", facts.log.end - from);
+    set(whole_, counter_type::kLogAllowed, "log allowed", facts.log.allowed);
+    renew_inputs(now, facts);
+    if (leads_) {
+        renew_sources(facts.log);
+    } else {
+        renew_as_follower();
+    }
+}
+
+void SequencerMonitor::renew_inputs(Instant now, const Facts& facts) {
+    const InputState inputs = leads_ ? input_state(desk_, facts.is_suspended) : InputState::kTaken;
+    // The guard looks more often than this does, so it also sees the pauses between two short holds.
+    running_at_ = facts.is_suspended && leads_ ? running_at_ : now;
+    const Duration stopped =
+        inputs == InputState::kTaken ? Duration{} : now - std::min(running_at_, desk_.guard().taken_at());
+    set(whole_, counter_type::kInputs, "inputs", leads_ ? static_cast<std::int64_t>(inputs) : kNotKnownHere);
+    set(whole_, counter_type::kInputsStoppedMs, "inputs stopped ms",
+        leads_ ? whole_milliseconds(stopped) : kNotKnownHere);
+    notices_.look_at_inputs(now, inputs, stopped);
+}
+
+void SequencerMonitor::renew_sources(const LogExtent& log) {
+    std::size_t applications = 0;
+    std::size_t gateways = 0;
+    std::int64_t gone = 0;
+    std::int64_t not_shown = 0;
+    for (const sequencer::SourceState& source : applied_.sources()) {
+        const bool is_gateway = source.kind == sequencer::SourceKind::kGateway;
+        if (is_gateway) {
+            gone += source.is_gone ? 1 : 0;
+        } else {
+            notices_.look_at_log(source, log);
+        }
+        if (is_gateway ? ++gateways > kGatewaysShownMax : ++applications > kApplicationsShownMax) {
+            ++not_shown;
+            continue;
+        }
+        Subject& subject = subject_of(source);
+        if (is_gateway) {
+            const GatewayState state = source.is_halted ? GatewayState::kHalted
+                                       : source.is_gone ? GatewayState::kGone
+                                                        : GatewayState::kOpen;
+            set(subject, counter_type::kGatewayState, "gateway state", static_cast<std::int64_t>(state));
+        } else {
+            renew_application(subject, source, log);
+        }
+    }
+    set_totals(static_cast<std::int64_t>(gateways) - gone, gone, not_shown);
+}
+
+void SequencerMonitor::renew_as_follower() {
+    for (auto& [id, subject] : sources_) {
+        for (auto& [type_id, counter] : subject.counters) {
+            const bool is_set_below =
+                type_id == counter_type::kApplicationState || type_id == counter_type::kApplicationAwaited;
+            if (!is_set_below && counter.poll()) {
+                counter.set(kNotKnownHere);
+            }
+        }
+    }
+    set_totals(kNotKnownHere, kNotKnownHere, kNotKnownHere);
+    std::size_t applications = 0;
+    for (const sequencer::SourceState& source : applied_.sources()) {
+        if (source.kind != sequencer::SourceKind::kGroup || ++applications > kApplicationsShownMax) {
+            continue;
+        }
+        // Without reports, an application that has a replica seems to be starting.
+        const ApplicationState state = desk_.guard().state_of(source, applied_.index(), {});
+        if (state == ApplicationState::kStarting) {
+            set_state(subject_of(source), kNotKnownHere, kNotKnownHere);
+        } else {
+            set_state(subject_of(source), static_cast<std::int64_t>(state), source.answers() ? 1 : 0);
+        }
+    }
+}
+
+SequencerMonitor::Subject& SequencerMonitor::subject_of(const sequencer::SourceState& source) {
+    Subject& subject = sources_[source.id];
+    if (subject.name.empty()) {
+        subject.name = name_in_counter(source.name);
+    }
+    return subject;
+}
+
+void SequencerMonitor::set_state(Subject& subject, std::int64_t state, std::int64_t is_awaited) {
+    set(subject, counter_type::kApplicationState, "application state", state);
+    set(subject, counter_type::kApplicationAwaited, "application awaited", is_awaited);
+}
+
+void SequencerMonitor::set_totals(
+    std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown) {
+    set(whole_, counter_type::kGatewaysOpen, "gateways open", gateways_open);
+    set(whole_, counter_type::kGatewaysGone, "gateways gone", gateways_gone);
+    set(whole_, counter_type::kSourcesNotShown, "sources not shown", not_shown);
+}
+
+void SequencerMonitor::renew_application(
+    Subject& subject, const sequencer::SourceState& application, const LogExtent& log) {
+    const ApplicationHealth health = health_of(application, applied_, desk_);
+    const auto show = [&](std::int32_t type_id, std::string_view label, auto value) {
+        set(subject, type_id, label, static_cast<std::int64_t>(value));
+    };
+    set_state(subject, static_cast<std::int64_t>(health.state), health.is_awaited ? 1 : 0);
+    show(counter_type::kReplicasLive, "replicas live", health.live);
+    show(counter_type::kReplicasDiverged, "replicas diverged", health.diverged);
+    show(counter_type::kStandbys, "standbys", health.standbys);
+    show(counter_type::kVersionLowest, "lowest version", counter_value(health.version_lowest));
+    show(counter_type::kVersionHighest, "highest version", counter_value(health.version_highest));
+    show(counter_type::kApplicationSnapshotAgeMs, "snapshot age ms",
+        health.snapshot_age ? whole_milliseconds(*health.snapshot_age) : kNotKnownHere);
+    show(counter_type::kApplicationLog, "log claim", log_claim(application, log));
+    show(counter_type::kApplicationLag, "application lag", counter_value(health.lag));
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,68 @@
+#include "sequencer/leader/openings.h"
+
+#include <algorithm>
+
+namespace fulmar::cluster {
+
+using sequencer::DenialCause;
+using sequencer::SourceKind;
+
+std::optional<WriterDenial> SequencerOpenings::judge(const sbe::Decoder<sequencer::Opened>& opening,
+    const sequencer::SourceState& source, std::span<const std::byte> principal) const {
+    const std::uint64_t open_id = opening.get<"openId">();
+    const std::string_view replica = opening.data<"replica">();
+    // A gateway that has had no answer yet reads no feed either, which would tell it the next two.
+    if (source.is_fenced(open_id) && source.is_halted) {
+        return WriterDenial{
+            DenialCause::kHalted, "an operator has halted it; open it again when it may write"};
+    }
+    if (source.is_fenced(open_id)) {
+        return WriterDenial{DenialCause::kFenced,
+            "another gateway has opened it meanwhile and has taken its place; give them different names if both "
+            "shall run"};
+    }
+    // Without authentication all clients are alike.
+    if (options_.authenticator != nullptr && !source.may_open(principal)) {
+        return WriterDenial{DenialCause::kNameTaken,
+            "the name belongs to another principal: log in as that one, or have an admin free it by `fulmar "
+            "sequencer halt`"};
+    }
+    if (opening.get<"kind">() != source.kind) {
+        const std::string owner = source.kind == SourceKind::kGateway ? "a gateway" : "an application";
+        return WriterDenial{DenialCause::kNameTaken, "the name belongs to " + owner + ": choose another one"};
+    }
+    if (source.has_writer(open_id)) {
+        return std::nullopt;
+    }
+    if (source.kind == SourceKind::kGroup) {
+        const bool is_replaced = std::ranges::find(replaced_, open_id) != replaced_.end();
+        return is_replaced ? std::optional(replaced(replica)) : std::nullopt;
+    }
+    // A new epoch for a gateway that is gone would fence its successor.
+    if (replica == sequencer::gateway_step::kReturn || replica == sequencer::gateway_step::kConfirm) {
+        return WriterDenial{DenialCause::kGone, "applications were told that it is gone; open it again"};
+    }
+    return std::nullopt;
+}
+
+const sequencer::Writer* SequencerOpenings::replace(
+    const sbe::Decoder<sequencer::Opened>& opening, const sequencer::SourceState& source) {
+    const auto namesake =
+        std::ranges::find(source.writers, opening.data<"replica">(), &sequencer::Writer::replica);
+    if (source.kind != SourceKind::kGroup || namesake == source.writers.end() ||
+        namesake->open_id == opening.get<"openId">()) {
+        return nullptr;
+    }
+    if (replaced_.size() == kReplacedMax) {
+        replaced_.pop_front();
+    }
+    replaced_.push_back(namesake->open_id);
+    return &*namesake;
+}
+
+WriterDenial SequencerOpenings::replaced(std::string_view replica) {
+    return {DenialCause::kNameTaken, "another replica has started under the name '" + std::string(replica) +
+                                         "' and has taken its place; give each one its own --replica"};
+}
+
+}  // namespace fulmar::cluster

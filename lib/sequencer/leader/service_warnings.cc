@@ -1,0 +1,102 @@
+#include "sequencer/leader/service_warnings.h"
+
+#include <utility>
+
+#include "base/printable.h"
+#include "sequencer/leader/leader.h"
+
+namespace fulmar::cluster {
+namespace {
+
+/// Shorter holds are normal under load, and after a change of leader.
+constexpr Duration kHoldWorthTelling = seconds(2);
+/// An application that keeps failing does not flood the output.
+constexpr Duration kBetweenInputNotices = seconds(5);
+constexpr std::int64_t kNearLimitPercent = 80;
+
+std::string quoted_name(std::string_view name) {
+    return "'" + base::printable(name) + "'";
+}
+
+std::string in_mebibytes(std::int64_t bytes) {
+    return std::to_string(bytes >> 20) + " MiB";
+}
+
+}  // namespace
+
+void SequencerNotices::look_at_inputs(Instant now, InputState inputs, Duration stopped) {
+    if (inputs == InputState::kTaken || inputs == InputState::kSuspended) {
+        told_inputs_ = inputs;
+        return;
+    }
+    const bool is_brief = inputs == InputState::kHeld && stopped < kHoldWorthTelling;
+    if (inputs == told_inputs_ || is_brief || now < quiet_until_) {
+        return;
+    }
+    told_inputs_ = inputs;
+    quiet_until_ = now + kBetweenInputNotices;
+    warn(std::string("gateways' messages are ") + (inputs == InputState::kHeld ? "held" : "refused") +
+         " at index " + std::to_string(applied_.index()) + ": " + why_stopped());
+}
+
+std::string SequencerNotices::why_stopped() const {
+    const std::string& name = desk_.guard().awaited();
+    const sequencer::SourceState* application = applied_.find(name);
+    const std::string subject = quoted_name(name);
+    switch (
+        application == nullptr ? ApplicationState::kAway : health_of(*application, applied_, desk_).state) {
+        case ApplicationState::kStarting: return subject + " has no replica that has caught up yet";
+        case ApplicationState::kBehind:
+            return subject +
+                   " is more than `sequencer.lead-max` messages behind; see whether its replicas hang";
+        case ApplicationState::kHeld:
+            return "the replicas of " + subject + " disagree; decide with `fulmar sequencer continue " +
+                   subject + "` or `fulmar sequencer halt " + subject + "`";
+        default: break;
+    }
+    return subject + " has no replica that answers; start one, promote a standby, or retire it with " +
+           "`fulmar sequencer halt " + subject + "`";
+}
+
+void SequencerNotices::look_at_log(const sequencer::SourceState& application, const LogExtent& log) {
+    const LogClaim claim = log_claim(application, log);
+    const std::int64_t needed = log.end - needed_from(application).value_or(log.end);
+    const bool is_near_limit = log.has_snapshot && needed > log.allowed / 100 * kNearLimitPercent;
+    const LogRisk risk = claim == LogClaim::kLost       ? LogRisk::kLost
+                         : is_near_limit                ? LogRisk::kNearLimit
+                         : claim == LogClaim::kWholeLog ? LogRisk::kWholeLog
+                                                        : LogRisk::kNone;
+    // The room on the disk varies, so a risk is told again only after it was over.
+    LogRisk& told = told_risks_[application.id];
+    if (risk != LogRisk::kNone && risk <= told) {
+        return;
+    }
+    told = risk;
+    if (risk == LogRisk::kNone) {
+        return;
+    }
+    const std::string name = quoted_name(application.name);
+    const bool has_snapshot = application.newest_snapshot() != nullptr;
+    const std::string lack = name + (has_snapshot ? " has only an old snapshot" : " has no snapshot");
+    const std::string limit = in_mebibytes(log.allowed) + " (`sequencer.log-max`, or the disk's room)";
+    const std::string fix = has_snapshot ? "run `fulmar sequencer snapshot " + name + "`"
+                                         : std::string("run a replica with --snapshots FOLDER");
+    if (risk == LogRisk::kLost) {
+        warn(lack + " and this member has removed log that it needs, so it cannot start again: keep its " +
+             "replicas running, and if one has --snapshots, run `fulmar sequencer snapshot " + name + "`");
+    } else if (risk == LogRisk::kNearLimit) {
+        warn(lack + " and needs " + in_mebibytes(needed) + " of log; beyond " + limit +
+             " it cannot start again: " + fix);
+    } else {
+        warn(lack + ", so the members keep the whole log for it; beyond " + limit +
+             " it cannot start again: " + fix);
+    }
+}
+
+void SequencerNotices::warn(std::string text) const {
+    if (options_.on_error) {
+        options_.on_error({ErrorCode::kGeneric, std::move(text)});
+    }
+}
+
+}  // namespace fulmar::cluster

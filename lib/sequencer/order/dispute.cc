@@ -1,0 +1,36 @@
+#include "sequencer/order/dispute.h"
+
+#include <algorithm>
+
+#include "sequencer/order/order_state.h"
+
+namespace fulmar::sequencer {
+
+void Dispute::on_diverged(const Witness& witness, std::span<const Writer> writers) {
+    const auto has_left = [writers](const Witness& each) {
+        return std::ranges::find(writers, each.session, &Writer::session) == writers.end();
+    };
+    std::erase_if(
+        witnesses_, [&](const Witness& each) { return each.session == witness.session || has_left(each); });
+    if (has_left(witness)) {
+        return;
+    }
+    witnesses_.push_back(witness);
+    if (witness.at_index <= settled_) {
+        return;
+    }
+    const auto against = static_cast<std::size_t>(
+        std::ranges::count_if(witnesses_, [this](const Witness& each) { return each.at_index > settled_; }));
+    // The order has what one replica wrote, also when that one has left.
+    const std::size_t agreeing = std::max(writers.size() - witnesses_.size(), std::size_t{1});
+    if (against >= agreeing) {
+        verdict_ = std::max(verdict_, against > agreeing ? Verdict::kOutnumbered : Verdict::kEven);
+    }
+}
+
+const Witness* Dispute::find(std::int64_t session) const {
+    const auto found = std::ranges::find(witnesses_, session, &Witness::session);
+    return found == witnesses_.end() ? nullptr : &*found;
+}
+
+}  // namespace fulmar::sequencer

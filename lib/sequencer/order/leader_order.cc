@@ -1,0 +1,57 @@
+#include "sequencer/order/leader_order.h"
+
+namespace fulmar::sequencer {
+
+LeaderOrder::LeaderOrder(const Order& applied)
+    : index_(applied.index()), time_ns_(applied.time_ns()), cursors_(1) {
+    for (const SourceState& source : applied.sources()) {
+        cursors_.push_back({.epoch = source.is_gone ? 0 : source.epoch, .next = source.sequence + 1});
+    }
+}
+
+LeaderOrder::Judged LeaderOrder::judge(
+    SourceId source, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count) const {
+    const Cursor at = cursor(source);
+    if (at.epoch == 0 || epoch != at.epoch || sequence == 0) {
+        return {at.openings == 0 ? Verdict::kClosed : Verdict::kWait, 0};
+    }
+    if (at.openings > 0) [[unlikely]] {
+        return {Verdict::kWait, 0};
+    }
+    if (sequence == at.next) [[likely]] {
+        return {Verdict::kTake, 0};
+    }
+    if (sequence > at.next) {
+        return {Verdict::kAhead, 0};
+    }
+    const std::uint64_t known = at.next - sequence;
+    return known >= count ? Judged{Verdict::kKnown, count}
+                          : Judged{Verdict::kTake, static_cast<std::uint16_t>(known)};
+}
+
+void LeaderOrder::on_opening(std::string_view name, const SourceState* source) {
+    ++openings_.try_emplace(std::string(name), 0).first->second;
+    if (source != nullptr) {
+        ++cursors_[source->id].openings;
+    }
+}
+
+void LeaderOrder::on_opened(const SourceState& source) {
+    if (source.id >= cursors_.size()) {
+        cursors_.resize(source.id + std::size_t{1});
+    }
+    Cursor& cursor = cursors_[source.id];
+    if (const auto opening = openings_.find(source.name); opening != openings_.end()) {
+        cursor.openings = --opening->second;
+        if (opening->second == 0) {
+            openings_.erase(opening);
+        }
+    }
+    // Of an opening that changed nothing the cursor may be ahead of the applied order.
+    if (cursor.epoch != source.epoch) {
+        cursor.epoch = source.epoch;
+        cursor.next = source.sequence + 1;
+    }
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,8 @@
+sequencer_order_sources = files(
+    'batch.cc', 'dispute.cc', 'group_copies.cc', 'leader_order.cc', 'order_state.cc', 'outbox.cc')
+sequencer_order_deps = [base_dep]
+sequencer_order_lib = static_library('fulmar_sequencer_order', sequencer_order_sources,
+    include_directories: lib_inc,
+    dependencies: sequencer_order_deps)
+sequencer_order_dep = declare_dependency(link_with: sequencer_order_lib, include_directories: lib_inc,
+    dependencies: sequencer_order_deps)

@@ -1,0 +1,249 @@
+#include "sequencer/order/order_state.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/plant.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// Later ones have no room for a batch's messages.
+constexpr std::int64_t kTimeMax = std::numeric_limits<std::int64_t>::max() - 65'535;
+
+Unexpected<Error> impossible(std::uint64_t index, const std::string& what) {
+    return fail(
+        ErrorCode::kGeneric, "the order cannot go on at index " + std::to_string(index) + ": " + what);
+}
+
+}  // namespace
+
+const SourceState* Order::find(std::string_view name) const {
+    const auto found = names_.find(name);
+    return found == names_.end() ? nullptr : find(found->second);
+}
+
+Status Order::move(std::uint64_t index, std::int64_t time_ns, std::uint64_t count) {
+    if (index != index_ + 1) {
+        return impossible(index, "the index before it is " + std::to_string(index_));
+    }
+    if (count == 0) {
+        return impossible(index, "it is a batch without messages");
+    }
+    if (time_ns <= time_ns_ || time_ns > kTimeMax) {
+        return impossible(index, "its time is not behind that of the index before");
+    }
+    index_ += count;
+    time_ns_ = time_ns + static_cast<std::int64_t>(count) - 1;
+    return Done{};
+}
+
+Status Order::advance(SourceId id, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count) {
+    if (find(id) == nullptr) {
+        return impossible(index_, "it is of source " + std::to_string(id) + ", which nobody has opened");
+    }
+    SourceState& source = sources_[id - 1U];
+    if (source.epoch != epoch || source.sequence + 1 != sequence) {
+        return impossible(index_, "it is message " + std::to_string(sequence) + " of epoch " +
+                                      std::to_string(epoch) + " of '" + source.name +
+                                      "', which has come to " + std::to_string(source.sequence) +
+                                      " in epoch " + std::to_string(source.epoch));
+    }
+    source.sequence += count;
+    source.index = index_;
+    return Done{};
+}
+
+Status Order::apply(const sbe::Decoder<Batch>& batch) {
+    const std::uint16_t count = batch.get<"count">();
+    FULMAR_TRY_VOID(move(batch.get<"index">(), batch.get<"time">(), count));
+    return advance(batch.get<"source">(), batch.get<"epoch">(), batch.get<"sequence">(), count);
+}
+
+Status Order::apply(const sbe::Decoder<Refused>& event) {
+    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    return advance(
+        event.get<"source">(), event.get<"epoch">(), event.get<"sequence">(), event.get<"count">());
+}
+
+void SourceState::fence() {
+    for (const Writer& writer : writers) {
+        if (kind == SourceKind::kGateway) {
+            fenced.push_back(writer.open_id);
+        }
+    }
+    if (fenced.size() > kFencedMax) {
+        fenced.erase(fenced.begin());
+    }
+    writers.clear();
+}
+
+const ReplicaSnapshot* SourceState::newest_snapshot() const {
+    const auto newest = std::ranges::max_element(snapshots, {}, &ReplicaSnapshot::position);
+    return newest == snapshots.end() || newest->position <= 0 ? nullptr : &*newest;
+}
+
+void Order::begin_epoch(SourceState& source, bool is_trial) const {
+    // No program has seen an epoch whose open() failed, so the one before it stays the previous one.
+    if (!source.is_on_trial()) {
+        source.previous = std::exchange(source.sequence, 0);
+        source.previous_index = source.index;
+    }
+    source.index = is_trial ? source.previous_index : index_;
+    ++source.epoch;
+    source.fence();
+}
+
+Status Order::apply(
+    const sbe::Decoder<Opened>& event, const SourceState*& opened, std::span<const std::byte> principal) {
+    opened = nullptr;
+    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    const std::string_view name = event.data<"name">();
+    auto found = names_.find(name);
+    if (found == names_.end()) {
+        if (sources_.size() == kSourcesMax) {
+            return Done{};
+        }
+        SourceState source;
+        source.id = static_cast<SourceId>(sources_.size() + 1);
+        source.kind = event.get<"kind">();
+        source.name = name;
+        source.index = source.previous_index = index_;
+        sources_.push_back(std::move(source));
+        found = names_.emplace(name, sources_.back().id).first;
+    }
+    SourceState& source = sources_[found->second - 1U];
+    const bool is_gateway = event.get<"kind">() == SourceKind::kGateway;
+    const std::string_view step = is_gateway ? event.data<"replica">() : "";
+    Writer writer{event.get<"clusterSessionId">(), event.get<"openId">(),
+        std::string(is_gateway ? "" : event.data<"replica">())};
+    const auto same = std::find_if(source.writers.begin(), source.writers.end(),
+        [&](const Writer& each) { return each.open_id == writer.open_id; });
+    opened = &source;
+    if (source.is_fenced(writer.open_id)) {
+        return Done{};
+    }
+    if (same != source.writers.end()) {
+        same->session = writer.session;  // asked again, perhaps by another connection
+        if (step == gateway_step::kConfirm && source.is_on_trial()) {
+            source.index = index_;
+        }
+    } else {
+        // A gateway fences the one before; replicas write beside each other.
+        if (source.kind == SourceKind::kGateway || source.epoch == 0 || FULMAR_PLANTED(kReplicaFences)) {
+            begin_epoch(source, !step.empty());
+        }
+        // One that comes back takes its own place.
+        std::erase_if(source.writers, [&](const Writer& each) { return each.replica == writer.replica; });
+        source.writers.push_back(std::move(writer));
+    }
+    if (source.principal.empty() || source.is_halted) {
+        source.principal.assign(principal.begin(), principal.end());
+    }
+    source.is_gone = source.is_halted = false;
+    return Done{};
+}
+
+Status Order::apply(const sbe::Decoder<Gone>& event) {
+    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    if (const SourceState* source = find(event.get<"source">());
+        source != nullptr && source->epoch == event.get<"epoch">()) {
+        SourceState& gone = sources_[source->id - 1U];
+        if (event.get<"reason">() == GoneReason::kHalted) {
+            gone.fence();
+        }
+        gone.writers.clear();
+        gone.is_gone = true;
+        gone.is_halted = event.get<"reason">() == GoneReason::kHalted;
+        if (gone.is_halted) {
+            gone.dispute.on_halt();
+        }
+    }
+    return Done{};
+}
+
+Status Order::apply(const sbe::Decoder<Snapshot>& event) {
+    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    if (find(event.get<"source">()) == nullptr) {
+        return Done{};
+    }
+    std::vector<ReplicaSnapshot>& snapshots = sources_[event.get<"source">() - 1U].snapshots;
+    const std::string_view replica = event.data<"replica">();
+    const auto known = std::ranges::find(snapshots, replica, &ReplicaSnapshot::replica);
+    if (known == snapshots.end()) {
+        snapshots.push_back({std::string(replica), event.get<"position">(), time_ns_});
+    } else if (event.get<"position">() > known->position) {
+        known->position = event.get<"position">();
+        known->time_ns = time_ns_;
+    }
+    return Done{};
+}
+
+Status Order::apply(const sbe::Decoder<Diverged>& event) {
+    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    if (find(event.get<"source">()) != nullptr) {
+        SourceState& source = sources_[event.get<"source">() - 1U];
+        source.dispute.on_diverged({.session = event.get<"clusterSessionId">(),
+                                       .at_index = event.get<"atIndex">(),
+                                       .own_digest = event.get<"own">(),
+                                       .logged_digest = event.get<"logged">()},
+            source.writers);
+    }
+    return Done{};
+}
+
+Status Order::apply(const sbe::Decoder<Instruction>& event) {
+    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    const SourceState* source = find(event.data<"application">());
+    if (source != nullptr && event.get<"verb">() == ControlVerb::kContinue) {
+        sources_[source->id - 1U].dispute.settle(index_);
+    }
+    return Done{};
+}
+
+std::int64_t Order::needed_from() const {
+    std::int64_t from = INT64_MAX;
+    for (const SourceState& source : sources_) {
+        // A halted one counts too: operators halt an application in order to start it again.
+        if (source.kind == SourceKind::kGroup && source.snapshots.empty()) {
+            return 0;
+        }
+        for (const ReplicaSnapshot& snapshot : source.snapshots) {
+            from = std::min(from, snapshot.position);
+        }
+    }
+    return from;
+}
+
+void Order::on_session_end(std::int64_t session) {
+    for (SourceState& source : sources_) {
+        if (source.kind == SourceKind::kGroup) {
+            std::erase_if(source.writers, [session](const Writer& each) { return each.session == session; });
+            continue;
+        }
+        // A gateway may ask again by another connection, and is the same one then: to readers of the log too.
+        for (Writer& writer : source.writers) {
+            if (writer.session == session) {
+                writer.session = Writer::kNoSession;
+            }
+        }
+    }
+}
+
+void Order::restore_fenced(std::span<const std::byte> ids) {
+    for (std::size_t at = 0; at + sizeof(std::uint64_t) <= ids.size(); at += sizeof(std::uint64_t)) {
+        sources_.back().fenced.push_back(base::load_le<std::uint64_t>(ids.data(), at));
+    }
+}
+
+bool Order::restore(SourceState source) {
+    if (source.id != sources_.size() + 1 || !names_.emplace(source.name, source.id).second) {
+        return false;
+    }
+    sources_.push_back(std::move(source));
+    return true;
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,141 @@
+#include "sequencer/order/outbox.h"
+
+#include <algorithm>
+#include <cstring>
+#include <limits>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "sequencer/order/batch.h"
+#include "sequencer/order/output_sum.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// A message's header has its cause at this offset (batch.h).
+constexpr std::size_t kCauseAt = 6;
+/// The highest count of messages in a batch, and the highest distance between two causes.
+constexpr std::uint64_t kReach = std::numeric_limits<std::uint16_t>::max();
+
+}  // namespace
+
+std::uint64_t Outbox::add(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause) {
+    FULMAR_ASSERT(bytes.size() <= kMessageLengthMax, "who sends a message has looked at its length");
+    const std::size_t length = length_in_batch(bytes.size());
+    if (size() == 0 || size() > mask_ || end_ + length > room_end_) [[unlikely]] {
+        make_room(length);
+    }
+    const std::uint64_t number = next_++;
+    const Total total{
+        added_.bytes + bytes.size(), sums_ ? added_.sum + output_sum(number, bytes, to, cause) : 0};
+    added_ = total;
+    entries_[number & mask_] = {end_, cause, total};
+    // The bytes come last: the compiler has to assume that storing them changes any member.
+    std::byte* const place = buffer_.data() + std::exchange(end_, end_ + length);
+    base::store_le(place, length - kMessageAlignment, std::uint64_t{0});  // with the padding
+    base::store_le(place, 0, bytes.size() | std::uint64_t{to} << kToShift);
+    if (!bytes.empty()) {
+        base::store_bytes(place + kMessageHeader, bytes.data(), bytes.size());
+    }
+    return number;
+}
+
+bool Outbox::fill(Run& run, std::size_t length_max) {
+    std::uint64_t number = run.first + run.count;
+    if (number >= next_) {
+        return false;
+    }
+    std::byte* const buffer = buffer_.data();
+    const Entry* const entries = entries_.data();
+    const std::size_t mask = mask_;
+    const std::size_t begin = entry(run.first).at;
+    const std::uint64_t cause = entry(run.first).cause;
+    const std::uint64_t reach = cause == 0 ? 0 : kReach;
+    std::size_t behind = begin + run.length;
+    for (const std::uint64_t end = std::min(next_, run.first + kReach); number < end; ++number) {
+        const Entry& next = entries[number & mask];
+        const std::size_t next_behind =
+            next.at + length_in_batch(base::load_le<std::uint32_t>(buffer, next.at));
+        if (next.at != behind || next.cause - cause > reach ||
+            (next_behind - begin > length_max && behind != begin)) {
+            break;
+        }
+        base::store_le(buffer, behind + kCauseAt, static_cast<std::uint16_t>(next.cause - cause));
+        behind = next_behind;
+    }
+    run = {run.first, cause, static_cast<std::uint16_t>(number - run.first), behind - begin};
+    return number < next_;
+}
+
+bool Outbox::equals(const Run& run, std::span<const std::byte> batch) const {
+    if (run.count == 0 || run.first < first_ || run.first >= next_ || run.count > next_ - run.first) {
+        return false;
+    }
+    constexpr int kCauseShift = kCauseAt * 8;
+    for (std::uint64_t number = run.first; number < run.first + run.count; ++number) {
+        const Entry& own = entry(number);
+        const std::byte* const place = buffer_.data() + own.at;
+        const std::size_t length = length_in_batch(base::load_le<std::uint32_t>(place, 0));
+        if (length > batch.size()) {
+            return false;
+        }
+        // The header's cause here counts from the batch that this replica made, which may be another one.
+        const auto head = base::load_le<std::uint64_t>(batch.data(), 0);
+        if ((head ^ base::load_le<std::uint64_t>(place, 0)) << (64 - kCauseShift) != 0 ||
+            own.cause != (run.cause == 0 ? 0 : run.cause + (head >> kCauseShift)) ||
+            std::memcmp(place + kMessageHeader, batch.data() + kMessageHeader, length - kMessageHeader) !=
+                0) {
+            return false;
+        }
+        batch = batch.subspan(length);
+    }
+    return batch.empty();
+}
+
+void Outbox::restart(std::uint64_t last) {
+    first_ = next_ = last + 1;
+    released_ = added_;
+}
+
+void Outbox::grow_entries() {
+    std::vector<Entry> larger(entries_.size() * 2);
+    for (std::uint64_t number = first_; number < next_; ++number) {
+        larger[number & (larger.size() - 1)] = entry(number);
+    }
+    entries_ = std::move(larger);
+    mask_ = entries_.size() - 1;
+}
+
+void Outbox::make_room(std::size_t length) {
+    if (size() > mask_) {
+        grow_entries();
+    }
+    if (size() == 0) {
+        end_ = 0;
+    }
+    const std::size_t begin = size() == 0 ? 0 : entry(first_).at;
+    if (end_ >= begin && buffer_.size() - end_ < length && length < begin) {
+        end_ = 0;
+    }
+    // The ring is never filled, so that the newest message cannot end where the oldest begins.
+    room_end_ = end_ >= begin ? buffer_.size() : begin - 1;
+    if (end_ + length > room_end_) {
+        grow_buffer(length);
+    }
+}
+
+void Outbox::grow_buffer(std::size_t length) {
+    std::vector<std::byte> larger(std::max((buffer_.size() + length) * 2, std::size_t{4096}));
+    end_ = 0;
+    for (std::uint64_t number = first_; number < next_; ++number) {
+        const std::size_t taken = length_in_batch(at(number).bytes.size());
+        Entry& moved = entries_[number & mask_];
+        std::copy_n(buffer_.data() + moved.at, taken, larger.data() + end_);
+        moved.at = std::exchange(end_, end_ + taken);
+    }
+    buffer_ = std::move(larger);
+    room_end_ = buffer_.size();
+}
+
+}  // namespace fulmar::sequencer

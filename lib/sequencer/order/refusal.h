@@ -1,0 +1,21 @@
+/// Why messages are not in the order, in words for whoever wrote them. threads: pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "sequencer/order/schema.h"
+
+namespace fulmar::sequencer {
+
+/// awaited: the application that is away.
+[[nodiscard]] inline std::string explain(RefusalReason reason, std::string_view awaited = {}) {
+    switch (reason) {
+        case RefusalReason::kMalformed: return "its batch is malformed";
+        case RefusalReason::kTooLong: return "it is longer than the log takes";
+        case RefusalReason::kAway: return std::string(awaited) + " is away";
+    }
+    return "for a reason that this program does not know";
+}
+
+}  // namespace fulmar::sequencer

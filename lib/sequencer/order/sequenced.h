@@ -1,0 +1,35 @@
+/// A batch's messages as their readers see them. threads: pure functions.
+#pragma once
+
+#include <cstddef>
+#include <span>
+
+#include "fulmar/application.h"
+#include "fulmar/sbe/decoder.h"
+#include "sequencer/order/batch.h"
+
+namespace fulmar::sequencer {
+
+/// Calls each(Sequenced&) for the messages behind a batch's block, which are sound (batch.h). What they
+/// answer of the reader's own is not known here: who knows sets it in place, as a copy costs more than the
+/// rest.
+template <class Each>
+void each_message(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages, Each&& each) {
+    Sequenced message{.index = batch.get<"index">(),
+        .time_ns = batch.get<"time">(),
+        .from = batch.get<"source">(),
+        .sequence = batch.get<"sequence">()};
+    const std::uint64_t cause = batch.get<"cause">();
+    BatchReader reader(messages);
+    while (const auto next = reader.next()) {
+        message.to = next->to;
+        message.cause = cause == 0 ? 0 : cause + next->cause;
+        message.bytes = next->bytes;
+        each(message);
+        ++message.index;
+        ++message.time_ns;
+        ++message.sequence;
+    }
+}
+
+}  // namespace fulmar::sequencer

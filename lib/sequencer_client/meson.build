@@ -1,8 +1,0 @@
-sequencer_client_sources = files('batch_sender.cc', 'feed_beside.cc', 'feed_live.cc', 'feed_reader.cc', 'feed_replay.cc', 'follower.cc', 'follower_snapshots.cc',
-    'gateway.cc', 'inbox.cc', 'process_counters.cc', 'replica_writer.cc', 'source_writer.cc', 'standby_beacon.cc')
-sequencer_client_deps = [sequencer_dep, cluster_client_dep, client_dep, config_dep, base_dep]
-sequencer_client_lib = static_library('fulmar_sequencer_client', sequencer_client_sources,
-    include_directories: lib_inc,
-    dependencies: sequencer_client_deps)
-sequencer_client_dep = declare_dependency(link_with: sequencer_client_lib, include_directories: lib_inc,
-    dependencies: sequencer_client_deps)
