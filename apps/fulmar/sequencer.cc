@@ -173,7 +173,7 @@ class Printer {
     }
 
     const LogOptions& options_;
-    Order order_;
+    OrderState order_;
     std::uint64_t printed_ = 0;
 };
 

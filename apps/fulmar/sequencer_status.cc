@@ -19,18 +19,18 @@ namespace fulmar::cli {
 
 namespace {
 
-using cluster::ApplicationState;
 using cluster::InputVerdict;
-using cluster::LogClaim;
+using sequencer::ApplicationState;
+using sequencer::LogClaim;
 
-std::string_view state_word(ApplicationState state) {
+std::string_view state_word(sequencer::ApplicationState state) {
     switch (state) {
-        case ApplicationState::kRunning: return "running";
-        case ApplicationState::kStarting: return "starting";
-        case ApplicationState::kBehind: return "behind";
-        case ApplicationState::kAway: return "away";
-        case ApplicationState::kHeld: return "held";
-        case ApplicationState::kHalted: return "halted";
+        case sequencer::ApplicationState::kRunning: return "running";
+        case sequencer::ApplicationState::kStarting: return "starting";
+        case sequencer::ApplicationState::kBehind: return "behind";
+        case sequencer::ApplicationState::kAway: return "away";
+        case sequencer::ApplicationState::kHeld: return "held";
+        case sequencer::ApplicationState::kHalted: return "halted";
     }
     return "unknown";
 }
@@ -71,13 +71,13 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
             "gateways' messages are refused: {} is away; {}", name, cure_for_absence(source, advice)));
     } else if (is_awaited) {
         lines.push_back("gateways wait for " + name);
-    } else if (source.counts && source.counts->state == ApplicationState::kAway) {
+    } else if (source.counts && source.counts->state == sequencer::ApplicationState::kAway) {
         lines.push_back(fmt::format("{} is away; {}", name, cure_for_absence(source, advice)));
     }
-    if (source.log_claim != LogClaim::kNone) {
+    if (source.log_claim != sequencer::LogClaim::kNone) {
         lines.push_back(
             fmt::format("{} {}: have a replica that was started with --snapshots store one, with {}", name,
-                source.log_claim == LogClaim::kLost
+                source.log_claim == sequencer::LogClaim::kLost
                     ? "cannot start again without a new snapshot, since the log that it needs is removed"
                     : "has no snapshot, so the members keep the whole log for it",
                 command_on(advice, "snapshot", source)));
@@ -139,7 +139,7 @@ nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus
         entry["snapshot_age_ns"] =
             source.snapshot_age ? nlohmann::ordered_json(source.snapshot_age->ns) : nullptr;
         entry["log_kept_from"] = or_null(source.kept_from);
-        entry["log_lost"] = source.log_claim == LogClaim::kLost;
+        entry["log_lost"] = source.log_claim == sequencer::LogClaim::kLost;
     }
     if (source.counts) {
         entry["state"] = state_word(source.counts->state);

@@ -20,7 +20,7 @@ template <class Entry>
 void take_application(const Entry& entry, bool has_counts, SourceStatus& application) {
     if (has_counts) {
         application.counts = {
-            static_cast<cluster::ApplicationState>(entry.template get<"state">().value_or(0)),
+            static_cast<sequencer::ApplicationState>(entry.template get<"state">().value_or(0)),
             entry.template get<"live">().value_or(0), entry.template get<"diverged">().value_or(0),
             entry.template get<"standbys">().value_or(0)};
     }
@@ -28,7 +28,7 @@ void take_application(const Entry& entry, bool has_counts, SourceStatus& applica
         application.snapshot_age = nanoseconds(*age);
     }
     application.kept_from = if_told(entry.template get<"keptFrom">());
-    application.log_claim = static_cast<cluster::LogClaim>(entry.template get<"logClaim">().value_or(0));
+    application.log_claim = static_cast<sequencer::LogClaim>(entry.template get<"logClaim">().value_or(0));
     for (const auto told : entry.template group<"replicas">()) {
         ReplicaStatus replica{.name = std::string(told.template data<"name">()),
             .applied = told.template get<"applied">(),

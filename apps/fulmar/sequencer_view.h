@@ -23,7 +23,7 @@ struct ReplicaStatus {
 
 /// Only a leader knows this about an application.
 struct ReplicaCounts {
-    cluster::ApplicationState state = cluster::ApplicationState::kRunning;
+    sequencer::ApplicationState state = sequencer::ApplicationState::kRunning;
     std::uint32_t live = 0;
     std::uint32_t diverged = 0;
     std::uint32_t standbys = 0;  ///< those that have caught up
@@ -45,7 +45,7 @@ struct SourceStatus {
     std::optional<ReplicaCounts> counts{};
     std::optional<Duration> snapshot_age{};
     std::optional<std::int64_t> kept_from{};  ///< Members keep the log from here on for it.
-    cluster::LogClaim log_claim = cluster::LogClaim::kNone;
+    sequencer::LogClaim log_claim = sequencer::LogClaim::kNone;
 };
 
 struct OrderStatus {

@@ -26,7 +26,7 @@ struct ReplicatedState {
     bool is_suspended = false;
     SessionTable sessions;
     TimerTable timers;
-    sequencer::Order order;  ///< of a cluster that is a sequencer
+    sequencer::OrderState order;  ///< of a cluster that is a sequencer
 
     /// Takes `value` into the hash. For a given value no two hashes become one.
     void note(std::uint64_t value) { hash = std::rotl((hash ^ value) * 0x9e3779b97f4a7c15ULL, 29); }

@@ -179,7 +179,7 @@ bool SnapshotTaking::write_timer() {
 }
 
 bool SnapshotTaking::write_order() {
-    const sequencer::Order& order = state_.order;
+    const sequencer::OrderState& order = state_.order;
     if (order.index() == 0) {
         return false;  // no sequencer, whose snapshots older builds read
     }

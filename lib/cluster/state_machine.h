@@ -80,7 +80,7 @@ class StateMachine final : private ClusterServiceContext {
 
     [[nodiscard]] const SessionTable& sessions() const { return state_.sessions; }
     /// Of a sequencer: who writes, and how far each is.
-    [[nodiscard]] const sequencer::Order& order() const { return state_.order; }
+    [[nodiscard]] const sequencer::OrderState& order() const { return state_.order; }
     /// No session that the log has opened has this id or a greater one. A leader goes on from here once it
     /// has applied the event of its own term.
     [[nodiscard]] SessionId next_session_id() const { return state_.next_session_id; }

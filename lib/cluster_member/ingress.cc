@@ -22,7 +22,8 @@ constexpr std::uint32_t kind(std::uint32_t schema, std::uint32_t template_id) {
 }  // namespace
 
 Ingress::Ingress(const MemberOptions& options, Client& client, ClientConnects& connects,
-    ClientSessions& sessions, LogAppender& log, SequencerDesk& sequencer, const sequencer::Order& applied)
+    ClientSessions& sessions, LogAppender& log, sequencer::Leader& sequencer,
+    const sequencer::OrderState& applied)
     : options_(options),
       connects_(connects),
       sessions_(sessions),
@@ -81,7 +82,7 @@ ControlledAction Ingress::on_sequencer(std::span<const std::byte> message) {
         return on_replay(message);
     }
     if (template_id == sequencer::ControlRequest::kId) {
-        return obey(message, {options_, sessions_, sequencer_, now_});
+        return sequencer::obey(message, {options_, sessions_, sequencer_, now_});
     }
     if (template_id != sequencer::Batch::kId) {
         return sequencer_.on_message(message, now_);

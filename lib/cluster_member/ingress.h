@@ -18,6 +18,7 @@
 #include "cluster_member/subscription_group.h"
 #include "fulmar/fragment_assembler.h"
 #include "sequencer/leader/batch_intake.h"
+#include "sequencer/leader/feed_replays.h"
 
 namespace fulmar::cluster {
 
@@ -31,9 +32,6 @@ struct ClientRead {
     std::vector<std::byte> question;
 };
 
-class FeedReplays;
-class SequencerDesk;
-
 class Ingress {
   public:
     struct Counts {
@@ -43,10 +41,10 @@ class Ingress {
     static constexpr std::size_t kReadsMax = 4096;
 
     Ingress(const MemberOptions& options, Client& client, ClientConnects& connects, ClientSessions& sessions,
-        LogAppender& log, SequencerDesk& sequencer, const sequencer::Order& applied);
+        LogAppender& log, sequencer::Leader& sequencer, const sequencer::OrderState& applied);
 
     /// Of a sequencer: who replays the log to readers.
-    void set_replays(FeedReplays& replays) { replays_ = &replays; }
+    void set_replays(sequencer::FeedReplays& replays) { replays_ = &replays; }
 
     /// `is_suspended`: an operator wants no messages taken.
     int poll(Instant now, const Leadership& leadership, bool is_suspended);
@@ -107,9 +105,9 @@ class Ingress {
     ClientConnects& connects_;
     ClientSessions& sessions_;
     LogAppender& log_;
-    SequencerDesk& sequencer_;
-    BatchIntake batches_;
-    FeedReplays* replays_ = nullptr;
+    sequencer::Leader& sequencer_;
+    sequencer::BatchIntake batches_;
+    sequencer::FeedReplays* replays_ = nullptr;
     BusyImages images_;
     ControlledFragmentAssembler<OnMessage> assembler_{OnMessage{this}};
     /// Its handlers use the two members above, so it is destroyed before them.

@@ -175,7 +175,7 @@ int Member::do_chores() {
     return work;
 }
 
-LogExtent Member::log_extent() const {
+sequencer::LogExtent Member::log_extent() const {
     return {log_->begin_position(), log_->end(), snapshots_.log_allowed(), snapshots_.newest() >= 0};
 }
 

@@ -99,7 +99,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int move_messages();
     int do_chores();
     void watch_health();
-    [[nodiscard]] LogExtent log_extent() const;
+    [[nodiscard]] sequencer::LogExtent log_extent() const;
     [[nodiscard]] bool are_chores_due();
     int take_log(bool polls_files);
     int run_consensus();
@@ -194,8 +194,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     StateMachine state_;
     LogReader reader_;
     // Of a sequencer: for those who follow the log.
-    std::optional<FeedPublisher> feed_;
-    std::optional<FeedReplays> feed_replays_;
+    std::optional<sequencer::FeedPublisher> feed_;
+    std::optional<sequencer::FeedReplays> feed_replays_;
     SnapshotKeeper snapshots_;
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
     HealthWatch health_;
@@ -203,7 +203,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     LogAppender appender_;
     ClientConnects connects_;
     ClientSessions sessions_;
-    SequencerDesk sequencer_;
+    sequencer::Leader sequencer_;
     Ingress ingress_;
     Leadership leadership_;
     bool has_begun_term_ = false;  // its first event is in the log
@@ -216,7 +216,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     OperatorDesk desk_;
     MemberCounters counters_;
     HealthCounters health_counters_;
-    SequencerMonitor sequencer_monitor_{options_, client_, state_.order(), sequencer_};
+    sequencer::Monitor sequencer_monitor_{options_, client_, state_.order(), sequencer_};
     bool is_shutdown_asked_ = false;
     std::optional<Instant> leave_by_;  // when closing: whoever leads then
     bool has_left_ = false;            // and only its log is to be closed yet

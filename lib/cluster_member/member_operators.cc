@@ -146,12 +146,12 @@ Status Member::on_sequencer(sbe::Encoder<SequencerAnswer>& answer, std::int32_t 
         .set<"beginPosition">(log_->begin_position())
         .set<"endPosition">(node_.log_end())
         .set<"isServing">(leadership_.is_ours ? 1 : 0);
-    const InputGuard& guard = sequencer_.guard();
+    const sequencer::InputGuard& guard = sequencer_.guard();
     if (leadership_.is_ours) {
         answer.set<"inputs">(static_cast<InputVerdict>(guard.verdict()));
     }
     const std::string& awaited = leadership_.is_ours ? guard.awaited() : std::string();
-    tell_sources(answer, {state_.order(), sequencer_, leadership_.is_ours, log_extent()},
+    sequencer::tell_sources(answer, {state_.order(), sequencer_, leadership_.is_ours, log_extent()},
         static_cast<SourceId>(first), room - awaited.size());
     answer.data<"awaited">(awaited);
     return Done{};

@@ -23,7 +23,8 @@ std::span<const std::byte> OperatorAnswers::status(
     if (verb == OperatorVerb::kStandbys) {
         sbe::Encoder<StandbysAnswer> answer(buffer_);
         answer.set<"correlationId">(correlation_id);
-        tell_standbys(answer, applied_, sequencer_, kAnswerMax - sbe::encoded_length<StandbysAnswer>);
+        sequencer::tell_standbys(
+            answer, applied_, sequencer_, kAnswerMax - sbe::encoded_length<StandbysAnswer>);
         return finish(answer, correlation_id);
     }
     sbe::Encoder<SequencerAnswer> answer(buffer_);

@@ -14,8 +14,6 @@
 
 namespace fulmar::cluster {
 
-class SequencerDesk;
-
 inline constexpr std::string_view kNoSequencer =
     "this cluster is no sequencer: its members have no [sequencer] table with `enabled = true`";
 
@@ -28,7 +26,7 @@ struct CommandOutcome {
 class OperatorAnswers {
   public:
     /// Both outlive this object.
-    OperatorAnswers(const sequencer::Order& applied, const SequencerDesk& sequencer)
+    OperatorAnswers(const sequencer::OrderState& applied, const sequencer::Leader& sequencer)
         : applied_(applied), sequencer_(sequencer) {}
 
     /// Returns the status that `verb` asks for, or a refusal. first: the first source of a sequencer to name.
@@ -44,8 +42,8 @@ class OperatorAnswers {
     template <class M>
     [[nodiscard]] std::span<const std::byte> finish(sbe::Encoder<M>& answer, std::int64_t correlation_id);
 
-    const sequencer::Order& applied_;
-    const SequencerDesk& sequencer_;
+    const sequencer::OrderState& applied_;
+    const sequencer::Leader& sequencer_;
     std::vector<std::byte> buffer_ = std::vector<std::byte>(kAnswerMax);
 };
 

@@ -78,14 +78,14 @@ void OperatorCommands::obey(
 }
 
 void OperatorCommands::obey(const Asker& asker, const sbe::Decoder<SequencerCommand>& command, Instant now) {
-    const ReplicaInstructions::Instructed wanted{
+    const sequencer::ReplicaInstructions::Instructed wanted{
         command.get<"verb">(), std::string(command.data<"name">()), std::string(command.data<"replica">())};
     const Duration timeout = nanoseconds(command.get<"timeout">());
     if (!parts_.options.is_sequencer) {
         answer(asker, {kNoSequencer});
     } else if (!sbe::known<sequencer::ControlVerbType>(wanted.verb)) {
         answer(asker, kUnknownCommand);
-    } else if (std::max(wanted.application.size(), wanted.replica.size()) > SequencerDesk::kNameMax) {
+    } else if (std::max(wanted.application.size(), wanted.replica.size()) > sequencer::Leader::kNameMax) {
         answer(asker, {"names have at most 255 characters"});
     } else if (wanted.verb != sequencer::ControlVerb::kHalt) {
         parts_.sequencer.instructions().take(

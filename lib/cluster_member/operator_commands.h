@@ -32,7 +32,7 @@ class OperatorCommands {
         const Leadership& leadership;
         const LogAppender& log;
         const StateMachine& state;
-        SequencerDesk& sequencer;
+        sequencer::Leader& sequencer;
     };
     /// Answers an operator of this member.
     using Tell = std::function<void(std::int64_t correlation_id, const CommandOutcome&)>;

@@ -35,13 +35,14 @@ void judge_quorum(ClusterRow& row, const MemberReading& member, const Look& look
 }
 
 void judge_inputs(ClusterRow& row, const CounterValues& own) {
-    using cluster::InputState;
-    const auto inputs = own.state<InputState>(of_cluster::kInputs);
-    if (inputs == InputState::kRefused) {
+    using sequencer::InputState;
+    const auto inputs = own.state<sequencer::InputState>(sequencer::counter_type::kInputs);
+    if (inputs == sequencer::InputState::kRefused) {
         add_matter(row, Severity::kCritical, "it refuses the gateways' messages");
-    } else if (own.is_set(of_cluster::kSuspended) || inputs == InputState::kSuspended) {
+    } else if (own.is_set(of_cluster::kSuspended) || inputs == sequencer::InputState::kSuspended) {
         add_matter(row, Severity::kWarning, "it is suspended; run `fulmar cluster resume`");
-    } else if (inputs == InputState::kHeld && own.find(of_cluster::kInputsStoppedMs) > 1000) {
+    } else if (inputs == sequencer::InputState::kHeld &&
+               own.find(sequencer::counter_type::kInputsStoppedMs) > 1000) {
         add_matter(row, Severity::kWarning, "the gateways' messages wait for an application");
     }
 }
@@ -52,8 +53,8 @@ void judge_time_and_log(ClusterRow& row, const CounterValues& own) {
         add_matter(
             row, Severity::kWarning, "its time is ahead of the members' clocks by " + duration_text(ahead));
     }
-    const auto needed = own.known(of_cluster::kLogNeeded);
-    const auto allowed = own.known(of_cluster::kLogAllowed);
+    const auto needed = own.known(sequencer::counter_type::kLogNeeded);
+    const auto allowed = own.known(sequencer::counter_type::kLogAllowed);
     if (needed && allowed && *needed > *allowed / 2) {
         add_matter(row, Severity::kWarning,
             "an application needs a snapshot: it starts from " + size_text(static_cast<double>(*needed)) +
@@ -77,10 +78,11 @@ std::vector<ClusterRow> ClusterWatch::rows(const Look& look) {
             .leader = own.known(of_cluster::kLeaderId),
             .is_leaders_view = member.leads(),
             .failures_bearable = own.find(of_cluster::kFailuresBearable),
-            .inputs = state_name(of_cluster::kInputs, own.find(of_cluster::kInputs).value_or(-1)),
-            .index = own.known(of_cluster::kSequencerIndex),
-            .refused = own.known(of_cluster::kMessagesRefused),
-            .gateways = own.known(of_cluster::kGatewaysOpen)};
+            .inputs = state_name(
+                sequencer::counter_type::kInputs, own.find(sequencer::counter_type::kInputs).value_or(-1)),
+            .index = own.known(sequencer::counter_type::kSequencerIndex),
+            .refused = own.known(sequencer::counter_type::kMessagesRefused),
+            .gateways = own.known(sequencer::counter_type::kGatewaysOpen)};
         const ClusterRow& before = last[member.client];
         if (row.index && before.index > 0) {
             row.messages_per_s = rate_of(*row.index, before.index.value_or(0), interval);

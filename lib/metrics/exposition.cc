@@ -79,7 +79,7 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
         case Family::By::kMember: return member_labels(counter.key);
         case Family::By::kSource:
             return member_labels(counter.key) + "," +
-                   label("name", layout::channel_in_key(counter.key, cluster::kNameLengthInKey));
+                   label("name", layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
         case Family::By::kProcess: return label("name", label_field(counter.label, ": "));
         case Family::By::kClient:
             return label("client", first_number(counter.key)) + "," +

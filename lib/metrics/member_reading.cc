@@ -18,9 +18,10 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
         type == kPeerClockDifference) {
         return member.peers[key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey)];
     }
-    if (type >= kApplicationState && type <= kGatewayState) {
-        const std::string name(layout::channel_in_key(counter.key, cluster::kNameLengthInKey));
-        return (type == kGatewayState ? member.gateways : member.applications)[name];
+    if (type >= sequencer::counter_type::kApplicationState &&
+        type <= sequencer::counter_type::kGatewayState) {
+        const std::string name(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
+        return (type == sequencer::counter_type::kGatewayState ? member.gateways : member.applications)[name];
     }
     return member.own;
 }

@@ -10,38 +10,38 @@
 namespace fulmar::metrics {
 namespace {
 
-namespace of_source = cluster::counter_type;
+namespace of_source = sequencer::counter_type;
 
-void judge_application(SourceRow& row, cluster::ApplicationState state, const CounterValues& values) {
-    using cluster::ApplicationState;
+void judge_application(SourceRow& row, sequencer::ApplicationState state, const CounterValues& values) {
+    using sequencer::ApplicationState;
     const bool is_awaited = values.is_set(of_source::kApplicationAwaited);
     switch (state) {
-        case ApplicationState::kRunning: break;
-        case ApplicationState::kHalted: return;
-        case ApplicationState::kStarting:
+        case sequencer::ApplicationState::kRunning: break;
+        case sequencer::ApplicationState::kHalted: return;
+        case sequencer::ApplicationState::kStarting:
             add_matter(
                 row, is_awaited ? Severity::kWarning : Severity::kNotice, "no replica has caught up yet");
             break;
-        case ApplicationState::kBehind:
+        case sequencer::ApplicationState::kBehind:
             add_matter(row, Severity::kWarning, "its fastest replica is behind the order");
             break;
-        case ApplicationState::kAway:
+        case sequencer::ApplicationState::kAway:
             add_matter(row, is_awaited ? Severity::kCritical : Severity::kWarning,
                 row.standbys > 0 ? "it has no live replica; run `fulmar sequencer promote`"
                                  : "it has no live replica; start one, or run `fulmar sequencer halt`");
             break;
-        case ApplicationState::kHeld:
+        case sequencer::ApplicationState::kHeld:
             add_matter(row, Severity::kCritical,
                 "it is held because its replicas disagree; run `fulmar sequencer continue` or `halt`");
             break;
     }
-    if (row.diverged > 0 && state != ApplicationState::kHeld) {
+    if (row.diverged > 0 && state != sequencer::ApplicationState::kHeld) {
         add_matter(row, Severity::kWarning, "a replica has diverged; `fulmar sequencer status` names it");
     }
-    const auto claim = values.state<cluster::LogClaim>(of_source::kApplicationLog);
-    if (claim == cluster::LogClaim::kLost) {
+    const auto claim = values.state<sequencer::LogClaim>(of_source::kApplicationLog);
+    if (claim == sequencer::LogClaim::kLost) {
         add_matter(row, Severity::kCritical, "it could not start again; run `fulmar sequencer snapshot`");
-    } else if (claim == cluster::LogClaim::kWholeLog) {
+    } else if (claim == sequencer::LogClaim::kWholeLog) {
         add_matter(
             row, Severity::kWarning, "members keep the whole log for it; run `fulmar sequencer snapshot`");
     }
@@ -61,7 +61,7 @@ SourceRow application_row(std::int32_t cluster, const std::string& name, const C
     if (const auto age = values.known(of_source::kApplicationSnapshotAgeMs)) {
         row.snapshot_age = milliseconds(std::min(*age, INT64_MAX / milliseconds(1).ns));
     }
-    if (const auto state = values.state<cluster::ApplicationState>(of_source::kApplicationState)) {
+    if (const auto state = values.state<sequencer::ApplicationState>(of_source::kApplicationState)) {
         judge_application(row, *state, values);
     }
     return row;

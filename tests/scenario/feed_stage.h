@@ -81,8 +81,10 @@ class FeedMember final : public sim::Actor {
             if (client_ != nullptr) {
                 ingress_ = std::make_unique<cluster::SubscriptionGroup>(*client_);
                 ingress_->listen({options_.find(options_.id)->ingress}, options_.ingress_stream_id);
-                feed = std::make_unique<cluster::FeedPublisher>(options_, *client_, log_.hub(), *log_.store);
-                replays = std::make_unique<cluster::FeedReplays>(options_, *client_, log_.hub(), *log_.store);
+                feed =
+                    std::make_unique<sequencer::FeedPublisher>(options_, *client_, log_.hub(), *log_.store);
+                replays =
+                    std::make_unique<sequencer::FeedReplays>(options_, *client_, log_.hub(), *log_.store);
             }
             return 1;
         }
@@ -108,8 +110,8 @@ class FeedMember final : public sim::Actor {
     std::int64_t commit_max = INT64_MAX;
     raft::MemberId leader = raft::kNobody;
     std::vector<std::string> errors;
-    std::unique_ptr<cluster::FeedPublisher> feed;
-    std::unique_ptr<cluster::FeedReplays> replays;
+    std::unique_ptr<sequencer::FeedPublisher> feed;
+    std::unique_ptr<sequencer::FeedReplays> replays;
 
     [[nodiscard]] cluster::test::LogRig& log() { return log_; }
     [[nodiscard]] bool has_written() const { return written_ >= wanted; }

@@ -51,7 +51,7 @@ class ApplicationHost {
     /// All that was in the log when this began to read it has been applied. Told once.
     void on_live();
 
-    [[nodiscard]] const Order& order() const { return order_; }
+    [[nodiscard]] const OrderState& order() const { return order_; }
     /// The last that was applied.
     [[nodiscard]] std::uint64_t index() const { return order_.index(); }
     /// Of the log, behind the last message that was applied.
@@ -96,7 +96,7 @@ class ApplicationHost {
     }
 
     const std::uint64_t compare_mask_;
-    Order order_;
+    OrderState order_;
     std::int64_t position_ = 0;
     bool is_live_ = false;
     std::vector<std::unique_ptr<Replica>> replicas_;

@@ -110,7 +110,7 @@ void HostSnapshot::write_order() {
     base::store_le(head.data(), 0, snapshot_format::kMagic);
     base::store_le(head.data(), sizeof snapshot_format::kMagic, snapshot_format::kVersion);
     put(head);
-    const Order& order = host_.order_;
+    const OrderState& order = host_.order_;
     write<SnapshotBegin>([&](auto& to) {
         to.template set<"index">(order.index())
             .template set<"position">(host_.position_)

@@ -54,7 +54,7 @@ class BenchLog {
     void change_leader(std::int64_t clock_step_ns);
 
     [[nodiscard]] std::span<const Entry> committed() const { return std::span(entries_).first(committed_); }
-    [[nodiscard]] const Order& order() const { return applied_; }
+    [[nodiscard]] const OrderState& order() const { return applied_; }
     /// Where the message with this index is; null: nowhere.
     [[nodiscard]] const Entry* find(std::uint64_t index) const;
 
@@ -67,7 +67,7 @@ class BenchLog {
 
     std::vector<Entry> entries_;
     std::size_t committed_ = 0;
-    Order applied_;
+    OrderState applied_;
     LeaderOrder leader_{applied_};
     std::int64_t clock_ns_ = 1'700'000'000'000'000'000;
     Watch watch_;

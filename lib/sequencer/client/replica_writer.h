@@ -19,7 +19,7 @@ namespace fulmar::sequencer {
 class ReplicaWriter {
   public:
     /// order: as the replica has read it.
-    ReplicaWriter(Client& client, const FollowerOptions& options, Replica& replica, const Order& order)
+    ReplicaWriter(Client& client, const FollowerOptions& options, Replica& replica, const OrderState& order)
         : replica_(replica),
           order_(order),
           name_(options.replica),
@@ -67,7 +67,7 @@ class ReplicaWriter {
     void tell_version(Instant now);
 
     const Replica& replica_;
-    const Order& order_;
+    const OrderState& order_;
     const std::string name_;
     SourceWriter writer_;
     bool has_been_live_ = false;

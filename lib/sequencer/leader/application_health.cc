@@ -4,18 +4,15 @@
 
 #include "sequencer/leader/leader.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
-using sequencer::SourceState;
-
-ApplicationHealth health_of(
-    const SourceState& application, const sequencer::Order& applied, const SequencerDesk& desk) {
+ApplicationHealth health_of(const SourceState& application, const OrderState& applied, const Leader& desk) {
     ApplicationHealth health;
     const auto note_version = [&health](std::uint32_t version) {
         health.version_lowest = std::min(health.version_lowest.value_or(version), version);
         health.version_highest = std::max(health.version_highest.value_or(version), version);
     };
-    for (const sequencer::Writer& replica : application.writers) {
+    for (const Writer& replica : application.writers) {
         const ReplicaReport* report = desk.reports().find(replica.session);
         if (application.dispute.find(replica.session) != nullptr) {
             ++health.diverged;
@@ -34,7 +31,7 @@ ApplicationHealth health_of(
             note_version(standby.version);
         }
     }
-    if (const sequencer::ReplicaSnapshot* snapshot = application.newest_snapshot()) {
+    if (const ReplicaSnapshot* snapshot = application.newest_snapshot()) {
         health.snapshot_age = nanoseconds(applied.time_ns() - snapshot->time_ns);
     }
     health.state = desk.guard().state_of(application, applied.index(), desk.reports());
@@ -44,11 +41,10 @@ ApplicationHealth health_of(
 
 bool is_standby_of(const SourceState& application, const StandbyReport& report) {
     return report.application == application.id &&
-           std::ranges::find(application.writers, report.name, &sequencer::Writer::replica) ==
-               application.writers.end();
+           std::ranges::find(application.writers, report.name, &Writer::replica) == application.writers.end();
 }
 
-InputState input_state(const SequencerDesk& desk, bool is_suspended) {
+InputState input_state(const Leader& desk, bool is_suspended) {
     if (is_suspended) {
         return InputState::kSuspended;
     }
@@ -61,10 +57,10 @@ InputState input_state(const SequencerDesk& desk, bool is_suspended) {
 }
 
 std::optional<std::int64_t> needed_from(const SourceState& source) {
-    if (source.kind != sequencer::SourceKind::kGroup || source.is_halted) {
+    if (source.kind != SourceKind::kGroup || source.is_halted) {
         return std::nullopt;
     }
-    const sequencer::ReplicaSnapshot* snapshot = source.newest_snapshot();
+    const ReplicaSnapshot* snapshot = source.newest_snapshot();
     return snapshot == nullptr ? 0 : snapshot->position;
 }
 
@@ -76,4 +72,4 @@ LogClaim log_claim(const SourceState& source, const LogExtent& log) {
     return from == 0 && log.has_snapshot ? LogClaim::kWholeLog : LogClaim::kNone;
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -12,9 +12,9 @@
 #include "sequencer/leader/replica_roster.h"
 #include "sequencer/order/order_state.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
-class SequencerDesk;
+class Leader;
 
 struct ApplicationHealth {
     ApplicationState state = ApplicationState::kRunning;
@@ -38,14 +38,14 @@ struct LogExtent {
 
 /// The member leads.
 [[nodiscard]] ApplicationHealth health_of(
-    const sequencer::SourceState& application, const sequencer::Order& applied, const SequencerDesk& desk);
+    const SourceState& application, const OrderState& applied, const Leader& desk);
 /// Whether the report is of a standby of this application that has not been promoted since.
-[[nodiscard]] bool is_standby_of(const sequencer::SourceState& application, const StandbyReport& report);
-[[nodiscard]] InputState input_state(const SequencerDesk& desk, bool is_suspended);
+[[nodiscard]] bool is_standby_of(const SourceState& application, const StandbyReport& report);
+[[nodiscard]] InputState input_state(const Leader& desk, bool is_suspended);
 
 /// The position from which the application needs the log in order to start. It is empty for a gateway and
 /// for a halted application.
-[[nodiscard]] std::optional<std::int64_t> needed_from(const sequencer::SourceState& source);
-[[nodiscard]] LogClaim log_claim(const sequencer::SourceState& source, const LogExtent& log);
+[[nodiscard]] std::optional<std::int64_t> needed_from(const SourceState& source);
+[[nodiscard]] LogClaim log_claim(const SourceState& source, const LogExtent& log);
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

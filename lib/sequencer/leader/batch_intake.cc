@@ -2,17 +2,14 @@
 
 #include <algorithm>
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
 
 constexpr Duration kProgressInterval = milliseconds(1);
 
 }  // namespace
 
-using sequencer::SourceKind;
-using sequencer::SourceState;
-
-void BatchIntake::poll(Instant now, const Leadership& leadership) {
+void BatchIntake::poll(Instant now, const cluster::Leadership& leadership) {
     if (leadership.term != term_) [[unlikely]] {
         term_ = leadership.term;
         applications_.clear();
@@ -39,7 +36,7 @@ void BatchIntake::look_around() {
             if (count == applications_.size() || applications_[count].id != source.id) {
                 applications_.insert(applications_.begin() + static_cast<std::ptrdiff_t>(count), {source.id});
             }
-            for (const sequencer::Writer& replica : source.writers) {
+            for (const Writer& replica : source.writers) {
                 const ReplicaReport* report = desk_.reports().find(replica.session);
                 std::uint64_t& handled = applications_[count].handled;
                 handled = std::max(handled, report != nullptr ? report->applied : 0);
@@ -64,7 +61,7 @@ ControlledAction BatchIntake::on_batch(std::span<const std::byte> message, Insta
     if (!has_shares_) {
         return desk_.on_message(message, now);
     }
-    const auto batch = sbe::Decoder<sequencer::Batch>::decode(message);
+    const auto batch = sbe::Decoder<Batch>::decode(message);
     const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
     if (source == nullptr) {
         return desk_.on_message(message, now);
@@ -85,4 +82,4 @@ ControlledAction BatchIntake::on_batch(std::span<const std::byte> message, Insta
     return desk_.on_message(message, now);
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -15,13 +15,13 @@
 #include "sequencer/leader/gateway_shares.h"
 #include "sequencer/leader/leader.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 class BatchIntake {
   public:
-    BatchIntake(SequencerDesk& desk, const sequencer::Order& applied) : desk_(desk), applied_(applied) {}
+    BatchIntake(Leader& desk, const OrderState& applied) : desk_(desk), applied_(applied) {}
 
-    void poll(Instant now, const Leadership& leadership);
+    void poll(Instant now, const cluster::Leadership& leadership);
     /// kAbort: not now; it comes again.
     [[nodiscard]] ControlledAction on_batch(std::span<const std::byte> message, Instant now);
 
@@ -33,8 +33,8 @@ class BatchIntake {
     void look_around();
     void on_answers(SourceId application, std::uint64_t cause);
 
-    SequencerDesk& desk_;
-    const sequencer::Order& applied_;
+    Leader& desk_;
+    const OrderState& applied_;
     raft::Term term_ = 0;
     Instant look_at_;
     bool has_shares_ = false;  ///< there are an application that answers and several gateways
@@ -43,4 +43,4 @@ class BatchIntake {
     GatewayShares shares_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -4,16 +4,12 @@
 
 #include "sequencer/order/schema.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
-
-using sequencer::ControlAnswer;
-using sequencer::ControlRequest;
-using sequencer::ControlVerb;
 
 /// Why a request is not even tried; empty: it is.
 std::string_view find_fault(
-    const sbe::Decoder<ControlRequest>& request, bool is_admin, const MemberOptions& options) {
+    const sbe::Decoder<ControlRequest>& request, bool is_admin, const cluster::MemberOptions& options) {
     if (!is_admin) {
         return options.admins.empty()
                    ? "the members' configuration has no `admins`: run the command on a member's machine, without "
@@ -21,18 +17,18 @@ std::string_view find_fault(
                    : "only the `admins` of the members' configuration may: log in as one of them, or run the "
                      "command on a member's machine, without --members and with its `driver-dir` as --dir";
     }
-    if (std::max(request.data<"name">().size(), request.data<"replica">().size()) > SequencerDesk::kNameMax) {
+    if (std::max(request.data<"name">().size(), request.data<"replica">().size()) > Leader::kNameMax) {
         return "names have at most 255 characters";
     }
-    return sbe::known<sequencer::ControlVerbType>(request.get<"verb">())
+    return sbe::known<ControlVerbType>(request.get<"verb">())
                ? ""
                : "this member does not know that command: it is of an older version";
 }
 
 }  // namespace
 
-void answer_operator(
-    ClientSessions& sessions, SessionId session, std::int64_t correlation_id, std::string_view refusal) {
+void answer_operator(cluster::ClientSessions& sessions, cluster::SessionId session,
+    std::int64_t correlation_id, std::string_view refusal) {
     sessions.post<ControlAnswer>(session, [&](auto& message) {
         message.template set<"clusterSessionId">(session).template set<"correlationId">(correlation_id);
         message.template data<"refusal">(refusal);
@@ -41,8 +37,8 @@ void answer_operator(
 
 ControlledAction obey(std::span<const std::byte> message, const ControlContext& context) {
     const auto request = sbe::Decoder<ControlRequest>::decode(message);
-    const SessionId id = request ? request->get<"clusterSessionId">() : -1;
-    ClientSessions::Session* session = context.sessions.find(id);
+    const cluster::SessionId id = request ? request->get<"clusterSessionId">() : -1;
+    cluster::ClientSessions::Session* session = context.sessions.find(id);
     if (session == nullptr || session->is_ending) {
         return ControlledAction::kContinue;  // it asks again whoever leads
     }
@@ -65,4 +61,4 @@ ControlledAction obey(std::span<const std::byte> message, const ControlContext& 
     return ControlledAction::kContinue;
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

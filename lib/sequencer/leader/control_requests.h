@@ -12,19 +12,19 @@
 #include "fulmar/controlled_action.h"
 #include "sequencer/leader/leader.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 struct ControlContext {
-    const MemberOptions& options;
-    ClientSessions& sessions;
-    SequencerDesk& sequencer;
+    const cluster::MemberOptions& options;
+    cluster::ClientSessions& sessions;
+    Leader& sequencer;
     Instant now;
 };
 
 /// A ControlRequest, which is answered. kAbort: the log takes nothing now; it comes again.
 [[nodiscard]] ControlledAction obey(std::span<const std::byte> message, const ControlContext& context);
 /// refusal: why it is not done; empty: it is.
-void answer_operator(
-    ClientSessions& sessions, SessionId session, std::int64_t correlation_id, std::string_view refusal);
+void answer_operator(cluster::ClientSessions& sessions, cluster::SessionId session,
+    std::int64_t correlation_id, std::string_view refusal);
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -9,7 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 namespace counter_type {
 // Every member of a sequencer has these counters.
@@ -87,4 +87,4 @@ enum class GatewayState : std::uint8_t {
     kHalted = 2,
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

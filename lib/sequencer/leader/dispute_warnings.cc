@@ -3,13 +3,8 @@
 #include <array>
 #include <cstdio>
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
-
-using sequencer::Dispute;
-using sequencer::SourceState;
-using sequencer::Witness;
-using sequencer::Writer;
 
 /// A line names so many replicas that differ, and so many that agree.
 constexpr std::size_t kNamedMax = 8;
@@ -58,7 +53,7 @@ std::string describe_dispute(const SourceState& application, bool is_held) {
            " with the order; " + outcome;
 }
 
-void DisputeNotices::look(const sequencer::Order& applied, const InputGuard& guard) {
+void DisputeWarnings::look(const OrderState& applied, const InputGuard& guard) {
     for (const SourceState& source : applied.sources()) {
         const auto witnesses = source.dispute.witnesses();
         if (witnesses.empty() || witnesses.back().at_index <= source.dispute.settled()) [[likely]] {
@@ -76,4 +71,4 @@ void DisputeNotices::look(const sequencer::Order& applied, const InputGuard& gua
     }
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

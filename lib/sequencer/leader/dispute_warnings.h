@@ -10,22 +10,22 @@
 #include "sequencer/leader/input_guard.h"
 #include "sequencer/order/order_state.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 /// Who differs, who agrees, and what becomes of the application. In one line.
-[[nodiscard]] std::string describe_dispute(const sequencer::SourceState& application, bool is_held);
+[[nodiscard]] std::string describe_dispute(const SourceState& application, bool is_held);
 
-class DisputeNotices {
+class DisputeWarnings {
   public:
-    explicit DisputeNotices(const MemberOptions& options) : options_(options) {}
+    explicit DisputeWarnings(const cluster::MemberOptions& options) : options_(options) {}
 
     /// This member leads from now on, and says all that is not settled.
     void begin() { told_.clear(); }
-    void look(const sequencer::Order& applied, const InputGuard& guard);
+    void look(const OrderState& applied, const InputGuard& guard);
 
   private:
-    const MemberOptions& options_;
-    std::vector<SessionId> told_;  // by source: whose difference was told last
+    const cluster::MemberOptions& options_;
+    std::vector<cluster::SessionId> told_;  // by source: whose difference was told last
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -6,7 +6,7 @@
 #include "cluster_member/channels.h"
 #include "wire/frame.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
 
 /// In one turn, so that a long log holds up no heartbeat.
@@ -33,15 +33,16 @@ void FeedPublisher::begin(Instant now, std::int64_t commit) {
     if (now < next_begin_ || (reader_ != nullptr && !reader_->close())) {
         return;
     }
-    reader_ = std::make_unique<LogReader>(storage_, log_, commit);
+    reader_ = std::make_unique<cluster::LogReader>(storage_, log_, commit);
     is_begun_ = true;
     is_off_ = false;
     if (const Status asked =
-            publication_.ask(client_, feed_channel(options_, commit), options_.feed_stream_id);
+            publication_.ask(client_, cluster::feed_channel(options_, commit), options_.feed_stream_id);
         !asked) {
         return try_later(now, asked.error());
     }
-    if (const Status asked = spy_.ask(client_, feed_spy_channel(options_), options_.feed_stream_id); !asked) {
+    if (const Status asked = spy_.ask(client_, cluster::feed_spy_channel(options_), options_.feed_stream_id);
+        !asked) {
         try_later(now, asked.error());
     }
 }
@@ -150,4 +151,4 @@ void FeedPublisher::follow_by_spy() {
     }
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -19,17 +19,17 @@
 #include "raft/types.h"
 #include "sequencer/order/feed.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 class FeedPublisher {
   public:
-    FeedPublisher(
-        const MemberOptions& options, Client& client, archive::StorageHub& storage, const LogStore& log)
+    FeedPublisher(const cluster::MemberOptions& options, Client& client, archive::StorageHub& storage,
+        const cluster::LogStore& log)
         : options_(options), client_(client), storage_(storage), log_(log) {}
 
     /// Each message says who led when it was published, so that readers can spare that member
     /// (sequencer/order/feed.h).
-    void set_leader(raft::MemberId leader) { leader_mark_ = sequencer::leader_mark(leader); }
+    void set_leader(raft::MemberId leader) { leader_mark_ = leader_mark(leader); }
     /// `source`: the image that the log is taken from, or null.
     int poll(Instant now, std::int64_t commit, Image* source);
 
@@ -52,11 +52,11 @@ class FeedPublisher {
     [[nodiscard]] bool pad_until(std::int64_t position);
     void follow_by_spy();
 
-    const MemberOptions& options_;
+    const cluster::MemberOptions& options_;
     Client& client_;
     archive::StorageHub& storage_;
-    const LogStore& log_;
-    std::unique_ptr<LogReader> reader_;
+    const cluster::LogStore& log_;
+    std::unique_ptr<cluster::LogReader> reader_;
     client::Requested<ExclusivePublication> publication_;
     client::Requested<Subscription> spy_;
     bool is_begun_ = false;
@@ -69,4 +69,4 @@ class FeedPublisher {
     std::optional<Error> error_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

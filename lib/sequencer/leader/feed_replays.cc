@@ -7,7 +7,7 @@
 #include "cluster_member/channels.h"
 #include "wire/frame.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
 
 constexpr std::string_view kReaderChannel = "aeron:udp?endpoint=";
@@ -23,7 +23,7 @@ std::string_view reader_address(std::string_view channel) {
 
 }  // namespace
 
-void FeedReplays::on_request(const sbe::Decoder<sequencer::ReplayRequest>& request, Instant /*now*/) {
+void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, Instant /*now*/) {
     const auto session_id = request.get<"sessionId">();
     const bool is_known = std::any_of(replays_.begin(), replays_.end(),
         [session_id](const Replay& replay) { return replay.session_id == session_id; });
@@ -36,17 +36,19 @@ void FeedReplays::on_request(const sbe::Decoder<sequencer::ReplayRequest>& reque
         return report("a reader of the feed asks for a replay from position " + std::to_string(position) +
                       " to a channel that is not aeron:udp?endpoint=host:port, or from within a frame");
     }
-    auto replay = std::make_unique<LogReplay>(client_, storage_,
-        LogReplay::Log{log_.shape(), log_.recording_id(), log_.begin_position(), committed_}, position);
-    const Status opened = replay->open(
-        catchup_channel(options_, std::string(address), session_id, position), options_.feed_stream_id);
+    auto replay = std::make_unique<cluster::LogReplay>(client_, storage_,
+        cluster::LogReplay::Log{log_.shape(), log_.recording_id(), log_.begin_position(), committed_},
+        position);
+    const Status opened =
+        replay->open(cluster::catchup_channel(options_, std::string(address), session_id, position),
+            options_.feed_stream_id);
     if (!opened) {
         return report("a reader of the feed cannot be reached: " + opened.error().message);
     }
     replays_.push_back({session_id, std::move(replay)});
 }
 
-void FeedReplays::on_stop(const sbe::Decoder<sequencer::ReplayStop>& stop) {
+void FeedReplays::on_stop(const sbe::Decoder<ReplayStop>& stop) {
     for (const Replay& replay : replays_) {
         if (replay.session_id == stop.get<"sessionId">()) {
             replay.replay->stop();
@@ -81,4 +83,4 @@ void FeedReplays::report(const std::string& what) const {
     }
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

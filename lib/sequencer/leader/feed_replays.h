@@ -18,19 +18,19 @@
 #include "fulmar/sbe/decoder.h"
 #include "sequencer/order/schema.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 class FeedReplays {
   public:
     static constexpr std::size_t kReplaysMax = 64;
 
-    FeedReplays(
-        const MemberOptions& options, Client& client, archive::StorageHub& storage, const LogStore& log)
+    FeedReplays(const cluster::MemberOptions& options, Client& client, archive::StorageHub& storage,
+        const cluster::LogStore& log)
         : options_(options), client_(client), storage_(storage), log_(log) {}
 
     /// One that has come before changes nothing.
-    void on_request(const sbe::Decoder<sequencer::ReplayRequest>& request, Instant now);
-    void on_stop(const sbe::Decoder<sequencer::ReplayStop>& stop);
+    void on_request(const sbe::Decoder<ReplayRequest>& request, Instant now);
+    void on_stop(const sbe::Decoder<ReplayStop>& stop);
     int poll(Instant now, std::int64_t commit);
 
     [[nodiscard]] std::size_t size() const { return replays_.size(); }
@@ -38,17 +38,17 @@ class FeedReplays {
   private:
     struct Replay {
         std::int32_t session_id = 0;
-        std::unique_ptr<LogReplay> replay;
+        std::unique_ptr<cluster::LogReplay> replay;
     };
 
     void report(const std::string& what) const;
 
-    const MemberOptions& options_;
+    const cluster::MemberOptions& options_;
     Client& client_;
     archive::StorageHub& storage_;
-    const LogStore& log_;
+    const cluster::LogStore& log_;
     std::shared_ptr<archive::LivePosition> committed_ = std::make_shared<archive::LivePosition>();
     std::vector<Replay> replays_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
 
 constexpr std::uint32_t kRoundsBetweenTrials = 32;
@@ -15,7 +15,7 @@ constexpr double kGrowMax = 1.25;
 }  // namespace
 
 bool GatewayShares::next_round(
-    Instant now, const sequencer::SourceState& gateway, std::uint64_t taken, std::uint64_t handled) {
+    Instant now, const SourceState& gateway, std::uint64_t taken, std::uint64_t handled) {
     if (gateway.id >= shares_.size()) {
         shares_.resize(gateway.id + std::size_t{1});
     }
@@ -77,4 +77,4 @@ void GatewayShares::on_round(Share& share, Duration took) {
     share.size = std::clamp(static_cast<std::uint64_t>(static_cast<double>(share.size) * change), kMin, kMax);
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

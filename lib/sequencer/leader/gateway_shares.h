@@ -17,7 +17,7 @@
 #include "fulmar/time.h"
 #include "sequencer/order/order_state.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 class GatewayShares {
   public:
@@ -30,7 +30,7 @@ class GatewayShares {
     /// gateway: as far as the log is committed.  taken: its last message that the log has.
     /// handled: applications have done the order up to this index.
     [[nodiscard]] bool has_room(
-        Instant now, const sequencer::SourceState& gateway, std::uint64_t taken, std::uint64_t handled) {
+        Instant now, const SourceState& gateway, std::uint64_t taken, std::uint64_t handled) {
         if (gateway.id < shares_.size()) [[likely]] {
             if (const Share& share = shares_[gateway.id];
                 share.epoch == gateway.epoch && share.before_index != 0 && taken < share.until) [[likely]] {
@@ -61,7 +61,7 @@ class GatewayShares {
         Duration trial;        ///< what a trial usually takes; 0: there was none
     };
     [[nodiscard]] bool next_round(
-        Instant now, const sequencer::SourceState& gateway, std::uint64_t taken, std::uint64_t handled);
+        Instant now, const SourceState& gateway, std::uint64_t taken, std::uint64_t handled);
     static void begin_round(Share& share, Instant now, std::uint64_t taken);
     static void on_trial(Share& share, Duration took);
     static void on_round(Share& share, Duration took);
@@ -69,4 +69,4 @@ class GatewayShares {
     std::vector<Share> shares_;  // by source
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

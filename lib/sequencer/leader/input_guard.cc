@@ -2,9 +2,7 @@
 
 #include <algorithm>
 
-namespace fulmar::cluster {
-
-using sequencer::SourceState;
+namespace fulmar::sequencer {
 
 void InputGuard::begin(Instant now) {
     begin_ = taken_at_ = now;
@@ -23,7 +21,7 @@ ApplicationState InputGuard::state_of(
     }
     std::uint64_t fastest = 0;
     bool is_any_coming = false;
-    for (const sequencer::Writer& replica : application.writers) {
+    for (const Writer& replica : application.writers) {
         const ReplicaReport* report = reports.find(replica.session);
         is_any_coming = is_any_coming || report == nullptr;
         fastest = std::max(fastest, report == nullptr ? 0 : report->applied);
@@ -48,7 +46,7 @@ InputGuard::Verdict InputGuard::judge(
     return state == ApplicationState::kRunning ? Verdict::kTake : Verdict::kHold;
 }
 
-void InputGuard::look(Instant now, const sequencer::Order& applied, const ReplicaReports& reports) {
+void InputGuard::look(Instant now, const OrderState& applied, const ReplicaReports& reports) {
     verdict_ = Verdict::kTake;
     const SourceState* awaited = nullptr;
     for (const SourceState& source : applied.sources()) {
@@ -68,4 +66,4 @@ void InputGuard::look(Instant now, const sequencer::Order& applied, const Replic
     }
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

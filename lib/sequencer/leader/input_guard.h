@@ -19,7 +19,7 @@
 #include "sequencer/leader/replica_reports.h"
 #include "sequencer/order/order_state.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 class InputGuard {
   public:
@@ -29,33 +29,34 @@ class InputGuard {
         kRefuse,  ///< it is away for too long
     };
 
-    explicit InputGuard(const MemberOptions& options) : options_(options) {}
+    explicit InputGuard(const cluster::MemberOptions& options) : options_(options) {}
 
     /// This member leads from now on. Applications are as if they had just been there.
     void begin(Instant now);
     /// A replica of this application has come, and is given time to catch up.
     void on_opened(SourceId source, Instant now) { seen(source) = now; }
-    void look(Instant now, const sequencer::Order& applied, const ReplicaReports& reports);
+    void look(Instant now, const OrderState& applied, const ReplicaReports& reports);
 
     [[nodiscard]] Verdict verdict() const { return verdict_; }
     /// When the verdict was last kTake.
     [[nodiscard]] Instant taken_at() const { return taken_at_; }
     /// committed: the order's last index.
-    [[nodiscard]] ApplicationState state_of(const sequencer::SourceState& application,
-        std::uint64_t committed, const ReplicaReports& reports) const;
+    [[nodiscard]] ApplicationState state_of(
+        const SourceState& application, std::uint64_t committed, const ReplicaReports& reports) const;
     /// Whether what this application writes has to wait.
-    [[nodiscard]] bool holds(const sequencer::SourceState& application) const {
-        using Dispute = sequencer::Dispute::Verdict;
+    [[nodiscard]] bool holds(const SourceState& application) const {
+        using Dispute = Dispute::Verdict;
         const Dispute dispute = application.dispute.verdict();
         return dispute == Dispute::kOutnumbered ||
-               (dispute == Dispute::kEven && options_.sequencer_on_divergence == OnDivergence::kHold);
+               (dispute == Dispute::kEven &&
+                   options_.sequencer_on_divergence == cluster::OnDivergence::kHold);
     }
     /// The application that gateways wait for. Empty if they wait for no application.
     [[nodiscard]] const std::string& awaited() const { return awaited_; }
 
   private:
-    [[nodiscard]] Verdict judge(Instant now, const sequencer::SourceState& application,
-        std::uint64_t committed, const ReplicaReports& reports);
+    [[nodiscard]] Verdict judge(
+        Instant now, const SourceState& application, std::uint64_t committed, const ReplicaReports& reports);
     [[nodiscard]] Instant& seen(SourceId source) {
         if (source >= seen_.size()) {
             seen_.resize(source + std::size_t{1}, begin_);
@@ -63,7 +64,7 @@ class InputGuard {
         return seen_[source];
     }
 
-    const MemberOptions& options_;
+    const cluster::MemberOptions& options_;
     Instant begin_{};
     Instant taken_at_{};
     std::vector<Instant> seen_;  // by source: when it had a replica that could answer, last
@@ -71,4 +72,4 @@ class InputGuard {
     std::string awaited_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -6,11 +6,8 @@
 
 #include "base/plant.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
-
-using sequencer::Batch;
-using sequencer::SourceState;
 
 /// What every event begins with, and a leader fills in: the message's header, term, index and time.
 constexpr std::size_t kBlockAt = sbe::header_length<Batch>;
@@ -27,31 +24,33 @@ constexpr Duration kGuardInterval = milliseconds(1);
 constexpr std::int64_t kQuietNs = 1'000'000'000;
 
 /// The session that a writer's message names, or -1.
-SessionId sender_of(std::span<const std::byte> message) {
+cluster::SessionId sender_of(std::span<const std::byte> message) {
     std::size_t at = kHead;
-    switch (base::load_le<std::uint16_t>(message.data(), kTemplateIdAt)) {
+    switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
         case Batch::kId: at = kTimeAt; break;
-        case sequencer::Report::kId:
-        case sequencer::ReplicaVersion::kId: at = kBlockAt; break;
-        case sequencer::Standby::kId: return -1;
+        case Report::kId:
+        case ReplicaVersion::kId: at = kBlockAt; break;
+        case Standby::kId: return -1;
         default: break;
     }
-    return message.size() < at + sizeof(SessionId) ? -1 : base::load_le<SessionId>(message.data(), at);
+    return message.size() < at + sizeof(cluster::SessionId)
+               ? -1
+               : base::load_le<cluster::SessionId>(message.data(), at);
 }
 
 }  // namespace
 
-ControlledAction SequencerDesk::refuse() {
+ControlledAction Leader::refuse() {
     ++counts_.refused;
     return ControlledAction::kContinue;
 }
 
-ClientSessions::Session* SequencerDesk::open_session(SessionId id) {
-    ClientSessions::Session* session = sessions_.find(id);
+cluster::ClientSessions::Session* Leader::open_session(cluster::SessionId id) {
+    cluster::ClientSessions::Session* session = sessions_.find(id);
     return session == nullptr || session->is_ending ? nullptr : session;
 }
 
-ControlledAction SequencerDesk::on_message(std::span<const std::byte> message, Instant now) {
+ControlledAction Leader::on_message(std::span<const std::byte> message, Instant now) {
     if (!order_) {
         return refuse();
     }
@@ -59,15 +58,15 @@ ControlledAction SequencerDesk::on_message(std::span<const std::byte> message, I
         return leave(message, now);
     }
     // A writer that keeps its stream full finds no room there for a keep-alive.
-    if (ClientSessions::Session* session = sessions_.find(sender_of(message))) {
+    if (cluster::ClientSessions::Session* session = sessions_.find(sender_of(message))) {
         session->heard = now;
     }
     return ControlledAction::kContinue;
 }
 
-ControlledAction SequencerDesk::leave(std::span<const std::byte> message, Instant now) {
-    ClientSessions::Session* session = open_session(sender_of(message));
-    if (session != nullptr && ClientSessions::hold(*session, now) && order_) {
+ControlledAction Leader::leave(std::span<const std::byte> message, Instant now) {
+    cluster::ClientSessions::Session* session = open_session(sender_of(message));
+    if (session != nullptr && cluster::ClientSessions::hold(*session, now) && order_) {
         const auto batch = sbe::Decoder<Batch>::decode(message);
         const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
         if (source != nullptr && source->has_session(session->id)) {
@@ -77,26 +76,26 @@ ControlledAction SequencerDesk::leave(std::span<const std::byte> message, Instan
     return ControlledAction::kAbort;
 }
 
-ControlledAction SequencerDesk::dispatch(std::span<const std::byte> message, Instant now) {
-    switch (base::load_le<std::uint16_t>(message.data(), kTemplateIdAt)) {
+ControlledAction Leader::dispatch(std::span<const std::byte> message, Instant now) {
+    switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
         case Batch::kId: return on_batch(message);
-        case sequencer::Opened::kId: return on_opening(message);
-        case sequencer::StateHash::kId: return on_word<sequencer::StateHash>(message);
-        case sequencer::Diverged::kId: return on_word<sequencer::Diverged>(message);
-        case sequencer::Snapshot::kId: return on_word<sequencer::Snapshot>(message);
-        case sequencer::Report::kId: return on_report(message);
-        case sequencer::ReplicaVersion::kId: return on_version(message);
-        case sequencer::Standby::kId: return on_standby(message, now);
+        case Opened::kId: return on_opening(message);
+        case StateHash::kId: return on_word<StateHash>(message);
+        case Diverged::kId: return on_word<Diverged>(message);
+        case Snapshot::kId: return on_word<Snapshot>(message);
+        case Report::kId: return on_report(message);
+        case ReplicaVersion::kId: return on_version(message);
+        case Standby::kId: return on_standby(message, now);
         default: return refuse();
     }
 }
 
-bool SequencerDesk::append(std::span<std::byte> head, std::span<const std::byte> rest, std::uint16_t count) {
-    sequencer::Stamp stamp = order_->stamp(log_.time_ns());
+bool Leader::append(std::span<std::byte> head, std::span<const std::byte> rest, std::uint16_t count) {
+    Stamp stamp = order_->stamp(log_.time_ns());
     if (FULMAR_PLANTED(kTimeGivenTwice) && stamp.time_ns == order_->time_ns() + 1) {
         --stamp.time_ns;
     }
-    const bool is_tick = base::load_le<std::uint16_t>(head.data(), kTemplateIdAt) == sequencer::Tick::kId;
+    const bool is_tick = base::load_le<std::uint16_t>(head.data(), cluster::kTemplateIdAt) == Tick::kId;
     const bool is_of_old_term = FULMAR_PLANTED(kTickOfOldTerm) && is_tick;
     base::store_le(head.data(), kTermAt, is_of_old_term ? log_.term() - 1 : log_.term());
     base::store_le(head.data(), kIndexAt, stamp.index);
@@ -109,10 +108,10 @@ bool SequencerDesk::append(std::span<std::byte> head, std::span<const std::byte>
     return true;
 }
 
-ControlledAction SequencerDesk::on_opening(std::span<const std::byte> message) {
-    const auto opening = sbe::Decoder<sequencer::Opened>::decode(message);
-    const ClientSessions::Session* session = open_session(sender_of(message));
-    if (!opening || session == nullptr || !sbe::known<sequencer::SourceKindType>(opening->get<"kind">())) {
+ControlledAction Leader::on_opening(std::span<const std::byte> message) {
+    const auto opening = sbe::Decoder<Opened>::decode(message);
+    const cluster::ClientSessions::Session* session = open_session(sender_of(message));
+    if (!opening || session == nullptr || !sbe::known<SourceKindType>(opening->get<"kind">())) {
         return refuse();
     }
     const std::string_view name = opening->data<"name">();
@@ -134,14 +133,14 @@ ControlledAction SequencerDesk::on_opening(std::span<const std::byte> message) {
         return ControlledAction::kAbort;
     }
     order_->on_opening(name, source);
-    if (const sequencer::Writer* replaced = source ? openings_.replace(*opening, *source) : nullptr) {
-        deny(replaced->session, replaced->open_id, SequencerOpenings::replaced(replaced->replica));
+    if (const Writer* replaced = source ? openings_.replace(*opening, *source) : nullptr) {
+        deny(replaced->session, replaced->open_id, Openings::replaced(replaced->replica));
     }
     return ControlledAction::kContinue;
 }
 
 template <class M>
-ControlledAction SequencerDesk::on_word(std::span<const std::byte> message) {
+ControlledAction Leader::on_word(std::span<const std::byte> message) {
     const auto word = sbe::Decoder<M>::decode(message);
     if (!word || open_session(word->template get<"clusterSessionId">()) == nullptr ||
         word->template data<"replica">().size() > kNameMax || !writes(*word)) {
@@ -154,9 +153,9 @@ ControlledAction SequencerDesk::on_word(std::span<const std::byte> message) {
                : ControlledAction::kAbort;
 }
 
-ControlledAction SequencerDesk::on_report(std::span<const std::byte> message) {
-    const auto report = sbe::Decoder<sequencer::Report>::decode(message);
-    ClientSessions::Session* session = open_session(sender_of(message));
+ControlledAction Leader::on_report(std::span<const std::byte> message) {
+    const auto report = sbe::Decoder<Report>::decode(message);
+    cluster::ClientSessions::Session* session = open_session(sender_of(message));
     if (!report || session == nullptr) {
         return refuse();
     }
@@ -166,14 +165,14 @@ ControlledAction SequencerDesk::on_report(std::span<const std::byte> message) {
     }
     // A replica has missed that another one took its name. It opens again, and one of the two is denied.
     if (const SourceState* source = applied_.find(report->get<"source">()); source && !source->is_gone) {
-        sessions_.end(
-            *session, CloseReason::kServiceAction, "it is no replica of '" + source->name + "' any more");
+        sessions_.end(*session, cluster::CloseReason::kServiceAction,
+            "it is no replica of '" + source->name + "' any more");
     }
     return refuse();
 }
 
-ControlledAction SequencerDesk::on_version(std::span<const std::byte> message) {
-    const auto told = sbe::Decoder<sequencer::ReplicaVersion>::decode(message);
+ControlledAction Leader::on_version(std::span<const std::byte> message) {
+    const auto told = sbe::Decoder<ReplicaVersion>::decode(message);
     if (!told || !writes(*told)) {
         return refuse();
     }
@@ -181,14 +180,14 @@ ControlledAction SequencerDesk::on_version(std::span<const std::byte> message) {
     return ControlledAction::kContinue;
 }
 
-ControlledAction SequencerDesk::on_standby(std::span<const std::byte> message, Instant now) {
-    const auto standby = sbe::Decoder<sequencer::Standby>::decode(message);
+ControlledAction Leader::on_standby(std::span<const std::byte> message, Instant now) {
+    const auto standby = sbe::Decoder<Standby>::decode(message);
     if (!standby || standby->data<"replica">().size() > kNameMax) {
         return refuse();
     }
     // The order knows no application of which only standbys have run.
     const SourceState* source = applied_.find(standby->data<"application">());
-    if (source != nullptr && source->kind == sequencer::SourceKind::kGroup) {
+    if (source != nullptr && source->kind == SourceKind::kGroup) {
         roster_.take({.application = source->id,
             .name = std::string(standby->data<"replica">()),
             .version = standby->get<"version">(),
@@ -198,8 +197,8 @@ ControlledAction SequencerDesk::on_standby(std::span<const std::byte> message, I
     return ControlledAction::kContinue;
 }
 
-void SequencerDesk::on_source(
-    SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position) {
+void Leader::on_source(
+    cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position) {
     if (order_ && source != nullptr) {
         order_->on_opened(*source);
         guard_.on_opened(source->id, now_);
@@ -209,7 +208,7 @@ void SequencerDesk::on_source(
     }
 }
 
-int SequencerDesk::poll(Instant now, const Leadership& leadership) {
+int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     now_ = now;
     if (!leadership.is_ours) {
         if (!FULMAR_PLANTED(kOrderNotRebuilt)) {
@@ -239,7 +238,7 @@ int SequencerDesk::poll(Instant now, const Leadership& leadership) {
     look_around(now);
     if (instructions_.is_any_open()) [[unlikely]] {
         instructions_.poll(now, [this](const ReplicaInstructions::Instructed& wanted) {
-            return append_own<sequencer::Instruction>([&wanted](auto& instruction) {
+            return append_own<Instruction>([&wanted](auto& instruction) {
                 instruction.template set<"verb">(wanted.verb);
                 instruction.template data<"application">(wanted.application);
                 instruction.template data<"replica">(wanted.replica);
@@ -250,7 +249,7 @@ int SequencerDesk::poll(Instant now, const Leadership& leadership) {
     return 0;
 }
 
-void SequencerDesk::look_around(Instant now) {
+void Leader::look_around(Instant now) {
     if (now >= look_at_) {
         look_at_ = now + kSilentInterval;
         end_silent();
@@ -262,8 +261,8 @@ void SequencerDesk::look_around(Instant now) {
     }
 }
 
-bool SequencerDesk::give_up(const SourceState& source, sequencer::GoneReason reason) {
-    const bool was_logged = append_own<sequencer::Gone>([&](auto& gone) {
+bool Leader::give_up(const SourceState& source, GoneReason reason) {
+    const bool was_logged = append_own<Gone>([&](auto& gone) {
         gone.template set<"source">(source.id)
             .template set<"epoch">(source.epoch)
             .template set<"reason">(reason);
@@ -274,7 +273,7 @@ bool SequencerDesk::give_up(const SourceState& source, sequencer::GoneReason rea
     return was_logged;
 }
 
-std::optional<Status> SequencerDesk::halt(std::string_view name) {
+std::optional<Status> Leader::halt(std::string_view name) {
     const SourceState* source = applied_.find(name);
     if (!order_ || order_->is_opening(name)) {
         return std::nullopt;
@@ -286,38 +285,37 @@ std::optional<Status> SequencerDesk::halt(std::string_view name) {
     // One that is gone by itself is halted, too: nobody is to wait for it, and its name is free. What is
     // appended about it decides first.
     const bool is_settled = order_->is_open(source->id) || source->is_gone;
-    const bool is_done =
-        source->is_halted || (is_settled && give_up(*source, sequencer::GoneReason::kHalted));
+    const bool is_done = source->is_halted || (is_settled && give_up(*source, GoneReason::kHalted));
     return is_done ? std::optional<Status>(Done{}) : std::nullopt;
 }
 
 /// Sources whose writers have all left the cluster.
-void SequencerDesk::end_silent() {
+void Leader::end_silent() {
     for (const SourceState& source : applied_.sources()) {
         const bool is_silent = !source.is_connected() && !source.is_gone && order_->is_open(source.id) &&
                                !order_->is_opening(source.id);
         if (!is_silent) {
             continue;
         }
-        if (!give_up(source, sequencer::GoneReason::kSilent)) {
+        if (!give_up(source, GoneReason::kSilent)) {
             return;
         }
     }
-    const auto is_open = [this](SessionId session) { return sessions_.find(session) != nullptr; };
+    const auto is_open = [this](cluster::SessionId session) { return sessions_.find(session) != nullptr; };
     reports_.keep(is_open);
     roster_.keep(now_, is_open);
 }
 
 /// A message carries time; where none comes, a tick does.
-void SequencerDesk::tick() {
+void Leader::tick() {
     const std::int64_t last = order_->time_ns();
     const std::int64_t clock = log_.time_ns();
     if (order_->index() == 0 || clock <= last) {
         return;
     }
     if (clock - last >= kQuietNs || reports_.is_timer_due(last, clock)) {
-        (void)append_own<sequencer::Tick>([](auto&) {});
+        (void)append_own<Tick>([](auto&) {});
     }
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

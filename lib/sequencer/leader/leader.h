@@ -25,9 +25,9 @@
 #include "sequencer/leader/replica_roster.h"
 #include "sequencer/order/leader_order.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
-class SequencerDesk {
+class Leader {
   public:
     /// Longest name of a source or a replica.
     static constexpr std::size_t kNameMax = 255;
@@ -40,7 +40,7 @@ class SequencerDesk {
     };
 
     /// applied: the replicated order of this member.
-    SequencerDesk(ClientSessions& sessions, LogAppender& log, const sequencer::Order& applied)
+    Leader(cluster::ClientSessions& sessions, cluster::LogAppender& log, const OrderState& applied)
         : sessions_(sessions),
           log_(log),
           applied_(applied),
@@ -57,14 +57,14 @@ class SequencerDesk {
     /// An operator ends the writers of a source. Nothing: not now, ask again.
     [[nodiscard]] std::optional<Status> halt(std::string_view name);
     /// An operator wants something of replicas, and is answered when they have done it.
-    void instruct(const sbe::Decoder<sequencer::ControlRequest>& request, Instant now) {
+    void instruct(const sbe::Decoder<ControlRequest>& request, Instant now) {
         instructions_.take(request, now);
     }
     [[nodiscard]] ReplicaInstructions& instructions() { return instructions_; }
     /// The log has come to an opening.
-    void on_source(SessionId session, std::uint64_t open_id, const sequencer::SourceState* source,
-        std::int64_t position);
-    int poll(Instant now, const Leadership& leadership);
+    void on_source(
+        cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position);
+    int poll(Instant now, const cluster::Leadership& leadership);
     [[nodiscard]] const Counts& counts() const { return counts_; }
     /// While this member leads; else there are none.
     [[nodiscard]] const ReplicaReports& reports() const { return reports_; }
@@ -73,7 +73,7 @@ class SequencerDesk {
     [[nodiscard]] const InputGuard& guard() const { return guard_; }
     /// The last message of a source that the log has, be it committed or not; who does not lead knows of
     /// those that it has applied.
-    [[nodiscard]] std::uint64_t last_taken(const sequencer::SourceState& source) const {
+    [[nodiscard]] std::uint64_t last_taken(const SourceState& source) const {
         return order_ ? order_->next(source.id) - 1 : source.sequence;
     }
     /// The last message that an application's batch answers, of the one that was taken last.
@@ -85,7 +85,7 @@ class SequencerDesk {
     /// The writers of a source hear at once from where on its messages are taken.
     [[nodiscard]] ControlledAction send_back(SourceId source);
     /// A batch that the guard does not let pass.
-    [[nodiscard]] ControlledAction hold(const sbe::Decoder<sequencer::Batch>& batch, bool is_gateway);
+    [[nodiscard]] ControlledAction hold(const sbe::Decoder<Batch>& batch, bool is_gateway);
     void look_around(Instant now);
     [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_report(std::span<const std::byte> message);
@@ -94,17 +94,16 @@ class SequencerDesk {
     /// What a replica says of itself.
     template <class M>
     [[nodiscard]] ControlledAction on_word(std::span<const std::byte> message);
-    [[nodiscard]] ControlledAction refuse_version(SessionId session);
+    [[nodiscard]] ControlledAction refuse_version(cluster::SessionId session);
     /// Refuses a batch whose sender may not write for the source that it names, or no longer.
     [[nodiscard]] ControlledAction refuse_stranger(
-        const sbe::Decoder<sequencer::Batch>& batch, const sequencer::SourceState* source);
-    [[nodiscard]] ControlledAction refuse_batch(
-        const sbe::Decoder<sequencer::Batch>& batch, sequencer::RefusalReason reason);
+        const sbe::Decoder<Batch>& batch, const SourceState* source);
+    [[nodiscard]] ControlledAction refuse_batch(const sbe::Decoder<Batch>& batch, RefusalReason reason);
     [[nodiscard]] ControlledAction refuse();
     /// Nobody writes for a source any more. False: the log takes nothing now.
-    [[nodiscard]] bool give_up(const sequencer::SourceState& source, sequencer::GoneReason reason);
+    [[nodiscard]] bool give_up(const SourceState& source, GoneReason reason);
     /// Null: there is no such session, or it is ending.
-    [[nodiscard]] ClientSessions::Session* open_session(SessionId id);
+    [[nodiscard]] cluster::ClientSessions::Session* open_session(cluster::SessionId id);
 
     /// Puts an event into the log, with term, index and time in place of what is there. `head`: with the
     /// message's header and its first three fields.
@@ -121,34 +120,34 @@ class SequencerDesk {
     /// Whoever says something of a source is one of its writers.
     template <class M>
     [[nodiscard]] bool writes(const sbe::Decoder<M>& word) const {
-        const sequencer::SourceState* source = applied_.find(word.template get<"source">());
+        const SourceState* source = applied_.find(word.template get<"source">());
         return source != nullptr && source->has_session(word.template get<"clusterSessionId">());
     }
 
     // sequencer_answers.cc
-    void answer_opening(SessionId session, std::uint64_t open_id, const sequencer::SourceState& source,
-        std::int64_t position);
-    void deny(SessionId session, std::uint64_t open_id, const WriterDenial& denial);
+    void answer_opening(
+        cluster::SessionId session, std::uint64_t open_id, const SourceState& source, std::int64_t position);
+    void deny(cluster::SessionId session, std::uint64_t open_id, const WriterDenial& denial);
     /// The writers of a source hear how far it is, now or with the next poll that tells.
     void tell_soon(SourceId source);
-    void tell(const sequencer::SourceState& source);
-    void tell_writer(SessionId session, const sequencer::SourceState& source);
+    void tell(const SourceState& source);
+    void tell_writer(cluster::SessionId session, const SourceState& source);
     void tell_moved();
     void end_silent();
     void tick();
 
-    ClientSessions& sessions_;
-    LogAppender& log_;
-    const sequencer::Order& applied_;
+    cluster::ClientSessions& sessions_;
+    cluster::LogAppender& log_;
+    const OrderState& applied_;
     /// While this member leads.
-    std::optional<sequencer::LeaderOrder> order_;
+    std::optional<LeaderOrder> order_;
     std::vector<SourceId> moved_;
     std::vector<std::uint64_t> told_;  // by source; kMoved: it is in moved_
     ReplicaReports reports_;
     ReplicaRoster roster_;
     InputGuard guard_;
-    DisputeNotices notices_;
-    SequencerOpenings openings_;
+    DisputeWarnings notices_;
+    Openings openings_;
     ReplicaInstructions instructions_;
     std::uint64_t answered_ = 0;
     Instant guard_at_;
@@ -158,4 +157,4 @@ class SequencerDesk {
     Counts counts_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

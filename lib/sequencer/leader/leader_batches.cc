@@ -7,25 +7,20 @@
 #include "sequencer/order/batch.h"
 #include "sequencer/order/output_sum.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
-
-using sequencer::Batch;
-using sequencer::LeaderOrder;
-using sequencer::RefusalReason;
-using sequencer::SourceState;
 
 constexpr std::size_t kBatchBlockAt = sbe::header_length<Batch>;
 
 }  // namespace
 
-ControlledAction SequencerDesk::on_batch(std::span<const std::byte> message) {
+ControlledAction Leader::on_batch(std::span<const std::byte> message) {
     const auto batch = sbe::Decoder<Batch>::decode(message);
     const std::uint16_t count = batch ? batch->get<"count">() : 0;
     if (count == 0) {
         return refuse();
     }
-    if (batch->encoded_length() != sequencer::kBatchHeader) [[unlikely]] {
+    if (batch->encoded_length() != kBatchHeader) [[unlikely]] {
         return refuse_version(batch->get<"time">());
     }
     const SourceId source = batch->get<"source">();
@@ -49,7 +44,7 @@ ControlledAction SequencerDesk::on_batch(std::span<const std::byte> message) {
         case LeaderOrder::Verdict::kKnown: ++counts_.repeated; [[fallthrough]];
         case LeaderOrder::Verdict::kAhead: return send_back(source);
     }
-    const bool is_gateway = from->kind == sequencer::SourceKind::kGateway;
+    const bool is_gateway = from->kind == SourceKind::kGateway;
     if (is_gateway ? guard_.verdict() != InputGuard::Verdict::kTake
                    : guard_.holds(*from) && !FULMAR_PLANTED(kHeldWrites)) [[unlikely]] {
         return hold(*batch, is_gateway);
@@ -64,30 +59,29 @@ ControlledAction SequencerDesk::on_batch(std::span<const std::byte> message) {
     }
     const bool is_sound = last_cause && (is_gateway || answered <= order_->index());
     if (!is_sound && !FULMAR_PLANTED(kMalformedTaken)) {
-        const bool is_too_long = log_.is_open() && sequencer::announced_length(messages) > log_.message_max();
+        const bool is_too_long = log_.is_open() && announced_length(messages) > log_.message_max();
         return refuse_batch(*batch, is_too_long ? RefusalReason::kTooLong : RefusalReason::kMalformed);
     }
     if (log_.is_open() && message.size() > log_.message_max()) {
         return refuse_batch(*batch, RefusalReason::kTooLong);
     }
-    sequencer::BatchReader reader(messages);
+    BatchReader reader(messages);
     std::uint32_t known = 0;
     for (std::uint16_t i = 0; i < judged.known; ++i) {
         const auto copy = reader.next();
         if (copy && !is_gateway) {
             const std::uint64_t cause = batch->get<"cause">();
-            known += sequencer::output_sum(
-                sequence + i, copy->bytes, copy->to, cause == 0 ? 0 : cause + copy->cause);
+            known += output_sum(sequence + i, copy->bytes, copy->to, cause == 0 ? 0 : cause + copy->cause);
         }
     }
-    const auto said = sequencer::CopySums::read(
-        static_cast<std::uint64_t>(batch->get<"leadershipTerm">()), batch->get<"index">());
+    const auto said =
+        CopySums::read(static_cast<std::uint64_t>(batch->get<"leadershipTerm">()), batch->get<"index">());
     if (!is_gateway && !order_->copies(source).goes_on(said, known) && !FULMAR_PLANTED(kCopiesMixed))
         [[unlikely]] {
         return send_back(source);
     }
     const auto taken = static_cast<std::uint16_t>(count - judged.known);
-    std::array<std::byte, sequencer::kBatchHeader> head;
+    std::array<std::byte, kBatchHeader> head;
     std::copy_n(message.begin(), head.size(), head.begin());
     base::store_le(head.data(), kBatchBlockAt + sbe::offset_of<Batch, "sequence">, sequence + judged.known);
     base::store_le(head.data(), kBatchBlockAt + sbe::offset_of<Batch, "count">, taken);
@@ -104,24 +98,25 @@ ControlledAction SequencerDesk::on_batch(std::span<const std::byte> message) {
     return ControlledAction::kContinue;
 }
 
-ControlledAction SequencerDesk::send_back(SourceId source) {
+ControlledAction Leader::send_back(SourceId source) {
     tell_soon(source);
     tell_at_ = {};
     return ControlledAction::kContinue;
 }
 
 /// Its batch would stand in the log with another head than it says.
-ControlledAction SequencerDesk::refuse_version(SessionId id) {
-    if (ClientSessions::Session* session = sessions_.find(id); session != nullptr && !session->is_ending) {
-        sessions_.end(*session, CloseReason::kServiceAction,
+ControlledAction Leader::refuse_version(cluster::SessionId id) {
+    if (cluster::ClientSessions::Session* session = sessions_.find(id);
+        session != nullptr && !session->is_ending) {
+        sessions_.end(*session, cluster::CloseReason::kServiceAction,
             "its batches are of another version: use the cluster's version of the library");
     }
     return refuse();
 }
 
-ControlledAction SequencerDesk::refuse_stranger(const sbe::Decoder<Batch>& batch, const SourceState* source) {
-    const SessionId id = batch.get<"time">();
-    ClientSessions::Session* session = sessions_.find(id);
+ControlledAction Leader::refuse_stranger(const sbe::Decoder<Batch>& batch, const SourceState* source) {
+    const cluster::SessionId id = batch.get<"time">();
+    cluster::ClientSessions::Session* session = sessions_.find(id);
     if (session == nullptr || session->is_ending) {
         return refuse();
     }
@@ -129,7 +124,7 @@ ControlledAction SequencerDesk::refuse_stranger(const sbe::Decoder<Batch>& batch
         return refuse();  // it was halted, and reads so in the log
     }
     if (source == nullptr || (batch.get<"epoch">() == source->epoch && !source->is_gone)) {
-        sessions_.end(*session, CloseReason::kServiceAction,
+        sessions_.end(*session, cluster::CloseReason::kServiceAction,
             "it wrote as " +
                 (source == nullptr ? "a source that nobody has opened" : "'" + source->name + "'") +
                 ", which this session has not opened");
@@ -140,18 +135,18 @@ ControlledAction SequencerDesk::refuse_stranger(const sbe::Decoder<Batch>& batch
     return refuse();
 }
 
-ControlledAction SequencerDesk::hold(const sbe::Decoder<Batch>& batch, bool is_gateway) {
+ControlledAction Leader::hold(const sbe::Decoder<Batch>& batch, bool is_gateway) {
     if (is_gateway && guard_.verdict() == InputGuard::Verdict::kRefuse) {
         return refuse_batch(batch, RefusalReason::kAway);
     }
     return ControlledAction::kAbort;
 }
 
-ControlledAction SequencerDesk::refuse_batch(const sbe::Decoder<Batch>& batch, RefusalReason reason) {
+ControlledAction Leader::refuse_batch(const sbe::Decoder<Batch>& batch, RefusalReason reason) {
     const SourceId source = batch.get<"source">();
     const std::uint64_t sequence = order_->next(source);
     const auto count = static_cast<std::uint16_t>(batch.get<"sequence">() + batch.get<"count">() - sequence);
-    const bool was_logged = append_own<sequencer::Refused>([&](auto& refused) {
+    const bool was_logged = append_own<Refused>([&](auto& refused) {
         refused.template set<"sequence">(sequence)
             .template set<"source">(source)
             .template set<"count">(count)
@@ -165,11 +160,11 @@ ControlledAction SequencerDesk::refuse_batch(const sbe::Decoder<Batch>& batch, R
     }
     order_->on_taken(source, count);
     counts_.refused_in_log += count;
-    if (const SourceState* from = applied_.find(source); from->kind == sequencer::SourceKind::kGroup) {
+    if (const SourceState* from = applied_.find(source); from->kind == SourceKind::kGroup) {
         order_->copies(source).begin(order_->next(source) - 1);
     }
     tell_soon(source);
     return refuse();
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -2,9 +2,7 @@
 #include "base/plant.h"
 #include "sequencer/leader/leader.h"
 
-namespace fulmar::cluster {
-
-using sequencer::SourceState;
+namespace fulmar::sequencer {
 
 namespace {
 
@@ -13,9 +11,9 @@ constexpr std::uint64_t kMoved = UINT64_MAX;
 
 }  // namespace
 
-void SequencerDesk::answer_opening(
-    SessionId session, std::uint64_t open_id, const SourceState& source, std::int64_t position) {
-    sessions_.post<sequencer::OpenAnswer>(session, [&](auto& answer) {
+void Leader::answer_opening(
+    cluster::SessionId session, std::uint64_t open_id, const SourceState& source, std::int64_t position) {
+    sessions_.post<OpenAnswer>(session, [&](auto& answer) {
         answer.template set<"clusterSessionId">(session)
             .template set<"openId">(open_id)
             .template set<"source">(source.id)
@@ -28,19 +26,19 @@ void SequencerDesk::answer_opening(
     });
 }
 
-void SequencerDesk::deny(SessionId session, std::uint64_t open_id, const WriterDenial& denial) {
-    sessions_.post<sequencer::Denial>(session, [&](auto& message) {
+void Leader::deny(cluster::SessionId session, std::uint64_t open_id, const WriterDenial& denial) {
+    sessions_.post<Denial>(session, [&](auto& message) {
         message.template set<"clusterSessionId">(session)
             .template set<"openId">(open_id)
             .template set<"cause">(denial.cause);
     });
-    sessions_.post<sequencer::OpenRefusal>(session, [&](auto& refusal) {
+    sessions_.post<OpenRefusal>(session, [&](auto& refusal) {
         refusal.template set<"clusterSessionId">(session).template set<"openId">(open_id);
         refusal.template data<"reason">(denial.reason);
     });
 }
 
-void SequencerDesk::tell_soon(SourceId source) {
+void Leader::tell_soon(SourceId source) {
     if (source >= told_.size()) {
         told_.resize(source + std::size_t{1});
     }
@@ -51,7 +49,7 @@ void SequencerDesk::tell_soon(SourceId source) {
 }
 
 /// Those whose last message is not applied yet stay in the list.
-void SequencerDesk::tell_moved() {
+void Leader::tell_moved() {
     std::erase_if(moved_, [this](SourceId id) {
         const SourceState* source = applied_.find(id);
         if (source == nullptr) {
@@ -64,9 +62,9 @@ void SequencerDesk::tell_moved() {
     });
 }
 
-void SequencerDesk::tell(const SourceState& source) {
-    for (const sequencer::Writer& writer : source.writers) {
-        const ClientSessions::Session* session = sessions_.find(writer.session);
+void Leader::tell(const SourceState& source) {
+    for (const Writer& writer : source.writers) {
+        const cluster::ClientSessions::Session* session = sessions_.find(writer.session);
         if (session != nullptr &&
             session->egress->is_clear()) {  // else the next word says all that this would
             tell_writer(writer.session, source);
@@ -74,8 +72,8 @@ void SequencerDesk::tell(const SourceState& source) {
     }
 }
 
-void SequencerDesk::tell_writer(SessionId session, const SourceState& source) {
-    sessions_.post<sequencer::Progress>(session, [&](auto& progress) {
+void Leader::tell_writer(cluster::SessionId session, const SourceState& source) {
+    sessions_.post<Progress>(session, [&](auto& progress) {
         progress.template set<"leadershipTerm">(log_.term())
             .template set<"clusterSessionId">(session)
             .template set<"source">(source.id)
@@ -86,4 +84,4 @@ void SequencerDesk::tell_writer(SessionId session, const SourceState& source) {
     });
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -9,7 +9,7 @@
 #include "cluster_member/member_counters.h"
 #include "sequencer/leader/leader.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
 
 constexpr std::int64_t kNotKnownHere = -1;
@@ -33,13 +33,12 @@ std::string name_in_counter(std::string_view name) {
 
 }  // namespace
 
-void SequencerMonitor::set(
-    Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value) {
+void Monitor::set(Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value) {
     client::PendingCounter& counter = subject.counters[type_id];
     if (!counter.is_asked()) {
         std::array<std::byte, kNameInKey + kNameInKeyMax> key{};
         base::store_le<std::int32_t>(key.data(), 0, options_.cluster_id);
-        base::store_le<std::int32_t>(key.data(), kMemberIdInKey, options_.id);
+        base::store_le<std::int32_t>(key.data(), cluster::kMemberIdInKey, options_.id);
         base::store_le(key.data(), kNameLengthInKey, static_cast<std::int32_t>(subject.name.size()));
         std::memcpy(key.data() + kNameInKey, subject.name.data(), subject.name.size());
         const std::string text = "Sequencer " + std::string(label) + (subject.name.empty() ? "" : ": ") +
@@ -52,11 +51,11 @@ void SequencerMonitor::set(
     }
 }
 
-void SequencerMonitor::renew(Instant now, const Facts& facts) {
+void Monitor::renew(Instant now, const Facts& facts) {
     renew_at_ = now + kRenewInterval;
     leads_ = facts.leads;
     std::int64_t from = facts.log.end;
-    for (const sequencer::SourceState& source : applied_.sources()) {
+    for (const SourceState& source : applied_.sources()) {
         from = std::min(from, needed_from(source).value_or(from));
     }
     set(whole_, counter_type::kSequencerIndex, "index", static_cast<std::int64_t>(applied_.index()));
@@ -72,7 +71,7 @@ void SequencerMonitor::renew(Instant now, const Facts& facts) {
     }
 }
 
-void SequencerMonitor::renew_inputs(Instant now, const Facts& facts) {
+void Monitor::renew_inputs(Instant now, const Facts& facts) {
     const InputState inputs = leads_ ? input_state(desk_, facts.is_suspended) : InputState::kTaken;
     // The guard looks more often than this does, so it also sees the pauses between two short holds.
     running_at_ = facts.is_suspended && leads_ ? running_at_ : now;
@@ -84,13 +83,13 @@ void SequencerMonitor::renew_inputs(Instant now, const Facts& facts) {
     notices_.look_at_inputs(now, inputs, stopped);
 }
 
-void SequencerMonitor::renew_sources(const LogExtent& log) {
+void Monitor::renew_sources(const LogExtent& log) {
     std::size_t applications = 0;
     std::size_t gateways = 0;
     std::int64_t gone = 0;
     std::int64_t not_shown = 0;
-    for (const sequencer::SourceState& source : applied_.sources()) {
-        const bool is_gateway = source.kind == sequencer::SourceKind::kGateway;
+    for (const SourceState& source : applied_.sources()) {
+        const bool is_gateway = source.kind == SourceKind::kGateway;
         if (is_gateway) {
             gone += source.is_gone ? 1 : 0;
         } else {
@@ -113,7 +112,7 @@ void SequencerMonitor::renew_sources(const LogExtent& log) {
     set_totals(static_cast<std::int64_t>(gateways) - gone, gone, not_shown);
 }
 
-void SequencerMonitor::renew_as_follower() {
+void Monitor::renew_as_follower() {
     for (auto& [id, subject] : sources_) {
         for (auto& [type_id, counter] : subject.counters) {
             const bool is_set_below =
@@ -125,8 +124,8 @@ void SequencerMonitor::renew_as_follower() {
     }
     set_totals(kNotKnownHere, kNotKnownHere, kNotKnownHere);
     std::size_t applications = 0;
-    for (const sequencer::SourceState& source : applied_.sources()) {
-        if (source.kind != sequencer::SourceKind::kGroup || ++applications > kApplicationsShownMax) {
+    for (const SourceState& source : applied_.sources()) {
+        if (source.kind != SourceKind::kGroup || ++applications > kApplicationsShownMax) {
             continue;
         }
         // Without reports, an application that has a replica seems to be starting.
@@ -139,7 +138,7 @@ void SequencerMonitor::renew_as_follower() {
     }
 }
 
-SequencerMonitor::Subject& SequencerMonitor::subject_of(const sequencer::SourceState& source) {
+Monitor::Subject& Monitor::subject_of(const SourceState& source) {
     Subject& subject = sources_[source.id];
     if (subject.name.empty()) {
         subject.name = name_in_counter(source.name);
@@ -147,20 +146,18 @@ SequencerMonitor::Subject& SequencerMonitor::subject_of(const sequencer::SourceS
     return subject;
 }
 
-void SequencerMonitor::set_state(Subject& subject, std::int64_t state, std::int64_t is_awaited) {
+void Monitor::set_state(Subject& subject, std::int64_t state, std::int64_t is_awaited) {
     set(subject, counter_type::kApplicationState, "application state", state);
     set(subject, counter_type::kApplicationAwaited, "application awaited", is_awaited);
 }
 
-void SequencerMonitor::set_totals(
-    std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown) {
+void Monitor::set_totals(std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown) {
     set(whole_, counter_type::kGatewaysOpen, "gateways open", gateways_open);
     set(whole_, counter_type::kGatewaysGone, "gateways gone", gateways_gone);
     set(whole_, counter_type::kSourcesNotShown, "sources not shown", not_shown);
 }
 
-void SequencerMonitor::renew_application(
-    Subject& subject, const sequencer::SourceState& application, const LogExtent& log) {
+void Monitor::renew_application(Subject& subject, const SourceState& application, const LogExtent& log) {
     const ApplicationHealth health = health_of(application, applied_, desk_);
     const auto show = [&](std::int32_t type_id, std::string_view label, auto value) {
         set(subject, type_id, label, static_cast<std::int64_t>(value));
@@ -177,4 +174,4 @@ void SequencerMonitor::renew_application(
     show(counter_type::kApplicationLag, "application lag", counter_value(health.lag));
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

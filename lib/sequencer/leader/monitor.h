@@ -12,9 +12,9 @@
 #include "sequencer/leader/application_health.h"
 #include "sequencer/leader/service_warnings.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
-class SequencerMonitor {
+class Monitor {
   public:
     /// What the member knows besides its order and its desk.
     struct Facts {
@@ -24,8 +24,8 @@ class SequencerMonitor {
     };
 
     /// All four outlive it.
-    SequencerMonitor(const MemberOptions& options, Client& client, const sequencer::Order& applied,
-        const SequencerDesk& desk)
+    Monitor(
+        const cluster::MemberOptions& options, Client& client, const OrderState& applied, const Leader& desk)
         : options_(options),
           client_(client),
           applied_(applied),
@@ -48,18 +48,18 @@ class SequencerMonitor {
     void renew_sources(const LogExtent& log);
     /// Replaces what only a leader knows by -1, and shows the troubles that the log tells of.
     void renew_as_follower();
-    [[nodiscard]] Subject& subject_of(const sequencer::SourceState& source);
+    [[nodiscard]] Subject& subject_of(const SourceState& source);
     void set_state(Subject& subject, std::int64_t state, std::int64_t is_awaited);
     void set_totals(std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown);
-    void renew_application(Subject& subject, const sequencer::SourceState& application, const LogExtent& log);
+    void renew_application(Subject& subject, const SourceState& application, const LogExtent& log);
     /// Asks the driver for the counter when it is set for the first time.
     void set(Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value);
 
-    const MemberOptions& options_;
+    const cluster::MemberOptions& options_;
     Client& client_;
-    const sequencer::Order& applied_;
-    const SequencerDesk& desk_;
-    SequencerNotices notices_;
+    const OrderState& applied_;
+    const Leader& desk_;
+    ServiceWarnings notices_;
     Subject whole_;
     std::map<SourceId, Subject> sources_;
     Instant renew_at_;
@@ -67,4 +67,4 @@ class SequencerMonitor {
     bool leads_ = false;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -2,13 +2,10 @@
 
 #include <algorithm>
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
-using sequencer::DenialCause;
-using sequencer::SourceKind;
-
-std::optional<WriterDenial> SequencerOpenings::judge(const sbe::Decoder<sequencer::Opened>& opening,
-    const sequencer::SourceState& source, std::span<const std::byte> principal) const {
+std::optional<WriterDenial> Openings::judge(const sbe::Decoder<Opened>& opening, const SourceState& source,
+    std::span<const std::byte> principal) const {
     const std::uint64_t open_id = opening.get<"openId">();
     const std::string_view replica = opening.data<"replica">();
     // A gateway that has had no answer yet reads no feed either, which would tell it the next two.
@@ -39,16 +36,14 @@ std::optional<WriterDenial> SequencerOpenings::judge(const sbe::Decoder<sequence
         return is_replaced ? std::optional(replaced(replica)) : std::nullopt;
     }
     // A new epoch for a gateway that is gone would fence its successor.
-    if (replica == sequencer::gateway_step::kReturn || replica == sequencer::gateway_step::kConfirm) {
+    if (replica == gateway_step::kReturn || replica == gateway_step::kConfirm) {
         return WriterDenial{DenialCause::kGone, "applications were told that it is gone; open it again"};
     }
     return std::nullopt;
 }
 
-const sequencer::Writer* SequencerOpenings::replace(
-    const sbe::Decoder<sequencer::Opened>& opening, const sequencer::SourceState& source) {
-    const auto namesake =
-        std::ranges::find(source.writers, opening.data<"replica">(), &sequencer::Writer::replica);
+const Writer* Openings::replace(const sbe::Decoder<Opened>& opening, const SourceState& source) {
+    const auto namesake = std::ranges::find(source.writers, opening.data<"replica">(), &Writer::replica);
     if (source.kind != SourceKind::kGroup || namesake == source.writers.end() ||
         namesake->open_id == opening.get<"openId">()) {
         return nullptr;
@@ -60,9 +55,9 @@ const sequencer::Writer* SequencerOpenings::replace(
     return &*namesake;
 }
 
-WriterDenial SequencerOpenings::replaced(std::string_view replica) {
+WriterDenial Openings::replaced(std::string_view replica) {
     return {DenialCause::kNameTaken, "another replica has started under the name '" + std::string(replica) +
                                          "' and has taken its place; give each one its own --replica"};
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

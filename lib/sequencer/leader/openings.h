@@ -17,32 +17,31 @@
 #include "fulmar/sbe/decoder.h"
 #include "sequencer/order/order_state.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 /// Why a writer may not write, for its program and for its user.
 struct WriterDenial {
-    sequencer::DenialCause cause = sequencer::DenialCause::kNameTaken;
+    DenialCause cause = DenialCause::kNameTaken;
     std::string reason;
 };
 
-class SequencerOpenings {
+class Openings {
   public:
-    explicit SequencerOpenings(const MemberOptions& options) : options_(options) {}
+    explicit Openings(const cluster::MemberOptions& options) : options_(options) {}
 
     /// source: the one that has the opening's name. principal: who has logged in on the opening's session.
-    [[nodiscard]] std::optional<WriterDenial> judge(const sbe::Decoder<sequencer::Opened>& opening,
-        const sequencer::SourceState& source, std::span<const std::byte> principal) const;
+    [[nodiscard]] std::optional<WriterDenial> judge(const sbe::Decoder<Opened>& opening,
+        const SourceState& source, std::span<const std::byte> principal) const;
     /// The opening was appended. Returns the replica that loses its name by it, or null.
-    [[nodiscard]] const sequencer::Writer* replace(
-        const sbe::Decoder<sequencer::Opened>& opening, const sequencer::SourceState& source);
+    [[nodiscard]] const Writer* replace(const sbe::Decoder<Opened>& opening, const SourceState& source);
     [[nodiscard]] static WriterDenial replaced(std::string_view replica);
 
   private:
     static constexpr std::size_t kReplacedMax = 256;
 
-    const MemberOptions& options_;
+    const cluster::MemberOptions& options_;
     /// The open ids of replaced replicas. If the next leader lets one of them in, it ends the other one.
     std::deque<std::uint64_t> replaced_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

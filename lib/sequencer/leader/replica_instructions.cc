@@ -5,13 +5,8 @@
 
 #include "sequencer/leader/control_requests.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
-
-using sequencer::ControlVerb;
-using sequencer::ReplicaSnapshot;
-using sequencer::SourceState;
-using sequencer::Writer;
 
 /// A standby that is still reading what was there before it came heeds only a later instruction.
 constexpr Duration kRepeatInterval = seconds(1);
@@ -49,8 +44,8 @@ std::string name_waiting(const std::vector<ReplicaInstructions::Instructed>& lef
 
 }  // namespace
 
-void ReplicaInstructions::take(const sbe::Decoder<sequencer::ControlRequest>& request, Instant now) {
-    const SessionId session = request.get<"clusterSessionId">();
+void ReplicaInstructions::take(const sbe::Decoder<ControlRequest>& request, Instant now) {
+    const cluster::SessionId session = request.get<"clusterSessionId">();
     const Instructed wanted{
         request.get<"verb">(), std::string(request.data<"name">()), std::string(request.data<"replica">())};
     const auto answer = [this, session, id = request.get<"correlationId">()](
@@ -80,7 +75,7 @@ void ReplicaInstructions::begin(const Instructed& wanted, Asker asker, Duration 
 Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
     const Instructed& wanted) const {
     const SourceState* const named = applied_.find(wanted.application);
-    if (named != nullptr && named->kind == sequencer::SourceKind::kGateway) {
+    if (named != nullptr && named->kind == SourceKind::kGateway) {
         return refuse("'" + wanted.application + "' is a gateway, and only applications have replicas");
     }
     if (wanted.verb == ControlVerb::kPromote) {
@@ -191,4 +186,4 @@ std::string ReplicaInstructions::explain_delay(const Instructed& wanted) const {
            " has begun to write: does one run, and has it read all of the log?";
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

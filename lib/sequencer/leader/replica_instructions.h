@@ -23,12 +23,12 @@
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/schema.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 class ReplicaInstructions {
   public:
     struct Instructed {
-        sequencer::ControlVerb verb = sequencer::ControlVerb::kPromote;
+        ControlVerb verb = ControlVerb::kPromote;
         std::string application;
         std::string replica;  ///< empty: each standby
     };
@@ -37,12 +37,12 @@ class ReplicaInstructions {
     /// Tells the operator why the command was not carried out. An empty text means that it was.
     using Answer = std::function<void(std::string_view refusal)>;
 
-    ReplicaInstructions(ClientSessions& sessions, const LogAppender& log, const sequencer::Order& applied,
-        const InputGuard& guard)
+    ReplicaInstructions(cluster::ClientSessions& sessions, const cluster::LogAppender& log,
+        const OrderState& applied, const InputGuard& guard)
         : sessions_(sessions), log_(log), applied_(applied), guard_(guard) {}
 
     /// The request is answered at once where it cannot be done, else by a later poll.
-    void take(const sbe::Decoder<sequencer::ControlRequest>& request, Instant now);
+    void take(const sbe::Decoder<ControlRequest>& request, Instant now);
     /// Does the same for an operator who has no session, and waits at most for `timeout`.
     void take(const Instructed& wanted, Duration timeout, Answer answer, Instant now) {
         begin(wanted, {.answer = std::move(answer)}, timeout, now);
@@ -57,7 +57,7 @@ class ReplicaInstructions {
 
     struct Asker {
         Answer answer;
-        std::optional<SessionId> session{};  ///< The command ends with it.
+        std::optional<cluster::SessionId> session{};  ///< The command ends with it.
     };
     struct Open {
         Asker asker;
@@ -76,11 +76,11 @@ class ReplicaInstructions {
     [[nodiscard]] bool is_done(const Open& open) const;
     [[nodiscard]] std::string explain_delay(const Instructed& wanted) const;
 
-    ClientSessions& sessions_;
-    const LogAppender& log_;
-    const sequencer::Order& applied_;
+    cluster::ClientSessions& sessions_;
+    const cluster::LogAppender& log_;
+    const OrderState& applied_;
     const InputGuard& guard_;
     std::vector<Open> open_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

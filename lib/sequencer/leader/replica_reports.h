@@ -10,12 +10,12 @@
 
 #include "cluster/session_table.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 struct ReplicaReport {
-    SessionId session = -1;        ///< of the replica with the cluster
-    std::uint64_t applied = 0;     ///< the last index that it has handled
-    std::int64_t deadline_ns = 0;  ///< of its earliest timer; 0: it has none
+    cluster::SessionId session = -1;  ///< of the replica with the cluster
+    std::uint64_t applied = 0;        ///< the last index that it has handled
+    std::int64_t deadline_ns = 0;     ///< of its earliest timer; 0: it has none
 };
 
 class ReplicaReports {
@@ -29,7 +29,7 @@ class ReplicaReports {
         }
     }
     /// Null: it has told nothing, because it is still catching up.
-    [[nodiscard]] const ReplicaReport* find(SessionId session) const {
+    [[nodiscard]] const ReplicaReport* find(cluster::SessionId session) const {
         const auto known = std::ranges::find(reports_, session, &ReplicaReport::session);
         return known == reports_.end() ? nullptr : &*known;
     }
@@ -50,4 +50,4 @@ class ReplicaReports {
     std::vector<ReplicaReport> reports_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

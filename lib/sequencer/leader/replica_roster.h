@@ -17,7 +17,7 @@
 #include "fulmar/application.h"
 #include "fulmar/time.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
 struct StandbyReport {
     SourceId application = 0;
@@ -43,7 +43,7 @@ class ReplicaRoster {
             standbys_.push_back(std::move(report));
         }
     }
-    void set_version(SessionId replica, std::uint32_t version) { versions_[replica] = version; }
+    void set_version(cluster::SessionId replica, std::uint32_t version) { versions_[replica] = version; }
     /// Drops silent standbys, and the versions of sessions for which `is_open(session)` is false.
     template <class IsOpen>
     void keep(Instant now, IsOpen&& is_open) {
@@ -59,14 +59,14 @@ class ReplicaRoster {
     /// The standbys of all applications. One that was just promoted stays here until it times out.
     [[nodiscard]] std::span<const StandbyReport> standbys() const { return standbys_; }
     /// It is empty for a replica that catches up, and for one of an earlier build.
-    [[nodiscard]] std::optional<std::uint32_t> version(SessionId replica) const {
+    [[nodiscard]] std::optional<std::uint32_t> version(cluster::SessionId replica) const {
         const auto found = versions_.find(replica);
         return found == versions_.end() ? std::nullopt : std::optional(found->second);
     }
 
   private:
     std::vector<StandbyReport> standbys_;
-    std::map<SessionId, std::uint32_t> versions_;
+    std::map<cluster::SessionId, std::uint32_t> versions_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

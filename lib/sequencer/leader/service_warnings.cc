@@ -5,7 +5,7 @@
 #include "base/printable.h"
 #include "sequencer/leader/leader.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
 
 /// Shorter holds are normal under load, and after a change of leader.
@@ -24,7 +24,7 @@ std::string in_mebibytes(std::int64_t bytes) {
 
 }  // namespace
 
-void SequencerNotices::look_at_inputs(Instant now, InputState inputs, Duration stopped) {
+void ServiceWarnings::look_at_inputs(Instant now, InputState inputs, Duration stopped) {
     if (inputs == InputState::kTaken || inputs == InputState::kSuspended) {
         told_inputs_ = inputs;
         return;
@@ -39,9 +39,9 @@ void SequencerNotices::look_at_inputs(Instant now, InputState inputs, Duration s
          " at index " + std::to_string(applied_.index()) + ": " + why_stopped());
 }
 
-std::string SequencerNotices::why_stopped() const {
+std::string ServiceWarnings::why_stopped() const {
     const std::string& name = desk_.guard().awaited();
-    const sequencer::SourceState* application = applied_.find(name);
+    const SourceState* application = applied_.find(name);
     const std::string subject = quoted_name(name);
     switch (
         application == nullptr ? ApplicationState::kAway : health_of(*application, applied_, desk_).state) {
@@ -58,7 +58,7 @@ std::string SequencerNotices::why_stopped() const {
            "`fulmar sequencer halt " + subject + "`";
 }
 
-void SequencerNotices::look_at_log(const sequencer::SourceState& application, const LogExtent& log) {
+void ServiceWarnings::look_at_log(const SourceState& application, const LogExtent& log) {
     const LogClaim claim = log_claim(application, log);
     const std::int64_t needed = log.end - needed_from(application).value_or(log.end);
     const bool is_near_limit = log.has_snapshot && needed > log.allowed / 100 * kNearLimitPercent;
@@ -93,10 +93,10 @@ void SequencerNotices::look_at_log(const sequencer::SourceState& application, co
     }
 }
 
-void SequencerNotices::warn(std::string text) const {
+void ServiceWarnings::warn(std::string text) const {
     if (options_.on_error) {
         options_.on_error({ErrorCode::kGeneric, std::move(text)});
     }
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

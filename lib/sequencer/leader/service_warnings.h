@@ -9,16 +9,16 @@
 #include "cluster_member/options.h"
 #include "sequencer/leader/application_health.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
-class SequencerNotices {
+class ServiceWarnings {
   public:
-    SequencerNotices(const MemberOptions& options, const sequencer::Order& applied, const SequencerDesk& desk)
+    ServiceWarnings(const cluster::MemberOptions& options, const OrderState& applied, const Leader& desk)
         : options_(options), applied_(applied), desk_(desk) {}
 
     /// stopped: how long no input has been taken.
     void look_at_inputs(Instant now, InputState inputs, Duration stopped);
-    void look_at_log(const sequencer::SourceState& application, const LogExtent& log);
+    void look_at_log(const SourceState& application, const LogExtent& log);
 
   private:
     enum class LogRisk : std::uint8_t { kNone, kWholeLog, kNearLimit, kLost };
@@ -26,12 +26,12 @@ class SequencerNotices {
     [[nodiscard]] std::string why_stopped() const;
     void warn(std::string text) const;
 
-    const MemberOptions& options_;
-    const sequencer::Order& applied_;
-    const SequencerDesk& desk_;
+    const cluster::MemberOptions& options_;
+    const OrderState& applied_;
+    const Leader& desk_;
     InputState told_inputs_ = InputState::kTaken;
     Instant quiet_until_;
     std::map<SourceId, LogRisk> told_risks_;
 };
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -4,11 +4,8 @@
 
 #include "sequencer/leader/leader.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 namespace {
-
-using sequencer::SourceKind;
-using sequencer::SourceState;
 
 /// Applications have a few replicas. More are counted, and not named.
 constexpr std::size_t kReplicasMax = 16;
@@ -18,22 +15,21 @@ std::size_t replicas_told(const SourceState& source) {
 }
 
 std::size_t length_of(const SourceState& source) {
-    std::size_t length = sbe::element_length<SequencerAnswer, "sources"> + source.name.size();
+    std::size_t length = sbe::element_length<cluster::SequencerAnswer, "sources"> + source.name.size();
     for (std::size_t i = 0; i < replicas_told(source); ++i) {
-        length += sbe::element_length<SourceGroup, "replicas"> + source.writers[i].replica.size();
+        length += sbe::element_length<cluster::SourceGroup, "replicas"> + source.writers[i].replica.size();
     }
     return length;
 }
 
 /// This is an application's share in Order::needed_from().
 std::int64_t kept_from(const SourceState& application) {
-    const auto oldest =
-        std::ranges::min_element(application.snapshots, {}, &sequencer::ReplicaSnapshot::position);
+    const auto oldest = std::ranges::min_element(application.snapshots, {}, &ReplicaSnapshot::position);
     return oldest == application.snapshots.end() ? 0 : oldest->position;
 }
 
 template <class Entry>
-void tell_application(Entry& entry, const SourceState& application, const SequencerView& view) {
+void tell_application(Entry& entry, const SourceState& application, const StatusView& view) {
     const ApplicationHealth health = health_of(application, view.applied, view.desk);
     entry.template set<"logClaim">(static_cast<std::uint8_t>(log_claim(application, view.log)))
         .template set<"snapshotAge">(health.snapshot_age ? health.snapshot_age->ns : -1)
@@ -48,10 +44,10 @@ void tell_application(Entry& entry, const SourceState& application, const Sequen
 
 }  // namespace
 
-void tell_sources(
-    sbe::Encoder<SequencerAnswer>& answer, const SequencerView& view, SourceId first, std::size_t room) {
-    const sequencer::Order& applied = view.applied;
-    const SequencerDesk& leader = view.desk;
+void tell_sources(sbe::Encoder<cluster::SequencerAnswer>& answer, const StatusView& view, SourceId first,
+    std::size_t room) {
+    const OrderState& applied = view.applied;
+    const Leader& leader = view.desk;
     auto sources = answer.group<"sources">();
     for (std::size_t id = std::max<std::size_t>(first, 1); id <= applied.sources().size(); ++id) {
         const SourceState& source = applied.sources()[id - 1];
@@ -81,7 +77,7 @@ void tell_sources(
             const auto version = leader.roster().version(source.writers[i].session);
             replica.set<"applied">(report == nullptr ? 0 : report->applied)
                 .set<"version">(version ? std::int64_t{*version} : -1);
-            if (const sequencer::Witness* witness = source.dispute.find(source.writers[i].session)) {
+            if (const Witness* witness = source.dispute.find(source.writers[i].session)) {
                 replica.set<"differsAt">(witness->at_index)
                     .set<"own">(witness->own_digest)
                     .set<"logged">(witness->logged_digest);
@@ -92,12 +88,13 @@ void tell_sources(
     }
 }
 
-void tell_standbys(sbe::Encoder<StandbysAnswer>& answer, const sequencer::Order& applied,
-    const SequencerDesk& desk, std::size_t room) {
+void tell_standbys(sbe::Encoder<cluster::StandbysAnswer>& answer, const OrderState& applied,
+    const Leader& desk, std::size_t room) {
     auto standbys = answer.group<"standbys">();
     for (const StandbyReport& report : desk.roster().standbys()) {
         const SourceState* application = applied.find(report.application);
-        const std::size_t length = sbe::element_length<StandbysAnswer, "standbys"> + report.name.size();
+        const std::size_t length =
+            sbe::element_length<cluster::StandbysAnswer, "standbys"> + report.name.size();
         if (application != nullptr && is_standby_of(*application, report) && length <= room) {
             room -= length;
             auto entry = standbys.add();
@@ -109,4 +106,4 @@ void tell_standbys(sbe::Encoder<StandbysAnswer>& answer, const sequencer::Order&
     }
 }
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

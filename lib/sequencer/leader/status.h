@@ -9,23 +9,23 @@
 #include "sequencer/leader/application_health.h"
 #include "sequencer/order/order_state.h"
 
-namespace fulmar::cluster {
+namespace fulmar::sequencer {
 
-class SequencerDesk;
+class Leader;
 
 /// What the member knows besides its order and its desk.
-struct SequencerView {
-    const sequencer::Order& applied;
-    const SequencerDesk& desk;
+struct StatusView {
+    const OrderState& applied;
+    const Leader& desk;
     bool leads = false;
     LogExtent log;
 };
 
 /// Sources from the id `first` on, as many as fit into `room` bytes; the answer says where to go on.
 void tell_sources(
-    sbe::Encoder<SequencerAnswer>& answer, const SequencerView& view, SourceId first, std::size_t room);
+    sbe::Encoder<cluster::SequencerAnswer>& answer, const StatusView& view, SourceId first, std::size_t room);
 /// Names as many standbys as fit into `room` bytes.
-void tell_standbys(sbe::Encoder<StandbysAnswer>& answer, const sequencer::Order& applied,
-    const SequencerDesk& desk, std::size_t room);
+void tell_standbys(sbe::Encoder<cluster::StandbysAnswer>& answer, const OrderState& applied,
+    const Leader& desk, std::size_t room);
 
-}  // namespace fulmar::cluster
+}  // namespace fulmar::sequencer

@@ -2,7 +2,7 @@
 
 namespace fulmar::sequencer {
 
-LeaderOrder::LeaderOrder(const Order& applied)
+LeaderOrder::LeaderOrder(const OrderState& applied)
     : index_(applied.index()), time_ns_(applied.time_ns()), cursors_(1) {
     for (const SourceState& source : applied.sources()) {
         cursors_.push_back({.epoch = source.is_gone ? 0 : source.epoch, .next = source.sequence + 1});

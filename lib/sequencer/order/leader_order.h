@@ -38,7 +38,7 @@ class LeaderOrder {
         std::uint16_t known = 0;
     };
 
-    explicit LeaderOrder(const Order& applied);
+    explicit LeaderOrder(const OrderState& applied);
 
     [[nodiscard]] Judged judge(
         SourceId source, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count) const;

@@ -20,12 +20,12 @@ Unexpected<Error> impossible(std::uint64_t index, const std::string& what) {
 
 }  // namespace
 
-const SourceState* Order::find(std::string_view name) const {
+const SourceState* OrderState::find(std::string_view name) const {
     const auto found = names_.find(name);
     return found == names_.end() ? nullptr : find(found->second);
 }
 
-Status Order::move(std::uint64_t index, std::int64_t time_ns, std::uint64_t count) {
+Status OrderState::move(std::uint64_t index, std::int64_t time_ns, std::uint64_t count) {
     if (index != index_ + 1) {
         return impossible(index, "the index before it is " + std::to_string(index_));
     }
@@ -40,7 +40,7 @@ Status Order::move(std::uint64_t index, std::int64_t time_ns, std::uint64_t coun
     return Done{};
 }
 
-Status Order::advance(SourceId id, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count) {
+Status OrderState::advance(SourceId id, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count) {
     if (find(id) == nullptr) {
         return impossible(index_, "it is of source " + std::to_string(id) + ", which nobody has opened");
     }
@@ -56,13 +56,13 @@ Status Order::advance(SourceId id, std::uint32_t epoch, std::uint64_t sequence, 
     return Done{};
 }
 
-Status Order::apply(const sbe::Decoder<Batch>& batch) {
+Status OrderState::apply(const sbe::Decoder<Batch>& batch) {
     const std::uint16_t count = batch.get<"count">();
     FULMAR_TRY_VOID(move(batch.get<"index">(), batch.get<"time">(), count));
     return advance(batch.get<"source">(), batch.get<"epoch">(), batch.get<"sequence">(), count);
 }
 
-Status Order::apply(const sbe::Decoder<Refused>& event) {
+Status OrderState::apply(const sbe::Decoder<Refused>& event) {
     FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
     return advance(
         event.get<"source">(), event.get<"epoch">(), event.get<"sequence">(), event.get<"count">());
@@ -85,7 +85,7 @@ const ReplicaSnapshot* SourceState::newest_snapshot() const {
     return newest == snapshots.end() || newest->position <= 0 ? nullptr : &*newest;
 }
 
-void Order::begin_epoch(SourceState& source, bool is_trial) const {
+void OrderState::begin_epoch(SourceState& source, bool is_trial) const {
     // No program has seen an epoch whose open() failed, so the one before it stays the previous one.
     if (!source.is_on_trial()) {
         source.previous = std::exchange(source.sequence, 0);
@@ -96,7 +96,7 @@ void Order::begin_epoch(SourceState& source, bool is_trial) const {
     source.fence();
 }
 
-Status Order::apply(
+Status OrderState::apply(
     const sbe::Decoder<Opened>& event, const SourceState*& opened, std::span<const std::byte> principal) {
     opened = nullptr;
     FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
@@ -146,7 +146,7 @@ Status Order::apply(
     return Done{};
 }
 
-Status Order::apply(const sbe::Decoder<Gone>& event) {
+Status OrderState::apply(const sbe::Decoder<Gone>& event) {
     FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
     if (const SourceState* source = find(event.get<"source">());
         source != nullptr && source->epoch == event.get<"epoch">()) {
@@ -164,7 +164,7 @@ Status Order::apply(const sbe::Decoder<Gone>& event) {
     return Done{};
 }
 
-Status Order::apply(const sbe::Decoder<Snapshot>& event) {
+Status OrderState::apply(const sbe::Decoder<Snapshot>& event) {
     FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
     if (find(event.get<"source">()) == nullptr) {
         return Done{};
@@ -181,7 +181,7 @@ Status Order::apply(const sbe::Decoder<Snapshot>& event) {
     return Done{};
 }
 
-Status Order::apply(const sbe::Decoder<Diverged>& event) {
+Status OrderState::apply(const sbe::Decoder<Diverged>& event) {
     FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
     if (find(event.get<"source">()) != nullptr) {
         SourceState& source = sources_[event.get<"source">() - 1U];
@@ -194,7 +194,7 @@ Status Order::apply(const sbe::Decoder<Diverged>& event) {
     return Done{};
 }
 
-Status Order::apply(const sbe::Decoder<Instruction>& event) {
+Status OrderState::apply(const sbe::Decoder<Instruction>& event) {
     FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
     const SourceState* source = find(event.data<"application">());
     if (source != nullptr && event.get<"verb">() == ControlVerb::kContinue) {
@@ -203,7 +203,7 @@ Status Order::apply(const sbe::Decoder<Instruction>& event) {
     return Done{};
 }
 
-std::int64_t Order::needed_from() const {
+std::int64_t OrderState::needed_from() const {
     std::int64_t from = INT64_MAX;
     for (const SourceState& source : sources_) {
         // A halted one counts too: operators halt an application in order to start it again.
@@ -217,7 +217,7 @@ std::int64_t Order::needed_from() const {
     return from;
 }
 
-void Order::on_session_end(std::int64_t session) {
+void OrderState::on_session_end(std::int64_t session) {
     for (SourceState& source : sources_) {
         if (source.kind == SourceKind::kGroup) {
             std::erase_if(source.writers, [session](const Writer& each) { return each.session == session; });
@@ -232,13 +232,13 @@ void Order::on_session_end(std::int64_t session) {
     }
 }
 
-void Order::restore_fenced(std::span<const std::byte> ids) {
+void OrderState::restore_fenced(std::span<const std::byte> ids) {
     for (std::size_t at = 0; at + sizeof(std::uint64_t) <= ids.size(); at += sizeof(std::uint64_t)) {
         sources_.back().fenced.push_back(base::load_le<std::uint64_t>(ids.data(), at));
     }
 }
 
-bool Order::restore(SourceState source) {
+bool OrderState::restore(SourceState source) {
     if (source.id != sources_.size() + 1 || !names_.emplace(source.name, source.id).second) {
         return false;
     }

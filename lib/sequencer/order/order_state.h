@@ -91,7 +91,7 @@ struct SourceState {
     }
 };
 
-class Order {
+class OrderState {
   public:
     static constexpr std::size_t kSourcesMax = 65'535;
 

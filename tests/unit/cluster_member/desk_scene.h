@@ -68,7 +68,7 @@ class DeskScene {
     }
 
     MemberOptions options;
-    sequencer::Order applied;
+    sequencer::OrderState applied;
     std::vector<Bytes> log;
     std::int64_t log_end = 0;  ///< of the log, as far as it is applied
     bool is_suspended = false;
@@ -116,7 +116,8 @@ class DeskScene {
 
     ControlledAction say(std::span<const std::byte> message) {
         switch (sbe::read_header<sequencer::SequencerSchema>(message)->template_id) {
-            case sequencer::ControlRequest::kId: return obey(message, {options, sessions_, desk, now()});
+            case sequencer::ControlRequest::kId:
+                return sequencer::obey(message, {options, sessions_, desk, now()});
             case sequencer::Batch::kId: return intake_.on_batch(message, now());
             default: return desk.on_message(message, now());
         }
@@ -294,10 +295,10 @@ class DeskScene {
     Bytes last_;
 
   public:
-    SequencerDesk desk{sessions_, appender_, applied};
+    sequencer::Leader desk{sessions_, appender_, applied};
 
   private:
-    BatchIntake intake_{desk, applied};
+    sequencer::BatchIntake intake_{desk, applied};
     ClientConnects connects_{options, *client_, appender_};
     Ingress ingress_{options, *client_, connects_, sessions_, appender_, desk, applied};
 };

@@ -126,7 +126,7 @@ class Way {
     const double rate_;  ///< of the application, messages a microsecond
     const bool is_flooded_;
     const std::optional<std::uint64_t> fixed_;  ///< instead of a share
-    GatewayShares shares_;
+    sequencer::GatewayShares shares_;
     sequencer::SourceState gateway_;
     std::int64_t now_ = 0;
     std::int64_t next_due_ = 0;
@@ -155,7 +155,8 @@ TEST_CASE("gateway shares: a flood costs others microseconds, and most of it goe
         const Found flooded = Way({}, rate, true).run(kLength);
         const Found without = Way({}, rate, true, kNoShares).run(kLength);
         // Two of the smallest shares and a batch, at the application's pace.
-        const auto queue = static_cast<std::int64_t>((2 * GatewayShares::kMin + 2 * kFrame) / rate);
+        const auto queue =
+            static_cast<std::int64_t>((2 * sequencer::GatewayShares::kMin + 2 * kFrame) / rate);
         CHECK(flooded.p99 <= alone.p99 + queue);
         CHECK(flooded.flood > 0.4 * without.flood);
         CHECK(without.p99 > 100 * alone.p99);
@@ -207,7 +208,7 @@ TEST_CASE("gateway shares: a gateway that floods waits for an application, and o
         return next - first;
     };
     constexpr std::uint64_t kMuch = 10'000;
-    CHECK(write_until_held(kMuch) < 3 * GatewayShares::kFirst);
+    CHECK(write_until_held(kMuch) < 3 * sequencer::GatewayShares::kFirst);
     at.run(milliseconds(50));
     CHECK(write_until_held(kMuch) == 0);
     CHECK(at.write(other, 1, {"passes"}) == ControlledAction::kContinue);

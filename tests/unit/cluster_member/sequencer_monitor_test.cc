@@ -1,7 +1,6 @@
 // What a sequencer's counters show and what its leader warns of.
-#include "sequencer/leader/monitor.h"
-
 #include "base/bytes.h"
+#include "sequencer/leader/monitor.h"
 #include "tests/unit/cluster_member/desk_scene.h"
 
 namespace fulmar::cluster::test {
@@ -21,7 +20,7 @@ class Monitored : public DeskScene {
 
     const DeskWriter gateway = open("gate");
     const DeskWriter replica = open("engine", sequencer::SourceKind::kGroup, "a");
-    SequencerMonitor::Facts facts{.leads = true, .log = {.end = 1 << 20, .allowed = 100 << 20}};
+    sequencer::Monitor::Facts facts{.leads = true, .log = {.end = 1 << 20, .allowed = 100 << 20}};
     std::vector<std::string> said;
 
     void watch(Duration duration = milliseconds(60)) {
@@ -65,20 +64,20 @@ class Monitored : public DeskScene {
 
   private:
     static std::string_view name_in(std::span<const std::byte> key) {
-        return {reinterpret_cast<const char*>(key.data()) + kNameInKey,
-            base::load_le<std::uint32_t>(key.data(), kNameLengthInKey)};
+        return {reinterpret_cast<const char*>(key.data()) + sequencer::kNameInKey,
+            base::load_le<std::uint32_t>(key.data(), sequencer::kNameLengthInKey)};
     }
 
-    SequencerMonitor monitor_{options, client(), applied, desk};
+    sequencer::Monitor monitor_{options, client(), applied, desk};
 };
 
 }  // namespace
 
-using namespace counter_type;
+using namespace sequencer::counter_type;
 
 TEST_CASE("sequencer monitor: an application that goes away shows, and so does each refused message") {
     Monitored at;
-    CHECK(at.shows(kInputs, InputState::kTaken));
+    CHECK(at.shows(kInputs, sequencer::InputState::kTaken));
     CHECK(at.value(kReplicasLive, "engine") == 1);
     CHECK(at.value(kGatewaysOpen) == 1);
     CHECK(at.said.empty());
@@ -86,10 +85,10 @@ TEST_CASE("sequencer monitor: an application that goes away shows, and so does e
     at.watch(milliseconds(300));
     at.write(at.gateway, 1, {"one", "two"});
     at.watch();
-    CHECK(at.shows(kInputs, InputState::kRefused));
+    CHECK(at.shows(kInputs, sequencer::InputState::kRefused));
     CHECK(at.value(kInputsStoppedMs) >= 250);
     CHECK(at.value(kMessagesRefused) == 2);
-    CHECK(at.shows(kApplicationState, ApplicationState::kAway, "engine"));
+    CHECK(at.shows(kApplicationState, sequencer::ApplicationState::kAway, "engine"));
     CHECK(at.value(kApplicationAwaited, "engine") == 1);
     CHECK(at.value(kReplicasLive, "engine") == 0);
     CHECK(at.shows(kSequencerIndex, at.applied.index()));
@@ -98,7 +97,7 @@ TEST_CASE("sequencer monitor: an application that goes away shows, and so does e
     CHECK(at.said[0].ends_with("`fulmar sequencer halt 'engine'`"));
     at.disconnect(at.gateway.session);
     at.watch();
-    CHECK(at.shows(kGatewayState, GatewayState::kGone, "gate"));
+    CHECK(at.shows(kGatewayState, sequencer::GatewayState::kGone, "gate"));
     CHECK(at.value(kGatewaysGone) == 1);
 }
 
@@ -107,8 +106,8 @@ TEST_CASE("sequencer monitor: the leader tells of a hold only when it lasts") {
     at.options.sequencer_lead_max = 1;
     at.write(at.gateway, 1, {"one", "two", "three"});
     at.watch(seconds(1));
-    CHECK(at.shows(kInputs, InputState::kHeld));
-    CHECK(at.shows(kApplicationState, ApplicationState::kBehind, "engine"));
+    CHECK(at.shows(kInputs, sequencer::InputState::kHeld));
+    CHECK(at.shows(kApplicationState, sequencer::ApplicationState::kBehind, "engine"));
     CHECK(at.value(kApplicationLag, "engine") >= 3);
     CHECK(at.said.empty());
     at.watch(milliseconds(1200));
@@ -131,31 +130,31 @@ TEST_CASE("sequencer monitor: standbys and versions show for as long as they are
     CHECK(at.value(kStandbys, "engine") == 1);
     CHECK(at.value(kVersionLowest, "engine") == 3);
     CHECK(at.value(kVersionHighest, "engine") == 4);
-    at.watch(ReplicaRoster::kStandbyTimeout + milliseconds(60));
+    at.watch(sequencer::ReplicaRoster::kStandbyTimeout + milliseconds(60));
     CHECK(at.value(kStandbys, "engine") == 0);
     CHECK(at.value(kVersionHighest, "engine") == 3);
 }
 
 TEST_CASE("sequencer monitor: it warns once at each step towards an application that cannot start") {
     Monitored at;
-    CHECK(at.shows(kApplicationLog, LogClaim::kNone, "engine"));
+    CHECK(at.shows(kApplicationLog, sequencer::LogClaim::kNone, "engine"));
     CHECK(at.value(kApplicationSnapshotAgeMs, "engine") == -1);
     at.facts.log.has_snapshot = true;
     at.watch(milliseconds(200));
-    CHECK(at.shows(kApplicationLog, LogClaim::kWholeLog, "engine"));
+    CHECK(at.shows(kApplicationLog, sequencer::LogClaim::kWholeLog, "engine"));
     at.facts.log.end = 90 << 20;
     at.watch(milliseconds(200));
     CHECK(at.value(kLogNeeded) == 90 << 20);
     at.facts.log.begin = 1 << 20;
     at.watch(milliseconds(200));
-    CHECK(at.shows(kApplicationLog, LogClaim::kLost, "engine"));
+    CHECK(at.shows(kApplicationLog, sequencer::LogClaim::kLost, "engine"));
     REQUIRE(at.said.size() == 3);
     CHECK(at.said[0].starts_with("'engine' has no snapshot, so the members keep the whole log"));
     CHECK(at.said[1].starts_with("'engine' has no snapshot and needs 90 MiB"));
     CHECK(at.said[2].find("cannot start again") != std::string::npos);
     at.tell_snapshot(89 << 20);
     at.watch(milliseconds(1200));
-    CHECK(at.shows(kApplicationLog, LogClaim::kNone, "engine"));
+    CHECK(at.shows(kApplicationLog, sequencer::LogClaim::kNone, "engine"));
     CHECK(at.value(kLogNeeded) == 1 << 20);
     CHECK(at.value(kApplicationSnapshotAgeMs, "engine") >= 1000);
     CHECK(at.said.size() == 3);
@@ -175,12 +174,12 @@ TEST_CASE("sequencer monitor: a member that loses the leadership shows only what
     CHECK(at.value(kGatewayState, "gate") == -1);
     at.disconnect(at.replica.session);
     at.watch();
-    CHECK(at.shows(kApplicationState, ApplicationState::kAway, "engine"));
+    CHECK(at.shows(kApplicationState, sequencer::ApplicationState::kAway, "engine"));
 }
 
 TEST_CASE("sequencer monitor: the number of counters is bounded") {
     Monitored at;
-    for (std::size_t i = 0; i < kApplicationsShownMax + 1; ++i) {
+    for (std::size_t i = 0; i < sequencer::kApplicationsShownMax + 1; ++i) {
         (void)at.open("application " + std::to_string(i), sequencer::SourceKind::kGroup, "a");
     }
     at.watch();

@@ -14,7 +14,8 @@ namespace {
 std::vector<MadeCounter> leader_with(const std::vector<MadeCounter>& changes) {
     using namespace cluster::counter_type;
     std::vector<MadeCounter> counters{{kNodeRole, 2}, {kLeaderId, 1, "", {0, 1}}, {kPeerLink, 1},
-        {kPeerLink, 1, "", {0, 2}}, {kFailuresBearable, 1}, {kInputs, 0}, {kLogAllowed, 1000}};
+        {kPeerLink, 1, "", {0, 2}}, {kFailuresBearable, 1}, {sequencer::counter_type::kInputs, 0},
+        {sequencer::counter_type::kLogAllowed, 1000}};
     counters.insert(counters.end(), changes.begin(), changes.end());
     return counters;
 }
@@ -40,17 +41,24 @@ TEST_CASE("cluster watch: it warns when the next failure stops a cluster that co
 
 TEST_CASE("cluster watch: a short hold is normal, and a long one, a refusal and a suspension are not") {
     using namespace cluster::counter_type;
-    CHECK(cluster_matter({{kInputs, 1}, {kInputsStoppedMs, 20}}).empty());
-    CHECK(cluster_matter({{kInputs, 1}, {kInputsStoppedMs, 2000}}).ends_with("wait for an application"));
-    CHECK(cluster_matter({{kInputs, 2}}) == "it refuses the gateways' messages");
-    CHECK(cluster_matter({{kInputs, -1}, {kSuspended, 1}}).ends_with("`fulmar cluster resume`"));
+    CHECK(cluster_matter(
+        {{sequencer::counter_type::kInputs, 1}, {sequencer::counter_type::kInputsStoppedMs, 20}})
+              .empty());
+    CHECK(cluster_matter(
+        {{sequencer::counter_type::kInputs, 1}, {sequencer::counter_type::kInputsStoppedMs, 2000}})
+              .ends_with("wait for an application"));
+    CHECK(cluster_matter({{sequencer::counter_type::kInputs, 2}}) == "it refuses the gateways' messages");
+    CHECK(cluster_matter({{sequencer::counter_type::kInputs, -1}, {kSuspended, 1}})
+              .ends_with("`fulmar cluster resume`"));
 }
 
 TEST_CASE("cluster watch: it warns of time that is ahead, and of log that an application will lose") {
     using namespace cluster::counter_type;
-    CHECK(cluster_matter({{kTimeAhead, milliseconds(1).ns}, {kLogNeeded, 500}}).empty());
+    CHECK(cluster_matter({{kTimeAhead, milliseconds(1).ns}, {sequencer::counter_type::kLogNeeded, 500}})
+              .empty());
     CHECK(cluster_matter({{kTimeAhead, seconds(5).ns}}).ends_with("clocks by 5.0 s"));
-    CHECK(cluster_matter({{kLogNeeded, 501}}).starts_with("an application needs a snapshot"));
+    CHECK(cluster_matter({{sequencer::counter_type::kLogNeeded, 501}})
+              .starts_with("an application needs a snapshot"));
 }
 
 TEST_CASE("cluster watch: a member that stands for election has no leader, whichever it still names") {
@@ -61,10 +69,12 @@ TEST_CASE("cluster watch: a member that stands for election has no leader, which
 }
 
 TEST_CASE("cluster watch: it tells the rate of the order, and nothing of a member that is silent") {
-    using cluster::counter_type::kSequencerIndex;
+    using sequencer::counter_type::kSequencerIndex;
     Looks<ClusterWatch> looks;
-    CHECK(looks.next(leader_with({{kSequencerIndex, 100}})).at(0).messages_per_s == 0);
-    CHECK(looks.next(leader_with({{kSequencerIndex, 150}})).at(0).messages_per_s == 50);
+    CHECK(
+        looks.next(leader_with({{sequencer::counter_type::kSequencerIndex, 100}})).at(0).messages_per_s == 0);
+    CHECK(looks.next(leader_with({{sequencer::counter_type::kSequencerIndex, 150}})).at(0).messages_per_s ==
+          50);
     looks.silence_ms = 4000;
     CHECK(looks.next(leader_with({})).empty());
 }

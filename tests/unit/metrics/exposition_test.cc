@@ -75,8 +75,10 @@ TEST_CASE("exposition: two counters never make one sample") {
 TEST_CASE("exposition: a state has a sample for each word, and what a member does not know has none") {
     using namespace cluster::counter_type;
     Looks<Calling<text_of_look>> looks;
-    const std::string text = looks.next({{kGatewayState, 1, "", key_with_name("desk")}, {kInputs, -1},
-        {kReplicasLive, -1, "", key_with_name("engine")}});
+    const std::string text =
+        looks.next({{sequencer::counter_type::kGatewayState, 1, "", key_with_name("desk")},
+            {sequencer::counter_type::kInputs, -1},
+            {sequencer::counter_type::kReplicasLive, -1, "", key_with_name("engine")}});
     CHECK(text.ends_with(R"(fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="open"} 0
 fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="gone"} 1
 fulmar_sequencer_gateway_state{cluster="0",member="1",name="desk",state="halted"} 0

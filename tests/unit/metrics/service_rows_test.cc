@@ -14,8 +14,8 @@ namespace fulmar::metrics::test {
 
 namespace {
 
-SourceRow engine_row(cluster::ApplicationState state, std::vector<MadeCounter> counters = {}) {
-    counters.push_back({cluster::counter_type::kApplicationState, static_cast<int>(state)});
+SourceRow engine_row(sequencer::ApplicationState state, std::vector<MadeCounter> counters = {}) {
+    counters.push_back({sequencer::counter_type::kApplicationState, static_cast<int>(state)});
     for (MadeCounter& counter : counters) {
         counter.key = key_with_name("engine");
     }
@@ -35,30 +35,37 @@ std::vector<std::string_view> purposes_of_streams(const Look& look) {
 }  // namespace
 
 TEST_CASE("source rows: an application's trouble is as severe as its effect on the gateways") {
-    using cluster::ApplicationState;
+    using sequencer::ApplicationState;
     using namespace cluster::counter_type;
-    const SourceRow well = engine_row(ApplicationState::kRunning, {{kReplicasLive, 2}, {kVersionLowest, -1}});
+    const SourceRow well = engine_row(sequencer::ApplicationState::kRunning,
+        {{sequencer::counter_type::kReplicasLive, 2}, {sequencer::counter_type::kVersionLowest, -1}});
     CHECK(well.name == "engine");
     CHECK(well.state == "running");
     CHECK(well.replicas == 2);
     CHECK(!well.lowest_version);
     CHECK(well.matter.empty());
-    CHECK(engine_row(ApplicationState::kAway).severity == Severity::kWarning);
-    CHECK(engine_row(ApplicationState::kAway, {{kApplicationAwaited, 1}}).severity == Severity::kCritical);
-    CHECK(
-        engine_row(ApplicationState::kAway, {{kStandbys, 1}}).matter.ends_with("`fulmar sequencer promote`"));
-    CHECK(engine_row(ApplicationState::kHeld).severity == Severity::kCritical);
-    CHECK(engine_row(ApplicationState::kRunning, {{kReplicasDiverged, 1}}).severity == Severity::kWarning);
-    CHECK(engine_row(ApplicationState::kRunning, {{kApplicationLog, 1}}).severity == Severity::kWarning);
-    CHECK(engine_row(ApplicationState::kRunning, {{kApplicationLog, 2}}).severity == Severity::kCritical);
-    CHECK(engine_row(ApplicationState::kHalted, {{kApplicationLog, 2}}).matter.empty());
+    CHECK(engine_row(sequencer::ApplicationState::kAway).severity == Severity::kWarning);
+    CHECK(engine_row(sequencer::ApplicationState::kAway, {{sequencer::counter_type::kApplicationAwaited, 1}})
+              .severity == Severity::kCritical);
+    CHECK(engine_row(sequencer::ApplicationState::kAway, {{sequencer::counter_type::kStandbys, 1}})
+              .matter.ends_with("`fulmar sequencer promote`"));
+    CHECK(engine_row(sequencer::ApplicationState::kHeld).severity == Severity::kCritical);
+    CHECK(engine_row(sequencer::ApplicationState::kRunning, {{sequencer::counter_type::kReplicasDiverged, 1}})
+              .severity == Severity::kWarning);
+    CHECK(engine_row(sequencer::ApplicationState::kRunning, {{sequencer::counter_type::kApplicationLog, 1}})
+              .severity == Severity::kWarning);
+    CHECK(engine_row(sequencer::ApplicationState::kRunning, {{sequencer::counter_type::kApplicationLog, 2}})
+              .severity == Severity::kCritical);
+    CHECK(engine_row(sequencer::ApplicationState::kHalted, {{sequencer::counter_type::kApplicationLog, 2}})
+              .matter.empty());
 }
 
 TEST_CASE("source rows: open gateways come first, and a former leader shows none") {
     using namespace cluster::counter_type;
-    const auto rows =
-        Looks<Calling<source_rows>>().next({{kNodeRole, 2}, {kGatewayState, 1, "", key_with_name("a")},
-            {kGatewayState, 0, "", key_with_name("b")}, {kGatewayState, -1, "", key_with_name("c")}});
+    const auto rows = Looks<Calling<source_rows>>().next(
+        {{kNodeRole, 2}, {sequencer::counter_type::kGatewayState, 1, "", key_with_name("a")},
+            {sequencer::counter_type::kGatewayState, 0, "", key_with_name("b")},
+            {sequencer::counter_type::kGatewayState, -1, "", key_with_name("c")}});
     REQUIRE(rows.size() == 2);
     CHECK(rows[0].name == "b");
     CHECK(rows[1].state == "gone");

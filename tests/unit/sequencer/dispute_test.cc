@@ -11,7 +11,7 @@ namespace {
 /// A group's replicas as members know them. A replica's session is its number.
 class Replicas {
   public:
-    Order order;
+    OrderState order;
     OrderLog log;
 
     void open(std::int64_t session) {

@@ -23,7 +23,7 @@ struct LeaderScene {
 
     OrderLog log;
     Bytes kept;
-    Order applied;
+    OrderState applied;
 };
 
 }  // namespace
@@ -46,7 +46,7 @@ TEST_CASE("leader order: each batch is judged once") {
 }
 
 TEST_CASE("leader order: times grow, whatever the clock does") {
-    LeaderOrder leader{Order()};
+    LeaderOrder leader{OrderState()};
     Stamp stamp = leader.stamp(500);
     CHECK(stamp.index == 1);
     CHECK(stamp.time_ns == 500);

@@ -1,6 +1,5 @@
-#include "sequencer/order/order_state.h"
-
 #include "order_log.h"
+#include "sequencer/order/order_state.h"
 
 using namespace fulmar;
 using namespace fulmar::sequencer;
@@ -10,7 +9,7 @@ namespace {
 
 /// Applies an event as members and readers do. Empty: it could be.
 template <class M>
-std::string fault_of(Order& order, const Bytes& event) {
+std::string fault_of(OrderState& order, const Bytes& event) {
     const auto decoded = sbe::Decoder<M>::decode(event);
     REQUIRE(decoded);
     Status applied = Done{};
@@ -27,7 +26,7 @@ std::string fault_of(Order& order, const Bytes& event) {
 
 TEST_CASE("order: a gateway's opening begins an epoch, a replica's joins its group's") {
     OrderLog log;
-    Order order;
+    OrderState order;
     CHECK(fault_of<Opened>(order, log.open("gate", SourceKind::kGateway, 7)).empty());
     CHECK(fault_of<Opened>(order, log.open("engine", SourceKind::kGroup, 8, "a")).empty());
     CHECK(fault_of<Batch>(order, log.batch(1, 1, {{"x"}, {"y"}})).empty());
@@ -49,7 +48,7 @@ TEST_CASE("order: a gateway's opening begins an epoch, a replica's joins its gro
 
 TEST_CASE("order: an opening that stayed on trial does not hide the gateway before it") {
     OrderLog log;
-    Order order;
+    OrderState order;
     const auto open = [&](std::uint64_t open_id, std::string_view step) {
         REQUIRE(fault_of<Opened>(order, log.open("gate", SourceKind::kGateway, open_id, step)).empty());
     };
@@ -73,7 +72,7 @@ TEST_CASE("order: an opening that stayed on trial does not hide the gateway befo
 
 TEST_CASE("order: an application without a snapshot needs the whole log") {
     OrderLog log;
-    Order order;
+    OrderState order;
     REQUIRE(fault_of<Opened>(order, log.open("gate")).empty());
     CHECK(order.needed_from() == INT64_MAX);
     REQUIRE(fault_of<Opened>(order, log.open("engine", SourceKind::kGroup, 8, "a")).empty());
@@ -86,8 +85,8 @@ TEST_CASE("order: an application without a snapshot needs the whole log") {
 
 TEST_CASE("order: an opening that is asked for again changes nothing, even by a new connection") {
     OrderLog log;
-    Order member;
-    Order reader;
+    OrderState member;
+    OrderState reader;
     const auto both = [&](const Bytes& event) {
         CHECK(fault_of<Opened>(member, event).empty());
         CHECK(fault_of<Opened>(reader, event).empty());
@@ -108,7 +107,7 @@ TEST_CASE("order: an opening that is asked for again changes nothing, even by a 
 
 TEST_CASE("order: a gateway that was fenced takes no place back by a late opening") {
     OrderLog log;
-    Order order;
+    OrderState order;
     CHECK(fault_of<Opened>(order, log.open("gate", SourceKind::kGateway, 7)).empty());
     CHECK(fault_of<Opened>(order, log.open("gate", SourceKind::kGateway, 8)).empty());
     CHECK(fault_of<Opened>(order, log.open("gate", SourceKind::kGateway, 7)).empty());
@@ -120,7 +119,7 @@ TEST_CASE("order: a gateway that was fenced takes no place back by a late openin
 
 TEST_CASE("order: what cannot follow is said") {
     OrderLog log;
-    Order order;
+    OrderState order;
     CHECK(fault_of<Opened>(order, log.open("gate")).empty());
     SUBCASE("index") {
         ++log.index;
@@ -149,7 +148,7 @@ TEST_CASE("order: what cannot follow is said") {
 
 TEST_CASE("order: refusals use up numbers, and who is gone comes back in a new epoch") {
     OrderLog log;
-    Order order;
+    OrderState order;
     CHECK(fault_of<Opened>(order, log.open("gate", SourceKind::kGateway, 7)).empty());
     CHECK(fault_of<Refused>(order, log.refused(1, 1, 5)).empty());
     CHECK(order.find(1)->sequence == 5);
@@ -164,7 +163,7 @@ TEST_CASE("order: refusals use up numbers, and who is gone comes back in a new e
 
 TEST_CASE("order: a gateway that was halted stays out, and its name can be opened again") {
     OrderLog log;
-    Order order;
+    OrderState order;
     CHECK(fault_of<Opened>(order, log.open("gate", SourceKind::kGateway, 7)).empty());
     CHECK(fault_of<Gone>(order, log.halted(1)).empty());
     CHECK(order.find(1)->is_halted);
@@ -178,7 +177,7 @@ TEST_CASE("order: a gateway that was halted stays out, and its name can be opene
 
 TEST_CASE("order: replicas that were halted go on where their application was") {
     OrderLog log;
-    Order order;
+    OrderState order;
     CHECK(fault_of<Opened>(order, log.open("engine", SourceKind::kGroup, 7)).empty());
     CHECK(fault_of<Batch>(order, log.batch(1, 1, {{"x"}})).empty());
     CHECK(fault_of<Gone>(order, log.halted(1)).empty());
@@ -188,7 +187,7 @@ TEST_CASE("order: replicas that were halted go on where their application was") 
 }
 
 TEST_CASE("order: sources come back from a snapshot in their order alone") {
-    Order order;
+    OrderState order;
     SourceState source;
     source.id = 2;
     source.name = "second";

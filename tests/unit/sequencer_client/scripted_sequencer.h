@@ -25,7 +25,7 @@ class ScriptedSequencer {
     }
 
     std::vector<std::vector<std::byte>> log;
-    Order order;
+    OrderState order;
     bool is_deaf = false;  ///< whatever comes is lost
     bool is_mute = false;  ///< it takes messages and says nothing
 
