@@ -6,6 +6,8 @@
 /// threads: chosen once, before any core runs.
 #pragma once
 
+#include "base/assert.h"
+
 namespace fulmar::base {
 
 #ifdef FULMAR_PLANT
@@ -95,6 +97,14 @@ inline Plant planted_bug = Plant::kNone;
 #define FULMAR_PLANTED(name) (::fulmar::base::planted_bug == ::fulmar::base::Plant::name)
 #else
 #define FULMAR_PLANTED(name) false
+#endif
+
+/// An assertion that is too costly for production. Only the simulator evaluates it, but every build compiles
+/// it.
+#ifdef FULMAR_PLANT
+#define FULMAR_SIM_ASSERT(condition, why) FULMAR_ASSERT(condition, why)
+#else
+#define FULMAR_SIM_ASSERT(condition, why) (true ? static_cast<void>(0) : FULMAR_ASSERT(condition, why))
 #endif
 
 }  // namespace fulmar::base

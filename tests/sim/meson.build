@@ -3,7 +3,7 @@ sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_cl
 # Libraries that know of planted bugs (lib/base/plant.h), once more with them. They are linked whole, so that the
 # libraries' own objects are never asked for. Headers know of none: everything else is the same code.
 planted_sources = run_command('sh', '-c',
-    'for folder in $(grep -rl --include="*.cc" "FULMAR_PLANTED(" "$1" | xargs dirname | sort -u); do ls "$folder"/*.cc; done',
+    'for folder in $(grep -rl --include="*.cc" "base/plant.h" "$1" | xargs dirname | sort -u); do ls "$folder"/*.cc; done',
     'sh', meson.project_source_root() / 'lib', check: true)
 sim_planted = static_library('sim_planted', files(planted_sources.stdout().strip().split('\n')),
     cpp_args: '-DFULMAR_PLANT',
