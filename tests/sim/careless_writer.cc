@@ -115,8 +115,8 @@ void CarelessLife::make_batch() {
         spoil(messages, count);
     }
     batch_.resize(sequencer::kBatchHeader);
-    sbe::Encoder<sequencer::Batch> head(batch_);
-    head.set<"time">(session_->id())
+    sbe::Encoder<sequencer::BatchRequest> head(batch_);
+    head.set<"clusterSessionId">(session_->id())
         .set<"sequence">(first)
         .set<"source">(source_)
         .set<"count">(count)

@@ -61,7 +61,7 @@ ControlledAction BatchIntake::on_batch(std::span<const std::byte> message, Insta
     if (!has_shares_) {
         return desk_.on_message(message, now);
     }
-    const auto batch = sbe::Decoder<Batch>::decode(message);
+    const auto batch = sbe::Decoder<BatchRequest>::decode(message);
     const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
     if (source == nullptr) {
         return desk_.on_message(message, now);

@@ -27,7 +27,7 @@ constexpr std::int64_t kQuietNs = 1'000'000'000;
 cluster::SessionId sender_of(std::span<const std::byte> message) {
     std::size_t at = kHead;
     switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
-        case Batch::kId: at = kTimeAt; break;
+        case BatchRequest::kId: at = kBlockAt + sbe::offset_of<BatchRequest, "clusterSessionId">; break;
         case Report::kId:
         case ReplicaVersion::kId: at = kBlockAt; break;
         case Standby::kId: return -1;
@@ -67,7 +67,7 @@ ControlledAction Leader::on_message(std::span<const std::byte> message, Instant 
 ControlledAction Leader::leave(std::span<const std::byte> message, Instant now) {
     cluster::ClientSessions::Session* session = open_session(sender_of(message));
     if (session != nullptr && cluster::ClientSessions::hold(*session, now) && order_) {
-        const auto batch = sbe::Decoder<Batch>::decode(message);
+        const auto batch = sbe::Decoder<BatchRequest>::decode(message);
         const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
         if (source != nullptr && source->has_session(session->id)) {
             tell_writer(session->id, *source);
@@ -78,7 +78,7 @@ ControlledAction Leader::leave(std::span<const std::byte> message, Instant now) 
 
 ControlledAction Leader::dispatch(std::span<const std::byte> message, Instant now) {
     switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
-        case Batch::kId: return on_batch(message);
+        case BatchRequest::kId: return on_batch(message);
         case Opened::kId: return on_opening(message);
         case StateHash::kId: return on_word<StateHash>(message);
         case Diverged::kId: return on_word<Diverged>(message);

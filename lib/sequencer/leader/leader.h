@@ -85,7 +85,7 @@ class Leader {
     /// The writers of a source hear at once from where on its messages are taken.
     [[nodiscard]] ControlledAction send_back(SourceId source);
     /// A batch that the guard does not let pass.
-    [[nodiscard]] ControlledAction hold(const sbe::Decoder<Batch>& batch, bool is_gateway);
+    [[nodiscard]] ControlledAction hold(const sbe::Decoder<BatchRequest>& batch, bool is_gateway);
     void look_around(Instant now);
     [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_report(std::span<const std::byte> message);
@@ -97,8 +97,9 @@ class Leader {
     [[nodiscard]] ControlledAction refuse_version(cluster::SessionId session);
     /// Refuses a batch whose sender may not write for the source that it names, or no longer.
     [[nodiscard]] ControlledAction refuse_stranger(
-        const sbe::Decoder<Batch>& batch, const SourceState* source);
-    [[nodiscard]] ControlledAction refuse_batch(const sbe::Decoder<Batch>& batch, RefusalReason reason);
+        const sbe::Decoder<BatchRequest>& batch, const SourceState* source);
+    [[nodiscard]] ControlledAction refuse_batch(
+        const sbe::Decoder<BatchRequest>& batch, RefusalReason reason);
     [[nodiscard]] ControlledAction refuse();
     /// Nobody writes for a source any more. False: the log takes nothing now.
     [[nodiscard]] bool give_up(const SourceState& source, GoneReason reason);

@@ -15,13 +15,13 @@ constexpr std::size_t kBatchBlockAt = sbe::header_length<Batch>;
 }  // namespace
 
 ControlledAction Leader::on_batch(std::span<const std::byte> message) {
-    const auto batch = sbe::Decoder<Batch>::decode(message);
+    const auto batch = sbe::Decoder<BatchRequest>::decode(message);
     const std::uint16_t count = batch ? batch->get<"count">() : 0;
     if (count == 0) {
         return refuse();
     }
     if (batch->encoded_length() != kBatchHeader) [[unlikely]] {
-        return refuse_version(batch->get<"time">());
+        return refuse_version(batch->get<"clusterSessionId">());
     }
     const SourceId source = batch->get<"source">();
     const std::uint64_t sequence = batch->get<"sequence">();
@@ -34,7 +34,7 @@ ControlledAction Leader::on_batch(std::span<const std::byte> message) {
     }
     const SourceState* from = applied_.find(source);
     if (judged.verdict == LeaderOrder::Verdict::kClosed || from == nullptr ||
-        !from->has_session(batch->get<"time">())) [[unlikely]] {
+        !from->has_session(batch->get<"clusterSessionId">())) [[unlikely]] {
         return refuse_stranger(*batch, from);
     }
     switch (judged.verdict) {
@@ -74,8 +74,7 @@ ControlledAction Leader::on_batch(std::span<const std::byte> message) {
             known += output_sum(sequence + i, copy->bytes, copy->to, cause == 0 ? 0 : cause + copy->cause);
         }
     }
-    const auto said =
-        CopySums::read(static_cast<std::uint64_t>(batch->get<"leadershipTerm">()), batch->get<"index">());
+    const auto said = CopySums::read(*batch);
     if (!is_gateway && !order_->copies(source).goes_on(said, known) && !FULMAR_PLANTED(kCopiesMixed))
         [[unlikely]] {
         return send_back(source);
@@ -114,8 +113,8 @@ ControlledAction Leader::refuse_version(cluster::SessionId id) {
     return refuse();
 }
 
-ControlledAction Leader::refuse_stranger(const sbe::Decoder<Batch>& batch, const SourceState* source) {
-    const cluster::SessionId id = batch.get<"time">();
+ControlledAction Leader::refuse_stranger(const sbe::Decoder<BatchRequest>& batch, const SourceState* source) {
+    const cluster::SessionId id = batch.get<"clusterSessionId">();
     cluster::ClientSessions::Session* session = sessions_.find(id);
     if (session == nullptr || session->is_ending) {
         return refuse();
@@ -135,14 +134,14 @@ ControlledAction Leader::refuse_stranger(const sbe::Decoder<Batch>& batch, const
     return refuse();
 }
 
-ControlledAction Leader::hold(const sbe::Decoder<Batch>& batch, bool is_gateway) {
+ControlledAction Leader::hold(const sbe::Decoder<BatchRequest>& batch, bool is_gateway) {
     if (is_gateway && guard_.verdict() == InputGuard::Verdict::kRefuse) {
         return refuse_batch(batch, RefusalReason::kAway);
     }
     return ControlledAction::kAbort;
 }
 
-ControlledAction Leader::refuse_batch(const sbe::Decoder<Batch>& batch, RefusalReason reason) {
+ControlledAction Leader::refuse_batch(const sbe::Decoder<BatchRequest>& batch, RefusalReason reason) {
     const SourceId source = batch.get<"source">();
     const std::uint64_t sequence = order_->next(source);
     const auto count = static_cast<std::uint16_t>(batch.get<"sequence">() + batch.get<"count">() - sequence);

@@ -26,6 +26,14 @@ inline constexpr std::size_t kMessageAlignment = 8;
 inline constexpr std::size_t kMessageLengthMax = (std::size_t{1} << 24) - 1;
 inline constexpr std::size_t kBatchHeader = sbe::encoded_length<Batch>;
 
+// The leader stamps a request's header and appends it as a Batch, so the fields that it keeps must not move.
+static_assert(sbe::encoded_length<BatchRequest> == kBatchHeader);
+static_assert(sbe::offset_of<BatchRequest, "sequence"> == sbe::offset_of<Batch, "sequence">);
+static_assert(sbe::offset_of<BatchRequest, "cause"> == sbe::offset_of<Batch, "cause">);
+static_assert(sbe::offset_of<BatchRequest, "source"> == sbe::offset_of<Batch, "source">);
+static_assert(sbe::offset_of<BatchRequest, "count"> == sbe::offset_of<Batch, "count">);
+static_assert(sbe::offset_of<BatchRequest, "epoch"> == sbe::offset_of<Batch, "epoch">);
+
 /// What a message takes in a batch.  units: bytes
 [[nodiscard]] constexpr std::size_t length_in_batch(std::size_t length) {
     return base::align_up(kMessageHeader + length, kMessageAlignment);

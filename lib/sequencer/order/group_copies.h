@@ -11,7 +11,10 @@
 #include <cstdint>
 #include <vector>
 
+#include "fulmar/sbe/decoder.h"
+#include "fulmar/sbe/encoder.h"
 #include "sequencer/order/outbox.h"
+#include "sequencer/order/schema.h"
 
 namespace fulmar::sequencer {
 
@@ -30,6 +33,15 @@ struct CopySums {
         const std::uint64_t compared = outbox.first() - 1;
         const std::uint32_t base = outbox.sum(compared);
         return {true, compared, outbox.sum(first - 1) - base, outbox.sum(first + count - 1) - base};
+    }
+    [[nodiscard]] static CopySums read(const sbe::Decoder<BatchRequest>& request) {
+        const std::uint64_t first = request.get<"firstUncompared">();
+        return {first != 0, first - 1, request.get<"sumBefore">(), request.get<"sumAfter">()};
+    }
+    void write(sbe::Encoder<BatchRequest>& request) const {
+        request.set<"firstUncompared">(is_said ? compared + 1 : 0)
+            .set<"sumBefore">(before)
+            .set<"sumAfter">(after);
     }
     [[nodiscard]] static CopySums read(std::uint64_t place, std::uint64_t sums) {
         return {

@@ -1,10 +1,8 @@
 /// What a sequencer's log holds, and what its writers and the leader say to each other about it.
 ///
 /// Each event of the log begins with the term of the leader that wrote it, its index and its time. A writer
-/// sends the same messages with those three empty, and the leader fills them in; but in a batch the writer's
-/// session stands in the place of the time, so that the leader knows who writes, and a replica says in the
-/// places of term and index how its batch goes on from what the order has (group_copies.h). A cluster's own
-/// messages stand in the same log; they have no index.
+/// sends an event with those three fields empty, and the leader fills them in. A batch is the exception: it
+/// travels to the leader as a BatchRequest. The cluster's own messages are in the same log and have no index.
 /// threads: values.
 #pragma once
 
@@ -135,6 +133,23 @@ using LogEvents =
     sbe::Messages<Batch, Opened, Gone, Refused, Tick, StateHash, Diverged, Snapshot, Instruction>;
 
 // ---- writer to leader, besides the above
+
+/// A batch on its way to the leader. Its messages follow the block (batch.h).
+///
+/// It shares its template id and its length with Batch, so the direction tells the two apart: writers send
+/// only this one, and the log holds only Batch. The leader turns it into a Batch by overwriting the first
+/// four fields with term, index and time.
+///
+/// A replica uses the first three fields to show that the batch continues what the order has from its group
+/// (group_copies.h). Gateways and earlier builds leave them 0.
+/// firstUncompared: the first message that the replica has not yet compared with the order.
+/// sumBefore, sumAfter: the checksum of its messages from that one to the start and to the end of the batch.
+struct BatchRequest
+    : sbe::Message<SequencerSchema, "BatchRequest", Batch::kId,
+          sbe::Field<"firstUncompared", 1, std::uint64_t>, sbe::Field<"sumBefore", 2, std::uint32_t>,
+          sbe::Field<"sumAfter", 3, std::uint32_t>, SessionField, sbe::Field<"sequence", 7, std::uint64_t>,
+          sbe::Field<"cause", 8, std::uint64_t>, SourceField, sbe::Field<"count", 9, std::uint16_t>,
+          EpochField> {};
 
 /// How far a replica has come. deadline: of its earliest timer; 0: it has none.
 struct Report : sbe::Message<SequencerSchema, "Report", 20, SessionField, SourceField,

@@ -118,7 +118,7 @@ class DeskScene {
         switch (sbe::read_header<sequencer::SequencerSchema>(message)->template_id) {
             case sequencer::ControlRequest::kId:
                 return sequencer::obey(message, {options, sessions_, desk, now()});
-            case sequencer::Batch::kId: return intake_.on_batch(message, now());
+            case sequencer::BatchRequest::kId: return intake_.on_batch(message, now());
             default: return desk.on_message(message, now());
         }
     }
@@ -167,9 +167,9 @@ class DeskScene {
     }
     static Bytes batch_of(const DeskWriter& writer, std::uint64_t sequence, std::uint16_t count,
         std::span<const std::byte> messages, std::uint64_t cause) {
-        return encode<sequencer::Batch>(
+        return encode<sequencer::BatchRequest>(
             [&](auto& batch) {
-                batch.template set<"time">(writer.session)
+                batch.template set<"clusterSessionId">(writer.session)
                     .template set<"sequence">(sequence)
                     .template set<"cause">(cause)
                     .template set<"source">(writer.source)

@@ -54,11 +54,10 @@ class Disputes : public DeskScene {
             REQUIRE(builder.add(outbox.at(number).bytes, 0, 0));
         }
         const auto compared = sequencer::CopySums::of(outbox, first, count);
-        return say(encode<sequencer::Batch>(
+        return say(encode<sequencer::BatchRequest>(
             [&](auto& batch) {
-                batch.template set<"leadershipTerm">(static_cast<std::int64_t>(compared.place()))
-                    .template set<"index">(compared.sums())
-                    .template set<"time">(replica.session)
+                compared.write(batch);
+                batch.template set<"clusterSessionId">(replica.session)
                     .template set<"sequence">(first)
                     .template set<"source">(replica.source)
                     .template set<"count">(count)

@@ -1,7 +1,8 @@
 unit_groups += {
     'cluster_member': {
         'files': files(
-            'backup_refusals_test.cc', 'client_sessions_test.cc', 'disputes_test.cc', 'gateway_shares_test.cc',
+            'backup_refusals_test.cc', 'batch_request_test.cc', 'client_sessions_test.cc',
+            'disputes_test.cc', 'gateway_shares_test.cc',
             'member_addresses_test.cc', 'quorum_clock_test.cc', 'replica_instructions_test.cc', 'sequencer_desk_test.cc',
             'sequencer_monitor_test.cc', 'standings_test.cc', 'state_hashes_test.cc'),
         'with': files('desk_scene.cc'),

@@ -152,8 +152,8 @@ TEST_CASE("sequencer desk: a batch of another version does not enter the log, an
     const DeskWriter writer = at.open("gate");
     const DeskWriter other = at.open("other");
     // With one more field behind those that this version has.
-    Bytes batch = encode<sequencer::Batch>([&](auto& to) {
-        to.template set<"time">(writer.session)
+    Bytes batch = encode<sequencer::BatchRequest>([&](auto& to) {
+        to.template set<"clusterSessionId">(writer.session)
             .template set<"sequence">(1)
             .template set<"source">(writer.source)
             .template set<"count">(1)
@@ -162,7 +162,8 @@ TEST_CASE("sequencer desk: a batch of another version does not enter the log, an
     sequencer::BatchBuilder builder(1000);
     REQUIRE(builder.add(bytes_of("text"), 0, 0));
     batch.resize(batch.size() + 8);
-    base::store_le(batch.data(), 0, static_cast<std::uint16_t>(sbe::block_length<sequencer::Batch> + 8));
+    base::store_le(
+        batch.data(), 0, static_cast<std::uint16_t>(sbe::block_length<sequencer::BatchRequest> + 8));
     batch.insert(batch.end(), builder.messages().begin(), builder.messages().end());
     CHECK(at.say(batch) == ControlledAction::kContinue);
     CHECK(at.end_of(writer.session).find("version") != std::string::npos);
