@@ -6,6 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "fulmar/time.h"
+
 namespace CLI {
 class App;
 }
@@ -21,6 +23,10 @@ class CommandLine {
     /// Of std::string, std::int32_t, std::int64_t, std::uint32_t and std::size_t.
     template <class T>
     void add(const std::string& name, T& value, const std::string& help);
+    /// `value` counts in `unit`s, and the flag also takes a time such as `2s`. T is std::int64_t or
+    /// std::uint32_t.
+    template <class T>
+    void add_time(const std::string& name, T& value, Duration unit, const std::string& help);
     /// Without it the program does not run.
     void require(const std::string& name, std::string& value, const std::string& help);
 

@@ -39,7 +39,7 @@ int main(int argc, char** argv) {
     flags.add_to(command);
     command.add("--archive", control_channel, "Where the archive takes requests");
     command.add("--messages", messages, "How many");
-    command.add("--interval", interval_ms, "Milliseconds between two");
+    command.add_time("--interval", interval_ms, fulmar::milliseconds(1), "Milliseconds between two");
     command.parse(argc, argv);
     stop_on_signal();
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "apps/fulmar/archive_verbs.h"
+#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
 
@@ -17,7 +18,7 @@ void add_archive_directory(CLI::App& verb, std::string& dir, bool& json) {
 
 void add_archive_options(CLI::App& verb, ArchiveOptions& options) {
     add_archive_directory(verb, options.dir, options.json);
-    verb.add_option("ID", options.ids, "recordings; none: all of them")->check(CLI::NonNegativeNumber);
+    verb.add_option("ID", options.ids, "recordings; none: all of them")->check(drivers::non_negative());
 }
 
 Run add_archive(CLI::App& app) {

@@ -7,6 +7,7 @@
 
 #include "apps/fulmar/archive_session.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
 
@@ -97,10 +98,10 @@ Status purge(const PurgeOptions& options) {
 Run add_archive_truncate(CLI::App& archive) {
     auto options = std::make_shared<TruncateOptions>();
     auto* verb = archive.add_subcommand("truncate", "have a running archive cut a stopped recording back");
-    verb->add_option("ID", options->id, "recording")->required()->check(CLI::NonNegativeNumber);
+    verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
     verb->add_option("POSITION", options->position, "where it shall end")
         ->required()
-        ->check(CLI::NonNegativeNumber);
+        ->check(drivers::non_negative());
     add_server_options(*verb, *options);
     return [options] {
         watch_signals();
@@ -113,9 +114,9 @@ Run add_archive_purge(CLI::App& archive) {
     auto options = std::make_shared<PurgeOptions>();
     auto* verb =
         archive.add_subcommand("purge", "have a running archive delete recordings, or their beginning");
-    verb->add_option("ID", options->ids, "recordings")->required()->check(CLI::NonNegativeNumber);
+    verb->add_option("ID", options->ids, "recordings")->required()->check(drivers::non_negative());
     verb->add_option("--before", options->before, "only the segments before the one with this position")
-        ->check(CLI::NonNegativeNumber);
+        ->check(drivers::non_negative());
     add_server_options(*verb, *options);
     return [options] {
         watch_signals();

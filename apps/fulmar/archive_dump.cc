@@ -8,6 +8,7 @@
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_verbs.h"
 #include "base/bytes.h"
+#include "drivers/flags/number_flags.h"
 #include "wire/frame.h"
 
 namespace fulmar::cli {
@@ -147,7 +148,7 @@ Run add_archive_dump(CLI::App& archive) {
     auto options = std::make_shared<DumpOptions>();
     auto* verb = archive.add_subcommand("dump", "the frames of recordings");
     add_archive_options(*verb, *options);
-    verb->add_option("--from", options->from, "begin at this position")->check(CLI::NonNegativeNumber);
+    verb->add_option("--from", options->from, "begin at this position")->check(drivers::non_negative());
     verb->add_option("--count", options->count, "frames to print; 0: all of them")->capture_default_str();
     verb->add_option("--bytes", options->bytes, "bytes of each payload")->capture_default_str();
     verb->footer(

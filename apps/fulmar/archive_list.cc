@@ -7,6 +7,7 @@
 #include "apps/fulmar/archive_text.h"
 #include "apps/fulmar/archive_verbs.h"
 #include "base/printable.h"
+#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
 
@@ -107,7 +108,7 @@ Status list(const ListOptions& options) {
 Run add_archive_list(CLI::App& archive) {
     auto options = std::make_shared<ListOptions>();
     auto* verb = archive.add_subcommand("list", "recordings of a running archive, one a line");
-    verb->add_option("ID", options->ids, "recordings; none: all of them")->check(CLI::NonNegativeNumber);
+    verb->add_option("ID", options->ids, "recordings; none: all of them")->check(drivers::non_negative());
     verb->add_option("--channel", options->channel_part, "only those whose channel contains this");
     verb->add_option("--stream", options->stream, "only those of this stream id");
     add_server_options(*verb, *options);

@@ -7,6 +7,7 @@
 
 #include "apps/fulmar/archive_session.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
 
@@ -161,7 +162,7 @@ Run add_archive_record(CLI::App& archive) {
     verb->add_option("CHANNEL", options->channel, "channel URI, as the archive subscribes to it")->required();
     verb->add_option("STREAM", options->stream, "stream id")->required();
     verb->add_option("--extend", options->extend, "go on with this stopped recording")
-        ->check(CLI::NonNegativeNumber);
+        ->check(drivers::non_negative());
     verb->add_flag("--remote", options->is_remote, "subscribe over the network, not to the archive's driver");
     verb->add_flag("--auto-stop", options->auto_stop, "end with the first recording that does");
     verb->add_flag("--detach", options->detach, "leave at once; the archive records on");
@@ -176,7 +177,7 @@ Run add_archive_record(CLI::App& archive) {
 Run add_archive_stop(CLI::App& archive) {
     auto options = std::make_shared<StopOptions>();
     auto* verb = archive.add_subcommand("stop", "have a running archive stop recordings");
-    auto* ids = verb->add_option("ID", options->ids, "recordings")->check(CLI::NonNegativeNumber);
+    auto* ids = verb->add_option("ID", options->ids, "recordings")->check(drivers::non_negative());
     auto* subscription = verb->add_option(
         "--subscription", options->subscription_id, "what this subscription of the archive records");
     auto* channel = verb->add_option("--channel", options->channel, "what was started with this channel URI");

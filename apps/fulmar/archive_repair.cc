@@ -16,6 +16,7 @@
 #include "archive/segment_rebuild.h"
 #include "archive/segment_repair.h"
 #include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
 
@@ -250,9 +251,10 @@ Run add_archive_repair(CLI::App& archive) {
     auto options = std::make_shared<RepairOptions>();
     auto* verb = archive.add_subcommand("repair", "mend a damaged recording from another copy of it");
     add_archive_directory(*verb, options->dir, options->json);
-    verb->add_option("ID", options->id, "recording")->required()->check(CLI::NonNegativeNumber);
+    verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
     verb->add_option("--copy", options->copy_dir, "another archive's directory that has a copy")->required();
-    verb->add_option("--copy-id", options->copy_id, "its id there [the same]")->check(CLI::NonNegativeNumber);
+    verb->add_option("--copy-id", options->copy_id, "its id there [the same]")
+        ->check(drivers::non_negative());
     verb->add_flag("--record-checksum", options->checksum_frames, "frames carry Aeron's checksum");
     verb->footer(
         "No archive may run on the directory. A block is replaced only by one that its checksum vouches for,\n"

@@ -9,6 +9,7 @@
 #include "apps/fulmar/archive_verbs.h"
 #include "apps/fulmar/message_text.h"
 #include "apps/fulmar/stream_options.h"
+#include "drivers/flags/number_flags.h"
 #include "fulmar/fragment_assembler.h"
 
 namespace fulmar::cli {
@@ -158,14 +159,14 @@ Status replay(const ReplayOptions& options) {
 Run add_archive_replay(CLI::App& archive) {
     auto options = std::make_shared<ReplayOptions>();
     auto* verb = archive.add_subcommand("replay", "print what a running archive recorded");
-    verb->add_option("ID", options->id, "recording")->required()->check(CLI::NonNegativeNumber);
+    verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
     verb->add_option("--from", options->from, "position to begin at [the recording's start]")
-        ->check(CLI::NonNegativeNumber);
+        ->check(drivers::non_negative());
     auto* length = verb->add_option("--length", options->length, "bytes to replay [all that is there now]")
-                       ->check(CLI::PositiveNumber);
+                       ->check(drivers::positive());
     verb->add_flag("--follow", options->follow, "go on with a recording that goes on")->excludes(length);
     auto* count = verb->add_option("--count", options->count, "stop after so many messages")
-                      ->check(CLI::PositiveNumber);
+                      ->check(drivers::positive());
     verb->add_option("--channel", options->channel,
         "where to receive it [aeron:ipc, or a free port of the address that reaches the archive]");
     verb->add_option("--stream", options->stream, "stream id of the replay")->capture_default_str();

@@ -7,6 +7,7 @@
 
 #include "apps/fulmar/archive_session.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "drivers/flags/number_flags.h"
 #include "drivers/secret_file/credentials.h"
 #include "wire/frame.h"
 
@@ -143,15 +144,17 @@ Run add_archive_replicate(CLI::App& archive) {
     auto* verb = archive.add_subcommand("replicate",
         "have a running archive copy a recording of another; of one that goes on until interrupted");
     ReplicationParams& params = options->params;
-    verb->add_option("ID", options->id, "recording of the source")->required()->check(CLI::NonNegativeNumber);
+    verb->add_option("ID", options->id, "recording of the source")
+        ->required()
+        ->check(drivers::non_negative());
     verb->add_option("--source", options->source, "where the source archive takes requests")->required();
     verb->add_option("--source-stream", options->source_stream, "its stream")->capture_default_str();
     verb->add_option("--source-credentials-file", options->source_credentials_file,
         "who logs in there, as --credentials-file; an archive answers no challenge");
     verb->add_option("--into", params.dst_recording_id, "go on with this recording [a new one]")
-        ->check(CLI::NonNegativeNumber);
+        ->check(drivers::non_negative());
     verb->add_option("--stop-at", params.stop_position, "position to stop at [the source's end]")
-        ->check(CLI::NonNegativeNumber);
+        ->check(drivers::non_negative());
     verb->add_option(
         "--live", params.live_destination, "where to join the live stream when it has caught up");
     verb->add_option("--replication-channel", params.replication_channel,

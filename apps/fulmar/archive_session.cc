@@ -9,6 +9,7 @@
 
 #include "apps/fulmar/stream_options.h"
 #include "config/channel_uri.h"
+#include "drivers/flags/number_flags.h"
 #include "drivers/secret_file/credentials.h"
 #include "fulmar/route.h"
 
@@ -47,9 +48,9 @@ void add_server_options(CLI::App& verb, ArchiveServer& server) {
         "where it sends responses [aeron:ipc, or a free port of the address that reaches the archive]");
     verb.add_option("--credentials-file", server.credentials_file,
         "who logs in: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
-    verb.add_option("--timeout", server.timeout_s, "seconds to wait for the archive's answers")
+    drivers::add_time(verb, "--timeout", server.timeout_s, "seconds to wait for the archive's answers")
         ->capture_default_str()
-        ->check(CLI::PositiveNumber);
+        ->check(drivers::positive());
 }
 
 Result<ArchiveSession> ArchiveSession::open(const ArchiveServer& server, std::string_view verb) {

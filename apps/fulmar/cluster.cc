@@ -13,6 +13,7 @@
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/operator_line.h"
+#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
 
@@ -134,15 +135,15 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
     auto options = std::make_shared<ClusterOptions>();
     auto* verb = cluster.add_subcommand(known.name, known.about);
     add_common(*verb, options->common);
-    verb->add_option("--timeout", options->timeout_s, "seconds to wait for a leader and its answer")
+    drivers::add_time(*verb, "--timeout", options->timeout_s, "seconds to wait for a leader and its answer")
         ->capture_default_str()
-        ->check(CLI::PositiveNumber);
+        ->check(drivers::positive());
     if (known.names_member) {
         const bool is_optional = known.verb == OperatorVerb::kReplace;
         verb->add_option("MEMBER", options->member,
                 is_optional ? "its id; by default, the one that has lost its disk" : "its id")
             ->required(!is_optional)
-            ->check(CLI::NonNegativeNumber);
+            ->check(drivers::non_negative());
     }
     if (known.verb != OperatorVerb::kShutdown) {
         verb->footer(

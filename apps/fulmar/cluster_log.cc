@@ -13,6 +13,7 @@
 #include "cluster/command_schema.h"
 #include "cluster/membership_message.h"
 #include "cluster/messages.h"
+#include "drivers/flags/number_flags.h"
 #include "fulmar/sbe/dispatch.h"
 
 namespace fulmar::cli {
@@ -140,7 +141,7 @@ Run add_cluster_log(CLI::App& cluster) {
     auto* verb = cluster.add_subcommand(
         "log", "terms, members, sessions and actions in a member's log, from its directory");
     add_member_directory(*verb, options->dir, options->json);
-    verb->add_option("--from", options->from, "begin at this position")->check(CLI::NonNegativeNumber);
+    verb->add_option("--from", options->from, "begin at this position")->check(drivers::non_negative());
     verb->add_option("--count", options->count, "lines to print; 0: all of them")->capture_default_str();
     verb->add_flag("--commands", options->shows_commands, "clients' messages as well");
     return [options] {

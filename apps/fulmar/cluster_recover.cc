@@ -15,6 +15,7 @@
 #include "cluster_log/log_opening.h"
 #include "cluster_log/quorum_recovery.h"
 #include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/flags/number_flags.h"
 #include "raft/given_up_disks.h"
 
 namespace fulmar::cli {
@@ -175,7 +176,7 @@ Run add_cluster_recover(CLI::App& cluster) {
     verb->add_option("--give-up", options->given_up,
             "do it: the ids of all other members, whose disks are refused from then on, as 0,2")
         ->delimiter(',')
-        ->check(CLI::NonNegativeNumber);
+        ->check(drivers::non_negative());
     verb->footer(
         "Without --give-up it changes nothing, and says what would be lost. Make sure first that the other disks\n"
         "are lost, and that nobody starts members with them: a quorum of them would go on as a cluster of its own.");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "drivers/flags/number_flags.h"
 #include "drivers/secret_file/credentials.h"
 #include "fulmar/route.h"
 
@@ -44,9 +45,9 @@ void add_member_login(CLI::App& verb, MemberLogin& login, const std::string& who
     verb.add_option("--credentials-file", login.credentials_file,
             "log in as " + who + "; the file has one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]")
         ->needs("--members");
-    verb.add_option("--timeout", login.timeout_s, "seconds to wait for the answer")
+    drivers::add_time(verb, "--timeout", login.timeout_s, "seconds to wait for the answer")
         ->capture_default_str()
-        ->check(CLI::PositiveNumber);
+        ->check(drivers::positive());
 }
 
 }  // namespace fulmar::cli

@@ -7,6 +7,7 @@
 
 #include "apps/fulmar/message_text.h"
 #include "apps/fulmar/stream_options.h"
+#include "drivers/flags/number_flags.h"
 #include "fulmar/fragment_assembler.h"
 
 namespace fulmar::cli {
@@ -106,7 +107,7 @@ Run add_pub(CLI::App& app) {
     auto* message = verb->add_option("--message", options->message, "this text instead of stdin");
     verb->add_option("--count", options->count, "how often to send --message")
         ->needs(message)
-        ->check(CLI::PositiveNumber);
+        ->check(drivers::positive());
     add_timeout_option(*verb, *options, "seconds to wait for a subscriber");
     add_destination_option(
         *verb, *options, "send there, where --channel has control-mode=manual; may be given again");
@@ -121,7 +122,7 @@ Run add_sub(CLI::App& app) {
     auto options = std::make_shared<StreamOptions>();
     auto* verb = app.add_subcommand("sub", "print the messages of a stream until interrupted");
     add_stream_options(*verb, *options);
-    verb->add_option("--count", options->count, "stop after so many messages")->check(CLI::PositiveNumber);
+    verb->add_option("--count", options->count, "stop after so many messages")->check(drivers::positive());
     add_destination_option(
         *verb, *options, "receive by it, where --channel has control-mode=manual; may be given again");
     return [options] {

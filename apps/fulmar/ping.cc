@@ -7,6 +7,7 @@
 #include "apps/fulmar/stream_options.h"
 #include "base/bytes.h"
 #include "base/histogram.h"
+#include "drivers/flags/number_flags.h"
 #include "fulmar/idle.h"
 
 namespace fulmar::cli {
@@ -143,7 +144,7 @@ Run add_ping(CLI::App& app) {
     add_reply_options(*verb, *options);
     verb->add_option("--count", options->count, "how many")
         ->capture_default_str()
-        ->check(CLI::PositiveNumber);
+        ->check(drivers::positive());
     add_timeout_option(*verb, *options, "seconds to wait for the other end");
     return [options] {
         watch_signals();

@@ -10,6 +10,7 @@
 #include "apps/fulmar/sbe_schema.h"
 #include "apps/fulmar/sbe_verbs.h"
 #include "apps/fulmar/stream_options.h"
+#include "drivers/flags/number_flags.h"
 #include "fulmar/fragment_assembler.h"
 
 namespace fulmar::cli {
@@ -169,7 +170,7 @@ Run add_sbe_decode(CLI::App& app) {
         "messages back to back, or segments of a recording in order (.rec); none, or -: stdin");
     auto* channel = verb->get_option("--channel")->excludes(files);
     auto* stream = verb->get_option("--stream")->excludes(files);
-    verb->add_option("--count", options->count, "stop after so many messages")->check(CLI::PositiveNumber);
+    verb->add_option("--count", options->count, "stop after so many messages")->check(drivers::positive());
     verb->footer(
         "With --channel or --stream it subscribes as `fulmar sub` does, until interrupted. A bad message is\n"
         "a line on stderr with its position and makes the exit status 1; after it decoding goes on in streams\n"

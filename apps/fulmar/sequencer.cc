@@ -14,6 +14,7 @@
 #include "apps/fulmar/sequencer_verbs.h"
 #include "apps/fulmar/stream_options.h"
 #include "base/printable.h"
+#include "drivers/flags/number_flags.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/feed_reader.h"
 #include "sequencer/order/batch.h"
@@ -221,7 +222,7 @@ Run add_sequencer_log(CLI::App& app) {
     add_common(*verb, options->common);
     add_member_addresses(*verb, options->addresses);
     verb->add_option("--from", options->from, "begin with this index")->capture_default_str();
-    verb->add_option("--count", options->count, "stop after so many lines")->check(CLI::PositiveNumber);
+    verb->add_option("--count", options->count, "stop after so many lines")->check(drivers::positive());
     verb->add_flag("--end", options->ends_when_live, "stop where the order ends now");
     return [options] {
         watch_signals();

@@ -8,6 +8,7 @@
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
 #include "base/printable.h"
+#include "drivers/flags/number_flags.h"
 #include "metrics/families.h"
 #include "metrics/units.h"
 
@@ -92,7 +93,7 @@ Run add_stat(CLI::App& app) {
     add_common(*verb, options->common);
     verb->add_option("--type", options->types, "only these counter types");
     verb->add_option("--match", options->match, "only labels that contain this");
-    verb->add_option("--watch", options->watch_s, "again every so many seconds, until interrupted");
+    drivers::add_time(*verb, "--watch", options->watch_s, "again every so many seconds, until interrupted");
     verb->add_flag("--nonzero", options->nonzero, "only counters that are not 0");
     return [options] { return run(*options); };
 }

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "apps/watch/driver_view.h"
+#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
 
@@ -21,7 +22,9 @@ void add_reply_options(CLI::App& verb, StreamOptions& options) {
 }
 
 void add_timeout_option(CLI::App& verb, StreamOptions& options, const char* what) {
-    verb.add_option("--timeout", options.timeout_s, what)->capture_default_str()->check(CLI::PositiveNumber);
+    drivers::add_time(verb, "--timeout", options.timeout_s, what)
+        ->capture_default_str()
+        ->check(drivers::positive());
 }
 
 void add_destination_option(CLI::App& verb, StreamOptions& options, const char* what) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <unistd.h>
 
+#include "drivers/flags/number_flags.h"
 #include "drivers/output/output.h"
 #include "drivers/secret_file/credentials.h"
 #include "drivers/sequencer_runtime/start.h"
@@ -101,9 +102,8 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     command.add_option("--channel", options.sequencer.channel,
         "Where members can reach this program (default: aeron:udp?endpoint=ADDRESS:0 with the address that reaches them)");
     std::int64_t timeout_s = 0;
-    command
-        .add_option("--connect-timeout", timeout_s,
-            "Seconds to wait for the driver, and then for the cluster, at the start (default: 0, for ever)")
+    drivers::add_time(command, "--connect-timeout", timeout_s,
+        "Seconds to wait for the driver, and then for the cluster, at the start (default: 0, for ever)")
         ->check(CLI::Range(0, 86'400));
     command.add_option(
         "--replica", options.replica, "Tells this one from others (default: host and process id)");
@@ -113,9 +113,9 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     command.add_option("--credentials-file", credentials_file,
         "Who logs in to the members: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
     std::int64_t interval_s = 60;
-    command.add_option("--snapshot-interval", interval_s, "Seconds between two snapshots")
+    drivers::add_time(command, "--snapshot-interval", interval_s, "Seconds between two snapshots")
         ->capture_default_str()
-        ->check(CLI::PositiveNumber);
+        ->check(drivers::positive());
     command.add_flag(
         "--standby", is_standby, "Compute the same, and write nothing before `fulmar sequencer promote`");
     command.add_flag("--json", is_json, "Print index and state once a second, as JSON lines");

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "drivers/flags/number_flags.h"
 #include "perf/e2e/archive.h"
 #include "perf/e2e/channels.h"
 #include "perf/e2e/cluster.h"
@@ -63,11 +64,11 @@ void add_common(CLI::App& app, Arguments& arguments) {
     app.add_option("--size", arguments.size, "body bytes, or a range such as 32-4096")->capture_default_str();
     app.add_option("--rate", arguments.rate, "messages per second, or max")->capture_default_str();
     app.add_option("--messages", options.messages, "stop after so many");
-    app.add_option("--duration", options.duration_s, "stop after so many seconds");
+    fulmar::drivers::add_time(app, "--duration", options.duration_s, "stop after so many seconds");
     app.add_option("--warmup", options.warmup, "messages before the measured ones")->capture_default_str();
     app.add_option("--in-flight", options.in_flight, "requests on the way at once")
         ->capture_default_str()
-        ->check(CLI::PositiveNumber);
+        ->check(fulmar::drivers::positive());
     app.add_option("--hdr", options.hdr, "write the histogram as an HdrHistogram log");
     app.add_option("--cpu", options.cpu, "pin the measuring thread to this core");
     app.add_option("-D", options.settings, "setting of the inline driver, key=value");
@@ -109,7 +110,8 @@ CLI::App* add_scale(CLI::App& app, fulmar::perf::ScaleOptions& options) {
             "pieces of the second run; the first has a tenth [1000 clients, 100000 recordings, else 10000]")
         ->check(CLI::Range(10, 1'000'000));
     scale->add_flag("--udp", options.is_udp, "streams go over loopback instead of IPC");
-    scale->add_option("--duration", options.duration_s, "seconds of idling, and of sending messages")
+    fulmar::drivers::add_time(
+        *scale, "--duration", options.duration_s, "seconds of idling, and of sending messages")
         ->check(CLI::Range(0.01, 60.0))
         ->capture_default_str();
     auto* dir = scale->add_option("--dir", options.dir, "attach to the driver of this directory");
@@ -141,9 +143,8 @@ int main(int argc, char** argv) {
     auto* echo = app.add_subcommand("echo", "round trips through two publications");
     auto* stream = app.add_subcommand("stream", "one way at full or given rate");
     auto* ipc = app.add_subcommand("ipc", "round trips or a stream between two processes through one driver");
-    stream
-        ->add_option("--timeout", arguments.options.timeout_s,
-            "seconds to wait for the next message, or for the subscriber to have all")
+    fulmar::drivers::add_time(*stream, "--timeout", arguments.options.timeout_s,
+        "seconds to wait for the next message, or for the subscriber to have all")
         ->capture_default_str()
         ->check(CLI::Range(0.001, 86400.0));
     for (auto* sub : {raw, echo, stream, ipc}) {
@@ -176,7 +177,8 @@ int main(int argc, char** argv) {
         ->transform(CLI::AsSizeValue(false))
         ->check(CLI::Range(std::int64_t{1} << 20, std::int64_t{1} << 40))
         ->capture_default_str();
-    archive->add_option("--duration", archive_options.seconds, "seconds of each pass at a fixed rate")
+    fulmar::drivers::add_time(
+        *archive, "--duration", archive_options.seconds, "seconds of each pass at a fixed rate")
         ->capture_default_str();
     archive
         ->add_option("--live-rate", archive_options.live_rate,
@@ -195,8 +197,8 @@ int main(int argc, char** argv) {
         add_common(*sub, arguments);
         add_members(*sub, cluster_options, cluster_rates);
     }
-    cluster->add_option(
-        "--p99-max", cluster_options.p99_max_us, "then find the highest rate with a p99 below, us");
+    fulmar::drivers::add_time(*cluster, "--p99-max", cluster_options.p99_max_us,
+        "then find the highest rate with a p99 below, us", fulmar::microseconds(1));
     sequencer
         ->add_option("--followers", cluster_options.followers,
             "that read the order: the first one answers, the others only follow")
@@ -211,7 +213,7 @@ int main(int argc, char** argv) {
     sequencer
         ->add_option("--replay", cluster_options.replay,
             "instead: how long a follower takes to join behind so many messages")
-        ->check(CLI::PositiveNumber);
+        ->check(fulmar::drivers::positive());
     sequencer->add_flag("--flood", cluster_options.has_flood,
         "instead: how long messages of one gateway take, sent at the first of --rates [5000], while another "
         "one sends as fast as it can, and while the application is slow");

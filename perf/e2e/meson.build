@@ -5,7 +5,7 @@ raw_engine_lib = static_library('raw_engine',
 raw_engine_dep = declare_dependency(link_with: raw_engine_lib, dependencies: [pmd_glue_dep])
 raw_probe = executable('raw_probe', 'raw_probe.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: [raw_engine_dep, cli11_dep, fmt_dep])
+    dependencies: [raw_engine_dep, config_dep, cli11_dep, fmt_dep])
 
 xxhash_dep = dependency('libxxhash')
 perf_version = vcs_tag(input: 'version.cc.in', output: 'perf_version.cc',

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "drivers/flags/number_flags.h"
 #include "perf/e2e/raw_engine.h"
 #include "pmd_glue/eal.h"
 
@@ -65,7 +66,7 @@ int main(int argc, char** argv) {
     app.add_option("--size", options.frame_bytes, "frame length in bytes, Ethernet header included");
     app.add_option("--count", options.messages, "messages to measure, 0: until --duration");
     app.add_option("--warmup", options.warmup, "round trips before the measured ones");
-    app.add_option("--duration", seconds, "seconds, 0: no limit");
+    fulmar::drivers::add_time(app, "--duration", seconds, "seconds, 0: no limit");
     app.add_option("--burst", options.burst, "frames handed over at once (pub)");
     app.add_option("--ring", device_options.rx_ring, "ring length, 0: default");
     app.add_flag("--copy", options.copy, "copy from and to a 48 MiB ring (pub, sub)");

@@ -44,6 +44,22 @@ class CommandLine(SystemTest):
         self.refused([FULMARD, '--config', '/nonexistent.toml'], '/nonexistent.toml')
         self.refused([FULMARD], 'AERON_MTU_LENGTH', env={'AERON_MTU_LENGTH': 'big'})
 
+    def test_a_wrong_number_or_time_says_what_to_type(self):
+        members = ['--members', f'0=127.0.0.1:{udp_port()}']
+        for verb in (['sequencer', 'snapshot', 'engine', *members], ['cluster', 'snapshot'], ['archive', 'list'], ['pub']):
+            self.refused([FULMAR, *verb, '--timeout', 'soon'], '--timeout', "'soon' is not a time", 'such as 30s')
+            self.refused([FULMAR, *verb, '--timeout', '0s'], '--timeout', 'is not a number above 0')
+        self.refused([FULMAR, 'stat', '--watch', '1h'], '--watch', "'1h' is not a time")
+        self.refused([FULMAR, 'sub', '--count', 'many'], '--count', "'many' is not a number above 0")
+        self.refused([FULMAR, 'archive', 'dump', '--from=-1'], '--from', "'-1' is not a number of 0 or more")
+
+    def test_a_time_may_have_a_unit(self):
+        driver = self.driver()
+        for typed, seconds in (('0.05', '0.05'), ('50ms', '0.05'), ('20000US', '0.02'), ('1s', '1')):
+            with self.subTest(typed=typed):
+                unheard = driver.fulmar('pub', '--message', 'x', '--channel', 'aeron:ipc', '--timeout', typed)
+                self.assert_refused(unheard, 1, f' {seconds} s')
+
     def test_ports_that_cannot_be(self):
         for spec, *words in [('upd', 'udp'), ('udp,mtu=5', 'mtu'), ('udp,ip=1.2.3', '1.2.3'),
                              ('udp,fault=loss:2', 'loss:2'), ('udp,fualt=none', 'fault'),

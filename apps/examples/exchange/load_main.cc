@@ -39,7 +39,8 @@ int main(int argc, char** argv) {
     command.add("--rate", options.rate, "Requests a second; 0: as many as the exchange takes");
     command.add("--count", options.count, "How many requests");
     command.add("--seed", options.seed, "Of the random orders");
-    command.add("--patience", patience_s, "Seconds without an answer after which it gives up");
+    command.add_time(
+        "--patience", patience_s, fulmar::seconds(1), "Seconds without an answer after which it gives up");
     command.add("--out", out, "File for what the exchange says: index, number of the request, text");
     command.parse(argc, argv);
     stop_on_signal();
