@@ -4,6 +4,7 @@
 
 #include <ctime>
 
+#include "base/backoff.h"
 #include "config/settings.h"
 #include "fulmar/idle.h"
 
@@ -13,19 +14,18 @@ namespace fulmar::drivers {
 /// cores that are shared with the very clients it serves each of them would be theirs.
 class SharedCoreBackoff {
   public:
-    explicit SharedCoreBackoff(Duration park_max = milliseconds(1)) : park_max_(park_max) {}
+    explicit SharedCoreBackoff(Duration park_max = milliseconds(1)) : park_(kParkMin, park_max) {}
 
     void idle(int work) {
         if (work > 0) {
             rounds_ = 0;
-            park_ = kParkMin;
+            park_.reset();
         } else if (rounds_ < kYields) {
             ++rounds_;
             (void)::sched_yield();
         } else {
-            const timespec pause{0, static_cast<long>(park_.ns)};
+            const timespec pause{0, static_cast<long>(park_.next().ns)};
             (void)::nanosleep(&pause, nullptr);
-            park_ = park_ * 2 < park_max_ ? park_ * 2 : park_max_;
         }
     }
 
@@ -36,9 +36,8 @@ class SharedCoreBackoff {
     static constexpr int kYields = 100;
     static constexpr Duration kParkMin = microseconds(1);
 
-    Duration park_max_;
     int rounds_ = 0;
-    Duration park_ = kParkMin;
+    base::Backoff park_;
 };
 
 class Idle {

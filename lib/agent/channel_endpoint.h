@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "agent/flat_table.h"
+#include "base/backoff.h"
 #include "config/channel_params.h"
 #include "observe/counters.h"
 #include "port/packet_port.h"
@@ -137,7 +138,9 @@ struct ReceiveTransport : Transport {
     port::Endpoint control;
     std::int32_t ttl = 0;        ///< of a multicast group
     Instant next_setup_request;  ///< where setups are asked for
-    Duration setup_request_interval{};
+    /// Aeron asks once a second. The first repeats come sooner here: a request may be lost or come before
+    /// there is a sender, and no stream begins until one arrives.
+    base::Backoff setup_backoff{milliseconds(20), seconds(1)};
 
     int images_awaited = 0;  ///< those in the making of what came by it; conductor
     std::string key;         ///< a destination as its channel names it; conductor

@@ -254,9 +254,7 @@ void Receiver::request_setups(Instant now) {
         }
         for (ReceiveTransport* transport : endpoint->polled) {
             if (transport->asks_for_setups() && now >= transport->next_setup_request) {
-                transport->next_setup_request = now + transport->setup_request_interval;
-                transport->setup_request_interval =
-                    std::min(transport->setup_request_interval * 2, kSetupRequestInterval);
+                transport->next_setup_request = now + transport->setup_backoff.next();
                 elicit_setup(now, *transport, 0, 0, transport->control);
             }
         }

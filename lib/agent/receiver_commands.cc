@@ -49,7 +49,7 @@ void Receiver::execute(Instant now, const ReceiverCommand& command) {
         case Kind::kMoveControl:
             command.transport->control = command.address;
             command.transport->next_setup_request = now;
-            command.transport->setup_request_interval = kSetupRequestFirst;
+            command.transport->setup_backoff.reset();
             break;
     }
 }
@@ -59,8 +59,7 @@ void Receiver::add_transport(Instant now, ReceiveTransport& transport) {
     transport.queue->add(*transport.binding);
     if (transport.asks_for_setups()) {
         ++controls_;
-        transport.next_setup_request = now + kSetupRequestFirst;
-        transport.setup_request_interval = kSetupRequestFirst * 2;
+        transport.next_setup_request = now + transport.setup_backoff.next();
         elicit_setup(now, transport, 0, 0, transport.control);
     }
 }

@@ -13,6 +13,7 @@
 #include <span>
 #include <utility>
 
+#include "base/backoff.h"
 #include "cluster/client_messages.h"
 #include "cluster/command_schema.h"
 #include "cluster_client/ingress.h"
@@ -106,6 +107,10 @@ class Session {
     [[nodiscard]] Client& client() const { return *init_.client; }
 
   private:
+    /// After this long without a reply others are asked whether they lead. Longer than a reply takes on a
+    /// disk that syncs, shorter than an election.
+    static constexpr Duration kSilence = milliseconds(50);
+
     struct Receiver;
     struct Assembled {
         Session* session;
@@ -179,7 +184,7 @@ class Session {
     Instant well_at_{};     ///< when all was well, last
     Instant said_at_{};     ///< when the leader was told something, last
     Instant ask_at_{};      ///< when to ask around again
-    Duration ask_interval_{};
+    base::Backoff ask_backoff_{kSilence, seconds(1)};
     bool is_asking_ = false;  ///< all members are told what is open
     bool has_heard_ = false;  ///< since the last watch
     bool has_said_ = false;   ///< the same

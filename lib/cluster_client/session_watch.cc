@@ -10,13 +10,9 @@ namespace {
 
 constexpr Duration kWatchInterval = milliseconds(5);
 constexpr Duration kKeepAliveInterval = seconds(1);
-/// After this long without a reply others are asked whether they lead. Longer than a reply takes on a disk
-/// that syncs, shorter than an election.
-constexpr Duration kSilence = milliseconds(50);
-/// From then on who should lead hears everything again too. A leader that lives puts it into the log twice,
-/// so it gets more time.
+/// After this long without a reply the presumed leader is sent everything again too. A leader that lives
+/// puts it into the log twice, so it gets more time than kSilence.
 constexpr Duration kRepeatAfter = milliseconds(250);
-constexpr Duration kAskIntervalMax = seconds(1);
 /// What a cluster means that announces nothing.  source: Aeron leader heartbeat timeout.
 constexpr Duration kLeaderTimeout = seconds(10);
 
@@ -58,7 +54,7 @@ void Session::watch(Instant now) {
         return;
     }
     is_asking_ = false;
-    ask_interval_ = {};
+    ask_backoff_.reset();
     ask_at_ = now;
     if (std::exchange(has_said_, false)) {
         said_at_ = now;
@@ -69,9 +65,8 @@ void Session::watch(Instant now) {
 }
 
 void Session::ask_around(Instant now, Duration silence) {
-    ask_interval_ = std::clamp(ask_interval_ * 2, kSilence, kAskIntervalMax);
-    ask_at_ =
-        now + (silence < kRepeatAfter ? std::min(ask_interval_, kRepeatAfter - silence) : ask_interval_);
+    const Duration wait = ask_backoff_.next();
+    ask_at_ = now + (silence < kRepeatAfter ? std::min(wait, kRepeatAfter - silence) : wait);
     is_asking_ = true;
     for (const auto& member : init_.ingress->members()) {
         // A leader answers a keep-alive of an earlier term by saying that it leads.

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "base/backoff.h"
 #include "base/position.h"
 #include "fulmar/time.h"
 #include "layout/log_buffer.h"
@@ -98,7 +99,7 @@ class NetworkPublication {
     void on_transmitted(Instant now, const TransmitBatch& batch, std::size_t taken);
     /// No heartbeat has followed its last data yet, but more data may.
     [[nodiscard]] bool has_just_sent() const {
-        return has_initial_connection_ && heartbeat_delay_ == options_.tail_probe_delay;
+        return has_initial_connection_ && heartbeat_backoff_.wait() == options_.tail_probe_delay;
     }
     /// When poll_transmit() has something to do, unless a producer, a receiver or the conductor gives it
     /// something earlier; `now`: at once.
@@ -240,7 +241,7 @@ class NetworkPublication {
     Instant next_setup_;
     Instant next_heartbeat_ = Instant::never();
     Instant end_of_stream_due_;  ///< not told earlier
-    Duration heartbeat_delay_;
+    base::Backoff heartbeat_backoff_;
     Instant next_expiry_check_;
     port::Endpoint destination_;
     bool eos_announced_ = false;

@@ -184,8 +184,8 @@ void NetworkPublication::add_data(Instant now, TransmitBatch& batch) {
 }
 
 void NetworkPublication::restart_heartbeats(Instant now) {
-    heartbeat_delay_ = options_.tail_probe_delay;
-    next_heartbeat_ = now + heartbeat_delay_;
+    heartbeat_backoff_.reset();
+    next_heartbeat_ = now + heartbeat_backoff_.wait();
     end_of_stream_due_ = now + options_.heartbeat_interval;
 }
 
@@ -210,8 +210,8 @@ void NetworkPublication::add_heartbeat(Instant now, TransmitBatch& batch) {
         eos_announced_ = true;
     }
     write_heartbeat(options_.binding, destination_, flags, batch);
-    heartbeat_delay_ = std::min(heartbeat_delay_ * 2, options_.heartbeat_interval);
-    next_heartbeat_ = now + heartbeat_delay_;
+    heartbeat_backoff_.lengthen();
+    next_heartbeat_ = now + heartbeat_backoff_.wait();
     // Receivers are checked in the same turn, which spares an idle publication a turn for that alone.
     next_expiry_check_ = now;
 }
