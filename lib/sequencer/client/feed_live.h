@@ -13,7 +13,7 @@
 #include "config/channel_uri.h"
 #include "fulmar/client.h"
 #include "fulmar/time.h"
-#include "sequencer/client/feed_beside.h"
+#include "sequencer/client/feed_spy.h"
 
 namespace fulmar::sequencer {
 

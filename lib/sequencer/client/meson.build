@@ -1,5 +1,5 @@
 sequencer_client_sources = files(
-    'batch_sender.cc', 'feed_beside.cc', 'feed_live.cc', 'feed_reader.cc', 'feed_replay.cc', 'follower.cc',
+    'batch_sender.cc', 'feed_live.cc', 'feed_reader.cc', 'feed_replay.cc', 'feed_spy.cc', 'follower.cc',
     'follower_snapshots.cc', 'gateway.cc', 'inbox.cc', 'process_counters.cc', 'replica_writer.cc', 'source_writer.cc',
     'standby_beacon.cc')
 sequencer_client_deps = [sequencer_application_dep, cluster_client_dep, client_dep, config_dep]

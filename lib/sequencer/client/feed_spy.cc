@@ -1,4 +1,4 @@
-#include "sequencer/client/feed_beside.h"
+#include "sequencer/client/feed_spy.h"
 
 #include <utility>
 
