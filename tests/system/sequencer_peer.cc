@@ -243,16 +243,17 @@ int witness(int argc, char** argv) {
     while (running && !writer.error()) {
         idle.idle(writer.poll((*client)->now()));
         // Of a version of its own, so that no other replica compares it.
-        has_told_hash = has_told_hash || writer.say<sequencer::StateHash>([](auto& hash) {
+        has_told_hash = has_told_hash || writer.send_control<sequencer::StateHash>([](auto& hash) {
             hash.template set<"atIndex">(11)
                 .template set<"hash">(0x1122334455667788)
                 .template set<"version">(2);
             hash.template data<"replica">("witness");
         });
-        has_told_difference = has_told_difference || writer.say<sequencer::Diverged>([](auto& diverged) {
-            diverged.template set<"atIndex">(12).template set<"own">(0x99).template set<"logged">(0xAA);
-            diverged.template data<"replica">("witness");
-        });
+        has_told_difference =
+            has_told_difference || writer.send_control<sequencer::Diverged>([](auto& diverged) {
+                diverged.template set<"atIndex">(12).template set<"own">(0x99).template set<"logged">(0xAA);
+                diverged.template data<"replica">("witness");
+            });
     }
     return writer.error() ? failed(*writer.error()) : 0;
 }

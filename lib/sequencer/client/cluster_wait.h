@@ -1,7 +1,7 @@
-/// Measures how long a follower has waited for the cluster, and says when that is worth telling.
+/// Measures how long a follower has waited for the cluster, and decides when to report that.
 ///
-/// Only idle time counts. The time in which an application works, or the process stands still, is not the
-/// cluster's silence.
+/// Only idle time counts. Time in which an application works or the process is suspended says nothing about
+/// the cluster.
 /// threads: one.
 #pragma once
 
@@ -13,28 +13,28 @@ namespace fulmar::sequencer {
 
 class ClusterWait {
   public:
-    /// The log has a tick every second, and a new leader is elected sooner than this.
+    /// The log has a tick every second, and an election takes less than this.
     static constexpr Duration kLong = seconds(3);
 
-    /// A round has ended at `now`. is_idle: it had nothing to read.
+    /// A poll has ended at `now`. is_idle: it had nothing to read.
     void on_round(Instant now, bool is_idle) {
         if (is_idle && round_at_ != Instant{}) {
             waited_ = waited_ + std::min(now - round_at_, kGapMax);
         }
         round_at_ = now;
     }
-    /// The follower has what it waited for.
+    /// Call this when the follower has received what it waited for.
     void reset() {
         waited_ = {};
-        tell_after_ = kLong;
+        remind_after_ = kLong;
     }
 
     [[nodiscard]] Duration waited() const { return waited_; }
     [[nodiscard]] bool is_long() const { return waited_ >= kLong; }
     /// True when the wait has become long, and then twice a minute.
     [[nodiscard]] bool take_reminder() {
-        const bool is_due = waited_ >= tell_after_;
-        tell_after_ = is_due ? waited_ + kReminderInterval : tell_after_;
+        const bool is_due = waited_ >= remind_after_;
+        remind_after_ = is_due ? waited_ + kReminderInterval : remind_after_;
         return is_due;
     }
 
@@ -44,7 +44,7 @@ class ClusterWait {
 
     Instant round_at_{};
     Duration waited_{};
-    Duration tell_after_ = kLong;
+    Duration remind_after_ = kLong;
 };
 
 }  // namespace fulmar::sequencer

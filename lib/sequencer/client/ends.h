@@ -1,4 +1,4 @@
-/// How a gateway ends that did nothing wrong, in the words that its user reads. threads: pure functions.
+/// The errors that end a gateway through no fault of its own. threads: pure functions.
 #pragma once
 
 #include <string>
@@ -11,22 +11,22 @@ namespace fulmar::sequencer {
 /// Only the newest gateway of a name may write.
 [[nodiscard]] inline Ending fenced(const std::string& name) {
     return {EndReason::kFenced, "another gateway has opened '" + name +
-                                    "' and has taken its place; give them different names if both shall run"};
+                                    "' and replaced this one; give them different names if both should run"};
 }
 
-/// The log says that it is gone, so that its unsequenced messages will not come any more.
+/// The log has declared the gateway gone, so its unsequenced messages will never be sequenced.
 [[nodiscard]] inline Ending given_up(const std::string& name) {
-    return {EndReason::kDeclaredGone,
-        "the cluster heard nothing from '" + name +
-            "' for too long and has told applications that it is gone; open it again"};
+    return {
+        EndReason::kDeclaredGone, "the cluster heard nothing from '" + name +
+                                      "' for too long and told applications that it is gone; open it again"};
 }
 
-/// An operator has ended it by `fulmar sequencer halt`.
+/// An operator has run `fulmar sequencer halt`.
 [[nodiscard]] inline Ending halted(const std::string& name) {
     return {EndReason::kHalted, "an operator has halted '" + name + "'; open it again when it may write"};
 }
 
-/// The client of the media driver is closed: the driver is gone, or the program has closed the client.
+/// The media driver is gone, or the program has closed its client.
 [[nodiscard]] inline Ending without_driver(const Client& client) {
     if (auto why = client.terminal_error()) {
         return {EndReason::kDriverGone, *std::move(why)};

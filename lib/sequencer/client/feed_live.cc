@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
 #include "config/text.h"
 #include "fulmar/counters_reader.h"
 #include "sequencer/order/feed.h"
@@ -9,15 +10,15 @@
 namespace fulmar::sequencer {
 namespace {
 
-constexpr Duration kAskDriverAgain = seconds(1);
-/// Until a member that was just asked for its feed is sure to send it.
-constexpr Duration kTimeToBegin = milliseconds(100);
+constexpr Duration kDriverRetry = seconds(1);
+/// The time that a member may take to start sending to a new destination.
+constexpr Duration kTimeToStart = milliseconds(100);
 
-/// Members wait for no reader, so that a burst has to find room here.
+/// Members do not wait for readers, so these must be large enough for a burst.
 constexpr std::string_view kBuffer = "4m";
 constexpr std::string_view kWindow = "2m";
 
-/// What the reader's channel says besides where it is reached, such as rcv-wnd.
+/// The channel of the live subscription. It keeps the reader's own parameters, such as rcv-wnd.
 std::string live_channel(config::ChannelUri own, bool has_large_window) {
     own.erase("endpoint");
     own.set("tether", "true");  // the driver must not reuse memory that a handler reads
@@ -59,7 +60,7 @@ std::vector<std::string> endpoints_of(const std::vector<FeedLive::Feed>& feeds) 
 FeedLive::FeedLive(
     Client& client, const config::ChannelUri& own, const std::vector<Feed>& feeds, std::size_t first)
     : client_(client),
-      beside_(client, endpoints_of(feeds)),
+      spy_(client, endpoints_of(feeds)),
       channel_(live_channel(own, true)),
       small_channel_(live_channel(own, false)),
       first_(first % feeds.size()) {
@@ -68,11 +69,11 @@ FeedLive::FeedLive(
             .channel = "aeron:udp?endpoint=" + own_endpoint(own, destinations_.size()) +
                        "|control=" + feed.endpoint + "|control-mode=dynamic"});
     }
-    choose();
+    choose_members();
 }
 
-/// Wants the feeds of a majority.
-void FeedLive::choose() {
+/// Marks the feeds of a majority as wanted.
+void FeedLive::choose_members() {
     const std::size_t members = destinations_.size();
     std::size_t wanted = members / 2 + 1;
     const bool can_spare = wanted < members;
@@ -81,27 +82,27 @@ void FeedLive::choose() {
         destination.is_wanted = wanted > 0 && !(can_spare && destination.member == spared_);
         wanted -= destination.is_wanted ? 1 : 0;
     }
+    FULMAR_ASSERT(wanted == 0, "the feeds of a majority are wanted");
 }
 
 void FeedLive::spare(std::int32_t member) {
     if (member != spared_) {
         spared_ = member;
-        choose();
+        choose_members();
         close_unwanted_at_ = {};
     }
 }
 
 void FeedLive::poll(Instant now, std::int64_t next) {
-    beside_.poll(now);
-    if (const Image* image = beside_.image(); image == nullptr) {
-        is_beside_ = false;
-    } else if (!is_beside_) {
-        // The reader keeps the network's image until it has reached this one, and while this member is
-        // behind the others.
-        is_beside_ =
-            (image->position() <= next && beside_.has_reached(next)) || image_from_network() == nullptr;
+    spy_.poll(now);
+    if (const Image* image = spy_.image(); image == nullptr) {
+        is_spying_ = false;
+    } else if (!is_spying_) {
+        // The reader keeps the network image until it has reached the spied image, and for as long as the
+        // local member lags the others.
+        is_spying_ = (image->position() <= next && spy_.has_reached(next)) || image_from_network() == nullptr;
     }
-    if (is_beside_) {
+    if (is_spying_) {
         return close_network();
     }
     if (subscription_ == nullptr) {
@@ -112,11 +113,11 @@ void FeedLive::poll(Instant now, std::int64_t next) {
             subscription_.is_asked() ? Done{} : subscription_.ask(client_, channel_, kFeedStreamId);
         status = status ? subscription_.look() : status;
         if (!status && channel_ != small_channel_) {
-            // The system allows no socket buffers of that size.
+            // The system may not allow socket buffers of that size.
             channel_ = small_channel_;
         } else if (!status) {
-            trouble_ = status.error().message;
-            retry_at_ = now + kAskDriverAgain;
+            driver_error_ = status.error().message;
+            retry_at_ = now + kDriverRetry;
         }
     }
     if (subscription_ != nullptr) {
@@ -131,30 +132,33 @@ void FeedLive::poll(Instant now, std::int64_t next) {
     }
 }
 
-/// Once those that are wanted instead have had time to begin.
+/// Removes the unwanted destinations after their replacements have had time to start.
 void FeedLive::close_unwanted(Instant now) {
-    const bool are_there = std::ranges::all_of(
-        destinations_, [](const Destination& each) { return each.is_there || !each.is_wanted; });
-    if (!are_there) {
+    FULMAR_ASSERT(!is_spying_, "a reader that spies has no destinations");
+    const bool are_added = std::ranges::all_of(
+        destinations_, [](const Destination& each) { return each.is_added || !each.is_wanted; });
+    if (!are_added) {
         return;
     }
     if (close_unwanted_at_ == Instant{}) {
-        close_unwanted_at_ = now + kTimeToBegin;
+        close_unwanted_at_ = now + kTimeToStart;
         return;
     }
     close_unwanted_at_ = Instant::never();
     for (Destination& destination : destinations_) {
-        // One that the driver was asked for and has not confirmed goes as well.
+        // A destination that the driver has not confirmed yet is removed too.
         if (destination.request != -1 && !destination.is_wanted) {
             (void)subscription_->async_remove_destination(destination.channel);
-            destination.is_there = false;
+            destination.is_added = false;
             destination.request = -1;
         }
     }
 }
 
 void FeedLive::open(Destination& destination, Instant now) {
-    if (destination.is_there || now < destination.retry_at) {
+    FULMAR_SIM_ASSERT(
+        !destination.is_added || destination.request != -1, "an added destination can be removed");
+    if (destination.is_added || now < destination.retry_at) {
         return;
     }
     Status status = Done{};
@@ -162,14 +166,14 @@ void FeedLive::open(Destination& destination, Instant now) {
         auto request = subscription_->async_add_destination(destination.channel);
         request ? void(destination.request = *request) : void(status = Unexpected{request.error()});
     } else if (auto done = client_.find_operation(destination.request)) {
-        destination.is_there = *done;
+        destination.is_added = *done;
     } else {
         status = Unexpected{done.error()};
     }
     if (!status) {
-        trouble_ = status.error().message;
+        driver_error_ = status.error().message;
         destination.request = -1;
-        destination.retry_at = now + kAskDriverAgain;
+        destination.retry_at = now + kDriverRetry;
     }
 }
 
@@ -178,15 +182,15 @@ Image* FeedLive::image_from_network() const {
     return image != nullptr && !image->is_closed() ? image : nullptr;
 }
 
-void FeedLive::renew(Instant now) {
-    if (is_beside_) {
-        beside_.give_up(now);
-        is_beside_ = false;
+void FeedLive::resubscribe(Instant now) {
+    if (is_spying_) {
+        spy_.give_up(now);
+        is_spying_ = false;
         return;
     }
     close_network();
     first_ = (first_ + 1) % destinations_.size();
-    choose();
+    choose_members();
 }
 
 void FeedLive::close_network() {
@@ -194,7 +198,7 @@ void FeedLive::close_network() {
         subscription_ = {};
         for (Destination& destination : destinations_) {
             destination.request = -1;
-            destination.is_there = false;
+            destination.is_added = false;
             destination.retry_at = {};
         }
     }
@@ -204,15 +208,15 @@ std::int64_t FeedLive::overruns() const {
     return client_.counters().value(static_cast<std::int32_t>(layout::SystemCounter::kFlowControlOverRuns));
 }
 
-bool FeedLive::has_more(std::int64_t position) {
-    const Image* image = is_beside_ ? nullptr : image_from_network();
+bool FeedLive::has_gap_after(std::int64_t position) {
+    const Image* image = is_spying_ ? nullptr : image_from_network();
     if (image == nullptr) {
         return false;
     }
     const CountersReader counters = client_.counters();
-    if (image->correlation_id() != image_seen_) {
-        image_seen_ = image->correlation_id();
-        hwm_id_ = counters.find(layout::counter_type::kReceiverHwm, image_seen_).value_or(kNullCounterId);
+    if (image->correlation_id() != counted_image_) {
+        counted_image_ = image->correlation_id();
+        hwm_id_ = counters.find(layout::counter_type::kReceiverHwm, counted_image_).value_or(kNullCounterId);
     }
     return counters.value(hwm_id_) > position;
 }

@@ -1,8 +1,10 @@
-/// Members' feeds as they come, in one image: the first copy of each frame counts, whichever member it is
-/// from. So many feeds are taken that one of them goes on as long as a quorum of the members does. A member
-/// can be spared, as the leader has most to do. Where a member has the reader's media driver, its feed is
-/// read there instead, and none comes over the network.
-/// threads: one.  errors: what the driver refuses is kept in trouble() and tried again.
+/// Merges the live feeds of several members into one image. The first copy of each frame is used, whichever
+/// member sent it.
+///
+/// The reader subscribes to a majority of the members, so one feed continues as long as a quorum does. One
+/// member can be spared, usually the leader, which has the most work. If a member shares the reader's media
+/// driver, its feed is read through a spy and the network is not used.
+/// threads: one.  errors: a request that the driver refuses is kept in driver_error() and retried.
 #pragma once
 
 #include <cstdint>
@@ -24,40 +26,40 @@ class FeedLive {
         std::string endpoint;
     };
 
-    /// own: the reader's channel, with its endpoint. With a port that is not 0 the members' feeds come to the
-    /// ports behind it.
-    /// first: of those that are taken; readers that begin with different ones share the members' work.
+    /// own: the reader's channel, with its endpoint. If its port is not 0, the feeds arrive on the ports that
+    /// follow it.
+    /// first: the index of the first member to subscribe to. Readers with different values spread the load.
     FeedLive(
         Client& client, const config::ChannelUri& own, const std::vector<Feed>& feeds, std::size_t first);
 
-    /// Opens what is not open. next: the position that the reader has reached.
+    /// Opens any missing subscription or destination. next: the position that the reader has reached.
     void poll(Instant now, std::int64_t next);
-    /// Null while none has come.
-    [[nodiscard]] Image* image() const { return is_beside_ ? beside_.image() : image_from_network(); }
-    /// The subscription that image() belongs to; null without one.
+    /// Null until a feed has arrived.
+    [[nodiscard]] Image* image() const { return is_spying_ ? spy_.image() : image_from_network(); }
+    /// The subscription that image() belongs to, or null.
     [[nodiscard]] Subscription* subscription() const {
-        return is_beside_ ? beside_.subscription() : subscription_.get();
+        return is_spying_ ? spy_.subscription() : subscription_.get();
     }
-    /// The image is a member's own memory, which the member overwrites without waiting for this reader.
-    [[nodiscard]] bool is_beside() const { return is_beside_; }
-    /// False: what was read from this position of the image on may have been overwritten.
+    /// True if the image is a member's own memory, which is overwritten without waiting for this reader.
+    [[nodiscard]] bool is_spying() const { return is_spying_; }
+    /// False if what was read from this position on may have been overwritten.
     [[nodiscard]] bool is_intact(std::int64_t position) const {
-        return !is_beside_ || beside_.is_intact(position);
+        return !is_spying_ || spy_.is_intact(position);
     }
-    /// Call it after a handler, which may have taken longer than an image that ends stays in memory.
-    void forget_if_closed() { beside_.forget_if_closed(); }
-    /// Begins anew where the members are now, with other ones: the image was left behind.
-    void renew(Instant now);
-    /// Takes this member's feed only if there are not enough others.
+    /// Call this after a handler. A handler may run for longer than a closed image stays in memory.
+    void forget_if_closed() { spy_.forget_if_closed(); }
+    /// Drops an image that has fallen behind, and subscribes to other members at their current position.
+    void resubscribe(Instant now);
+    /// Uses this member's feed only if there are not enough other members.
     void spare(std::int32_t member);
 
-    /// Something has come that lies behind this position, though not what follows it.
-    [[nodiscard]] bool has_more(std::int64_t position);
-    /// Since note_overruns() packets have found no room. They may belong to any stream of the driver, which
-    /// does not count them apart.
-    [[nodiscard]] bool has_overruns() const { return !is_beside_ && overruns() != overruns_; }
+    /// True if data beyond this position has arrived. A reader that cannot advance is then waiting for a gap.
+    [[nodiscard]] bool has_gap_after(std::int64_t position);
+    /// True if the driver has dropped packets outside a receiver window since note_overruns(). The driver has
+    /// one such counter for all streams.
+    [[nodiscard]] bool has_overruns() const { return !is_spying_ && overruns() != overruns_; }
     void note_overruns() { overruns_ = overruns(); }
-    [[nodiscard]] const std::string& trouble() const { return trouble_; }
+    [[nodiscard]] const std::string& driver_error() const { return driver_error_; }
 
   private:
     struct Destination {
@@ -65,32 +67,32 @@ class FeedLive {
         std::string channel;
         bool is_wanted = false;
         std::int64_t request = -1;
-        bool is_there = false;
+        bool is_added = false;
         Instant retry_at{};
     };
 
     [[nodiscard]] Image* image_from_network() const;
     void close_network();
-    void choose();
+    void choose_members();
     void open(Destination& destination, Instant now);
     void close_unwanted(Instant now);
     [[nodiscard]] std::int64_t overruns() const;
 
     Client& client_;
-    FeedBeside beside_;
-    bool is_beside_ = false;
+    FeedSpy spy_;
+    bool is_spying_ = false;
     std::string channel_;
-    const std::string small_channel_;  ///< with the driver's own window
+    const std::string small_channel_;  ///< channel_ with the driver's default window
     client::Requested<Subscription> subscription_;
     std::vector<Destination> destinations_;
-    std::size_t first_;  // of the members whose feeds are taken; the others follow it
+    std::size_t first_;  // index of the first member that is used; the others follow it
     std::int32_t spared_ = -1;
     Instant close_unwanted_at_ = Instant::never();
     Instant retry_at_{};
-    std::int64_t image_seen_ = -1;
-    std::int32_t hwm_id_ = kNullCounterId;  // of that image
+    std::int64_t counted_image_ = -1;  ///< correlation id of the image that hwm_id_ belongs to
+    std::int32_t hwm_id_ = kNullCounterId;
     std::int64_t overruns_ = 0;
-    std::string trouble_;
+    std::string driver_error_;
 };
 
 }  // namespace fulmar::sequencer

@@ -1,14 +1,13 @@
-/// The committed log as members publish it: every message once and in order, from a position on, whatever
-/// becomes of single members.
+/// Reads the committed log from a given position: every message once and in order, even if members fail.
 ///
-/// One subscription takes the feeds of several members, which carry the same frames at the same positions.
-/// What the reader has missed, or what came before it, a member replays to it. The next frame is taken from
-/// whichever stream has it.
+/// One subscription merges the feeds of several members, which carry the same frames at the same positions. A
+/// member replays whatever the reader has missed, including the log from before it started. The next frame is
+/// taken from whichever stream has it.
 ///
-/// A handler may take as long as it likes. Its bytes stay true, and a replay brings what was missed
+/// A handler may take as long as it likes. Its bytes stay valid, and a replay supplies what was missed
 /// meanwhile.
-/// threads: one.  errors: error(), which stays: the options cannot be, or no member has the log from this
-/// position on any more.
+/// threads: one.  errors: error() is permanent. It is set if the options are invalid, or if no member has the
+/// log from this position any more.
 #pragma once
 
 #include <cstddef>
@@ -32,44 +31,46 @@ namespace fulmar::sequencer {
 class FeedReader {
   public:
     struct Options {
-        std::string members;  ///< `id=host:port` by commas, as the members' clients have them
-        /// Where this process can be reached, with port 0 for any. With another port as many more are taken
-        /// behind it as there are members. Further keys, such as rcv-wnd, are the live feed's.
+        std::string members;  ///< comma-separated `id=host:port`, as for a cluster client
+        /// The address at which members reach this process. Port 0 means any port. With a fixed port, the
+        /// reader also uses the ports that follow it, one for each member. Other parameters, such as rcv-wnd,
+        /// apply to the live feed.
         std::string channel = "aeron:udp?endpoint=localhost:0";
-        std::int64_t position = 0;  ///< where a message begins; 0: the first
-        /// Follows members that do not lead, where there are enough: then the leader's work does not grow
-        /// with the number of readers, and what is read comes one hop later.
+        std::int64_t position = 0;  ///< the start of a message; 0 for the first one
+        /// Prefers the feeds of followers, if there are enough. The leader's work then does not grow with the
+        /// number of readers, but messages arrive one hop later.
         bool spares_leader = false;
     };
-    /// Takes a message and the position behind it. False: not now; it comes again.
+    /// Receives a message and its end position. If it returns false, the message is delivered again later.
     using Handler = std::function<bool(std::span<const std::byte> message, std::int64_t position)>;
 
     struct Counts {
-        std::uint64_t replays = 0;      ///< asked for
-        std::uint64_t left_behind = 0;  ///< live images given up
-        std::uint64_t joins = 0;        ///< live images gone over to
+        std::uint64_t replays = 0;      ///< replays requested
+        std::uint64_t left_behind = 0;  ///< live images abandoned
+        std::uint64_t joins = 0;        ///< live images joined
     };
 
-    /// `seed`: which member is asked first, and the names of replays.
+    /// seed: selects the first member to ask, and the session ids of replays.
     FeedReader(Client& client, const Options& options, std::uint64_t seed);
 
-    /// Hands out up to `messages_max` messages. Returns how many.
+    /// Delivers up to `messages_max` messages. Returns how many.
     int poll(Instant now, const Handler& handler, int messages_max);
 
-    /// Behind the last message that was taken.
+    /// The end of the last message that the handler accepted.
     [[nodiscard]] std::int64_t position() const { return position_; }
-    /// It reads what members publish now, and no replay.
+    /// True if the reader follows the live feed and needs no replay.
     [[nodiscard]] bool is_live() const {
-        // Who only doubts that a quiet log has no more goes on: what it writes may be what ends the silence.
-        return has_joined_ && (is_doubted_ || !replay_->is_asked());
+        // A reader that only probes a quiet log stays live. Its own next message may be what ends the
+        // silence.
+        return has_joined_ && (is_probing_ || !replay_->is_requested());
     }
     [[nodiscard]] const Counts& counts() const { return counts_; }
-    /// The log's term length, from the first call of a handler on.  units: bytes
+    /// The log's term length. It is known from the first call of a handler.  units: bytes
     [[nodiscard]] std::int32_t term_length() const { return term_length_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
-    /// What the driver refused last, and is asked again; empty: nothing.
-    [[nodiscard]] const std::string& trouble() const {
-        return live_->trouble().empty() ? replay_->trouble() : live_->trouble();
+    /// The driver's last refusal, or empty. The refused request is retried.
+    [[nodiscard]] const std::string& driver_error() const {
+        return live_->driver_error().empty() ? replay_->driver_error() : live_->driver_error();
     }
 
   private:
@@ -78,30 +79,30 @@ class FeedReader {
     int read_replay(const Handler& handler, int messages_max);
     /// may_change: the image's memory may be overwritten at any time.
     int read(Image& image, bool may_change, const Handler& handler, int messages_max);
-    void pass_over(Image& live) const;
+    void skip_ahead(Image& live) const;
     void note_leader(std::int64_t mark);
-    void watch(Instant now);
-    /// Gives the live image up, and goes on by a replay.
+    void check_timeouts(Instant now);
+    /// Abandons the live image and continues with a replay.
     void leave_live(Instant now);
-    void ask_for_replay(Instant now);
+    void request_replay(Instant now);
 
     const bool spares_leader_;
-    std::int64_t leader_mark_ = 0;  // as it came last
+    std::int64_t leader_mark_ = 0;  // the latest one seen
     std::unique_ptr<FeedLive> live_;
     std::unique_ptr<FeedReplay> replay_;
     std::int64_t position_ = 0;
-    std::int64_t next_ = 0;  // behind the last frame; the message that it belongs to is in message_
-    std::vector<std::byte> message_;
+    std::int64_t next_frame_ = 0;     // the end of the last frame read
+    std::vector<std::byte> message_;  // the fragments of the current message
     std::int32_t term_length_ = 0;
-    bool is_refused_ = false;    // by the handler, in this poll
-    bool is_overtaken_ = false;  // the member has overwritten what the live image was to read next
-    bool has_joined_ = false;    // the live image has what comes next, or will have it
-    bool is_doubted_ = false;    // the members may have left the live image behind: a replay is to show it
+    bool is_refused_ = false;      // the handler has refused a message in this poll
+    bool is_overwritten_ = false;  // the member has overwritten the next frame of the live image
+    bool has_joined_ = false;      // the live image has the next frame, or will receive it
+    bool is_probing_ = false;      // a replay checks whether the members are ahead of a silent live image
     bool is_started_ = false;
-    Instant moved_;       // when anything came, last
-    Instant live_moved_;  // when the live image went on
-    Instant joined_at_;   // since when it has what comes next
-    Instant watch_at_;
+    Instant progress_at_;       // when either stream last advanced
+    Instant live_progress_at_;  // when the live image last advanced
+    Instant joined_at_;         // when the live image was joined
+    Instant check_at_;
     Duration repair_patience_;
     Counts counts_;
     std::optional<Ending> error_;

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "base/plant.h"
 #include "client/wildcard_port.h"
 #include "config/channel_uri.h"
 #include "sequencer/order/feed.h"
@@ -12,13 +13,13 @@
 namespace fulmar::sequencer {
 namespace {
 
-constexpr Duration kListenAgain = seconds(1);
-/// Questions get lost.
-constexpr Duration kAskAgain = milliseconds(20);
-/// Of every member, before what some say is taken for what all would.
-constexpr std::size_t kTriesPerMember = 3;
+constexpr Duration kListenRetry = seconds(1);
+/// A request can be lost, so it is repeated.
+constexpr Duration kResendInterval = milliseconds(20);
+/// Each member is asked this often before the reader concludes that the log is purged.
+constexpr std::size_t kAttemptsPerMember = 3;
 constexpr std::size_t kRequestMax = 1024;
-/// That may answer at the same time. Each costs its member a log until it is told to stop.
+/// The limit for earlier requests that stay open. Each one costs its member a log buffer until it is stopped.
 constexpr std::size_t kEarlierMax = 3;
 
 }  // namespace
@@ -28,8 +29,8 @@ FeedReplay::FeedReplay(Client& client, config::ChannelUri own,
     : client_(client),
       own_(std::move(own)),
       ingress_(std::move(ingress)),
-      draws_(seed, 37),
-      asked_{static_cast<std::size_t>(draws_.below(ingress_->members().size())), 0} {}
+      random_(seed, 37),
+      current_{static_cast<std::size_t>(random_.below(ingress_->members().size())), 0} {}
 
 void FeedReplay::poll(Instant now) {
     ingress_->poll(now);
@@ -38,8 +39,8 @@ void FeedReplay::poll(Instant now) {
             subscription_.is_asked() ? Done{} : subscription_.ask(client_, own_.text(), kFeedStreamId);
         status = status ? subscription_.look() : status;
         if (!status) {
-            trouble_ = status.error().message;
-            retry_at_ = now + kListenAgain;
+            driver_error_ = status.error().message;
+            retry_at_ = now + kListenRetry;
         }
     }
     if (subscription_ != nullptr && address_.empty()) {
@@ -50,24 +51,26 @@ void FeedReplay::poll(Instant now) {
     if (subscription_ != nullptr) {
         discard_abandoned();
     }
-    if (!is_asked()) {
+    if (!is_requested()) {
+        FULMAR_SIM_ASSERT(earlier_.empty(), "earlier requests end with the current one");
         return;
     }
     if (!has_image_) {
-        look_at_earlier();
+        adopt_earlier();
     }
-    look_at_image();
-    if (!has_image_ && now - sent_at_ > kAskAgain) {
+    check_image();
+    if (!has_image_ && now - sent_at_ > kResendInterval) {
         send_request(now);
     }
 }
 
-/// A driver keeps an image and its memory until the reader has reached its end.
+/// Drains abandoned replays. The driver keeps an image and its memory until the reader has reached its end.
 void FeedReplay::discard_abandoned() {
     for (Image* image : subscription_->images()) {
         const std::int32_t session_id = image->session_id();
-        const bool is_wanted = session_id == asked_.session_id ||
-                               std::ranges::find(earlier_, session_id, &Asked::session_id) != earlier_.end();
+        const bool is_wanted =
+            session_id == current_.session_id ||
+            std::ranges::find(earlier_, session_id, &Request::session_id) != earlier_.end();
         if (is_wanted || image->block_poll([](auto&&...) {}, image->term_length()) == 0) {
             continue;
         }
@@ -80,85 +83,90 @@ void FeedReplay::discard_abandoned() {
     }
 }
 
-/// Reads whichever replay begins first. A busy machine may need longer to set up a stream than the reader
-/// waits for a member.
-void FeedReplay::look_at_earlier() {
+/// Switches to whichever replay starts first. A busy machine may take longer to set up a stream than the
+/// reader waits for a member.
+void FeedReplay::adopt_earlier() {
     if (image() != nullptr) {
         return stop_earlier();
     }
-    const auto begun =
-        std::ranges::find_if(earlier_, [this](const Asked& asked) { return image_of(asked) != nullptr; });
-    if (begun != earlier_.end()) {
-        std::swap(asked_, *begun);
+    const auto started = std::ranges::find_if(
+        earlier_, [this](const Request& request) { return image_of(request) != nullptr; });
+    if (started != earlier_.end()) {
+        std::swap(current_, *started);
         stop_earlier();
     }
 }
 
-void FeedReplay::look_at_image() {
+void FeedReplay::check_image() {
     const Image* image = this->image();
     if (image == nullptr) {
-        is_in_vain_ = is_in_vain_ || has_image_;
+        has_failed_ = has_failed_ || has_image_;
         return;
     }
     has_image_ = true;
     if (image->join_position() > position_) {
-        first_there_ = std::min(first_there_.value_or(INT64_MAX), image->join_position());
-        is_in_vain_ = true;
+        log_begin_ = std::min(log_begin_.value_or(INT64_MAX), image->join_position());
+        has_failed_ = true;
     }
 }
 
 Image* FeedReplay::image() {
-    return image_of(asked_);
+    return image_of(current_);
 }
 
-Image* FeedReplay::image_of(const Asked& asked) {
-    Image* image = asked.session_id != 0 && subscription_ != nullptr
-                       ? subscription_->image_by_session_id(asked.session_id)
+Image* FeedReplay::image_of(const Request& request) {
+    Image* image = request.session_id != 0 && subscription_ != nullptr
+                       ? subscription_->image_by_session_id(request.session_id)
                        : nullptr;
     return image != nullptr && !image->is_closed() ? image : nullptr;
 }
 
-void FeedReplay::ask(std::int64_t position, Instant now) {
-    if (is_asked() && !has_image_ && earlier_.size() < kEarlierMax) {
-        earlier_.push_back(asked_);
+void FeedReplay::request(std::int64_t position, Instant now) {
+    FULMAR_ASSERT(!is_requested() || position >= position_, "a reader never goes back");
+    if (is_requested() && !has_image_ && earlier_.size() < kEarlierMax) {
+        earlier_.push_back(current_);
     } else {
-        send_stop(asked_);
+        send_stop(current_);
     }
-    asked_.member = has_helped_ ? asked_.member : another_member();
-    has_helped_ = false;
-    ++tries_;
-    asked_.session_id = -1 - static_cast<std::int32_t>(draws_.below(-kReplaySessionIdMin));
+    current_.member = has_delivered_ ? current_.member : next_member();
+    has_delivered_ = false;
+    ++attempts_;
+    current_.session_id = -1 - static_cast<std::int32_t>(random_.below(-kReplaySessionIdMin));
     position_ = position;
     has_image_ = false;
-    is_in_vain_ = false;
-    asked_at_ = now;
+    has_failed_ = false;
+    requested_at_ = now;
+    FULMAR_ASSERT(current_.session_id < 0 && current_.session_id >= kReplaySessionIdMin,
+        "a replay's session id is in the range for replays");
     send_request(now);
 }
 
-/// The next one that is there.
-std::size_t FeedReplay::another_member() const {
+/// The next member that is connected.
+std::size_t FeedReplay::next_member() const {
     const auto& members = ingress_->members();
     for (std::size_t i = 1; i < members.size(); ++i) {
-        const std::size_t other = (asked_.member + i) % members.size();
+        const std::size_t other = (current_.member + i) % members.size();
         if (members[other]->is_connected()) {
             return other;
         }
     }
-    return members[asked_.member]->is_connected() ? asked_.member : (asked_.member + 1) % members.size();
+    return members[current_.member]->is_connected() ? current_.member
+                                                    : (current_.member + 1) % members.size();
 }
 
 void FeedReplay::send_request(Instant now) {
+    FULMAR_ASSERT(is_requested() && !has_image_, "only an unanswered request is sent");
     sent_at_ = now;
-    cluster_client::IngressMember& member = *ingress_->members()[asked_.member];
+    cluster_client::IngressMember& member = *ingress_->members()[current_.member];
     if (!member.is_connected() || address_.empty()) {
         ingress_->renew(member, now);
         return;
     }
     std::array<std::byte, kRequestMax> buffer;
-    sbe::Encoder<ReplayRequest> request(buffer);
-    request.set<"position">(position_).set<"sessionId">(asked_.session_id);
-    request.data<"channel">("aeron:udp?endpoint=" + address_);
-    if (const auto encoded = request.finish()) {
+    sbe::Encoder<ReplayRequest> message(buffer);
+    message.set<"position">(position_).set<"sessionId">(current_.session_id);
+    message.data<"channel">("aeron:udp?endpoint=" + address_);
+    if (const auto encoded = message.finish()) {
         const std::span<const std::byte> bytes = *encoded;
         (void)cluster_client::offer(*member.publication, {&bytes, 1});
     }
@@ -166,26 +174,26 @@ void FeedReplay::send_request(Instant now) {
 
 void FeedReplay::stop() {
     stop_earlier();
-    send_stop(asked_);
-    asked_.session_id = 0;
+    send_stop(current_);
+    current_.session_id = 0;
 }
 
 void FeedReplay::stop_earlier() {
-    for (const Asked& asked : earlier_) {
-        send_stop(asked);
+    for (const Request& request : earlier_) {
+        send_stop(request);
     }
     earlier_.clear();
 }
 
-void FeedReplay::send_stop(const Asked& asked) {
-    if (asked.session_id != 0) {
-        (void)ingress_->members()[asked.member]->tell<ReplayStop>(
-            [&asked](auto& stop) { stop.template set<"sessionId">(asked.session_id); });
+void FeedReplay::send_stop(const Request& request) {
+    if (request.session_id != 0) {
+        (void)ingress_->members()[request.member]->tell<ReplayStop>(
+            [&request](auto& stop) { stop.template set<"sessionId">(request.session_id); });
     }
 }
 
-std::optional<std::int64_t> FeedReplay::gone_from() const {
-    return tries_ > kTriesPerMember * ingress_->members().size() ? first_there_ : std::nullopt;
+std::optional<std::int64_t> FeedReplay::purged_until() const {
+    return attempts_ > kAttemptsPerMember * ingress_->members().size() ? log_begin_ : std::nullopt;
 }
 
 }  // namespace fulmar::sequencer

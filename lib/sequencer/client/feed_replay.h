@@ -1,6 +1,6 @@
-/// What a reader has missed of the feed: asked of one member after another, until one sends it on a stream of
-/// its own.
-/// threads: one.  errors: gone_from(), when the members have it no more.
+/// Fetches the part of the feed that a reader has missed. It asks one member after another, until one of them
+/// replays that part on a separate stream.
+/// threads: one.  errors: purged_until() is set when no member has that part any more.
 #pragma once
 
 #include <cstddef>
@@ -26,65 +26,66 @@ class FeedReplay {
         std::uint64_t seed);
 
     void poll(Instant now);
-    /// Wants the feed from this position on: of the member that sent it last, or of another one if that did
-    /// not help. Members that were asked before and may yet answer stay asked until the first one begins.
-    void ask(std::int64_t position, Instant now);
-    /// That is enough.
+    /// Requests the feed from this position on. The member that delivered the last replay is asked again;
+    /// otherwise the next member is asked. Earlier requests stay open until one replay has started.
+    void request(std::int64_t position, Instant now);
+    /// Cancels all requests and the running replay.
     void stop();
-    [[nodiscard]] bool is_asked() const { return asked_.session_id != 0; }
-    [[nodiscard]] Instant asked_at() const { return asked_at_; }
-    /// Members that were asked since anything came.
-    [[nodiscard]] std::size_t tries() const { return tries_; }
-    /// Null while nobody has answered.
+    [[nodiscard]] bool is_requested() const { return current_.session_id != 0; }
+    [[nodiscard]] Instant requested_at() const { return requested_at_; }
+    /// The number of requests since the reader last made progress.
+    [[nodiscard]] std::size_t attempts() const { return attempts_; }
+    /// Null until a member has answered.
     [[nodiscard]] Image* image();
-    /// The subscription that image() belongs to; null without one.
+    /// The subscription that image() belongs to, or null.
     [[nodiscard]] Subscription* subscription() const { return subscription_.get(); }
-    /// It has ended, or the member begins behind what was asked for.
-    [[nodiscard]] bool is_in_vain() const { return is_in_vain_; }
-    /// All members were asked, and the log of those that answered begins there or later.
-    [[nodiscard]] std::optional<std::int64_t> gone_from() const;
-    /// Something has come: who was asked before counts no more.
+    /// True if the replay has ended, or starts after the requested position.
+    [[nodiscard]] bool has_failed() const { return has_failed_; }
+    /// Set when all members have been asked and each answer started too late. It is the earliest of these
+    /// start positions.
+    [[nodiscard]] std::optional<std::int64_t> purged_until() const;
+    /// The reader has advanced, so the failed requests are forgotten.
     void on_progress() {
-        has_helped_ = has_helped_ || has_image_;
-        tries_ = 0;
-        first_there_.reset();
+        has_delivered_ = has_delivered_ || has_image_;
+        attempts_ = 0;
+        log_begin_.reset();
     }
-    [[nodiscard]] const std::string& trouble() const { return trouble_; }
+    [[nodiscard]] const std::string& driver_error() const { return driver_error_; }
 
   private:
-    struct Asked {
+    struct Request {
         std::size_t member = 0;
-        std::int32_t session_id = 0;  ///< of the replay; 0: none
+        std::int32_t session_id = 0;  ///< of the replay's stream; 0 if nothing is requested
     };
 
-    [[nodiscard]] std::size_t another_member() const;
-    [[nodiscard]] Image* image_of(const Asked& asked);
+    [[nodiscard]] std::size_t next_member() const;
+    [[nodiscard]] Image* image_of(const Request& request);
     void send_request(Instant now);
-    void send_stop(const Asked& asked);
+    void send_stop(const Request& request);
     void stop_earlier();
     void discard_abandoned();
-    void look_at_earlier();
-    void look_at_image();
+    void adopt_earlier();
+    void check_image();
 
     Client& client_;
     const config::ChannelUri own_;
     const std::unique_ptr<cluster_client::Ingress> ingress_;
-    base::Prng draws_;
+    base::Prng random_;
     client::Requested<Subscription> subscription_;
     Instant retry_at_{};
     std::string address_;  // where this process listens for replays
 
-    Asked asked_;
-    std::vector<Asked> earlier_;  // none of them has begun
+    Request current_;
+    std::vector<Request> earlier_;  // open requests whose replays have not started
     std::int64_t position_ = 0;
-    Instant asked_at_;
+    Instant requested_at_;
     Instant sent_at_;
     bool has_image_ = false;
-    bool has_helped_ = false;
-    bool is_in_vain_ = false;
-    std::size_t tries_ = 0;
-    std::optional<std::int64_t> first_there_;
-    std::string trouble_;
+    bool has_delivered_ = false;
+    bool has_failed_ = false;
+    std::size_t attempts_ = 0;
+    std::optional<std::int64_t> log_begin_;
+    std::string driver_error_;
 };
 
 }  // namespace fulmar::sequencer

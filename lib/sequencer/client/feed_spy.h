@@ -1,9 +1,9 @@
-/// The feed of a member that has the same media driver as the reader, as it lies in that member's memory: no
-/// packet is sent for it.
+/// Reads a member's feed through a spy subscription, if that member shares the reader's media driver. The
+/// reader sees the member's own log buffer, so no packet is sent.
 ///
-/// A member waits for no reader here either. The driver cuts off one that stands still, and what it has not
-/// read may be overwritten soon after. So a reader copies each frame, and then asks is_intact().
-/// threads: one.  errors: none. Where the driver refuses the subscription, image() stays null.
+/// The member does not wait for a spy. The driver cuts off a spy that stalls, and the unread frames may be
+/// overwritten soon after. A reader must therefore copy each frame and then call is_intact().
+/// threads: one.  errors: none. If the driver refuses the subscription, image() stays null.
 #pragma once
 
 #include <atomic>
@@ -18,30 +18,30 @@
 
 namespace fulmar::sequencer {
 
-class FeedBeside {
+class FeedSpy {
   public:
-    /// For so long a feed that was given up is not looked at.
-    static constexpr Duration kGivenUpFor = seconds(1);
+    /// After give_up(), the feed is ignored for this long.
+    static constexpr Duration kRejoinDelay = seconds(1);
 
-    /// `endpoints`: where the members publish their feeds.
-    FeedBeside(Client& client, const std::vector<std::string>& endpoints);
+    /// endpoints: the control addresses of the members' feeds.
+    FeedSpy(Client& client, const std::vector<std::string>& endpoints);
 
     void poll(Instant now);
-    /// Null where no member has this driver, or its feed was given up.
+    /// Null if no member shares this driver, or after give_up().
     [[nodiscard]] Image* image() const { return image_; }
-    /// The subscription that image() belongs to; null without one.
+    /// The subscription that image() belongs to, or null.
     [[nodiscard]] Subscription* subscription() const {
-        return found_ != nullptr ? found_->subscription.get() : nullptr;
+        return local_ != nullptr ? local_->subscription.get() : nullptr;
     }
-    /// The member has published its log up to this position.
-    [[nodiscard]] bool has_reached(std::int64_t position) { return sent() >= position; }
-    /// False: the member may have overwritten what was read from this position of the image on.
+    /// True if the member has published its log up to this position.
+    [[nodiscard]] bool has_reached(std::int64_t position) { return sender_position() >= position; }
+    /// False if the member may have overwritten what was read from this position on.
     [[nodiscard]] bool is_intact(std::int64_t position) const;
     void give_up(Instant now);
-    /// The client frees an image some time after its end.
+    /// Drops the pointer to a closed image, because the client frees that image later.
     void forget_if_closed() {
         if (image_ != nullptr && image_->is_closed()) [[unlikely]] {
-            found_ = nullptr;
+            local_ = nullptr;
             image_ = nullptr;
         }
     }
@@ -55,17 +55,17 @@ class FeedBeside {
         std::shared_ptr<std::atomic<bool>> has_ended{};
     };
     [[nodiscard]] static Image* image_of(const Member& member);
-    void look(Instant now);
+    void discover(Instant now);
     void subscribe(Member& member);
-    [[nodiscard]] std::int64_t sent();
+    [[nodiscard]] std::int64_t sender_position();
 
     Client& client_;
     std::vector<Member> members_;
-    Member* found_ = nullptr;  ///< whose feed image_ is
+    Member* local_ = nullptr;  ///< the member that publishes image_
     Image* image_ = nullptr;
-    Instant look_at_;
-    std::int64_t image_seen_ = -1;
-    std::int32_t sender_position_id_ = kNullCounterId;  // of that image
+    Instant discover_at_;
+    std::int64_t counted_image_ = -1;  ///< correlation id of the image that sender_position_id_ belongs to
+    std::int32_t sender_position_id_ = kNullCounterId;
 };
 
 }  // namespace fulmar::sequencer

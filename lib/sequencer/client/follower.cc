@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/digest.h"
+#include "base/plant.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/follower_core.h"
 
@@ -16,9 +17,9 @@ using sequencer::ReplicaWriter;
 
 void Follower::Core::add(std::string_view group, std::uint32_t version, Application& application) {
     FULMAR_ASSERT(!feed_, "applications are added before the first poll");
-    members_.push_back(
+    hosted_.push_back(
         {.replica = &host_.add(group, version, application), .writer = nullptr, .beacon = nullptr});
-    members_.back().replica->report_to(options_.sequencer.on_error);
+    hosted_.back().replica->report_to(options_.sequencer.on_error);
 }
 
 void Follower::Core::begin(Instant now) {
@@ -31,30 +32,31 @@ void Follower::Core::begin(Instant now) {
             .spares_leader = !options_.writes},
         seed);
     std::string name = options_.replica;
-    for (const Member& member : members_) {
-        name = member.replica->group() + (name.empty() ? "" : "/" + name);
+    for (const Hosted& hosted : hosted_) {
+        name = hosted.replica->group() + (name.empty() ? "" : "/" + name);
     }
     counters_.emplace(client_, name);
     stored_ = {host_.index(), host_.position()};
-    for (Member& member : members_) {
+    for (Hosted& hosted : hosted_) {
         if (options_.writes) {
-            start_writing(member);
+            start_writing(hosted);
         } else if (!options_.replica.empty()) {
-            member.beacon = std::make_unique<sequencer::StandbyBeacon>(client_, options_, *member.replica);
+            hosted.beacon = std::make_unique<sequencer::StandbyBeacon>(client_, options_, *hosted.replica);
         }
     }
-    // Replicas that begin together do not all pause at once.
+    // The jitter keeps replicas that start together from pausing for their snapshots together.
     snapshot_at_ = now + options_.snapshot_interval / 2 +
                    nanoseconds(static_cast<std::int64_t>(
                        seed % static_cast<std::uint64_t>(options_.snapshot_interval.ns)));
 }
 
-void Follower::Core::start_writing(Member& member) {
-    member.beacon.reset();
-    member.writer = std::make_unique<ReplicaWriter>(client_, options_, *member.replica, host_.order());
-    member.writer->set_max_length(max_length_);
+void Follower::Core::start_writing(Hosted& hosted) {
+    FULMAR_ASSERT(hosted.writer == nullptr, "a replica has one writer");
+    hosted.beacon.reset();
+    hosted.writer = std::make_unique<ReplicaWriter>(client_, options_, *hosted.replica, host_.order());
+    hosted.writer->set_max_length(max_length_);
     if (snapshots_ != nullptr) {
-        member.writer->on_snapshot(stored_.index, stored_.position);
+        hosted.writer->on_snapshot(stored_.index, stored_.position);
     }
 }
 
@@ -75,12 +77,13 @@ int Follower::Core::poll(Instant now) {
     if (snapshots_ != nullptr) {
         step_snapshot(now);
     }
-    // Nothing is told while a snapshot is taken.
-    const int work = taking_ ? 1 : read(now);
+    // No message is applied while a snapshot is being taken.
+    const int work = in_progress_ ? 1 : read(now);
     return error_ ? work : work + write(now);
 }
 
 int Follower::Core::read(Instant now) {
+    FULMAR_SIM_ASSERT(!in_progress_, "no message is applied during a snapshot");
     Status applied = Done{};
     const int work = feed_->poll(
         now,
@@ -91,7 +94,7 @@ int Follower::Core::read(Instant now) {
             applied = host_.apply(message, position);
             if (const auto header = sbe::read_header<sequencer::SequencerSchema>(message);
                 header && header->template_id == sequencer::Instruction::kId) [[unlikely]] {
-                obey(message);
+                on_instruction(message);
             }
             return static_cast<bool>(applied);
         },
@@ -117,17 +120,17 @@ int Follower::Core::read(Instant now) {
 
 void Follower::Core::learn_max_length() {
     max_length_ = sequencer::max_length_in_log(feed_->term_length());
-    for (const Member& member : members_) {
-        member.replica->set_max_length(max_length_);
-        if (member.writer != nullptr) {
-            member.writer->set_max_length(max_length_);
+    for (const Hosted& hosted : hosted_) {
+        hosted.replica->set_max_length(max_length_);
+        if (hosted.writer != nullptr) {
+            hosted.writer->set_max_length(max_length_);
         }
     }
 }
 
 void Follower::Core::watch_cluster() {
     const Duration timeout = options_.sequencer.connect_timeout;
-    const bool is_patient = has_connected_ || options_.waits_for_cluster;
+    const bool keeps_waiting = has_connected_ || options_.waits_for_cluster;
     if (client_.is_closed()) {
         end(sequencer::without_driver(client_));
     } else if (!has_connected_ && max_length_ != 0 && unopened() == nullptr) {
@@ -135,35 +138,34 @@ void Follower::Core::watch_cluster() {
         wait_.reset();
     } else if (has_connected_ && host_.index() == 0 && is_at_end_) {
         wait_.reset();  // an order has no ticks before its first writer
-    } else if (!is_patient && wait_.waited() >= timeout) {
+    } else if (!keeps_waiting && wait_.waited() >= timeout) {
         end({EndReason::kTimedOut,
-            "it gives up after " + std::to_string(timeout.ns / 1'000'000) + " ms: " + awaited()});
-    } else if (is_patient && wait_.take_reminder()) {
+            "gave up after " + std::to_string(timeout.ns / 1'000'000) + " ms: " + describe_wait()});
+    } else if (keeps_waiting && wait_.take_reminder()) {
         report({ErrorCode::kResourceTemporarilyUnavailable,
             "waiting for the cluster for " + std::to_string(wait_.waited().ns / 1'000'000'000) +
-                " s: " + awaited()});
+                " s: " + describe_wait()});
     }
 }
 
 const ReplicaWriter* Follower::Core::unopened() const {
-    const auto found = std::ranges::find_if(members_,
-        [](const Member& member) { return member.writer != nullptr && !member.writer->has_opened(); });
-    return found != members_.end() ? found->writer.get() : nullptr;
+    const auto found = std::ranges::find_if(hosted_,
+        [](const Hosted& hosted) { return hosted.writer != nullptr && !hosted.writer->has_opened(); });
+    return found != hosted_.end() ? found->writer.get() : nullptr;
 }
 
-std::string Follower::Core::awaited() const {
+std::string Follower::Core::describe_wait() const {
     if (const ReplicaWriter* writer = unopened(); writer != nullptr && max_length_ != 0 && !has_connected_) {
-        return "the feed has come, but the replica still needs " + std::string(writer->step());
+        return "the feed has arrived, but the replica is still waiting for " + std::string(writer->step());
     }
-    return "no feed of the log came to " + options_.sequencer.channel + " from " +
-           options_.sequencer.members +
-           "; do the members run with a [sequencer] table, have they a leader, and can they reach that address?" +
-           (feed_->trouble().empty() ? "" : " The driver says: " + feed_->trouble());
+    return "no feed has arrived at " + options_.sequencer.channel + " from " + options_.sequencer.members +
+           "; check that the members have a [sequencer] table and a leader, and can reach that address" +
+           (feed_->driver_error().empty() ? "" : "; the driver reports: " + feed_->driver_error());
 }
 
-void Follower::Core::obey(std::span<const std::byte> message) {
+void Follower::Core::on_instruction(std::span<const std::byte> message) {
     const auto instruction = sbe::Decoder<sequencer::Instruction>::decode(message);
-    // What was wanted before this process came is of the past: its own options say how it begins.
+    // Instructions from before this process joined are ignored. Its own options say how it starts.
     if (!instruction || !host_.is_live()) {
         return;
     }
@@ -171,66 +173,69 @@ void Follower::Core::obey(std::span<const std::byte> message) {
     if (!replica.empty() && replica != options_.replica) {
         return;
     }
-    for (Member& member : members_) {
-        if (member.replica->group() != instruction->data<"application">()) {
+    for (Hosted& hosted : hosted_) {
+        if (hosted.replica->group() != instruction->data<"application">()) {
             continue;
         }
         if (instruction->get<"verb">() == sequencer::ControlVerb::kSnapshot) {
             snapshot_at_ = {};
         } else if (instruction->get<"verb">() == sequencer::ControlVerb::kPromote) {
-            // One without a name is an observer, which could not be told from others.
-            member.is_promoted = !options_.replica.empty();
+            // A follower without a name is an observer. It cannot be promoted, because it could not be told
+            // from other observers.
+            hosted.is_promoted = !options_.replica.empty();
         }
     }
 }
 
 int Follower::Core::write(Instant now) {
     int work = 0;
-    bool is_any_left = members_.empty();
+    bool is_any_left = hosted_.empty();
     std::uint64_t waiting = 0;
-    for (Member& member : members_) {
-        if (member.is_promoted && member.writer == nullptr && member.replica->may_write()) [[unlikely]] {
-            start_writing(member);
+    for (Hosted& hosted : hosted_) {
+        if (hosted.is_promoted && hosted.writer == nullptr && hosted.replica->may_write()) [[unlikely]] {
+            start_writing(hosted);
         }
-        if (member.writer != nullptr && member.writer->is_halted()) {
-            member.replica->halt();
-            member.writer.reset();
+        if (hosted.writer != nullptr && hosted.writer->is_halted()) {
+            hosted.replica->halt();
+            hosted.writer.reset();
         }
-        look_at(member);
-        is_any_left = is_any_left || !member.replica->error();
-        if (member.writer != nullptr) {
-            waiting += member.replica->outbox().size();
-            work += member.writer->poll(now, host_.index(), is_at_end_ && !taking_);
-            if (member.writer->error()) {
-                end({member.writer->end_reason(), *member.writer->error()});
+        FULMAR_SIM_ASSERT(
+            hosted.writer == nullptr || hosted.beacon == nullptr, "a replica that writes is no standby");
+        report_stop(hosted);
+        is_any_left = is_any_left || !hosted.replica->error();
+        if (hosted.writer != nullptr) {
+            waiting += hosted.replica->outbox().size();
+            work += hosted.writer->poll(now, host_.index(), is_at_end_ && !in_progress_);
+            if (hosted.writer->error()) {
+                end({hosted.writer->end_reason(), *hosted.writer->error()});
             }
-        } else if (member.beacon != nullptr) {
-            member.beacon->poll(now, host_.is_live() ? host_.index() : 0);
+        } else if (hosted.beacon != nullptr) {
+            hosted.beacon->poll(now, host_.is_live() ? host_.index() : 0);
         }
     }
     counters_->set_waiting(waiting);
     if (!is_any_left) {
-        end(*members_.front().replica->error());
+        end(*hosted_.front().replica->error());
     }
     return work;
 }
 
-void Follower::Core::look_at(Member& member) {
-    const Replica& replica = *member.replica;
-    if (member.has_told || (replica.may_write() && !replica.error())) [[likely]] {
+void Follower::Core::report_stop(Hosted& hosted) {
+    const Replica& replica = *hosted.replica;
+    if (hosted.has_reported || (replica.may_write() && !replica.error())) [[likely]] {
         return;
     }
-    member.has_told = true;
+    hosted.has_reported = true;
     if (replica.error()) {
-        // If no other goes on, error() says it.
-        return members_.size() > 1 ? report(*replica.error()) : void();
+        // The failure of a single application is reported by error().
+        return hosted_.size() > 1 ? report(*replica.error()) : void();
     }
     std::string text = replica.divergence()->summary();
     if (snapshots_ != nullptr) {
         const std::string path = snapshots_->keep(
             replica.group() + "-diverged-" + std::to_string(replica.divergence()->index) + ".txt",
             replica.divergence()->text());
-        text += path.empty() ? "" : "; both are in " + path;
+        text += path.empty() ? "" : "; both versions are in " + path;
     }
     report({ErrorCode::kGeneric, text});
 }
@@ -240,13 +245,14 @@ void Follower::Core::close() {
         take_last_snapshot();
     }
     end({EndReason::kClosed, "the follower was closed"});
-    members_.clear();
+    hosted_.clear();
     feed_.reset();
     snapshots_.reset();
 }
 
-/// The first reason stays.
+/// Only the first reason is kept.
 void Follower::Core::end(const Ending& ending) {
+    FULMAR_SIM_ASSERT(ending.reason != EndReason::kNone, "every end has a reason");
     if (!error_) {
         error_ = static_cast<const Error&>(ending);
         end_reason_ = ending.reason;

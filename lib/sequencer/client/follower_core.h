@@ -1,4 +1,5 @@
-/// A follower: the log's feed, the applications that are told it, and their ways back into the order.
+/// The implementation of a follower: a reader of the feed, the applications that it drives, and their writers
+/// into the order.
 /// threads: one.
 #pragma once
 
@@ -25,13 +26,13 @@ namespace fulmar {
 
 class Follower::Core {
   public:
-    /// snapshots: null: the whole order is told each time.
+    /// snapshots: if null, every run processes the order from its start.
     Core(Client& client, FollowerOptions options, std::unique_ptr<sequencer::SnapshotStore> snapshots)
         : client_(client), options_(std::move(options)), snapshots_(std::move(snapshots)) {}
 
     void add(std::string_view group, std::uint32_t version, Application& application);
     int poll(Instant now);
-    /// Leaves a snapshot from which the next run begins.
+    /// Stores a snapshot for the next run to start from.
     void close();
 
     [[nodiscard]] std::uint64_t index() const { return host_.index(); }
@@ -43,15 +44,17 @@ class Follower::Core {
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
 
   private:
-    /// Few, since what they cause is written only then: a message of the log may be a batch of many.
+    /// Kept small, because the applications' output is sent only after the poll. One log message can be a
+    /// batch of many.
     static constexpr int kMessagesPerPoll = 32;
 
-    struct Member {
+    /// An application that runs in this follower.
+    struct Hosted {
         sequencer::Replica* replica = nullptr;
-        std::unique_ptr<sequencer::ReplicaWriter> writer;  ///< null: it does not write
-        std::unique_ptr<sequencer::StandbyBeacon> beacon;  ///< of a standby
-        bool has_told = false;                             ///< why it stopped
-        bool is_promoted = false;                          ///< it writes, though it began as a standby
+        std::unique_ptr<sequencer::ReplicaWriter> writer;  ///< null if the replica does not write
+        std::unique_ptr<sequencer::StandbyBeacon> beacon;  ///< only a standby has one
+        bool has_reported = false;                         ///< on_error knows why the replica stopped
+        bool is_promoted = false;                          ///< an operator has told this standby to write
     };
 
     struct SnapshotAt {
@@ -62,25 +65,25 @@ class Follower::Core {
     [[nodiscard]] Status load_snapshot();
     void begin(Instant now);
     int read(Instant now);
-    /// The first message of the log has come, and with it the log's limit.
+    /// Reads the log's length limit, which is known once the first message has arrived.
     void learn_max_length();
-    /// Nothing has come in this round, or a writer has not opened yet.
+    /// Handles timeouts and reminders after an idle poll, or while a writer has not opened.
     void watch_cluster();
-    /// A writer that the order does not know yet; null: there is none.
+    /// A writer that the order does not know yet, or null.
     [[nodiscard]] const sequencer::ReplicaWriter* unopened() const;
-    /// What the follower waits for, and what to check.
-    [[nodiscard]] std::string awaited() const;
+    /// Describes what the follower is waiting for, and what the operator should check.
+    [[nodiscard]] std::string describe_wait() const;
     int write(Instant now);
-    /// The application's replica writes from now on.
-    void start_writing(Member& member);
-    /// An operator wants something, perhaps of this replica.
-    void obey(std::span<const std::byte> instruction);
-    /// Says once why an application goes on no more, or without writing.
-    void look_at(Member& member);
+    /// Gives the replica a writer.
+    void start_writing(Hosted& hosted);
+    /// Carries out an operator's instruction, if it is addressed to this replica.
+    void on_instruction(std::span<const std::byte> instruction);
+    /// Reports once why an application has stopped running or writing.
+    void report_stop(Hosted& hosted);
     void step_snapshot(Instant now);
-    /// Returns when it is on the disk, or has failed.
+    /// Blocks until the snapshot is stored or has failed.
     void take_last_snapshot();
-    /// The last one is on the disk, or the store says why not.
+    /// The store has finished with the pending snapshot, successfully or not.
     void on_stored();
     void on_failed_snapshot(const Error& why);
     void end(const sequencer::Ending& ending);
@@ -90,19 +93,19 @@ class Follower::Core {
     const FollowerOptions options_;
     std::unique_ptr<sequencer::SnapshotStore> snapshots_;
     sequencer::ApplicationHost host_;
-    std::vector<Member> members_;
+    std::vector<Hosted> hosted_;
     std::optional<sequencer::FeedReader> feed_;
     std::optional<sequencer::ProcessCounters> counters_;
-    std::size_t max_length_ = 0;  ///< 0: nothing has come from a feed
-    bool has_connected_ = false;  ///< the feed has come, and the order has known all writers
+    std::size_t max_length_ = 0;  ///< 0 until the feed has arrived
+    bool has_connected_ = false;  ///< the feed has arrived, and all writers have opened once
     sequencer::ClusterWait wait_;
-    bool is_at_end_ = false;  ///< all that the feed has was read
+    bool is_at_end_ = false;  ///< the last poll read everything that the feed had
 
-    std::optional<sequencer::HostSnapshot> taking_;
+    std::optional<sequencer::HostSnapshot> in_progress_;
     std::vector<std::byte> snapshot_;
     Instant snapshot_at_{};
-    SnapshotAt begun_;   ///< the one that is being taken or stored
-    SnapshotAt stored_;  ///< the newest one on the disk
+    SnapshotAt pending_;  ///< the snapshot that is being taken or stored
+    SnapshotAt stored_;   ///< the newest snapshot on disk
     bool is_storing_ = false;
     std::int64_t failed_snapshots_ = 0;  ///< since the last one was stored
     std::optional<Error> error_;

@@ -2,6 +2,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/plant.h"
 #include "fulmar/idle.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/gateway_core.h"
@@ -38,23 +39,23 @@ bool Gateway::Core::begin(Instant now) {
                 .position = options_.from == 0 ? opening.position : 0},
             writer_.open_id());
     }
-    // What comes stays where it is, until the application polls.
-    bool has_come = false;
+    // The first message is left in the feed until the application polls.
+    bool has_feed = false;
     (void)feed_->poll(
         now,
-        [&has_come](auto, std::int64_t) {
-            has_come = true;
+        [&has_feed](auto, std::int64_t) {
+            has_feed = true;
             return false;
         },
         1);
     if (feed_->error()) {
         writer_.end(*feed_->error());
     }
-    if (has_come) {
+    if (has_feed) {
         writer_.set_max_length(sequencer::max_length_in_log(feed_->term_length()));
         writer_.confirm();
     }
-    return has_come;
+    return has_feed;
 }
 
 std::string Gateway::Core::step() const {
@@ -73,9 +74,9 @@ SendResult Gateway::Core::send(std::span<const std::byte> message) {
         return SendResult::back_pressured();
     }
     const std::uint64_t number = outbox_.add(message, kEverybody, 0);
-    gathered_ += sequencer::length_in_batch(message.size());
-    if (gathered_ >= kGatheredMax) {
-        gathered_ = 0;
+    unsent_bytes_ += sequencer::length_in_batch(message.size());
+    if (unsent_bytes_ >= kUnsentMax) {
+        unsent_bytes_ = 0;
         (void)writer_.send(false);
     }
     return SendResult::taken(number);
@@ -86,6 +87,7 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
     if (error()) {
         return work;
     }
+    FULMAR_SIM_ASSERT(feed_ && inbox_ && counters_, "a gateway is polled only after it has opened");
     const int read = feed_->poll(
         now,
         [this, &handler](std::span<const std::byte> message, std::int64_t) {
@@ -101,13 +103,14 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
     } else if (feed_->error()) {
         writer_.end(*feed_->error());
     }
+    FULMAR_SIM_ASSERT(outbox_.size() <= kOpenMessagesMax, "send() bounds the outbox");
     outbox_.release(std::max(inbox_->sequenced(), writer_.sequenced()));
     counters_->set_waiting(outbox_.size());
     return work + flush();
 }
 
 int Gateway::Core::flush() {
-    gathered_ = 0;
+    unsent_bytes_ = 0;
     return writer_.send(true);
 }
 
@@ -131,12 +134,13 @@ Result<Done, Ending> Gateway::Core::await_opening() {
         if (client_.now() >= deadline) {
             return Unexpected{Ending(EndReason::kTimedOut, "the gateway did not open within " +
                                                                std::to_string(timeout.ns / 1'000'000) +
-                                                               " ms: it waits for " + step())};
+                                                               " ms: it was waiting for " + step())};
         }
         pause();
     }
-    // The log is told that this opening has succeeded, so it must not fail any more. If the log is slow to
-    // confirm that, poll() goes on telling it.
+    FULMAR_ASSERT(writer_.opening().has_value(), "an open gateway has an id");
+    // The confirmation tells the log that this opening has succeeded, so it must not fail from here on. If
+    // the log is slow to acknowledge, poll() keeps sending the confirmation.
     while (!writer_.is_confirmed() && !error() && client_.now() < deadline) {
         pause();
         (void)writer_.poll(client_.now());

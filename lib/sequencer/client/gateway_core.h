@@ -1,5 +1,5 @@
-/// A gateway step by step: its way into the order, and what it reads of it. Whoever may not wait drives this
-/// itself.
+/// The implementation of a gateway: a writer into the order and a reader of the feed. Code that must not
+/// block, such as the simulator, polls this class directly.
 /// threads: one.
 #pragma once
 
@@ -22,15 +22,16 @@ class Gateway::Core {
   public:
     Core(Client& client, GatewayOptions options);
 
-    /// Waits until begin() is done, for connect_timeout at most.
+    /// Waits until begin() succeeds, for at most connect_timeout.
     [[nodiscard]] Result<Done, sequencer::Ending> await_opening();
-    /// True once the source is open and the feed has come; before that, nothing else is called.
+    /// Makes progress with the opening. Returns true once the source is open and the feed has arrived. Do not
+    /// call send(), flush() or poll() before that.
     [[nodiscard]] bool begin(Instant now);
-    /// What begin() waits for.
+    /// Describes what begin() is waiting for.
     [[nodiscard]] std::string step() const;
 
     SendResult send(std::span<const std::byte> message);
-    /// Returns how many batches left.
+    /// Returns the number of batches sent.
     int flush();
     int poll(Instant now, const Handler& handler);
 
@@ -41,13 +42,14 @@ class Gateway::Core {
 
   private:
     static constexpr int kMessagesPerPoll = 64;
-    /// About what fills a frame: to look for full ones with each message would cost more than to write it.
-    static constexpr std::size_t kGatheredMax = 1'300;
+    /// About one frame. Checking for a full batch after every message would cost more than writing the
+    /// message.
+    static constexpr std::size_t kUnsentMax = 1'300;
 
     Client& client_;
     const GatewayOptions options_;
     sequencer::Outbox outbox_{false};
-    std::size_t gathered_ = 0;  ///< bytes since the writer was told to send
+    std::size_t unsent_bytes_ = 0;  ///< added since the writer last sent
     sequencer::SourceWriter writer_;
     std::optional<sequencer::Inbox> inbox_;
     std::optional<sequencer::FeedReader> feed_;

@@ -10,9 +10,9 @@ namespace fulmar::sequencer {
 int Inbox::take(std::span<const std::byte> message, const Gateway::Handler& handler) {
     const auto header = sbe::read_header<SequencerSchema>(message);
     if (!header) {
-        return 0;  // the cluster's own
+        return 0;  // an event of the cluster itself
     }
-    // Each event has it at the same place.
+    // Every event has its index at the same offset.
     index_ = base::load_le<std::uint64_t>(
         message.data(), sbe::header_length<Batch> + sbe::offset_of<Batch, "index">);
     switch (header->template_id) {
@@ -20,7 +20,7 @@ int Inbox::take(std::span<const std::byte> message, const Gateway::Handler& hand
         case Refused::kId: return take_as<Refused>(message, handler);
         case Opened::kId: return take_as<Opened>(message, handler);
         case Gone::kId: return take_as<Gone>(message, handler);
-        default: return 0;  // of replicas, and of time
+        default: return 0;  // ticks, and events that concern replicas
     }
 }
 
@@ -36,22 +36,22 @@ int Inbox::on(
     const bool is_own = batch.get<"source">() == owner_.id;
     index_ += count - 1U;
     if (!is_sound(messages, count)) [[unlikely]] {
-        // No leader writes one; all readers treat it alike.
+        // No leader writes a malformed batch, but all readers must treat one the same way.
         return is_own ? refuse(batch, count - 1U, explain(RefusalReason::kMalformed), handler) : 0;
     }
     if (is_own) {
         own_.add({batch.get<"index">(), batch.get<"sequence">(), count});
-        note(batch.get<"epoch">(), batch.get<"sequence">() + count - 1);
+        note_sequenced(batch.get<"epoch">(), batch.get<"sequence">() + count - 1);
     }
-    int handed_out = 0;
+    int delivered = 0;
     each_message(batch, messages, [&](Sequenced& message) {
         if ((is_own || message.to == kEverybody || message.to == owner_.id) && message.index >= from_) {
             message.answers = message.cause == 0 ? 0 : own_.find(message.cause);
             handler(message);
-            ++handed_out;
+            ++delivered;
         }
     });
-    return handed_out;
+    return delivered;
 }
 
 int Inbox::on(
@@ -62,16 +62,16 @@ int Inbox::on(
 }
 
 template <class M>
-int Inbox::refuse(const sbe::Decoder<M>& event, std::uint64_t indexes_behind, const std::string& why,
+int Inbox::refuse(const sbe::Decoder<M>& event, std::uint64_t index_offset, const std::string& why,
     const Gateway::Handler& handler) {
     const std::uint16_t count = event.template get<"count">();
-    Sequenced refused{.index = event.template get<"index">() + indexes_behind,
-        .time_ns = event.template get<"time">() + static_cast<std::int64_t>(indexes_behind),
+    Sequenced refused{.index = event.template get<"index">() + index_offset,
+        .time_ns = event.template get<"time">() + static_cast<std::int64_t>(index_offset),
         .from = owner_.id,
         .sequence = event.template get<"sequence">(),
         .is_refused = true,
         .bytes = std::as_bytes(std::span(why))};
-    note(event.template get<"epoch">(), refused.sequence + count - 1);
+    note_sequenced(event.template get<"epoch">(), refused.sequence + count - 1);
     if (refused.index < from_) {
         return 0;
     }

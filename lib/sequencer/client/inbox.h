@@ -1,6 +1,7 @@
-/// What a gateway hears of the order: its own messages, those to it and to everybody, and refusals.
+/// Selects what a gateway receives from the order: its own messages, messages addressed to it or to
+/// everybody, and its refusals.
 /// threads: one owner. Nothing is allocated per message.
-/// errors: error() says why the log lets this gateway write no more.
+/// errors: error() says why the log no longer lets this gateway write.
 #pragma once
 
 #include <cstdint>
@@ -28,15 +29,15 @@ class Inbox {
         std::uint64_t opened_at = 0;  ///< index of the opening
     };
 
-    /// from: the first index that is handed out.
+    /// from: the first index to deliver.
     Inbox(Owner owner, std::uint64_t from) : owner_(std::move(owner)), from_(from) {}
 
-    /// The next message of the log. Returns how much of it was handed out.
+    /// Processes the next message of the log. Returns how often the handler was called.
     int take(std::span<const std::byte> message, const Gateway::Handler& handler);
 
     /// The order has the owner's messages up to this number.
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
-    /// The last that was taken.
+    /// The last index that was processed.
     [[nodiscard]] std::uint64_t index() const { return index_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
 
@@ -48,11 +49,12 @@ class Inbox {
     int on(const sbe::Decoder<Refused>& event, std::span<const std::byte>, const Gateway::Handler& handler);
     int on(const sbe::Decoder<Opened>& event, std::span<const std::byte>, const Gateway::Handler&);
     int on(const sbe::Decoder<Gone>& event, std::span<const std::byte>, const Gateway::Handler&);
-    /// Messages of the owner are not in the order. indexes_behind: of the refusal, behind the event's first.
+    /// Delivers a refusal for each of the owner's messages in the event. index_offset: the distance from the
+    /// event's first index to the refusal's index.
     template <class M>
-    int refuse(const sbe::Decoder<M>& event, std::uint64_t indexes_behind, const std::string& why,
+    int refuse(const sbe::Decoder<M>& event, std::uint64_t index_offset, const std::string& why,
         const Gateway::Handler& handler);
-    void note(std::uint32_t epoch, std::uint64_t last) {
+    void note_sequenced(std::uint32_t epoch, std::uint64_t last) {
         if (epoch == owner_.epoch) {
             sequenced_ = last;
         }

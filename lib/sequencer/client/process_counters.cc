@@ -18,13 +18,13 @@ ProcessCounters::ProcessCounters(Client& client, const std::string& name)
       lag_(counter(client, counter_type::kLag, "lag ns", name)),
       service_time_(counter(client, counter_type::kServiceTime, "service time ns", name)),
       waiting_(counter(client, counter_type::kWaiting, "waiting messages", name)),
-      at_end_(client.now()),
-      told_at_(at_end_) {}
+      caught_up_at_(client.now()),
+      averaged_at_(caught_up_at_) {}
 
 void ProcessCounters::set_failed_snapshots(std::int64_t count) {
     if (count > 0 && !failed_snapshots_.is_asked()) {
         failed_snapshots_ = counter(client_, counter_type::kFailedSnapshots, "failed snapshots", name_);
-        are_there_ = false;
+        are_allocated_ = false;
     }
     failed_count_ = count;
     failed_snapshots_.set(count);
@@ -32,23 +32,23 @@ void ProcessCounters::set_failed_snapshots(std::int64_t count) {
 
 void ProcessCounters::on_round(Instant begin, Instant end, std::uint64_t index, bool is_at_end) {
     busy_ = busy_ + (end - begin);
-    // What lies before its first index it has not handled.
+    // The messages before the first index were not handled by this process.
     messages_ += last_index_ == 0 ? 0 : index - last_index_;
     last_index_ = index;
-    at_end_ = is_at_end ? end : at_end_;
-    if (!are_there_) {
-        are_there_ = index_.poll();
-        are_there_ = lag_.poll() && are_there_;
-        are_there_ = service_time_.poll() && are_there_;
-        are_there_ = waiting_.poll() && are_there_;
-        are_there_ = (!failed_snapshots_.is_asked() || failed_snapshots_.poll()) && are_there_;
+    caught_up_at_ = is_at_end ? end : caught_up_at_;
+    if (!are_allocated_) {
+        are_allocated_ = index_.poll();
+        are_allocated_ = lag_.poll() && are_allocated_;
+        are_allocated_ = service_time_.poll() && are_allocated_;
+        are_allocated_ = waiting_.poll() && are_allocated_;
+        are_allocated_ = (!failed_snapshots_.is_asked() || failed_snapshots_.poll()) && are_allocated_;
         failed_snapshots_.set(failed_count_);
     }
     index_.set(static_cast<std::int64_t>(index));
-    lag_.set((end - at_end_).ns);
-    if (end - told_at_ >= kInterval && messages_ > 0) {
+    lag_.set((end - caught_up_at_).ns);
+    if (end - averaged_at_ >= kInterval && messages_ > 0) {
         service_time_.set(busy_.ns / static_cast<std::int64_t>(messages_));
-        told_at_ = end;
+        averaged_at_ = end;
         busy_ = {};
         messages_ = 0;
     }

@@ -1,6 +1,5 @@
-/// Counters by which `fulmar stat` shows a program on a sequencer: the last index that it has handled, for
-/// how long it has not been at the order's end, how long a message takes it, and how much of what it wrote
-/// waits for a place in the order.
+/// The counters that `fulmar stat` shows for a gateway or follower: its last handled index, its lag, its time
+/// per message, and how many of its messages are waiting to be sequenced.
 /// threads: the client's.
 #pragma once
 
@@ -15,8 +14,8 @@ namespace fulmar::sequencer {
 
 namespace counter_type {
 inline constexpr std::int32_t kLastIndex = 7220;
-inline constexpr std::int32_t kLag = 7221;          ///< ns since it was at the order's end; 0: it is there
-inline constexpr std::int32_t kServiceTime = 7222;  ///< ns a message, over the last tenth of a second
+inline constexpr std::int32_t kLag = 7221;          ///< ns since it was last caught up; 0 if it is now
+inline constexpr std::int32_t kServiceTime = 7222;  ///< ns per message, averaged over 100 ms
 inline constexpr std::int32_t kWaiting = 7223;      ///< messages that are not known to be in the order yet
 /// Snapshots of a follower that have failed since it last stored one. It appears with the first failure.
 inline constexpr std::int32_t kFailedSnapshots = 7224;
@@ -24,10 +23,10 @@ inline constexpr std::int32_t kFailedSnapshots = 7224;
 
 class ProcessCounters {
   public:
-    /// name: of the gateway, or of the applications and their replica.
+    /// name: the gateway's name, or the names of the applications and their replica.
     ProcessCounters(Client& client, const std::string& name);
 
-    /// A round of reading has handled all up to this index, from `begin` to `end`.
+    /// A poll that ran from `begin` to `end` has handled everything up to this index.
     void on_round(Instant begin, Instant end, std::uint64_t index, bool is_at_end);
     void set_waiting(std::uint64_t messages) const { waiting_.set(static_cast<std::int64_t>(messages)); }
     void set_failed_snapshots(std::int64_t count);
@@ -43,10 +42,10 @@ class ProcessCounters {
     client::PendingCounter waiting_;
     client::PendingCounter failed_snapshots_;
     std::int64_t failed_count_ = 0;
-    bool are_there_ = false;
-    Instant at_end_;  ///< it was there, last
-    Instant told_at_;
-    Duration busy_{};  ///< since then
+    bool are_allocated_ = false;
+    Instant caught_up_at_;  ///< when the reader was last caught up
+    Instant averaged_at_;
+    Duration busy_{};  ///< time spent on messages since averaged_at_
     std::uint64_t messages_ = 0;
     std::uint64_t last_index_ = 0;
 };

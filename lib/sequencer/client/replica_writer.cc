@@ -1,5 +1,7 @@
 #include "sequencer/client/replica_writer.h"
 
+#include "base/plant.h"
+
 namespace fulmar::sequencer {
 
 int ReplicaWriter::poll(Instant now, std::uint64_t applied, bool is_live) {
@@ -8,87 +10,90 @@ int ReplicaWriter::poll(Instant now, std::uint64_t applied, bool is_live) {
     if (!has_been_live_ || !writer_.is_open()) {
         return work;
     }
-    report(now, replica_.may_write() ? applied : 0);
+    report_progress(now, replica_.may_write() ? applied : 0);
     if (is_live) {
-        compare(now);
-        tell_snapshot();
+        report_state(now);
+        report_snapshot();
     }
-    // Also on the way to the end: where much is to be read, answers would wait for all of it.
+    // Output is also sent while the replica is catching up again. Otherwise replies would wait for the whole
+    // backlog.
     return work + (replica_.may_write() ? writer_.send(true) : 0);
 }
 
-void ReplicaWriter::report(Instant now, std::uint64_t applied) {
+void ReplicaWriter::report_progress(Instant now, std::uint64_t applied) {
     const std::int64_t deadline = replica_.deadline();
-    const bool is_earlier = deadline != 0 && (told_deadline_ == 0 || deadline < told_deadline_);
-    const bool has_changed = applied != told_applied_ || deadline != told_deadline_;
-    const bool is_far = applied >= told_applied_ + kReportMessages;
-    // A new leader knows nothing yet, so that it is told even when nothing changes.
+    const bool is_earlier = deadline != 0 && (reported_deadline_ == 0 || deadline < reported_deadline_);
+    const bool has_changed = applied != reported_applied_ || deadline != reported_deadline_;
+    const bool is_far = applied >= reported_applied_ + kReportMessages;
+    // The report is repeated even if nothing has changed, because a new leader has not seen it.
     const bool is_due = now >= report_at_ + (has_changed ? Duration{} : kRepeatInterval);
     if (!is_earlier && !is_far && !is_due) {
         return;
     }
-    const bool was_told = writer_.say<Report>(
+    const bool was_sent = writer_.send_control<Report>(
         [&](auto& report) { report.template set<"applied">(applied).template set<"deadline">(deadline); });
-    if (was_told) {
+    if (was_sent) {
         report_at_ = now + kReportInterval;
-        told_applied_ = applied;
-        told_deadline_ = deadline;
-        tell_version(now);
+        reported_applied_ = applied;
+        reported_deadline_ = deadline;
+        report_version(now);
     }
 }
 
-void ReplicaWriter::tell_version(Instant now) {
+void ReplicaWriter::report_version(Instant now) {
     const auto fill = [this](auto& message) { message.template set<"version">(replica_.version()); };
-    if (now >= tell_version_at_ && writer_.say<ReplicaVersion>(fill)) {
-        tell_version_at_ = now + kVersionInterval;
+    if (now >= report_version_at_ && writer_.send_control<ReplicaVersion>(fill)) {
+        report_version_at_ = now + kVersionInterval;
     }
 }
 
-void ReplicaWriter::tell_snapshot() {
+void ReplicaWriter::report_snapshot() {
     if (!snapshot_) [[likely]] {
         return;
     }
-    const bool was_told = writer_.say<Snapshot>([&](auto& snapshot) {
+    const bool was_sent = writer_.send_control<Snapshot>([&](auto& snapshot) {
         snapshot.template set<"atIndex">(snapshot_->index).template set<"position">(snapshot_->position);
         snapshot.template data<"replica">(name_);
     });
-    if (was_told) {
+    if (was_sent) {
         snapshot_.reset();
     }
 }
 
-/// The log gets each hash once.
-void ReplicaWriter::compare(Instant now) {
-    if (const Replica::StateAt& state = replica_.compared_state(); state.index != told_state_) [[unlikely]] {
-        const bool was_told = writer_.say<StateHash>([&](auto& hash) {
+/// Sends each state hash once, and reports a divergence.
+void ReplicaWriter::report_state(Instant now) {
+    if (const Replica::StateAt& state = replica_.compared_state(); state.index != reported_hash_index_)
+        [[unlikely]] {
+        const bool was_sent = writer_.send_control<StateHash>([&](auto& hash) {
             hash.template set<"atIndex">(state.index)
                 .template set<"hash">(state.hash)
                 .template set<"version">(replica_.version());
             hash.template data<"replica">(name_);
         });
-        told_state_ = was_told ? state.index : told_state_;
+        reported_hash_index_ = was_sent ? state.index : reported_hash_index_;
     }
     if (replica_.divergence()) [[unlikely]] {
-        tell_divergence(now);
+        report_divergence(now);
     }
 }
 
-/// Until it reads so in the log: the leader counts who differs.
-void ReplicaWriter::tell_divergence(Instant now) {
+/// Repeats the report until it appears in the log, where the leader counts the replicas that differ.
+void ReplicaWriter::report_divergence(Instant now) {
+    FULMAR_ASSERT(writer_.is_open(), "only an open writer has a session and a source id");
     const SourceState* group = order_.find(writer_.opening()->id);
     const bool is_logged = group != nullptr && group->dispute.find(writer_.session_id()) != nullptr;
-    if (is_logged || now < tell_divergence_at_) {
+    if (is_logged || now < report_divergence_at_) {
         return;
     }
     const Divergence& divergence = *replica_.divergence();
-    const bool was_told = writer_.say<Diverged>([&](auto& diverged) {
+    const bool was_sent = writer_.send_control<Diverged>([&](auto& diverged) {
         diverged.template set<"atIndex">(divergence.index)
             .template set<"own">(divergence.own_digest)
             .template set<"logged">(divergence.logged_digest);
         diverged.template data<"replica">(name_);
     });
-    if (was_told) {
-        tell_divergence_at_ = now + kDivergenceInterval;
+    if (was_sent) {
+        report_divergence_at_ = now + kDivergenceInterval;
     }
 }
 

@@ -1,5 +1,5 @@
-/// Where a follower keeps snapshots from one run to the next.  (drivers/sequencer_runtime)
-/// threads: the follower's. What takes long goes on elsewhere.
+/// Keeps a follower's snapshots from one run to the next. drivers/sequencer_runtime implements it.
+/// threads: the follower's. Slow work runs on another thread.
 #pragma once
 
 #include <cstddef>
@@ -19,17 +19,18 @@ class SnapshotStore {
     using Taker = std::function<Status(std::span<const std::byte>)>;
 
     virtual ~SnapshotStore() = default;
-    /// Gives out the newest one, piece by piece. False: there is none.
-    /// errors: of files, and what `take` answers, with the name of the file.
+    /// Passes the newest snapshot to `take`, piece by piece. Returns false if there is none.
+    /// errors: those of the file and those of `take`, with the file's name.
     [[nodiscard]] virtual Result<bool> load(const Taker& take) = 0;
-    /// Stores another one, durably and whole, and removes all but the last two. One at a time.
+    /// Starts to store a snapshot durably and atomically, and removes all but the newest two. The store must
+    /// not be busy.
     virtual void store(std::uint64_t index, std::vector<std::byte> snapshot) = 0;
     [[nodiscard]] virtual bool is_busy() const = 0;
-    /// Until what was begun is done.
+    /// Blocks until the store is no longer busy.
     virtual void wait() = 0;
-    /// Keeps a text for people, and says where. Empty: it could not.
+    /// Writes a report for operators. Returns its path, or an empty string on failure.
     [[nodiscard]] virtual std::string keep(const std::string& name, const std::string& text) = 0;
-    /// What went wrong since it was asked last.
+    /// The error since the last call, if any.
     [[nodiscard]] virtual std::optional<Error> take_error() = 0;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plant.h"
 #include "base/prng.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/ends.h"
@@ -11,11 +12,11 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// An opening that a dying leader swallowed is asked for again. The log takes each one that comes.
-constexpr Duration kAskInterval = milliseconds(250);
+/// The open request is repeated, because a dying leader may lose it. The log records every copy that arrives.
+constexpr Duration kOpenResendInterval = milliseconds(250);
 constexpr std::size_t kNameMax = 255;
-/// For what a replica has to read before it sends to another leader.
-constexpr Duration kReadPatience = milliseconds(100);
+/// The time that a replica gets to catch up before it sends to a new leader.
+constexpr Duration kCatchUpTimeout = milliseconds(100);
 
 EndReason reason_of(const ClusterError& failed_connect) {
     switch (failed_connect.cluster_code) {
@@ -29,7 +30,7 @@ EndReason reason_of(const ClusterError& failed_connect) {
 
 }  // namespace
 
-/// Messages to this session; others may share the stream.
+/// Filters the messages for this session. Other sessions may share the stream.
 struct SourceWriter::Receiver {
     SourceWriter* writer;
 
@@ -59,6 +60,11 @@ struct SourceWriter::Receiver {
 };
 
 int SourceWriter::poll(Instant now) {
+    FULMAR_SIM_ASSERT(!sender_ || (session_ != nullptr && opening_ && !error_),
+        "only a healthy, opened source has a sender");
+    FULMAR_SIM_ASSERT(
+        session_ == nullptr || connector_ == nullptr, "a writer connects only without a session");
+    FULMAR_SIM_ASSERT(error_.has_value() == (end_reason_ != EndReason::kNone), "every end has a reason");
     now_ = now;
     if (error_) {
         session_.reset();
@@ -69,16 +75,16 @@ int SourceWriter::poll(Instant now) {
     }
     const int work = session_->poll(now);
     if (error_) {
-        session_.reset();  // it ended the writer, and could not end itself meanwhile
+        session_.reset();  // the writer ended in a callback, when the session could not be destroyed
     } else if (!session_->is_open()) {
         on_session_end();
     } else if (sender_) {
         sender_->watch(now);
-        if (confirmation_ == Confirmation::kAsked && now >= ask_at_) [[unlikely]] {
-            ask();
+        if (confirmation_ == Confirmation::kRequested && now >= resend_at_) [[unlikely]] {
+            send_open();
         }
-    } else if (now >= ask_at_) {
-        ask();
+    } else if (now >= resend_at_) {
+        send_open();
     }
     return work;
 }
@@ -98,7 +104,7 @@ int SourceWriter::connect() {
     if (connector_ == nullptr) {
         if (options_.name.empty() || options_.name.size() > kNameMax || options_.replica.size() > kNameMax) {
             end({options_.name.empty() ? EndReason::kInvalidOptions : EndReason::kTooLong,
-                "a source's name has 1 to 255 characters, and so has a replica's"});
+                "a source's name must have 1 to 255 characters, and a replica's name at most 255"});
             return 0;
         }
         auto connector = cluster_client::Connector::create(client_, session_options());
@@ -117,17 +123,18 @@ int SourceWriter::connect() {
     if (*session == nullptr) {
         return 0;
     }
+    FULMAR_ASSERT(!sender_, "a sender ends with its session");
     connector_.reset();
     session_ = std::move(*session);
     session_->set_companion(this);
     unanswered_ = 0;
     if (open_id_ == 0) {
-        // A cluster gives each session an id of its own, so that no other source has the same seed.
+        // Session ids are unique in a cluster, so no other source has the same seed.
         open_id_ = base::Prng(static_cast<std::uint64_t>(session_->id()), static_cast<std::uint64_t>(now_.ns))
                        .next() |
                    1;
     }
-    ask();
+    send_open();
     return 1;
 }
 
@@ -136,21 +143,21 @@ void SourceWriter::on_connect_failure(const ClusterError& why) {
         return end(without_driver(client_));
     }
     const EndReason reason = reason_of(why);
-    // Replicas come back whenever the cluster does.
-    const bool tries_again = opening_ ? options_.kind == SourceKind::kGroup
-                                      : options_.waits_for_cluster && reason == EndReason::kTimedOut;
-    if (tries_again && reason != EndReason::kAuthenticationRejected) {
+    // A replica reconnects for as long as the cluster is away.
+    const bool retries = opening_ ? options_.kind == SourceKind::kGroup
+                                  : options_.waits_for_cluster && reason == EndReason::kTimedOut;
+    if (retries && reason != EndReason::kAuthenticationRejected) {
         return report(why);
     }
     end({reason, Error{why.code, "'" + options_.name + "' cannot write: " + why.message}});
 }
 
 void SourceWriter::confirm() {
-    if (confirmation_ == Confirmation::kNotAsked) {
-        confirmation_ = Confirmation::kAsked;
-        ask_at_ = {};
+    if (confirmation_ == Confirmation::kNotRequested) {
+        confirmation_ = Confirmation::kRequested;
+        resend_at_ = {};
         if (sender_) {
-            ask();
+            send_open();
         }
     }
 }
@@ -165,7 +172,10 @@ std::string_view SourceWriter::replica_or_step() const {
     return sender_ ? gateway_step::kConfirm : gateway_step::kReturn;
 }
 
-void SourceWriter::ask() {
+void SourceWriter::send_open() {
+    FULMAR_ASSERT(session_ != nullptr && open_id_ != 0, "an open request has a session and an id");
+    FULMAR_ASSERT(options_.name.size() <= kNameMax && options_.replica.size() <= kNameMax,
+        "the names were checked before connecting");
     std::array<std::byte, sbe::encoded_length<Opened> + 2 * kNameMax> buffer;
     sbe::Encoder<Opened> opening(buffer);
     opening.set<"clusterSessionId">(session_->id()).set<"openId">(open_id_).set<"kind">(options_.kind);
@@ -173,7 +183,7 @@ void SourceWriter::ask() {
     opening.data<"replica">(replica_or_step());
     const std::span<const std::byte> bytes = *opening.finish();
     if (session_->offer_as_is({&bytes, 1}).is_ok()) {
-        ask_at_ = now_ + kAskInterval;
+        resend_at_ = now_ + kOpenResendInterval;
         unanswered_ += sender_ ? 0 : 1;
     }
 }
@@ -189,7 +199,7 @@ void SourceWriter::on_session_end() {
 }
 
 void SourceWriter::on_message(std::span<const std::byte> message) {
-    // Later versions may say more to a writer than this one knows.
+    // Unknown messages are ignored. They may come from a later version.
     (void)sbe::dispatch<sbe::Messages<OpenAnswer, Progress, OpenRefusal, Denial>>(message, Receiver{this});
 }
 
@@ -208,11 +218,11 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     }
     if (unanswered_ > 0) {
         --unanswered_;
-    } else if (sender_ && confirmation_ == Confirmation::kAsked) {
+    } else if (sender_ && confirmation_ == Confirmation::kRequested) {
         confirmation_ = Confirmation::kLogged;
     }
     if (sender_) {
-        return;  // answered twice, as it was asked twice
+        return;  // a duplicate answer to a repeated request
     }
     const std::uint32_t epoch = answer.get<"epoch">();
     if (opening_ && options_.kind == SourceKind::kGateway && opening_->epoch != epoch) {
@@ -228,8 +238,8 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     }
     sender_.emplace(outbox_, session_->frame_length());
     sender_->on_progress(sequence + 1, sequence, now_);
-    read_until_ = sequence;
-    read_by_ = now_ + kReadPatience;
+    catch_up_to_ = sequence;
+    catch_up_deadline_ = now_ + kCatchUpTimeout;
     sequenced_ = std::max(sequenced_, sequence);
 }
 
@@ -244,29 +254,29 @@ void SourceWriter::on_progress(const sbe::Decoder<Progress>& progress) {
         return end(fenced(options_.name));
     }
     sender_->on_progress(progress.get<"next">(), progress.get<"sequenced">(), now_);
-    if (term > told_term_) {
-        told_term_ = term;
-        read_until_ = progress.get<"sequenced">();
+    if (term > progress_term_) {
+        progress_term_ = term;
+        catch_up_to_ = progress.get<"sequenced">();
     }
     sequenced_ = std::max(sequenced_, progress.get<"sequenced">());
 }
 
 void SourceWriter::on_new_leader() {
     unanswered_ = 0;
-    ask_at_ = {};
+    resend_at_ = {};
     if (sender_) {
         sender_->on_new_leader(now_);
-        if (session_->leader().leadership_term_id > told_term_) {
-            read_until_.reset();
+        if (session_->leader().leadership_term_id > progress_term_) {
+            catch_up_to_.reset();
         }
-        read_by_ = now_ + kReadPatience;
+        catch_up_deadline_ = now_ + kCatchUpTimeout;
     } else {
-        ask();
+        send_open();
     }
 }
 
 int SourceWriter::send(bool is_last_call) {
-    if (!is_open() || has_to_read()) {
+    if (!is_open() || must_catch_up()) {
         return 0;
     }
     int sent = 0;
@@ -298,7 +308,7 @@ int SourceWriter::send(bool is_last_call) {
     return sent;
 }
 
-/// Streams begin with short terms, which cost little memory. Few writers ever need longer ones.
+/// Streams start with short terms to save memory. Few writers ever need longer ones.
 OfferResult SourceWriter::offer_long(std::span<const std::byte> head, std::span<const std::byte> message) {
     if (message.size() <= length_in_batch(max_length_)) {
         session_->widen(head.size() + message.size());
@@ -312,14 +322,14 @@ std::string_view SourceWriter::step() const {
     if (connector_ != nullptr) {
         return connector_->step();
     }
-    return sender_ ? "nothing" : "the answer to the opening; is the cluster a sequencer?";
+    return sender_ ? "nothing" : "the answer to its open request; is the cluster a sequencer?";
 }
 
 void SourceWriter::end(const Ending& ending) {
     if (error_) {
         return;
     }
-    // The session may be what is calling; poll() drops it.
+    // The caller may be the session itself, so it is left for poll() to destroy.
     error_ = static_cast<const Error&>(ending);
     end_reason_ = ending.reason;
     sender_.reset();

@@ -1,10 +1,10 @@
-/// One source's way into the order: a session with the cluster, the opening of the source, and its outbox on
-/// the way to whoever leads.
+/// Writes one source's messages into the order. It keeps a session with the cluster, opens the source, and
+/// sends the outbox to the current leader.
 ///
-/// A session that ends is replaced by another one that opens the source by the same request. That attaches a
-/// replica to its group again. A gateway goes on only while the log has not given it up, since applications
-/// may have acted on its end.
-/// threads: one.  errors: error() stays, and nothing is sent any more.
+/// When the session ends, a new one repeats the same open request. That attaches a replica to its group
+/// again. A gateway continues only if the log has not declared it gone, because applications may have acted
+/// on that event.
+/// threads: one.  errors: error() is permanent, and nothing is sent after it is set.
 #pragma once
 
 #include <array>
@@ -30,65 +30,66 @@ class SourceWriter final : private cluster_client::Companion {
         SequencerOptions sequencer;
         std::string name;
         SourceKind kind = SourceKind::kGateway;
-        std::string replica;  ///< of a group
-        /// A connect that fails before the first opening is reported and tried again, like a later one.
+        std::string replica;  ///< the replica's name, if the source is a group
+        /// If true, a failed connect before the first opening is reported and retried, like a later one.
         bool waits_for_cluster = false;
         /// A gateway's opening stays on trial until confirm(), as schema.h describes.
         bool needs_confirmation = false;
     };
-    /// What the log said when it had the opening.
+    /// The leader's answer to the first open request.
     struct Opening {
         SourceId id = 0;
         std::uint32_t epoch = 0;
-        std::uint64_t sequence = 0;  ///< the source's last in this epoch
-        std::uint64_t previous = 0;  ///< and in the one before
+        std::uint64_t sequence = 0;  ///< the source's last message in this epoch
+        std::uint64_t previous = 0;  ///< its last message in the previous epoch
         std::uint64_t previous_index = 0;
         std::uint64_t index = 0;
-        std::int64_t position = 0;  ///< of the log, before the opening
+        std::int64_t position = 0;  ///< the log position before the opening
     };
 
-    /// outbox: its owner releases what it has read in the log.
+    /// outbox: its owner releases the messages that it has seen in the log.
     SourceWriter(Client& client, Options options, Outbox& outbox)
         : client_(client), options_(std::move(options)), outbox_(outbox) {}
     ~SourceWriter() = default;
     SourceWriter(const SourceWriter&) = delete;
     SourceWriter& operator=(const SourceWriter&) = delete;
 
-    /// Does what is due for connection and opening, and hears the leader.
+    /// Connects, opens the source, and processes the leader's messages.
     int poll(Instant now);
-    /// Sends batches that are full, and with the last call of a round the rest. Returns how many.
+    /// Sends all full batches. With is_last_call it also sends a partial one. Returns the number sent.
     int send(bool is_last_call);
-    /// A short message of type M about this source. False: not now.
+    /// Sends a short message of type M about this source. Returns false if it cannot be sent now.
     template <class M, class Fill>
-    bool say(Fill&& fill);
-    /// The gateway's open() cannot fail any more. poll() tells the log so until is_confirmed(). Idempotent.
+    bool send_control(Fill&& fill);
+    /// Call this when the gateway's open() can no longer fail. poll() then sends the confirmation until
+    /// is_confirmed(). Idempotent.
     void confirm();
     [[nodiscard]] bool is_confirmed() const { return confirmation_ == Confirmation::kLogged; }
 
-    /// Its messages are taken now. While a session is replaced they are not.
+    /// True if messages can be sent now. It is false while the session is being replaced.
     [[nodiscard]] bool is_open() const { return sender_.has_value(); }
-    /// Nothing: the source was not opened yet.
+    /// Empty until the source has been opened.
     [[nodiscard]] const std::optional<Opening>& opening() const { return opening_; }
     [[nodiscard]] std::uint64_t open_id() const { return open_id_; }
-    /// With the cluster, while it is open.
+    /// The id of the cluster session. Valid only while is_open().
     [[nodiscard]] std::int64_t session_id() const { return session_->id(); }
-    /// All up to this number are in the order.
+    /// All messages up to this number are in the order.
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
-    /// Longest message; known when it was opened.  units: bytes
+    /// The longest message allowed. It is known once the source has been opened.  units: bytes
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
-    /// The log takes messages of this length. A longer one is refused in the log.  units: bytes
+    /// Sets the longest message that the log accepts. A longer one is refused in the log.  units: bytes
     void set_max_length(std::size_t length) { max_length_ = length; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     /// It is kNone until error() is set.
     [[nodiscard]] EndReason end_reason() const { return end_reason_; }
-    /// What it waits for before it is open.
+    /// Describes what the writer is waiting for before it is open.
     [[nodiscard]] std::string_view step() const;
-    /// Somebody else knows why this source may not write any more.
+    /// Ends the writer for a reason that its owner has found.
     void end(const Ending& ending);
 
   private:
     struct Receiver;
-    enum class Confirmation : std::uint8_t { kNotAsked, kAsked, kLogged };
+    enum class Confirmation : std::uint8_t { kNotRequested, kRequested, kLogged };
 
     // ---- Companion
     [[nodiscard]] std::uint16_t schema_id() const override { return SequencerSchema::kId; }
@@ -96,10 +97,11 @@ class SourceWriter final : private cluster_client::Companion {
     void on_new_leader() override;
     [[nodiscard]] bool is_waiting() const override { return !sender_ || sender_->is_waiting(); }
 
-    /// A new leader takes a replica's messages when the replica has read what the order had before.
-    [[nodiscard]] bool has_to_read() const {
-        return options_.kind == SourceKind::kGroup && now_ < read_by_ &&
-               (!read_until_ || outbox_.first() <= *read_until_);
+    /// True while a replica must wait. A new leader accepts its messages only after it has read its group's
+    /// earlier messages in the order.
+    [[nodiscard]] bool must_catch_up() const {
+        return options_.kind == SourceKind::kGroup && now_ < catch_up_deadline_ &&
+               (!catch_up_to_ || outbox_.first() <= *catch_up_to_);
     }
     void on_answer(const sbe::Decoder<OpenAnswer>& answer);
     void on_progress(const sbe::Decoder<Progress>& progress);
@@ -107,10 +109,10 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] int connect();
     void on_connect_failure(const ClusterError& why);
     void on_session_end();
-    /// Deals with a message that the stream to the leader is too short for.
+    /// Handles a message that is too long for the current stream to the leader.
     [[gnu::cold]] OfferResult offer_long(std::span<const std::byte> head, std::span<const std::byte> message);
-    void ask();
-    /// What an opening says in the field of the replica's name.
+    void send_open();
+    /// The value of the open request's `replica` field. A gateway puts its step of the opening there.
     [[nodiscard]] std::string_view replica_or_step() const;
     void report(const Error& error) const;
     [[nodiscard]] ClusterClientOptions session_options() const;
@@ -122,16 +124,17 @@ class SourceWriter final : private cluster_client::Companion {
     std::unique_ptr<cluster_client::Connector> connector_;
     std::unique_ptr<cluster_client::Session> session_;
     std::uint64_t open_id_ = 0;
-    Instant ask_at_{};
-    /// Openings other than confirmations that this leader has not answered. All answers look alike.
+    Instant resend_at_{};
+    /// The open requests that this leader has not answered, without confirmations. They are counted because
+    /// all answers look alike.
     std::uint64_t unanswered_ = 0;
-    Confirmation confirmation_ = Confirmation::kNotAsked;
+    Confirmation confirmation_ = Confirmation::kNotRequested;
     EndReason refusal_reason_ = EndReason::kRefused;
     std::optional<Opening> opening_;
     std::optional<BatchSender> sender_;
-    std::int64_t told_term_ = 0;               ///< of the leader that told this writer last how far it is
-    std::optional<std::uint64_t> read_until_;  ///< the last message when it began to lead; nothing: not known
-    Instant read_by_{};                        ///< afterwards it sends all the same
+    std::int64_t progress_term_ = 0;            ///< the term of the latest progress report
+    std::optional<std::uint64_t> catch_up_to_;  ///< the last sequenced message when this term started
+    Instant catch_up_deadline_{};               ///< after this it sends anyway
     std::uint64_t sequenced_ = 0;
     std::size_t max_length_ = 0;
     std::optional<Error> error_;
@@ -139,7 +142,7 @@ class SourceWriter final : private cluster_client::Companion {
 };
 
 template <class M, class Fill>
-bool SourceWriter::say(Fill&& fill) {
+bool SourceWriter::send_control(Fill&& fill) {
     constexpr std::size_t kNamesMax = 512;
     if (!is_open()) {
         return false;

@@ -9,7 +9,7 @@ namespace fulmar::sequencer {
 namespace {
 
 constexpr Duration kBeaconInterval = milliseconds(250);
-/// The shortest that a stream can have.
+/// The minimum term length.
 constexpr std::int32_t kBeaconTermLength = 64 * 1024;
 constexpr std::size_t kBeaconNamesMax = 512;
 
@@ -25,8 +25,8 @@ StandbyBeacon::StandbyBeacon(Client& client, const FollowerOptions& options, con
     }
 }
 
-void StandbyBeacon::tell(Instant now, std::uint64_t applied) {
-    tell_at_ = now + kBeaconInterval;
+void StandbyBeacon::send(Instant now, std::uint64_t applied) {
+    send_at_ = now + kBeaconInterval;
     std::array<std::byte, sbe::encoded_length<Standby> + kBeaconNamesMax> buffer;
     sbe::Encoder<Standby> standby(buffer);
     standby.set<"applied">(replica_.may_write() ? applied : 0).set<"version">(replica_.version());

@@ -1,7 +1,7 @@
 /// Tells the members that a standby runs, so that operators see whether a fail-over would work.
 ///
-/// A standby has no session and does not know who leads, so it tells every member. The beacon has streams of
-/// its own, because a suspended member of an earlier build stops reading a stream at such a message.
+/// A standby has no session and does not know who leads, so it sends to every member. The beacon uses
+/// separate streams, because a suspended member of an earlier build stops reading a stream at this message.
 /// threads: one.  errors: none, since the standby works without it.
 #pragma once
 
@@ -23,18 +23,18 @@ class StandbyBeacon {
 
     /// applied: the last index that the standby has handled, or 0 until it has caught up.
     void poll(Instant now, std::uint64_t applied) {
-        if (now >= tell_at_) [[unlikely]] {
-            tell(now, applied);
+        if (now >= send_at_) [[unlikely]] {
+            send(now, applied);
         }
     }
 
   private:
-    void tell(Instant now, std::uint64_t applied);
+    void send(Instant now, std::uint64_t applied);
 
     const Replica& replica_;
     const std::string name_;
     std::unique_ptr<cluster_client::Ingress> ingress_;  ///< Null if the list of members is malformed.
-    Instant tell_at_{};
+    Instant send_at_{};
 };
 
 }  // namespace fulmar::sequencer
