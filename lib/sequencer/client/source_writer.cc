@@ -282,13 +282,12 @@ int SourceWriter::send(bool is_last_call) {
     int sent = 0;
     while (const auto batch = sender_->next(is_last_call)) {
         std::array<std::byte, kBatchHeader> head;
-        sbe::Encoder<Batch> encoder(head);
+        sbe::Encoder<BatchRequest> encoder(head);
         const CopySums copies = options_.kind == SourceKind::kGroup
                                     ? CopySums::of(outbox_, batch->sequence, batch->count)
                                     : CopySums();
-        encoder.set<"leadershipTerm">(static_cast<std::int64_t>(copies.place()))
-            .set<"index">(copies.sums())
-            .set<"time">(session_->id())
+        copies.write(encoder);
+        encoder.set<"clusterSessionId">(session_->id())
             .set<"sequence">(batch->sequence)
             .set<"cause">(batch->cause)
             .set<"source">(opening_->id)

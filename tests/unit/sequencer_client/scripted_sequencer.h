@@ -96,7 +96,7 @@ class ScriptedSequencer {
         }
         if (message.is<Opened>()) {
             on_opening(message);
-        } else if (message.is<Batch>()) {
+        } else if (message.is<BatchRequest>()) {
             on_batch(message);
         }
         return true;
@@ -133,7 +133,7 @@ class ScriptedSequencer {
         });
     }
     void on_batch(const Heard& message) {
-        const auto batch = message.as<Batch>();
+        const auto batch = message.as<BatchRequest>();
         const SourceId source = batch.get<"source">();
         const std::uint16_t count = batch.get<"count">();
         CHECK(is_sound(std::span(message.bytes).subspan(batch.encoded_length()), count));
