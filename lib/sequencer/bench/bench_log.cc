@@ -10,7 +10,7 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// Of an event without messages.
+/// The longest event, not counting a batch's messages.
 constexpr std::size_t kEventMax = 1024;
 constexpr std::int64_t kFrameHeader = 32;
 
@@ -24,7 +24,7 @@ void BenchLog::append(Fill&& fill, std::uint16_t count, std::span<const std::byt
     event.template set<"index">(stamp.index).template set<"time">(stamp.time_ns);
     fill(event);
     const auto encoded = event.finish();
-    FULMAR_ASSERT(encoded, "names of the bench have room");
+    FULMAR_ASSERT(encoded, "the bench's names fit into an event");
     bytes.resize(encoded->size());
     bytes.insert(bytes.end(), payload.begin(), payload.end());
     const std::int64_t before = entries_.empty() ? 0 : entries_.back().position;
@@ -79,6 +79,8 @@ void BenchLog::offer(
         },
         taken, reader.rest(), author);
     leader_.on_taken(source.id, taken);
+    FULMAR_ASSERT(
+        leader_.next(source.id) == sequence + batch.count(), "the source continues after the batch");
 }
 
 void BenchLog::refuse_too_long(const SourceState& source, std::uint64_t sequence, int author) {
@@ -110,14 +112,15 @@ void BenchLog::commit(std::size_t entries_max) {
 void BenchLog::apply(const Entry& entry) {
     const auto apply = [this](const auto& event) {
         const Status applied = applied_.apply(event);
-        FULMAR_ASSERT(applied, "the bench's leader appends what can be");
+        FULMAR_ASSERT(applied, "the bench's leader appends only valid events");
     };
     const sbe::Error error =
         sbe::dispatch<LogEvents>(entry.bytes, [&]<class M>(const sbe::Decoder<M>& event) {
             if constexpr (std::is_same_v<M, Opened>) {
                 const SourceState* source = nullptr;
                 const Status applied = applied_.apply(event, source);
-                FULMAR_ASSERT(applied && source != nullptr, "the bench opens few sources");
+                FULMAR_ASSERT(
+                    applied && source != nullptr, "the bench opens fewer sources than the order allows");
                 leader_.on_opened(*source);
             } else {
                 apply(event);
@@ -128,11 +131,13 @@ void BenchLog::apply(const Entry& entry) {
                 }
             }
         });
-    FULMAR_ASSERT(error.fault == sbe::Fault::kNone, "the bench's leader appends what can be read");
+    FULMAR_ASSERT(error.fault == sbe::Fault::kNone, "the bench's leader appends only well-formed events");
 }
 
 void BenchLog::change_leader(std::int64_t clock_step_ns) {
     entries_.resize(committed_);
+    FULMAR_ASSERT(applied_.index() == (entries_.empty() ? 0 : entries_.back().index),
+        "exactly the committed entries are applied");
     leader_ = LeaderOrder(applied_);
     clock_ns_ += clock_step_ns;
 }

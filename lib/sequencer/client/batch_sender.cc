@@ -2,59 +2,68 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
+
 namespace fulmar::sequencer {
 
 std::optional<BatchSender::Outgoing> BatchSender::next(bool is_last_call) {
-    // Other replicas' copies may have been taken, even of messages that come into the outbox only now.
-    if (const std::uint64_t open = std::max(outbox_.first(), std::min(taken_, outbox_.next()));
-        next_.first < open) {
-        go_to(open);
+    // Skip messages that the leader has from another replica. It may have them before this outbox does.
+    if (const std::uint64_t first_needed = std::max(outbox_.first(), std::min(expected_, outbox_.next()));
+        next_.first < first_needed) {
+        restart_at(first_needed);
     }
     const bool is_full = outbox_.fill(next_, length_max_);
     if (next_.count == 0 || !(is_full || is_last_call)) {
         return std::nullopt;
     }
+    FULMAR_SIM_ASSERT(next_.first >= outbox_.first() && next_.first + next_.count <= outbox_.next(),
+        "a batch has only messages that are in the outbox");
+    FULMAR_SIM_ASSERT(
+        next_.length <= length_max_ || next_.count == 1, "only a single message exceeds a frame");
+    FULMAR_SIM_ASSERT(is_sound(outbox_.messages(next_), next_.count), "the leader can read the batch");
     return Outgoing{next_.first, next_.cause, next_.count, outbox_.messages(next_)};
 }
 
 void BatchSender::on_sent(Instant now) {
+    FULMAR_SIM_ASSERT(next_.count > 0, "next() has returned a batch");
     if (!is_waiting()) {
-        heard_at_ = moved_at_ = now;
+        acknowledged_at_ = advanced_at_ = now;
     }
-    go_to(next_.first + next_.count);
+    restart_at(next_.first + next_.count);
 }
 
 void BatchSender::on_progress(std::uint64_t next, std::uint64_t sequenced, Instant now) {
-    heard_at_ = now;
-    if (next != taken_ || sequenced > sequenced_) {
-        moved_at_ = now;
-        patience_ = kPatience;
+    acknowledged_at_ = now;
+    if (next != expected_ || sequenced > sequenced_) {
+        advanced_at_ = now;
+        resend_wait_.reset();
     }
-    taken_ = next;
+    expected_ = next;
     sequenced_ = std::max(sequenced_, sequenced);
 }
 
 void BatchSender::on_new_leader(Instant now) {
-    go_to(outbox_.first());
-    taken_ = next_.first;
-    heard_at_ = moved_at_ = now;
-    patience_ = kPatience;
+    restart_at(outbox_.first());
+    expected_ = next_.first;
+    acknowledged_at_ = advanced_at_ = now;
+    resend_wait_.reset();
 }
 
 void BatchSender::watch(Instant now) {
-    const bool is_missing = taken_ < next_.first;
-    if (!is_waiting() || now - (is_missing ? moved_at_ : heard_at_) < patience_) {
+    const bool is_missing = expected_ < next_.first;
+    if (!is_waiting() || now - (is_missing ? advanced_at_ : acknowledged_at_) < resend_wait_.wait()) {
         return;
     }
     if (!is_missing) {
-        taken_ = outbox_.first();  // the leader's last word was lost, and any message brings it again
+        // The leader's last acknowledgement was lost. Any resent message makes it send another one.
+        expected_ = outbox_.first();
     }
-    go_to(std::max(taken_, outbox_.first()));
-    heard_at_ = moved_at_ = now;
-    patience_ = std::min(patience_ * 2, kPatienceMax);
+    restart_at(std::max(expected_, outbox_.first()));
+    acknowledged_at_ = advanced_at_ = now;
+    resend_wait_.lengthen();
 }
 
-void BatchSender::go_to(std::uint64_t number) {
+void BatchSender::restart_at(std::uint64_t number) {
     next_ = {.first = number};
 }
 

@@ -1,9 +1,9 @@
-/// What a writer sends next: its outbox in batches that fill a frame each.
+/// Cuts a writer's outbox into batches of one frame each, and decides when to resend.
 ///
-/// Nobody waits for the leader's word before the next batch. A leader takes a writer's messages in the order
-/// of their numbers, so when one is lost it drops those behind it and its progress stands still. The sender
-/// then goes back to the message that is missing.
-/// threads: one owner. Sends and takes no memory itself.
+/// The writer does not wait for an acknowledgement before the next batch. The leader accepts messages only in
+/// the order of their numbers, so after a loss it drops all later ones and its progress stops. The sender
+/// then goes back to the missing message.
+/// threads: one owner. It neither sends nor allocates.
 #pragma once
 
 #include <cstddef>
@@ -11,6 +11,7 @@
 #include <optional>
 #include <span>
 
+#include "base/backoff.h"
 #include "fulmar/time.h"
 #include "sequencer/order/batch.h"
 #include "sequencer/order/outbox.h"
@@ -26,41 +27,42 @@ class BatchSender {
         std::span<const std::byte> messages{};
     };
 
-    /// outbox: its owner releases what the order has.  frame_length: of a batch with its block.  units: bytes
+    /// outbox: its owner releases the messages that the order has.
+    /// frame_length: the longest batch, including its header.  units: bytes
     BatchSender(Outbox& outbox, std::size_t frame_length)
         : outbox_(outbox), length_max_(frame_length - kBatchHeader) {}
 
-    /// The next batch, until on_sent() says that it has left. `is_last_call`: also one that has room left.
+    /// Returns the next batch, and keeps returning it until on_sent() is called. A batch that is not full is
+    /// returned only if `is_last_call` is set.
     [[nodiscard]] std::optional<Outgoing> next(bool is_last_call);
     void on_sent(Instant now);
 
-    /// The leader takes the message `next` next, and the order has all up to `sequenced`.
+    /// The leader expects the message `next`, and all messages up to `sequenced` are committed.
     void on_progress(std::uint64_t next, std::uint64_t sequenced, Instant now);
-    /// Another leader may have heard nothing, so that all in the outbox leaves once more.
+    /// A new leader may have received nothing, so the whole outbox is sent again.
     void on_new_leader(Instant now);
-    /// Goes back when there was no progress for long.
+    /// Goes back and resends if the leader has made no progress for too long.
     void watch(Instant now);
 
-    /// Something has left, and the outbox still has it.
+    /// Whether the outbox still holds a message that was sent.
     [[nodiscard]] bool is_waiting() const { return next_.first > outbox_.first(); }
 
   private:
-    /// The first wait for progress, and the longest: each in vain is twice as long as the one before. A
-    /// leader whose disks sync is silent for tens of milliseconds and has lost nothing: all sent again would
-    /// only add to what it has to read.
-    static constexpr Duration kPatience = milliseconds(100);
-    static constexpr Duration kPatienceMax = seconds(1);
+    /// The first and the longest wait for progress. Each resend doubles the wait. A leader can be silent for
+    /// tens of milliseconds while its disks sync, and an earlier resend would only add to its backlog.
+    static constexpr Duration kResendWait = milliseconds(100);
+    static constexpr Duration kResendWaitMax = seconds(1);
 
-    void go_to(std::uint64_t number);
+    void restart_at(std::uint64_t number);
 
     Outbox& outbox_;
-    const std::size_t length_max_;  ///< of a batch's messages
-    Outbox::Run next_{.first = 1};  ///< batch, as far as it has come; all before it have left
-    std::uint64_t taken_ = 1;       ///< what the leader takes next, as it said
+    const std::size_t length_max_;  ///< for the messages of one batch
+    Outbox::Run next_{.first = 1};  ///< The batch that is being filled. All earlier messages are sent.
+    std::uint64_t expected_ = 1;    ///< the message that the leader last said it expects
     std::uint64_t sequenced_ = 0;
-    Instant heard_at_{};  ///< of progress, or since when there is some to hear of
-    Instant moved_at_{};  ///< the same for progress that told something new
-    Duration patience_ = kPatience;
+    Instant acknowledged_at_{};  ///< when the last Progress arrived, or when the wait for one began
+    Instant advanced_at_{};      ///< the same, but only for a Progress with new numbers
+    base::Backoff resend_wait_{kResendWait, kResendWaitMax};
 };
 
 }  // namespace fulmar::sequencer

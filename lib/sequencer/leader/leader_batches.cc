@@ -75,7 +75,7 @@ ControlledAction Leader::on_batch(std::span<const std::byte> message) {
         }
     }
     const auto said = CopySums::read(*batch);
-    if (!is_gateway && !order_->copies(source).goes_on(said, known) && !FULMAR_PLANTED(kCopiesMixed))
+    if (!is_gateway && !order_->copies(source).continues(said, known) && !FULMAR_PLANTED(kCopiesMixed))
         [[unlikely]] {
         return send_back(source);
     }

@@ -1,9 +1,9 @@
-/// The messages of a batch, which stand behind its block one after another:
+/// The messages of a batch. They follow its block, one after another:
 ///
 ///     length u24 | flags u8 | to u16 | cause u16 | bytes | padding to 8
 ///
-/// `to` is the source that a message is for, 0 for everybody. `cause` counts from the batch's cause on.
-/// threads: one owner.  errors: a fault, by which the leader refuses a batch and readers skip it.
+/// `to` is the recipient's source id, or 0 for everybody. `cause` is an offset from the batch's cause.
+/// threads: one owner.  errors: the leader refuses a malformed batch, and readers skip one.
 #pragma once
 
 #include <algorithm>
@@ -34,20 +34,22 @@ static_assert(sbe::offset_of<BatchRequest, "source"> == sbe::offset_of<Batch, "s
 static_assert(sbe::offset_of<BatchRequest, "count"> == sbe::offset_of<Batch, "count">);
 static_assert(sbe::offset_of<BatchRequest, "epoch"> == sbe::offset_of<Batch, "epoch">);
 
-/// What a message takes in a batch.  units: bytes
+/// The room that a message of this length takes in a batch.  units: bytes
 [[nodiscard]] constexpr std::size_t length_in_batch(std::size_t length) {
     return base::align_up(kMessageHeader + length, kMessageAlignment);
 }
 
-/// The longest message that a log with such terms takes. A stream takes an eighth of its term, up to 16 MiB.
+/// The longest message that fits into a log with this term length. A stream allows an eighth of a term, and
+/// at most 16 MiB.
 /// units: bytes
 [[nodiscard]] constexpr std::size_t max_length_in_log(std::int32_t term_length) {
     return std::min(static_cast<std::size_t>(term_length) / 8, kMessageLengthMax + 1) - kBatchHeader -
            kMessageHeader;
 }
 
-/// A writer sends only the header of a message that the log cannot take, so that the leader refuses it in its
-/// place. Returns the length that the whole batch would have, if `messages` is such a header, and else 0.
+/// If a message is too long for the log, its writer sends only the message's header, and the leader logs a
+/// refusal in its place. Returns the length of the full batch if `messages` is such a header, and otherwise
+/// 0.
 [[nodiscard]] inline std::size_t announced_length(std::span<const std::byte> messages) {
     return messages.size() == kMessageHeader
                ? kBatchHeader +
@@ -58,14 +60,14 @@ static_assert(sbe::offset_of<BatchRequest, "epoch"> == sbe::offset_of<Batch, "ep
 struct BatchMessage {
     std::span<const std::byte> bytes;
     std::uint16_t to = 0;
-    std::uint16_t cause = 0;  ///< behind the batch's
+    std::uint16_t cause = 0;  ///< an offset from the batch's cause
 };
 
-/// Walks the messages of a batch that was checked.
+/// Iterates over the messages of a batch that has passed is_sound().
 class BatchReader {
   public:
     explicit BatchReader(std::span<const std::byte> messages) : rest_(messages) {}
-    /// Nothing: that was the last.
+    /// Returns nothing after the last message.
     [[nodiscard]] std::optional<BatchMessage> next() {
         if (rest_.size() < kMessageHeader) {
             return std::nullopt;
@@ -76,16 +78,16 @@ class BatchReader {
         rest_ = rest_.subspan(base::predicted(length_in_batch(message.bytes.size()), length_));
         return message;
     }
-    /// What was not read yet.
+    /// The messages that have not been read yet.
     [[nodiscard]] std::span<const std::byte> rest() const { return rest_; }
 
   private:
     std::span<const std::byte> rest_;
-    std::size_t length_ = 0;  // of the last message, as the next one's is likely to be
+    std::size_t length_ = 0;  // the previous message's length, which predicts the next one's
 };
 
-/// The last message's cause, behind the batch's. Nothing: `messages` are not `count` whole ones, of which the
-/// last ends where they do.
+/// Returns the last message's cause, as an offset from the batch's. Returns nothing unless `messages`
+/// consists of exactly `count` complete messages.
 [[nodiscard]] std::optional<std::uint16_t> last_cause(
     std::span<const std::byte> messages, std::uint16_t count);
 
@@ -96,11 +98,12 @@ class BatchReader {
 /// Gathers messages until they fill a frame.
 class BatchBuilder {
   public:
-    /// units: bytes that a message of the log may have, block and all, without being split
+    /// length_max: the longest batch, including its header, that fits into one frame.  units: bytes
     explicit BatchBuilder(std::size_t length_max) : length_max_(length_max), bytes_(length_max) {}
 
-    /// `cause`: an index, or 0. False: it does not fit behind what is here; take that first. A message that
-    /// is longer than a frame fits alone.
+    /// Returns false if the message does not fit into this batch: send the batch and clear() it first. An
+    /// empty batch accepts any message, even one that is longer than a frame.
+    /// cause: an index, or 0.
     [[nodiscard]] bool add(std::span<const std::byte> message, std::uint16_t to, std::uint64_t cause);
     [[nodiscard]] std::uint16_t count() const { return count_; }
     [[nodiscard]] std::uint64_t cause() const { return cause_; }
@@ -113,8 +116,8 @@ class BatchBuilder {
 
   private:
     const std::size_t length_max_;
-    std::vector<std::byte> bytes_;  // longer than a frame once a message was
-    std::size_t end_ = 0;           // behind the last message
+    std::vector<std::byte> bytes_;  // grows if a message is longer than a frame
+    std::size_t end_ = 0;           // the end of the last message
     std::uint16_t count_ = 0;
     std::uint64_t cause_ = 0;
 };

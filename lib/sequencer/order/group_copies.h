@@ -1,10 +1,11 @@
-/// Whether what a replica sends goes on from what the order has of its group.
+/// Checks that a replica's batch continues the messages that the order has from its group.
 ///
-/// The order has the first copy of each message, from whichever replica it comes. If two replicas differ, the
-/// order must not have a message of the one behind a message of the other: none would agree with it then. So
-/// a replica says with each batch up to where it has compared its messages with the order, and what its
-/// messages since then add up to (output_sum.h). A leader keeps the same sums of what it has taken.
-/// threads: one owner. Takes memory once for each group.
+/// The order keeps the first copy of each message, whichever replica sent it. If two replicas differ, a
+/// message of one must not follow a different message of the other, or no replica would agree with the order.
+/// So each batch says how far its replica has compared its own messages with the order, and carries a
+/// checksum of its messages since then (output_sum.h). The leader keeps the same checksums of the messages
+/// that it has appended.
+/// threads: one owner. Allocates once for each group.
 #pragma once
 
 #include <cstddef>
@@ -18,17 +19,14 @@
 
 namespace fulmar::sequencer {
 
-/// What a replica says of a batch of messages `first` to `last`.
+/// The checksums that a replica sends with a batch.
 struct CopySums {
-    bool is_said = false;        ///< false: by an older program, which says nothing
-    std::uint64_t compared = 0;  ///< the last message that it has compared
-    std::uint32_t before = 0;    ///< the sum behind that, up to the batch
-    std::uint32_t after = 0;     ///< and up to the end of the batch
+    bool is_present = false;     ///< false for a gateway, and for an earlier build that sends none
+    std::uint64_t compared = 0;  ///< the last message that the replica has compared with the order
+    std::uint32_t before = 0;    ///< the checksum from there to the start of the batch
+    std::uint32_t after = 0;     ///< the checksum from there to the end of the batch
 
-    /// In the first two fields of a batch, which the leader fills in later. 0: it is not said.
-    [[nodiscard]] std::uint64_t place() const { return is_said ? compared + 1 : 0; }
-    [[nodiscard]] std::uint64_t sums() const { return std::uint64_t{after} << 32 | before; }
-    /// Of a replica's batch of `count` messages from number `first` on.
+    /// The checksums for `count` messages of a replica's outbox, starting at the number `first`.
     [[nodiscard]] static CopySums of(const Outbox& outbox, std::uint64_t first, std::uint16_t count) {
         const std::uint64_t compared = outbox.first() - 1;
         const std::uint32_t base = outbox.sum(compared);
@@ -39,38 +37,35 @@ struct CopySums {
         return {first != 0, first - 1, request.get<"sumBefore">(), request.get<"sumAfter">()};
     }
     void write(sbe::Encoder<BatchRequest>& request) const {
-        request.set<"firstUncompared">(is_said ? compared + 1 : 0)
+        request.set<"firstUncompared">(is_present ? compared + 1 : 0)
             .set<"sumBefore">(before)
             .set<"sumAfter">(after);
-    }
-    [[nodiscard]] static CopySums read(std::uint64_t place, std::uint64_t sums) {
-        return {
-            place != 0, place - 1, static_cast<std::uint32_t>(sums), static_cast<std::uint32_t>(sums >> 32)};
     }
 };
 
 class GroupCopies {
   public:
-    /// The order has the group's messages up to this one, of which nothing else is known.
+    /// Starts over. The order has the group's messages up to `last`, and their checksums are unknown.
     void begin(std::uint64_t last);
     [[nodiscard]] bool has_begun() const { return !marks_.empty(); }
-    /// known: the sum of the batch's messages that the order has already. False: it is of a replica that
-    /// differs, or has compared too little for this to be known. It reads the order, and sends again.
-    [[nodiscard]] bool goes_on(const CopySums& said, std::uint32_t known) const;
-    /// The order has the rest of the batch, whose last message is `last`.
-    void take(const CopySums& said, std::uint32_t known, std::uint64_t last);
+    /// Returns false if the replica differs from the order, or has compared too little to tell. It then reads
+    /// the order and sends again.
+    /// known: the checksum of the batch's messages that the order already has.
+    [[nodiscard]] bool continues(const CopySums& sums, std::uint32_t known) const;
+    /// The rest of the batch was appended. `last` is the number of its last message.
+    void take(const CopySums& sums, std::uint32_t known, std::uint64_t last);
 
   private:
-    /// Of what replicas have not compared yet: more batches than are under way.
+    /// How many batches a replica may be behind with comparing. Fewer than this are ever in flight.
     static constexpr std::size_t kMarks = 4096;
 
     struct Mark {
-        std::uint64_t last = 0;  // message
-        std::uint32_t sum = 0;   // of all up to that, from where this began
+        std::uint64_t last = 0;  // the last message of an appended batch
+        std::uint32_t sum = 0;   // the checksum of all messages from begin() up to that one
     };
     [[nodiscard]] const Mark& mark(std::uint64_t number) const { return marks_[number & (kMarks - 1)]; }
 
-    std::vector<Mark> marks_;  // the newest ones, by their number
+    std::vector<Mark> marks_;  // a ring of the newest marks
     std::uint64_t oldest_ = 0;
     std::uint64_t newest_ = 0;
 };

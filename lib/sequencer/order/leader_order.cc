@@ -1,11 +1,15 @@
 #include "sequencer/order/leader_order.h"
 
+#include "base/assert.h"
+#include "base/plant.h"
+
 namespace fulmar::sequencer {
 
 LeaderOrder::LeaderOrder(const OrderState& applied)
     : index_(applied.index()), time_ns_(applied.time_ns()), cursors_(1) {
     for (const SourceState& source : applied.sources()) {
         cursors_.push_back({.epoch = source.is_gone ? 0 : source.epoch, .next = source.sequence + 1});
+        FULMAR_ASSERT(cursors_.size() == source.id + std::size_t{1}, "source ids count from 1 without a gap");
     }
 }
 
@@ -30,9 +34,12 @@ LeaderOrder::Judged LeaderOrder::judge(
 }
 
 void LeaderOrder::on_opening(std::string_view name, const SourceState* source) {
-    ++openings_.try_emplace(std::string(name), 0).first->second;
+    const std::uint32_t pending = ++openings_.try_emplace(std::string(name), 0).first->second;
     if (source != nullptr) {
+        FULMAR_ASSERT(source->id < cursors_.size(), "every applied source has a cursor");
         ++cursors_[source->id].openings;
+        FULMAR_SIM_ASSERT(
+            cursors_[source->id].openings == pending, "name and source count the same openings");
     }
 }
 
@@ -47,11 +54,17 @@ void LeaderOrder::on_opened(const SourceState& source) {
             openings_.erase(opening);
         }
     }
-    // Of an opening that changed nothing the cursor may be ahead of the applied order.
+    // An opening that keeps the epoch must not move the cursor, which may be ahead of the applied state.
     if (cursor.epoch != source.epoch) {
         cursor.epoch = source.epoch;
         cursor.next = source.sequence + 1;
     }
+    FULMAR_SIM_ASSERT(cursor.next > source.sequence, "the leader has appended every message that is applied");
+}
+
+void LeaderOrder::on_gone(SourceId source) {
+    FULMAR_ASSERT(source < cursors_.size(), "every applied source has a cursor");
+    cursors_[source].epoch = 0;
 }
 
 }  // namespace fulmar::sequencer

@@ -1,8 +1,8 @@
-/// A leader's own copy of the order, ahead of the applied one by what it has appended: it judges each batch
-/// once, and stamps what goes into the log.
+/// The leader's view of the order: the applied state plus everything that the leader has appended since. It
+/// checks each batch's epoch and numbers, and assigns index and time to each event.
 ///
-/// It is made when the first event of the leader's term is applied, since nothing of an earlier term can
-/// follow that, and thrown away with the leadership.
+/// The leader creates it when the first event of its term is applied, because no event of an earlier term can
+/// follow that. It is discarded when the leadership ends.
 /// threads: one owner. Nothing is allocated for a batch.
 #pragma once
 
@@ -18,7 +18,7 @@
 
 namespace fulmar::sequencer {
 
-/// Index and time of what is appended next.
+/// The index and time of the next event.
 struct Stamp {
     std::uint64_t index = 0;
     std::int64_t time_ns = 0;
@@ -27,11 +27,11 @@ struct Stamp {
 class LeaderOrder {
   public:
     enum class Verdict : std::uint8_t {
-        kTake,    ///< append it, but for its first `known` messages
-        kKnown,   ///< all of it is in the log
-        kAhead,   ///< something before it is missing: the writer has to go back
-        kWait,    ///< another writer of its name is about to come: ask again when that one is there
-        kClosed,  ///< of an older epoch, or of no source
+        kTake,    ///< Append it without its first `known` messages.
+        kKnown,   ///< The log already has all of it.
+        kAhead,   ///< An earlier message is missing, so the writer must resend.
+        kWait,    ///< An opening of this source is not applied yet. Ask again after it is.
+        kClosed,  ///< The source is unknown or gone, or the epoch is not its current one.
     };
     struct Judged {
         Verdict verdict = Verdict::kClosed;
@@ -42,21 +42,21 @@ class LeaderOrder {
 
     [[nodiscard]] Judged judge(
         SourceId source, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count) const;
-    /// The number from which on messages of a source are taken.
+    /// The number of the next message that the source must send.
     [[nodiscard]] std::uint64_t next(SourceId source) const { return cursor(source).next; }
 
-    /// For what is appended at this time of the clock.
+    /// The stamp for an event that is appended when the clock shows `clock_ns`.
     [[nodiscard]] Stamp stamp(std::int64_t clock_ns) const {
         return {index_ + 1, clock_ns > time_ns_ ? clock_ns : time_ns_ + 1};
     }
-    /// It was, with `count` indexes.
+    /// The event was appended, and has used `count` indexes.
     void on_appended(const Stamp& stamp, std::uint16_t count) {
         index_ = stamp.index + count - 1;
         time_ns_ = stamp.time_ns + count - 1;
     }
-    /// And uses up these numbers of a source.
+    /// The event has also used the source's next `count` numbers.
     void on_taken(SourceId source, std::uint16_t count) { cursors_[source].next += count; }
-    /// What is known of the messages that a group has in the log.
+    /// The checksums of the messages that a group has in the log.
     [[nodiscard]] GroupCopies& copies(SourceId group) {
         if (group >= copies_.size()) [[unlikely]] {
             copies_.resize(cursors_.size());
@@ -66,13 +66,15 @@ class LeaderOrder {
         }
         return copies_[group];
     }
-    /// An opening was appended. It may fence the source's writer, of whom nothing may follow it in the log.
+    /// An opening was appended. The source's batches wait until it is applied, because it may fence their
+    /// writer.
+    /// source: the source with that name, or null if there is none yet.
     void on_opening(std::string_view name, const SourceState* source);
     /// An opening was applied.
     void on_opened(const SourceState& source);
-    /// It was appended that a source's writers are gone.
-    void on_gone(SourceId source) { cursors_[source].epoch = 0; }
-    /// Its writers' messages are taken, or will be again.
+    /// A Gone event was appended.
+    void on_gone(SourceId source);
+    /// Whether the source accepts messages, now or as soon as its pending openings are applied.
     [[nodiscard]] bool is_open(SourceId source) const { return cursor(source).epoch != 0; }
     [[nodiscard]] bool is_opening(std::string_view name) const { return openings_.contains(name); }
     [[nodiscard]] bool is_opening(SourceId source) const { return cursor(source).openings > 0; }
@@ -82,8 +84,8 @@ class LeaderOrder {
 
   private:
     struct Cursor {
-        std::uint32_t epoch = 0;     ///< 0: nobody may write
-        std::uint32_t openings = 0;  ///< appended, and not applied yet
+        std::uint32_t epoch = 0;     ///< 0 if nobody may write
+        std::uint32_t openings = 0;  ///< appended but not applied yet
         std::uint64_t next = 1;
     };
     [[nodiscard]] Cursor cursor(SourceId source) const {
@@ -92,9 +94,10 @@ class LeaderOrder {
 
     std::uint64_t index_;
     std::int64_t time_ns_;
-    std::vector<Cursor> cursors_;                                 // by source
-    std::vector<GroupCopies> copies_;                             // the same
-    std::map<std::string, std::uint32_t, std::less<>> openings_;  // by name, which may have no source yet
+    std::vector<Cursor> cursors_;      // by source
+    std::vector<GroupCopies> copies_;  // by source
+    /// Counts the pending openings by name, because a new name has no source yet.
+    std::map<std::string, std::uint32_t, std::less<>> openings_;
 };
 
 }  // namespace fulmar::sequencer

@@ -72,7 +72,7 @@ TEST_CASE("batch request: a replica's has the bytes that the releases send") {
     REQUIRE(request);
     CHECK(request->get<"clusterSessionId">() == kRequestSession);
     const CopySums sums = CopySums::read(*request);
-    CHECK(sums.is_said);
+    CHECK(sums.is_present);
     CHECK(sums.compared == kRequestSums.compared);
     CHECK(sums.before == kRequestSums.before);
     CHECK(sums.after == kRequestSums.after);
@@ -83,7 +83,7 @@ TEST_CASE("batch request: a gateway's has no checksums") {
     CHECK(header_in_hex(request_header({})) == header_in_hex(released));
     const auto request = sbe::Decoder<BatchRequest>::decode(released);
     REQUIRE(request);
-    CHECK_FALSE(CopySums::read(*request).is_said);
+    CHECK_FALSE(CopySums::read(*request).is_present);
 }
 
 }  // namespace fulmar::sequencer

@@ -1,6 +1,7 @@
-// Replicas race to write the same messages. The order takes from each what goes on from what it has.
+// Replicas race to write the same messages. The order takes from each what continues its own messages.
 #include "sequencer/order/group_copies.h"
 
+#include <array>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -29,6 +30,15 @@ struct CopyReplica {
     }
 };
 
+/// Checksums after their way through a BatchRequest.
+CopySums as_received(const CopySums& sums) {
+    std::array<std::byte, kBatchHeader> header{};
+    sbe::Encoder<BatchRequest> request(header);
+    sums.write(request);
+    REQUIRE(request.finish());
+    return CopySums::read(*sbe::Decoder<BatchRequest>::decode(header));
+}
+
 /// A leader's side of it.
 struct CopyLeader {
     GroupCopies copies;
@@ -37,10 +47,9 @@ struct CopyLeader {
     CopyLeader() { copies.begin(0); }
     /// Whether the batch is taken, but for what is there already.
     bool offer(const CopyReplica& from, std::uint64_t first, std::uint16_t count) {
-        const CopySums said = CopySums::of(from.outbox, first, count);
-        const CopySums read = CopySums::read(said.place(), said.sums());
+        const CopySums read = as_received(CopySums::of(from.outbox, first, count));
         const std::uint32_t known = first < next ? from.sum_of(first, next - 1) : 0;
-        if (!copies.goes_on(read, known)) {
+        if (!copies.continues(read, known)) {
             return false;
         }
         copies.take(read, known, first + count - 1);
@@ -134,10 +143,10 @@ TEST_CASE("group copies: programs that say nothing are taken as they come") {
     a.write("two");
     GroupCopies copies;
     copies.begin(0);
-    const CopySums nothing = CopySums::read(0, 0);
-    CHECK(copies.goes_on(nothing, 0));
+    const CopySums nothing = as_received({});
+    CHECK(copies.continues(nothing, 0));
     copies.take(nothing, 0, 1);
-    CHECK_FALSE(copies.goes_on(CopySums::of(a.outbox, 2, 1), 0));
+    CHECK_FALSE(copies.continues(CopySums::of(a.outbox, 2, 1), 0));
     a.outbox.release(1);
-    CHECK(copies.goes_on(CopySums::of(a.outbox, 2, 1), 0));
+    CHECK(copies.continues(CopySums::of(a.outbox, 2, 1), 0));
 }
