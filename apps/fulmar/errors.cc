@@ -1,11 +1,15 @@
 // fulmar errors: what went wrong in a driver, each distinct error once, with its count.
 #include <algorithm>
+#include <filesystem>
 #include <fmt/core.h>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
+#include <string>
 
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
+#include "archive/error_file.h"
 #include "base/printable.h"
 #include "cluster/error_file.h"
 #include "layout/error_log.h"
@@ -24,7 +28,7 @@ void print_indented(std::string_view text) {
     } while (!text.empty());
 }
 
-/// Adds to `count`. False: the log is damaged behind what is shown.
+/// Adds to `count`. False: the log is damaged after what is shown.
 bool list_log(const Common& common, std::span<const std::byte> log, int& count) {
     layout::ErrorLogCursor cursor(log);
     layout::ErrorRecord record;
@@ -44,6 +48,19 @@ bool list_log(const Common& common, std::span<const std::byte> log, int& count) 
     return !cursor.corrupt();
 }
 
+/// Returns the names of the files in which a member and archives keep their errors.
+std::set<std::string> error_files_in(const std::string& dir) {
+    std::set<std::string> names;
+    std::error_code failed;
+    for (const auto& entry : std::filesystem::directory_iterator(dir, failed)) {
+        if (std::string name = entry.path().filename(); name.starts_with(archive::kErrorFilePrefix)) {
+            names.insert(std::move(name));
+        }
+    }
+    names.emplace(cluster::kErrorFileName);
+    return names;
+}
+
 int list_errors(const Common& common) {
     auto driver = watch::DriverView::open(common.dir);
     if (!driver) {
@@ -51,12 +68,13 @@ int list_errors(const Common& common) {
     }
     int count = 0;
     bool is_whole = list_log(common, driver->cnc().error_log(), count);
-    // Only the driver inside a cluster's member has one.
-    if (const auto member = watch::open_file(common.dir, cluster::kErrorFileName)) {
-        is_whole = list_log(common, (*member)->bytes(), count) && is_whole;
+    for (const std::string& name : error_files_in(common.dir)) {
+        if (const auto file = watch::open_file(common.dir, name)) {
+            is_whole = list_log(common, (*file)->bytes(), count) && is_whole;
+        }
     }
     if (!is_whole) {
-        return report("errors", {ErrorCode::kGeneric, "the error log is damaged behind what is shown"});
+        return report("errors", {ErrorCode::kGeneric, "the error log is damaged after the errors shown"});
     }
     if (!common.json) {
         fmt::print("{} distinct errors\n", count);
@@ -69,7 +87,7 @@ int list_errors(const Common& common) {
 Run add_errors(CLI::App& app) {
     auto common = std::make_shared<Common>();
     auto* verb = app.add_subcommand(
-        "errors", "distinct errors of a driver, and of the cluster's member around it, with their counts");
+        "errors", "distinct errors of a driver and of its archives or its cluster member, with their counts");
     add_common(*verb, *common);
     return [common] { return list_errors(*common); };
 }

@@ -8,6 +8,9 @@
 #include <unistd.h>
 #include <utility>
 
+#include "archive/checksum.h"
+#include "archive/error_file.h"
+#include "archive/segment.h"
 #include "archive/start_up.h"
 #include "archive/storage_hub.h"
 #include "archive_server/credentials.h"
@@ -15,6 +18,8 @@
 #include "archive_server/server.h"
 #include "base/statistic.h"
 #include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/archive_runtime/directory_watch.h"
+#include "drivers/archive_runtime/error_file.h"
 #include "drivers/archive_runtime/mark_link.h"
 #include "drivers/driver_runtime/agent_runner.h"
 #include "drivers/driver_runtime/media_driver.h"
@@ -34,6 +39,24 @@ constexpr Duration kReadyTimeout = seconds(10);
 constexpr Duration kCloseTimeout = seconds(10);
 /// Of an image that ended: longer than any disk should hold up what is on its way.
 constexpr Duration kImageLinger = seconds(30);
+
+/// An empty catalog would hide the recordings that these segments belong to.
+Status refuse_segments_without_catalog(const std::filesystem::path& directory) {
+    std::error_code failed;
+    if (std::filesystem::exists(directory / archive::kCatalogFileName, failed) || failed) {
+        return Done{};
+    }
+    for (const auto& entry : std::filesystem::directory_iterator(directory, failed)) {
+        if (const std::string name = entry.path().filename(); archive::parse_segment_name(name)) {
+            return fail(ErrorCode::kGeneric,
+                directory.string() + " has segments such as " + name + " but no " +
+                    archive::kCatalogFileName +
+                    ", so its recordings cannot be found: restore the catalog from a backup, or move the .rec "
+                    "and .crc files elsewhere to start empty");
+        }
+    }
+    return Done{};
+}
 
 class RunningArchive final : public Archive {
   public:
@@ -59,6 +82,7 @@ class RunningArchive final : public Archive {
     Status read_credentials();
     Status open_directory();
     Status open_mark();
+    void open_errors();
     [[nodiscard]] archive::MarkFile::Owner mark_owner() const;
     [[nodiscard]] const std::string& mark_directory() const {
         return options_.mark_file_dir.empty() ? options_.archive_dir : options_.mark_file_dir;
@@ -70,6 +94,7 @@ class RunningArchive final : public Archive {
     Status start_threads();
     Status run(const std::string& role, AgentRunner::Poll poll);
     int poll_conductor(Instant now);
+    void check_directory();
     int poll_all(Instant now);
     void on_error(const Error& error);
 
@@ -79,9 +104,11 @@ class RunningArchive final : public Archive {
     std::vector<std::string> description_;
     std::unique_ptr<archive::Credentials> credentials_;
     std::optional<DirectoryLock> lock_;
+    std::optional<DirectoryWatch> watch_;
     std::unique_ptr<archive::MarkFile> mark_;
     Instant next_touch_;
     std::unique_ptr<MediaDriver> driver_;
+    std::unique_ptr<ErrorFile> errors_;
     std::array<std::unique_ptr<port::Storage>, 3> storages_;
     std::array<std::unique_ptr<archive::StorageHub>, 3> hubs_;
     std::unique_ptr<Client> client_;
@@ -106,6 +133,7 @@ Status RunningArchive::start() {
     FULMAR_TRY_VOID(open_storages());
     FULMAR_TRY_VOID(open_driver());
     FULMAR_TRY_VOID(open_mark());
+    open_errors();
     FULMAR_TRY_VOID(start_server());
     return options_.threading == Threading::kInline ? Status(Done{}) : start_threads();
 }
@@ -140,7 +168,7 @@ Status RunningArchive::open_directory() {
         return fail(ErrorCode::kGeneric, "cannot make " + directory + ": " + failed.message());
     }
     FULMAR_TRY(lock, DirectoryLock::take(directory));
-    lock_.emplace(std::move(lock));
+    watch_.emplace(lock_.emplace(std::move(lock)));
     // Other archives than ours do not know the lock: their mark file tells of them, and before anything is
     // deleted.
     std::set<std::string> marked{directory, mark_directory()};
@@ -158,7 +186,7 @@ Status RunningArchive::open_directory() {
             }
         }
     }
-    return Done{};
+    return refuse_segments_without_catalog(directory);
 }
 
 archive::MarkFile::Owner RunningArchive::mark_owner() const {
@@ -180,6 +208,18 @@ Status RunningArchive::open_mark() {
     FULMAR_TRY(mark, archive::MarkFile::create(directory, options_.server, mark_owner(), memory_, clock_));
     mark_ = std::move(mark);
     return write_mark_link(options_.archive_dir, directory);
+}
+
+/// The archive runs without this copy if it may not write to another user's driver's directory.
+void RunningArchive::open_errors() {
+    const std::uint32_t checksum = archive::crc32c(std::as_bytes(std::span(lock_->directory())));
+    const std::string name = std::string(archive::kErrorFilePrefix) + std::to_string(checksum) + ".dat";
+    if (auto made = ErrorFile::create(memory_, client_->dir() + "/" + name, archive::kErrorFileLength)) {
+        errors_ = *std::move(made);
+    } else {
+        description_.push_back(
+            "errors: `fulmar errors` will not show the archive's: " + made.error().message);
+    }
 }
 
 Result<std::unique_ptr<port::Storage>> RunningArchive::open_storage() {
@@ -322,14 +362,25 @@ int RunningArchive::poll_conductor(Instant now) {
     if (now >= next_touch_) {
         next_touch_ = now + port::kHeartbeatInterval;
         mark_->touch(clock_.epoch_ms());
+        check_directory();
     }
     const int work = server_->poll_conductor(now);
     if (server_->error() || server_->written().writes != written_.writes) {
         const std::scoped_lock lock(mutex_);
-        error_ = server_->error();
+        error_ = error_ ? error_ : server_->error();
         written_ = server_->written();
     }
     return work;
+}
+
+void RunningArchive::check_directory() {
+    if (!watch_->is_lost() || error()) {
+        return;
+    }
+    const Error lost = watch_->error("put the directory back, or start the archive with an empty one");
+    on_error(lost);
+    const std::scoped_lock lock(mutex_);
+    error_ = lost;
 }
 
 int RunningArchive::poll_all(Instant now) {
@@ -341,8 +392,11 @@ int RunningArchive::poll_all(Instant now) {
 }
 
 void RunningArchive::on_error(const Error& error) {
-    // Each is worth one line: who lies a thousand times must not fill a terminal, nor wait for it.
-    if (mark_->record(error, clock_.epoch_ms()) && listener_) {
+    if (errors_ != nullptr) {
+        errors_->record(error, clock_.epoch_ms());
+    }
+    // Each distinct error gets one line, so that a client that repeats it cannot fill a terminal.
+    if ((mark_ == nullptr || mark_->record(error, clock_.epoch_ms())) && listener_) {
         listener_(error);
     }
 }
@@ -371,6 +425,7 @@ void RunningArchive::close() {
         driver_->close();
     }
     mark_.reset();
+    watch_.reset();
     lock_.reset();
 }
 

@@ -3,8 +3,10 @@
 #include <array>
 #include <cerrno>
 #include <fcntl.h>
+#include <filesystem>
 #include <string>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <system_error>
 #include <unistd.h>
 
@@ -31,7 +33,19 @@ Result<DirectoryLock> DirectoryLock::take(const std::string& directory) {
     if (::ftruncate(fd, 0) != 0 || ::pwrite(fd, pid.data(), pid.size(), 0) < 0) {
         // The lock holds all the same; only the message of who comes next is poorer.
     }
-    return DirectoryLock(fd);
+    std::error_code failed;
+    const std::filesystem::path absolute = std::filesystem::absolute(directory, failed);
+    return DirectoryLock(failed ? directory : absolute.string(), fd);
+}
+
+bool DirectoryLock::is_lost() const {
+    struct stat named {};
+    struct stat locked {};
+    if (::stat((directory_ + "/" + kFileName).c_str(), &named) != 0 || ::fstat(fd_, &locked) != 0) {
+        // Other errors do not say that the file is gone. A disk that fails shows when it is written.
+        return errno == ENOENT || errno == ENOTDIR || errno == ESTALE;
+    }
+    return named.st_dev != locked.st_dev || named.st_ino != locked.st_ino;
 }
 
 DirectoryLock::~DirectoryLock() {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "fulmar/result.h"
 
@@ -15,11 +16,18 @@ class DirectoryLock {
     /// errors: kGeneric when another process has it, naming it, or when the directory cannot be written.
     [[nodiscard]] static Result<DirectoryLock> take(const std::string& directory);
     ~DirectoryLock();
-    DirectoryLock(DirectoryLock&& other) noexcept : fd_(other.fd_) { other.fd_ = -1; }
+    DirectoryLock(DirectoryLock&& other) noexcept
+        : directory_(std::move(other.directory_)), fd_(std::exchange(other.fd_, -1)) {}
     DirectoryLock& operator=(DirectoryLock&&) = delete;
 
+    /// An absolute path, so that it stays valid if the process changes its working directory.
+    [[nodiscard]] const std::string& directory() const { return directory_; }
+    /// Whether the path certainly names the locked file no longer. It may block.  threads: any.
+    [[nodiscard]] bool is_lost() const;
+
   private:
-    explicit DirectoryLock(int fd) : fd_(fd) {}
+    DirectoryLock(std::string directory, int fd) : directory_(std::move(directory)), fd_(fd) {}
+    std::string directory_;
     int fd_;
 };
 

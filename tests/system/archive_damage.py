@@ -1,9 +1,10 @@
 """What users hear of recordings that are not what was recorded, and logging in to an archive."""
 import os
 import re
+import shutil
 import signal
 
-from archive_harness import ArchiveTest
+from archive_harness import ARCHIVE, ArchiveTest
 from harness import FULMAR, Process, await_that, main, run
 
 FRAME = 64  # of a line of up to 32 characters
@@ -20,6 +21,40 @@ class ArchiveDamage(ArchiveTest):
             byte = file.read(1)[0]
             file.seek(offset)
             file.write(bytes([byte ^ 4]))
+
+    def errors(self):
+        return run([FULMAR, 'errors', '--dir', self.dir]).stdout
+
+    def test_an_archive_ends_when_its_directory_is_deleted_or_replaced(self):
+        self.driver()
+        deleted = self.archive('deleted', None, '--attach', self.dir)
+        replaced = self.archive('replaced', None, '--attach', self.dir, '--local-control-stream-id', 30, '--threading', 'dedicated')
+        shutil.rmtree(f'{self.scratch}/deleted')
+        shutil.copytree(f'{self.scratch}/replaced', f'{self.scratch}/copy')
+        os.rename(f'{self.scratch}/copy/archive.lock', f'{self.scratch}/replaced/archive.lock')
+        for name, archive in (('deleted', deleted), ('replaced', replaced)):
+            words = f'{self.scratch}/{name} or its archive.lock was deleted, moved or replaced'
+            self.assert_refused(archive, 1, words)
+            self.assertIn(words, self.errors())
+
+    def test_an_archive_without_its_catalog_does_not_start_empty(self):
+        archive = self.archive()
+        recording = self.recorded(1001, 10)
+        self.assertEqual(archive.stop(), 0)
+        directory = os.path.join(self.scratch, 'archive')
+        os.rename(f'{directory}/archive.catalog', f'{self.scratch}/backup')
+        self.assert_refused(self.start([ARCHIVE, '--dir', self.dir, '--archive-dir', directory]), 1,
+                            f'{recording}-0.rec but no archive.catalog', 'restore the catalog')
+        self.assertNotIn('archive.catalog', os.listdir(directory))
+        os.rename(f'{self.scratch}/backup', f'{directory}/archive.catalog')
+        self.archive()
+        self.assertEqual(self.verb('replay', str(recording)).stdout, numbers(1, 10))
+
+    def test_the_errors_name_a_recording_that_a_full_disk_cut_short(self):
+        self.archive('archive', None, '--storage-fault', 'space:2500k', '--low-storage-space-threshold', '1k')
+        self.verb('record', 'aeron:ipc', '1001', '--detach')
+        self.publish(1001, 1, 2 * (1 << 20) // FRAME)
+        await_that(lambda: re.search('recording 0: cannot make .*space', self.errors()), 'the error is listed')
 
     def test_a_replay_that_ends_early_says_so_and_how_far_it_came(self):
         self.archive()
