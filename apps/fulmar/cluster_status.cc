@@ -129,7 +129,8 @@ std::vector<std::string> troubles_of(const MemberStatus& status, const Advice& a
     }
     if (status->get<"isDiskLow">().value_or(0) != 0) {
         lines.push_back(fmt::format(
-            "the disk of member {} is nearly full: make room for snapshots, then run {} twice to shorten the log; followers take the snapshots, so their own status shows a failure",
+            "the disk of member {} is nearly full: first make room for two snapshots and a segment on every "
+            "member's disk; then run {}, and again when the status shows the new snapshot, so that old log is removed",
             own, advice.command("cluster snapshot")));
     }
     if (const std::string_view why = status->data<"snapshotFailure">(); !why.empty()) {

@@ -76,6 +76,9 @@ int LogStore::poll(Instant now) {
 void LogStore::fail(const Error& error) {
     if (!error_) {
         error_ = Error{error.code, "the cluster's log takes no more: " + error.message};
+        if (error.code == ErrorCode::kStorageSpace) {
+            error_->message += "; make room on that disk, or move the directory to a larger one, and restart";
+        }
     }
 }
 

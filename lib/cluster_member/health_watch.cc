@@ -52,7 +52,7 @@ bool HealthWatch::on_message(const Direction& way, std::span<const std::byte> me
 
 void HealthWatch::on_failed_query(const Error& error) {
     if (health_.failed_queries++ == 0) {
-        warn("a query has failed, and its client was told; further failures are only counted: " +
+        warn("a query has failed, and its client got the reason; further failures are only counted: " +
              error.message);
     }
 }
@@ -167,8 +167,9 @@ void HealthWatch::look_at_disk(Instant now) {
     if (!std::exchange(health_.is_disk_low, is_low) && is_low) {
         warn(
             "the member's disk has less than " + std::to_string(reserve >> 20) +
-            " MiB free, and the member ends when it is full: free some space, or run `fulmar cluster snapshot` "
-            "twice so that old log is removed");
+            " MiB free, and the member ends when it is full: first make room for two snapshots and a segment "
+            "on every member's disk; then run `fulmar cluster snapshot`, and again when the status shows the "
+            "new snapshot, so that old log is removed");
     }
 }
 

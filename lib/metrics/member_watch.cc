@@ -66,7 +66,8 @@ MemberRow local_row(const MemberReading& member) {
         add_matter(row, Severity::kCritical, "members differ; `fulmar cluster status` says how");
     }
     if (own.is_set(of_member::kDiskLow)) {
-        add_matter(row, Severity::kCritical, "its disk is nearly full");
+        add_matter(
+            row, Severity::kCritical, "its disk is nearly full; make room, as `fulmar cluster status` says");
     }
     if (own.is_set(of_member::kSnapshotFailing)) {
         add_matter(row, Severity::kWarning, "its last snapshot failed; `fulmar errors` says why");

@@ -328,7 +328,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
             exp_annotations:
               summary: The disk of member 1 of cluster 0 is nearly full.
-              description: Make room, or run `fulmar cluster snapshot` twice so that old log is removed.
+              description: First make room for two snapshots and a segment on every member's disk. `fulmar cluster status` says how to shorten the log then.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_snapshot_failing{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}

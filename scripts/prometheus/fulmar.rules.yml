@@ -187,7 +187,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The disk of member {{ $labels.member }} of cluster {{ $labels.cluster }} is nearly full.
-          description: Make room, or run `fulmar cluster snapshot` twice so that old log is removed.
+          description: First make room for two snapshots and a segment on every member's disk. `fulmar cluster status` says how to shorten the log then.
       - alert: FulmarClusterSnapshotFailing
         expr: fulmar_cluster_snapshot_failing == 1
         labels: {severity: warning}

@@ -70,7 +70,8 @@ TEST_CASE("member watch: it names a lost disk, a full disk, a failed snapshot an
     CHECK(lost.severity == Severity::kCritical);
     CHECK(lost.matter == "it has lost its disk and has no vote; run `fulmar cluster replace 2`");
     CHECK(with({{kDiskLow, 1}, {kSnapshotFailing, 1}})[1].matter ==
-          "its disk is nearly full; its last snapshot failed; `fulmar errors` says why");
+          "its disk is nearly full; make room, as `fulmar cluster status` says; its last snapshot failed; "
+          "`fulmar errors` says why");
     CHECK(!with({{kDiskFree, -1}})[1].disk_free);
 
     const MadeCounter an_hour_behind{kPeerClockDifference, -seconds(3600).ns, "", {0, 2}};
