@@ -151,7 +151,7 @@ Status Device::find_port(const DeviceSpec& spec) {
         reason = spec.kind == Kind::kPci ? explain_probe_failure(name, eal_mode().complaints)
                                          : "its driver has made no Ethernet port";
     }
-    return fail(ErrorCode::kGeneric, fmt::format("{}: no such device for us: {}", info_.name, reason));
+    return fail(ErrorCode::kGeneric, fmt::format("{}: no such device is available: {}", info_.name, reason));
 }
 
 Status Device::make_pools(const DeviceOptions& options) {

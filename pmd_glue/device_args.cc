@@ -86,7 +86,7 @@ Status claim_socket_path(const std::string& path) {
     }
     if (!S_ISSOCK(found.st_mode)) {
         return fail(
-            ErrorCode::kGeneric, fmt::format("{} exists and is no socket: choose another path", path));
+            ErrorCode::kGeneric, fmt::format("{} exists and is not a socket: choose another path", path));
     }
     if (listed_as_listening(path) || answers(path)) {
         return fail(ErrorCode::kGeneric,
@@ -271,7 +271,7 @@ Result<VdevArgs> vdev_args(const DeviceSpec& spec, const DeviceOptions& options)
             return VdevArgs{.name = fmt::format("net_null{}", next_index()), .arguments = "no-rx=1"};
         case Kind::kPci: break;
     }
-    return fail(ErrorCode::kGeneric, "a PCI device is no virtual device");
+    return fail(ErrorCode::kGeneric, "a PCI device is not a virtual device");
 }
 
 }  // namespace fulmar::pmd_glue

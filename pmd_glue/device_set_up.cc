@@ -177,7 +177,7 @@ Status Device::start_device() {
     if (vlan_ != 0) {
         result = ::rte_eth_dev_vlan_filter(port_id_, vlan_, 1);
         if (result != 0) {
-            return failure(fmt::format("let VLAN {} in", vlan_), result);
+            return failure(fmt::format("accept VLAN {}", vlan_), result);
         }
     }
     return Done{};
@@ -248,7 +248,7 @@ Status Device::restart() {
     if (!std::equal(info_.mac.begin(), info_.mac.end(), mac.addr_bytes)) {
         std::copy(info_.mac.begin(), info_.mac.end(), mac.addr_bytes);
         if (const int result = ::rte_eth_dev_default_mac_addr_set(port_id_, &mac); result != 0) {
-            return failure("give it back its Ethernet address", result);
+            return failure("restore its Ethernet address", result);
         }
     }
     return start_device();

@@ -51,7 +51,7 @@ bool contains(std::span<const int> list, int value) {
 
 Unexpected<Error> bad_list(std::string_view part) {
     return fail(ErrorCode::kGeneric,
-        fmt::format("'{}' is no processor or range of processors: write --cpus 2,4-6", part));
+        fmt::format("'{}' is not a processor or a range of processors: write --cpus 2,4-6", part));
 }
 
 bool parse_number(std::string_view text, int& value) {

@@ -34,7 +34,7 @@ int main(int argc, char** argv) {
     CommandLine command("Publishes a numbered greeting.");
     flags.add_to(command);
     command.add("--messages", messages, "How many");
-    command.add_time("--interval", interval_ms, fulmar::milliseconds(1), "Milliseconds between two");
+    command.add_time("--interval", interval_ms, fulmar::milliseconds(1), "Milliseconds between two messages");
     command.parse(argc, argv);
     stop_on_signal();
 

@@ -11,7 +11,7 @@ int main(int argc, char** argv) {
     std::int64_t messages = 0;
     CommandLine command("Prints the messages of a stream.");
     flags.add_to(command);
-    command.add("--messages", messages, "End after so many; 0: never");
+    command.add("--messages", messages, "Stop after this many messages; 0: never");
     command.parse(argc, argv);
     stop_on_signal();
 

@@ -58,7 +58,7 @@ int main(int argc, char** argv) {
     ping.add_to(command);
     command.add("--reply-channel", pong_channel, "Where the echo comes back");
     command.add("--reply-stream", pong_stream_id, "Stream id there");
-    command.add("--messages", messages, "How many; as many again warm up");
+    command.add("--messages", messages, "Messages to measure; the same number is sent first to warm up");
     command.add("--size", size, "Bytes per message, in one fragment");
     command.parse(argc, argv);
     stop_on_signal();

@@ -13,7 +13,7 @@ int main(int argc, char** argv) {
     std::int32_t pong_stream_id = 1003;
     CommandLine command("Sends each message of one stream back on another.");
     ping.add_to(command);
-    command.add("--reply-channel", pong_channel, "Where to send back");
+    command.add("--reply-channel", pong_channel, "Where to send the echo");
     command.add("--reply-stream", pong_stream_id, "Stream id there");
     command.parse(argc, argv);
     stop_on_signal();

@@ -39,7 +39,8 @@ int main(int argc, char** argv) {
     flags.add_to(command);
     command.add("--archive", control_channel, "Where the archive takes requests");
     command.add("--replay-channel", replay_channel, "Where to receive the replay");
-    command.add("--recording", recording_id, "Its id; -1: the newest of channel and stream");
+    command.add("--recording", recording_id,
+        "The recording's id; -1: the newest recording of the channel and stream");
     command.parse(argc, argv);
     stop_on_signal();
 

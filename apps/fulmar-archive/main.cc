@@ -111,11 +111,12 @@ int main_of(int argc, char** argv) {
     config::SettingsLoader loader(table, setting_scope());
     const auto invocation = daemon::read_invocation(
         {"fulmar-archive",
-            "Records, replays and replicates streams: an archive with its own media driver, or beside one.",
-            "Words without dashes are Java properties files. Command line > -D > file > environment "
+            "Records, replays and replicates streams: an archive with its own media driver, or attached "
+            "to a running one.",
+            "Arguments without dashes are Java properties files. Command line > -D > file > environment "
             "(FULMAR_ARCHIVE_..., AERON_ARCHIVE_...).\n"
-            "An example: fulmar-archive --archive-dir /data/archive "
-            "--control-channel 'aeron:udp?endpoint=localhost:8010'"},
+            "An example: fulmar-archive --archive-dir /data/archive --control-channel "
+            "'aeron:udp?endpoint=localhost:8010'"},
         argc, argv, environ, loader);
     if (!invocation) {
         return report(invocation.error(), kExitUsage);

@@ -93,53 +93,51 @@ std::string show_sync(const archive::WriterOptions& writer) {
 
 void add_places(SettingTable& table, ArchiveOptions& o) {
     table.add({"archive-dir", "aeron.archive.dir"}, o.archive_dir, UserPath{},
-        "Where recordings and the catalog are");
+        "Directory of the recordings and the catalog");
     table
         .add({"mark-file-dir", "aeron.archive.mark.file.dir"}, o.mark_file_dir, UserPath{},
-            "Where the mark file is, if not beside the recordings")
+            "Directory of the mark file, if it is not the archive's")
         .defaults_to("as archive-dir");
-    table
-        .add({"dir", "aeron.dir"}, o.driver.dir, UserPath{},
-            "The media driver's directory, of the driver inside")
+    table.add({"dir", "aeron.dir"}, o.driver.dir, UserPath{}, "Directory of the embedded media driver")
         .defaults_to("as fulmard's");
     table.add({"attach"}, o.attach_to, UserPath{},
-        "Use the driver that runs in this directory instead of one inside");
-    table.add_list({"port"}, o.driver.ports, "A port of the driver inside, as for fulmard; may be repeated")
+        "Use the driver that runs in this directory instead of an embedded one");
+    table.add_list({"port"}, o.driver.ports, "A port of the embedded driver, as for fulmard; may be repeated")
         .defaults_to("udp");
     table.add_list({"driver"}, o.driver.settings,
-        "A setting NAME=VALUE of the driver inside, as for fulmard; may be repeated");
+        "A setting NAME=VALUE of the embedded driver, as for fulmard; may be repeated");
 }
 
 void add_channels(SettingTable& table, ArchiveOptions& o) {
     ServerOptions& s = o.server;
     table
         .add({"control-channel", "aeron.archive.control.channel"}, s.control_channel, Channel{},
-            "Where clients ask over the network")
+            "Channel for clients' requests over the network")
         .defaults_to("none: aeron:ipc only");
     table.add({"control-stream-id", "aeron.archive.control.stream.id"}, s.control_stream_id, kStreamId,
         "Its stream");
     table.add({"local-control-channel", "aeron.archive.local.control.channel"}, s.local_control_channel,
-        Channel{}, "Where clients on the same driver ask");
+        Channel{}, "Channel for requests of clients on the same driver");
     table.add({"local-control-stream-id", "aeron.archive.local.control.stream.id"}, s.local_control_stream_id,
         kStreamId, "Its stream");
     table.add({"control-enabled", "aeron.archive.control.channel.enabled"}, s.control_enabled, Switch{},
-        "false: serve the local channel alone");
+        "false: serve only the local channel");
     table
         .add({"replication-channel", "aeron.archive.replication.channel"}, s.replication_channel, Channel{},
             "Where replays of other archives are received")
         .defaults_to("none");
     table
         .add({"source-response-channel", "aeron.archive.control.response.channel"}, s.source_response_channel,
-            Channel{}, "Where archives that are replicated from send their responses")
+            Channel{}, "Channel for responses from the source archives of replications")
         .defaults_to("the control channel's host, any port");
     table
         .add({"events-channel", "aeron.archive.recording.events.channel"}, s.events_channel, Channel{},
-            "Tell there of recordings that begin, get further and stop")
+            "Channel on which the start, progress and end of recordings are published")
         .defaults_to("none");
     table.add({"events-stream-id", "aeron.archive.recording.events.stream.id"}, s.events_stream_id, kStreamId,
         "Its stream");
     table.add({"events-enabled", "aeron.archive.recording.events.enabled"}, s.events_enabled,
-        Maybe<Switch>{{}, "with-a-channel"}, "false: tell nobody");
+        Maybe<Switch>{{}, "with-a-channel"}, "false: publish no recording events");
 }
 
 void add_recording(SettingTable& table, ArchiveOptions& o) {
@@ -153,19 +151,20 @@ void add_recording(SettingTable& table, ArchiveOptions& o) {
         return text.starts_with(kWithTime) ? kTimeout.doubt(text.substr(kWithTime.size()), false) : "";
     };
     table.add({"segment-file-length", "aeron.archive.segment.file.length"}, s.segment_file_length,
-        Bytes{wire::kTermLengthMin, kGib, Shape::kPowerOfTwo}, "Of the files of new recordings");
+        Bytes{wire::kTermLengthMin, kGib, Shape::kPowerOfTwo},
+        "Length of the segment files of new recordings");
     table.add({"file-io-max-length", "aeron.archive.file.io.max.length"}, s.file_io_max_length,
-        Bytes{64 * kKib, kGib}, "Most bytes of one write or read");
+        Bytes{64 * kKib, kGib}, "Maximum bytes per write or read");
     table.add({"low-storage-space-threshold", "aeron.archive.low.storage.space.threshold"},
         s.low_storage_space_threshold, Bytes{0, INT64_MAX},
         "Refuse new recordings below this much free space");
     table.add({"max-recordings", "aeron.archive.max.concurrent.recordings"}, s.max_concurrent_recordings,
-        kSessions, "Recording subscriptions at a time");
+        kSessions, "Maximum number of recording subscriptions");
     table.add({"max-replays", "aeron.archive.max.concurrent.replays"}, s.max_concurrent_replays, kSessions,
-        "Replays at a time");
+        "Maximum number of concurrent replays");
     table.add({"record-checksum", "aeron.archive.record.checksum"}, s.writer.checksum_frames,
         Words<bool>{kChecksumWords},
-        "crc32c: also Aeron's own checksum inside each frame, in place of its session id");
+        "crc32c: also store Aeron's own checksum inside each frame, in place of its session id");
     table.add({"replay-checksum", "aeron.archive.replay.checksum"}, s.checks_replayed_frames,
         Words<bool>{kChecksumWords},
         "crc32c: check Aeron's own checksum in frames that no sidecar covers, before they are replayed");
@@ -173,10 +172,10 @@ void add_recording(SettingTable& table, ArchiveOptions& o) {
         {"io"}, o.engine, Words<Engine>{kEngineWords}, "How bytes go to the disk: auto, io_uring or pwritev");
     table
         .add({"storage-fault"}, o.storage_fault, Text{},
-            "Make the disk a bad one, for tests: hold-unsynced,torn,...")
+            "Inject disk faults, for tests: hold-unsynced,torn,...")
         .defaults_to("none");
     table.add_switch({"dir-delete-on-start", "aeron.archive.dir.delete.on.start"}, o.delete_dir_on_start,
-        "Forget what the directory holds");
+        "Delete the directory's recordings at start");
 }
 
 void add_sessions(SettingTable& table, ArchiveOptions& o) {
@@ -186,30 +185,30 @@ void add_sessions(SettingTable& table, ArchiveOptions& o) {
             "Who may connect: lines of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]")
         .defaults_to("everybody");
     table.add({"connect-timeout", "aeron.archive.connect.timeout"}, s.connect_timeout, kTimeout,
-        "For sessions and replays to find their clients");
+        "How long sessions and replays wait for their clients to connect");
     table.add({"message-timeout", "aeron.archive.message.timeout"}, s.message_timeout, kTimeout,
-        "For answers of archives that are replicated from");
+        "How long a replication waits for an answer from its source archive");
     table.add({"session-liveness-interval", "aeron.archive.session.liveness.check.interval"},
-        s.session_liveness_interval, kTimeout, "Between pings to a client");
+        s.session_liveness_interval, kTimeout, "Time between pings to a client");
     table.add({"replay-linger-timeout", "aeron.archive.replay.linger.timeout"}, s.replay_linger_timeout,
         kTimeout, "How long an ended replay can be resent");
     table.add({"control-term-length", "aeron.archive.control.term.buffer.length"}, s.control_term_length,
-        kTerm, "Of response streams");
+        kTerm, "Term length of response streams");
     table.add({"control-mtu", "aeron.archive.control.mtu.length"}, s.control_mtu, Bytes{0, wire::kMtuMax},
-        "Of response streams; 0: the driver's");
+        "MTU of response streams; 0: the driver's");
     table.add({"control-term-buffer-sparse", "aeron.archive.control.term.buffer.sparse"},
-        s.is_control_term_sparse, Switch{}, "false: response streams take their memory at once");
+        s.is_control_term_sparse, Switch{}, "false: response streams allocate their memory at once");
     table.add({"archive-id", "aeron.archive.id"}, s.archive_id, Count{INT64_MIN, INT64_MAX},
-        "Tells archives on one driver apart; -1: the id of the archive's client");
+        "Distinguishes archives on one driver; -1: the id of the archive's client");
 }
 
 void add_threads(SettingTable& table, ArchiveOptions& o) {
     table.add({"threading", "aeron.archive.threading.mode"}, o.threading, Words<Threading>{kThreadingWords},
-        "dedicated, shared or inline (with the driver inside)");
+        "dedicated, shared or inline (on the embedded driver's thread)");
     table.add({"idle", "aeron.archive.idle.strategy"}, o.idle, config::idle_strategy_words(),
-        "What its threads do without work: spin, yield, backoff, sleep or noop");
+        "What idle threads do: spin, yield, backoff, sleep or noop");
     table.add({"cycle-threshold", "aeron.archive.conductor.cycle.threshold"}, o.server.cycle_threshold,
-        kTimeout, "Rounds of its threads that take longer are counted");
+        kTimeout, "Duty cycles that take longer than this are counted");
 }
 
 /// A user who asks for protection that the archive does not offer is told so.
@@ -219,23 +218,22 @@ Status check_unused(std::string_view property, std::string_view value) {
     if (names_class && !value.empty() && !value.starts_with("io.aeron.security.Default")) {
         return fail(ErrorCode::kGeneric,
             std::string(value) +
-                ": fulmar-archive loads no Java classes, and will not let everybody in instead; leave "
-                "it out, and give --credentials-file");
+                ": fulmar-archive loads no Java classes, and does not fall back to admitting everybody; "
+                "remove this setting, and give --credentials-file");
     }
     return Done{};
 }
 
 Status check(const ArchiveOptions& options) {
     if (!options.attach_to.empty() && options.threading == Threading::kInline) {
-        return fail(ErrorCode::kGeneric, "threading=inline is for the driver inside; leave --attach away");
+        return fail(ErrorCode::kGeneric, "threading=inline needs the embedded driver; remove --attach");
     }
     if (!options.attach_to.empty() && (!options.driver.ports.empty() || !options.driver.settings.empty())) {
-        return fail(
-            ErrorCode::kGeneric, "--port and --driver are for the driver inside; leave --attach away");
+        return fail(ErrorCode::kGeneric, "--port and --driver need the embedded driver; remove --attach");
     }
     if (options.server.events_enabled.value_or(false) && options.server.events_channel.empty()) {
         return fail(ErrorCode::kGeneric,
-            "recording events are enabled and have no channel; give --events-channel CHANNEL");
+            "recording events are enabled but have no channel; give --events-channel CHANNEL");
     }
     return Done{};
 }

@@ -125,13 +125,13 @@ void add_members(SettingTable& table, NodeOptions& o) {
             [&m](std::string_view text) -> Status {
                 FULMAR_TRY(address, numbered_address(text));
                 if (m.find(address.id) != nullptr) {
-                    return fail(ErrorCode::kGeneric, "each member is named once");
+                    return fail(ErrorCode::kGeneric, "each member may be listed only once");
                 }
                 m.members.push_back(std::move(address));
                 return Done{};
             },
             [&m] { return show_addresses(m.members); },
-            "N = \"host:port\" each: clients reach member N there, members at the three ports behind")
+            "N = \"host:port\" each: clients reach member N there, and members use the next three ports")
         .becomes_list([&m] { m.members.clear(); }, SettingRow::Kind::kMap)
         .defaults_to("needed");
     // After the members: clients reach this one elsewhere than they do.
@@ -142,7 +142,7 @@ void add_members(SettingTable& table, NodeOptions& o) {
                 FULMAR_TRY(address, numbered_address(text));
                 MemberAddress* member = find_member(m, address.id);
                 if (member == nullptr) {
-                    return fail(ErrorCode::kGeneric, "is none of [members]");
+                    return fail(ErrorCode::kGeneric, "is not in [members]");
                 }
                 member->ingress = std::move(address.ingress);
                 return Done{};
@@ -155,13 +155,13 @@ void add_members(SettingTable& table, NodeOptions& o) {
 
 void add_identity(SettingTable& table, NodeOptions& o) {
     MemberOptions& m = o.member;
-    table.add({"id"}, m.id, Count{}, "Which of the members this one is").defaults_to("needed");
+    table.add({"id"}, m.id, Count{}, "This member's id").defaults_to("needed");
     table
         .add({"dir"}, o.dir, UserPath{},
-            "Its log and what it has promised; nobody else's, and never put back from a copy: a member without one is "
-            "taken in again")
+            "Directory of this member's log and votes. Never share it or restore it from a copy: start "
+            "with an empty one and run `fulmar cluster replace`")
         .defaults_to("needed");
-    table.add({"cluster-id"}, m.cluster_id, Count{}, "Tells clusters apart that share a network");
+    table.add({"cluster-id"}, m.cluster_id, Count{}, "Distinguishes clusters that share a network");
     table.add_list({"services"}, o.services, "echo, kv, or /path/service.so?settings; in this order");
     table.add({"durability"}, m.durability, Words<Durability>{kDurabilityWords},
         "When a command is acknowledged: a quorum's disks have it (quorum), every disk (all), a quorum's memory "
@@ -181,7 +181,7 @@ void add_identity(SettingTable& table, NodeOptions& o) {
                 }
                 return out;
             },
-            "host:port where it listens besides: one for each peer on point-to-point devices")
+            "host:port of further addresses to listen on: one for each peer on point-to-point devices")
         .becomes_list([&m] { m.further_own.clear(); });
     table
         .add({"key-file"}, o.key_file, UserPath{},
@@ -189,55 +189,57 @@ void add_identity(SettingTable& table, NodeOptions& o) {
         .defaults_to("none");
     table
         .add({"credentials-file"}, o.credentials_file, UserPath{},
-            "Clients that may connect, a line each. On a sequencer, a name belongs to the one that writes under it first")
+            "Clients that may connect, one per line. On a sequencer, a name belongs to the first client "
+            "that writes under it")
         .defaults_to("everybody may");
     table
         .add_list({"admins"}, m.admins,
-            "Clients of the credentials-file that may ask for snapshots, as AeronCluster's snapshot request does, and command "
-            "those who write to a sequencer")
+            "Clients of the credentials-file that may ask for snapshots, as AeronCluster's snapshot "
+            "request does, and control a sequencer's gateways and applications")
         .defaults_to("none");
 }
 
 void add_behaviour(SettingTable& table, NodeOptions& o) {
     MemberOptions& m = o.member;
     table.add({"election-timeout"}, m.election_timeout, ElectionTimeout{kInterval},
-        "A leader that is not heard for this long is replaced");
+        "A leader that is silent for this long is replaced");
     table.add({"heartbeat-interval"}, m.heartbeat_interval, kInterval,
-        "How often a leader without commands is heard");
-    table.add(
-        {"session-timeout"}, m.session_timeout, kInterval, "A client that is silent for longer has left");
+        "How often an idle leader sends a heartbeat");
+    table.add({"session-timeout"}, m.session_timeout, kInterval,
+        "The session of a client that is silent for this long is closed");
     table.add({"time-unit"}, m.time_unit, Words<TimeUnit>{kTimeUnitWords},
         "The unit of the timestamps that Aeron's clients get: ns, us or ms. Stock Aeron's default is ms");
-    table.add({"max-sessions"}, m.sessions_max, Count{1}, "Clients at a time");
+    table.add({"max-sessions"}, m.sessions_max, Count{1}, "Maximum number of client sessions");
     table.add({"log-term-length"}, m.log_term_length, kBuffer,
-        "Of the log's term buffers; the same for all members, for ever");
+        "Length of the log's term buffers; must be the same on all members and can never change");
     table.add({"log-mtu"}, m.log_mtu, Bytes{1024, config::kMtuMax, Shape::kMultipleOf32},
-        "Longest packet of the log; the same for all members, for ever");
-    table.add({"segment-length"}, m.segment_length, kBuffer, "Of the log's files");
+        "Longest packet of the log; must be the same on all members and can never change");
+    table.add({"segment-length"}, m.segment_length, kBuffer, "Length of the log's segment files");
     table.add({"snapshot-interval"}, m.snapshot_interval, LogAmount(),
-        "After so much log a snapshot is taken, and what lies before the last two is removed; 0: when an operator says "
-        "so");
+        "Take a snapshot after this much log, and remove the log before the last two snapshots; 0: only "
+        "on an operator's command");
     table.add({"idle"}, o.idle, config::idle_strategy_words(),
-        "What a round without work is followed by: backoff, yield, spin on a core of its own, or sleep for 1 ms");
-    table.add({"storage-fault"}, o.storage_fault, Text{}, "Faults for its disk, to try what happens")
+        "What the member does when idle: backoff, yield, spin on a core of its own, or sleep for 1 ms");
+    table.add({"storage-fault"}, o.storage_fault, Text{}, "Inject disk faults, for tests")
         .defaults_to("none");
 }
 
 void add_sequencer(SettingTable& table, NodeOptions& o) {
     table.add({"sequencer.enabled"}, o.member.is_sequencer, config::Switch{},
-        "Gateways and applications write one order of messages and follow it at the fourth port behind each member's; the "
-        "same on all members, for ever");
+        "Run as a sequencer: gateways and applications write one order of messages, and read it four "
+        "ports after each member's port; must be the same on all members and can never change");
     table.add({"sequencer.log-max"}, o.member.sequencer_log_max, LogAmount(),
-        "So much log is kept for applications that begin from an older snapshot");
+        "How much log is kept for applications that start from an older snapshot");
     table.add({"sequencer.lead-max"}, o.member.sequencer_lead_max, Count{},
-        "Gateways wait while an application that writes is so many messages behind; 0: they do not");
+        "Gateways wait while an application that writes is this many messages behind; 0: they never wait");
     table.add({"sequencer.away-max"}, o.member.sequencer_away_max, kInterval,
-        "Gateways wait so long for an application that writes and has no replica left; then their messages are refused, "
-        "until one comes back or the application is halted");
+        "How long gateways wait for a writing application that has no replica left; after that their "
+        "messages are refused until a replica returns or the application is halted");
     table.add({"sequencer.on-divergence"}, o.member.sequencer_on_divergence,
         Words<OnDivergence>{kDivergenceWords},
-        "What becomes of an application of which as many replicas differ from the order as agree with it: it goes on "
-        "(continue), or waits for an operator (hold), as one does of which more differ; the same on all members");
+        "What an application does when exactly half of its replicas differ from the order: go on "
+        "(continue) or wait for an operator (hold). It always waits when more differ. Must be the same on "
+        "all members");
 }
 
 /// A sequencer's readers are clients: they find its feed four ports after the ingress.
@@ -253,11 +255,12 @@ void set_feeds(MemberOptions& member) {
 
 void add_driver(SettingTable& table, NodeOptions& o) {
     table
-        .add_list(
-            {"port"}, o.driver.ports, "A port of the media driver inside, as for fulmard; several as a list")
+        .add_list({"port"}, o.driver.ports,
+            "A port of the embedded media driver, as for fulmard; several as a list")
         .defaults_to("udp");
     table
-        .add({"driver-dir"}, o.driver.dir, UserPath{}, "Where clients on this machine find the driver inside")
+        .add({"driver-dir"}, o.driver.dir, UserPath{},
+            "Where clients on this machine find the embedded driver")
         .defaults_to("/dev/shm/fulmar-<pid>");
     table.add_list({"driver-settings"}, o.driver.settings, "NAME=VALUE each, as fulmard takes them");
 }
@@ -274,11 +277,12 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
     const MemberOptions& member = options.member;
     if (options.dir.empty()) {
         return refuse(loader, "members",
-            "dir is missing: where this member keeps its log; fulmar-node --help has the keys of --config FILE.toml");
+            "dir is missing: set it to the directory for this member's log; fulmar-node --help lists the "
+            "keys of --config FILE.toml");
     }
     if (member.find(member.id) == nullptr) {
         return refuse(loader, "id",
-            "id = " + std::to_string(member.id) + " is none of [members], which have to name this one, too");
+            "id = " + std::to_string(member.id) + " is not in [members], which must include this member");
     }
     if (const Status ports = cluster::check_ports(member.members); !ports) {
         return refuse(loader, "members", ports.error().message);
@@ -291,8 +295,8 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
         return refuse(loader, "segment-length", "segment-length is less than log-term-length");
     }
     if (!member.admins.empty() && options.credentials_file.empty()) {
-        return refuse(loader, "admins",
-            "admins needs a credentials-file: without one, clients have no names that could be told apart");
+        return refuse(
+            loader, "admins", "admins needs a credentials-file: without one, clients have no names");
     }
     return Done{};
 }

@@ -18,13 +18,13 @@ void add_archive_directory(CLI::App& verb, std::string& dir, bool& json) {
 
 void add_archive_options(CLI::App& verb, ArchiveOptions& options) {
     add_archive_directory(verb, options.dir, options.json);
-    verb.add_option("ID", options.ids, "recordings; none: all of them")->check(drivers::non_negative());
+    verb.add_option("ID", options.ids, "recording ids; default: all")->check(drivers::non_negative());
 }
 
 Run add_archive(CLI::App& app) {
     auto* verb = app.add_subcommand("archive",
-        "recordings: in an archive's directory (ls, describe, dump, verify, repair, du), or by asking a "
-        "running archive");
+        "work with recordings, in an archive's directory (ls, describe, dump, verify, repair, du) or "
+        "through a running archive");
     verb->require_subcommand(1);
     std::vector<std::pair<const char*, Run>> verbs{{"ls", add_archive_ls(*verb)},
         {"describe", add_archive_describe(*verb)}, {"dump", add_archive_dump(*verb)},

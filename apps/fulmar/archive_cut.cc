@@ -34,7 +34,8 @@ Status await_deletion(ArchiveSession& session, std::int64_t recording_id) {
     FULMAR_TRY(deleted, session.poll_until(is_deleted, session->options().message_timeout));
     if (!deleted) {
         return fail(ErrorCode::kGeneric,
-            fmt::format("recording {}: the archive has not said that the files are gone", recording_id));
+            fmt::format(
+                "recording {}: the archive has not confirmed that the files are deleted", recording_id));
     }
     return Done{};
 }
@@ -69,7 +70,7 @@ Status purge_before(ArchiveSession& session, const PurgeOptions& options, std::i
     const std::int64_t base = segment_file_base_position(recording.start_position, *options.before,
         recording.term_buffer_length, recording.segment_file_length);
     if (base <= recording.start_position) {
-        print_done(options, id, 0, fmt::format("begins at {} still", recording.start_position));
+        print_done(options, id, 0, fmt::format("still begins at {}", recording.start_position));
         return Done{};
     }
     FULMAR_TRY(files, session->purge_segments(id, base));
@@ -97,9 +98,9 @@ Status purge(const PurgeOptions& options) {
 
 Run add_archive_truncate(CLI::App& archive) {
     auto options = std::make_shared<TruncateOptions>();
-    auto* verb = archive.add_subcommand("truncate", "have a running archive cut a stopped recording back");
+    auto* verb = archive.add_subcommand("truncate", "truncate a stopped recording of a running archive");
     verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
-    verb->add_option("POSITION", options->position, "where it shall end")
+    verb->add_option("POSITION", options->position, "the new stop position")
         ->required()
         ->check(drivers::non_negative());
     add_server_options(*verb, *options);
@@ -113,7 +114,7 @@ Run add_archive_truncate(CLI::App& archive) {
 Run add_archive_purge(CLI::App& archive) {
     auto options = std::make_shared<PurgeOptions>();
     auto* verb =
-        archive.add_subcommand("purge", "have a running archive delete recordings, or their beginning");
+        archive.add_subcommand("purge", "delete recordings of a running archive, or their oldest segments");
     verb->add_option("ID", options->ids, "recordings")->required()->check(drivers::non_negative());
     verb->add_option("--before", options->before, "only the segments before the one with this position")
         ->check(drivers::non_negative());

@@ -88,7 +88,7 @@ int run(const ArchiveOptions& options) {
 
 Run add_archive_du(CLI::App& archive) {
     auto options = std::make_shared<ArchiveOptions>();
-    auto* verb = archive.add_subcommand("du", "what recordings take on disk");
+    auto* verb = archive.add_subcommand("du", "show the disk space that recordings use");
     add_archive_options(*verb, *options);
     return [options] { return run(*options); };
 }

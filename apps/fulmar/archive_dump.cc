@@ -146,13 +146,13 @@ int run(const DumpOptions& options) {
 
 Run add_archive_dump(CLI::App& archive) {
     auto options = std::make_shared<DumpOptions>();
-    auto* verb = archive.add_subcommand("dump", "the frames of recordings");
+    auto* verb = archive.add_subcommand("dump", "print the frames of recordings");
     add_archive_options(*verb, *options);
     verb->add_option("--from", options->from, "begin at this position")->check(drivers::non_negative());
     verb->add_option("--count", options->count, "frames to print; 0: all of them")->capture_default_str();
-    verb->add_option("--bytes", options->bytes, "bytes of each payload")->capture_default_str();
+    verb->add_option("--bytes", options->bytes, "bytes to print of each payload")->capture_default_str();
     verb->footer(
-        "Frames behind one that cannot be are not printed; `fulmar archive verify` says what is wrong with it.\n"
+        "Frames after an invalid one are not printed; `fulmar archive verify` says what is wrong.\n"
         "`fulmar sbe decode --schema FILE.xml SEGMENT` prints typed messages.");
     return [options] { return run(*options); };
 }

@@ -107,14 +107,14 @@ Status list(const ListOptions& options) {
 
 Run add_archive_list(CLI::App& archive) {
     auto options = std::make_shared<ListOptions>();
-    auto* verb = archive.add_subcommand("list", "recordings of a running archive, one a line");
+    auto* verb = archive.add_subcommand("list", "list the recordings of a running archive, one per line");
     verb->add_option("ID", options->ids, "recordings; none: all of them")->check(drivers::non_negative());
     verb->add_option("--channel", options->channel_part, "only those whose channel contains this");
     verb->add_option("--stream", options->stream, "only those of this stream id");
     add_server_options(*verb, *options);
     verb->footer(
-        "A recording that the archive found damaged, when it started or since, says so on a line below it, and in\n"
-        "the JSON key `damage`. `fulmar archive verify` reads all of them.");
+        "If the archive has found damage in a recording, at start or later, a line below it and the\n"
+        "JSON key `damage` say so. `fulmar archive verify` checks all recordings.");
     return [options] {
         watch_signals();
         const Status done = list(*options);

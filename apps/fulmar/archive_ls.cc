@@ -71,11 +71,11 @@ Run add(CLI::App& archive, const char* name, const char* what, bool whole) {
 }  // namespace
 
 Run add_archive_ls(CLI::App& archive) {
-    return add(archive, "ls", "recordings, one a line", false);
+    return add(archive, "ls", "list recordings, one per line", false);
 }
 
 Run add_archive_describe(CLI::App& archive) {
-    return add(archive, "describe", "recordings, with all that the catalog says", true);
+    return add(archive, "describe", "show the full catalog entries of recordings", true);
 }
 
 }  // namespace fulmar::cli

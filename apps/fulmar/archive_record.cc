@@ -161,11 +161,11 @@ Run add_archive_record(CLI::App& archive) {
     auto* verb = archive.add_subcommand("record", "have a running archive record a stream until interrupted");
     verb->add_option("CHANNEL", options->channel, "channel URI, as the archive subscribes to it")->required();
     verb->add_option("STREAM", options->stream, "stream id")->required();
-    verb->add_option("--extend", options->extend, "go on with this stopped recording")
+    verb->add_option("--extend", options->extend, "extend this stopped recording")
         ->check(drivers::non_negative());
     verb->add_flag("--remote", options->is_remote, "subscribe over the network, not to the archive's driver");
-    verb->add_flag("--auto-stop", options->auto_stop, "end with the first recording that does");
-    verb->add_flag("--detach", options->detach, "leave at once; the archive records on");
+    verb->add_flag("--auto-stop", options->auto_stop, "stop when the first recording ends");
+    verb->add_flag("--detach", options->detach, "exit at once; the archive keeps recording");
     add_server_options(*verb, *options);
     return [options] {
         watch_signals();
@@ -179,8 +179,9 @@ Run add_archive_stop(CLI::App& archive) {
     auto* verb = archive.add_subcommand("stop", "have a running archive stop recordings");
     auto* ids = verb->add_option("ID", options->ids, "recordings")->check(drivers::non_negative());
     auto* subscription = verb->add_option(
-        "--subscription", options->subscription_id, "what this subscription of the archive records");
-    auto* channel = verb->add_option("--channel", options->channel, "what was started with this channel URI");
+        "--subscription", options->subscription_id, "stop what this subscription of the archive records");
+    auto* channel =
+        verb->add_option("--channel", options->channel, "stop what was started with this channel URI");
     auto* stream = verb->add_option("--stream", options->stream, "and this stream id")->needs(channel);
     channel->needs(stream);
     add_server_options(*verb, *options);

@@ -236,7 +236,7 @@ int run(const RepairOptions& options) {
             {"repaired_bytes", outcome->bytes}, {"repaired_checksums", outcome->checksums},
             {"remaining", remaining}, {"pass", pass}});
     } else {
-        fmt::print("recording {}: {} bytes and {} checksums repaired, {} segments made again\n", options.id,
+        fmt::print("recording {}: {} bytes and {} checksums repaired, {} segments rebuilt\n", options.id,
             outcome->bytes, outcome->checksums, outcome->segments);
         for (const Damage& damage : outcome->remaining) {
             fmt::print("  still damaged from {} to {}: {}\n", damage.begin, damage.end, damage.why);
@@ -249,16 +249,16 @@ int run(const RepairOptions& options) {
 
 Run add_archive_repair(CLI::App& archive) {
     auto options = std::make_shared<RepairOptions>();
-    auto* verb = archive.add_subcommand("repair", "mend a damaged recording from another copy of it");
+    auto* verb = archive.add_subcommand("repair", "repair a damaged recording from another copy of it");
     add_archive_directory(*verb, options->dir, options->json);
     verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
     verb->add_option("--copy", options->copy_dir, "another archive's directory that has a copy")->required();
-    verb->add_option("--copy-id", options->copy_id, "its id there [the same]")
+    verb->add_option("--copy-id", options->copy_id, "the recording's id in that archive [the same]")
         ->check(drivers::non_negative());
     verb->add_flag("--record-checksum", options->checksum_frames, "frames carry Aeron's checksum");
     verb->footer(
-        "No archive may run on the directory. A block is replaced only by one that its checksum vouches for,\n"
-        "and a segment that is gone is made again when its own checksums or those of the copy vouch for it.\n"
+        "No archive may run on the directory. A block is replaced only by one that matches its checksum.\n"
+        "A missing segment is rebuilt if the copy matches the segment's checksums or its own.\n"
         "Exit status 1 when something remains damaged.");
     return [options] { return run(*options); };
 }

@@ -164,13 +164,13 @@ Run add_archive_replay(CLI::App& archive) {
         ->check(drivers::non_negative());
     auto* length = verb->add_option("--length", options->length, "bytes to replay [all that is there now]")
                        ->check(drivers::positive());
-    verb->add_flag("--follow", options->follow, "go on with a recording that goes on")->excludes(length);
-    auto* count = verb->add_option("--count", options->count, "stop after so many messages")
+    verb->add_flag("--follow", options->follow, "keep following an active recording")->excludes(length);
+    auto* count = verb->add_option("--count", options->count, "stop after this many messages")
                       ->check(drivers::positive());
     verb->add_option("--channel", options->channel,
         "where to receive it [aeron:ipc, or a free port of the address that reaches the archive]");
     verb->add_option("--stream", options->stream, "stream id of the replay")->capture_default_str();
-    verb->add_option("--to", options->to, "have it published to this channel, instead of printing it")
+    verb->add_option("--to", options->to, "publish it to this channel instead of printing it")
         ->excludes(count);
     add_server_options(*verb, *options);
     return [options] {

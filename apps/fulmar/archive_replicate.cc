@@ -101,7 +101,7 @@ Status follow(ArchiveSession& session, const ReplicateOptions& options, std::int
             end = session.client().now() + session->options().message_timeout;
         }
         if (session.client().now() >= end) {
-            return fail(ErrorCode::kGeneric, "the archive has not said that the replication has ended");
+            return fail(ErrorCode::kGeneric, "the archive has not confirmed that the replication has ended");
         }
     }
     watch.clear();
@@ -142,16 +142,18 @@ Status replicate(const ReplicateOptions& options) {
 Run add_archive_replicate(CLI::App& archive) {
     auto options = std::make_shared<ReplicateOptions>();
     auto* verb = archive.add_subcommand("replicate",
-        "have a running archive copy a recording of another; of one that goes on until interrupted");
+        "copy a recording from another archive into a running one; an active recording is followed until "
+        "interrupted");
     ReplicationParams& params = options->params;
-    verb->add_option("ID", options->id, "recording of the source")
+    verb->add_option("ID", options->id, "the recording's id in the source archive")
         ->required()
         ->check(drivers::non_negative());
     verb->add_option("--source", options->source, "where the source archive takes requests")->required();
     verb->add_option("--source-stream", options->source_stream, "its stream")->capture_default_str();
     verb->add_option("--source-credentials-file", options->source_credentials_file,
-        "who logs in there, as --credentials-file; an archive answers no challenge");
-    verb->add_option("--into", params.dst_recording_id, "go on with this recording [a new one]")
+        "credentials for the source archive, in the format of --credentials-file; challenges are not "
+        "supported");
+    verb->add_option("--into", params.dst_recording_id, "extend this recording [a new one]")
         ->check(drivers::non_negative());
     verb->add_option("--stop-at", params.stop_position, "position to stop at [the source's end]")
         ->check(drivers::non_negative());

@@ -47,7 +47,7 @@ void add_server_options(CLI::App& verb, ArchiveServer& server) {
     verb.add_option("--response-channel", server.response_channel,
         "where it sends responses [aeron:ipc, or a free port of the address that reaches the archive]");
     verb.add_option("--credentials-file", server.credentials_file,
-        "who logs in: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
+        "file with the credentials: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
     drivers::add_time(verb, "--timeout", server.timeout_s, "seconds to wait for the archive's answers")
         ->capture_default_str()
         ->check(drivers::positive());

@@ -124,7 +124,7 @@ Verdict verify(const ArchiveDirectory& directory, const Recording& recording) {
     if (recording.stop_position != kNullValue && verdict.end < recording.stop_position &&
         verdict.faults.empty()) {
         verdict.faults.push_back(archive::segment_name(recording.id, expected) +
-                                 ": is missing, and with it all from " + std::to_string(verdict.end));
+                                 ": is missing, and so are all segments from " + std::to_string(verdict.end));
     }
     return verdict;
 }

@@ -51,24 +51,22 @@ struct Verb {
 constexpr std::array kVerbs{
     Verb{"transfer", "hand the leadership over to a member", OperatorVerb::kTransfer, true,
         [](const MemberStatus& status, std::int32_t member) { return status->get<"leaderId">() == member; },
-        "member {0} leads now",
-        "the leader has offered member {0} its place, which it has not taken: see {1}"},
-    Verb{"snapshot", "have all members keep their state, so that the log before can go",
-        OperatorVerb::kSnapshot, false, nullptr, "",
-        "the members are told to take a snapshot: {1} shows it when it is stored"},
-    Verb{"suspend", "take no commands until resumed", OperatorVerb::kSuspend, false,
+        "member {0} leads now", "the leadership was offered to member {0}, which has not taken it: see {1}"},
+    Verb{"snapshot", "take a snapshot, so that older log can be removed", OperatorVerb::kSnapshot, false,
+        nullptr, "", "the members are told to take a snapshot: {1} shows it when it is stored"},
+    Verb{"suspend", "stop accepting commands until resumed", OperatorVerb::kSuspend, false,
         [](const MemberStatus& status, std::int32_t) { return status->get<"isSuspended">() != 0; },
         "the cluster is suspended, and takes no commands until it is resumed",
         "the leader has taken the command to suspend, which is not applied yet: see {1}"},
-    Verb{"resume", "take commands again", OperatorVerb::kResume, false,
+    Verb{"resume", "accept commands again", OperatorVerb::kResume, false,
         [](const MemberStatus& status, std::int32_t) { return status->get<"isSuspended">() == 0; },
         "the cluster takes commands",
         "the leader has taken the command to resume, which is not applied yet: see {1}"},
-    Verb{"shutdown", "end this member in order", OperatorVerb::kShutdown, false, nullptr, "",
+    Verb{"shutdown", "shut this member down cleanly", OperatorVerb::kShutdown, false, nullptr, "",
         "member {0} is shutting down"},
-    Verb{"replace", "take a member in again that comes back with another disk", OperatorVerb::kReplace, true,
-        nullptr, "", "the leader is taking member {0} in: it votes when it has caught up, which {1} shows"},
-    Verb{"remove", "count a member no more", OperatorVerb::kRemove, true,
+    Verb{"replace", "take a member back in after its disk was replaced", OperatorVerb::kReplace, true,
+        nullptr, "", "the leader is taking member {0} in: it gets a vote when it has caught up; see {1}"},
+    Verb{"remove", "remove a member from the membership", OperatorVerb::kRemove, true,
         [](const MemberStatus& status, std::int32_t member) { return !lists_member(status, member); },
         "member {0} is removed from the membership, and can be stopped",
         "the leader has begun to remove member {0}: keep it running until another member's status no longer lists it"},
@@ -141,7 +139,8 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
     if (known.names_member) {
         const bool is_optional = known.verb == OperatorVerb::kReplace;
         verb->add_option("MEMBER", options->member,
-                is_optional ? "its id; by default, the one that has lost its disk" : "its id")
+                is_optional ? "the member's id; by default, the one that has lost its disk"
+                            : "the member's id")
             ->required(!is_optional)
             ->check(drivers::non_negative());
     }
@@ -159,7 +158,7 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
 
 Run add_cluster(CLI::App& app) {
     auto* cluster = app.add_subcommand("cluster",
-        "a running cluster member: how it is, and operators' commands; --dir is its driver's directory");
+        "show a cluster's status and give it operators' commands; --dir is a member's driver directory");
     cluster->require_subcommand(1);
     std::vector<std::pair<std::string, Run>> runs;
     for (const char* name : {"status", "members"}) {

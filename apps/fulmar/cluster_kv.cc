@@ -89,13 +89,13 @@ Run add(CLI::App& cluster, const char* name, const char* about, kv::Operation op
 }  // namespace
 
 Run add_cluster_put(CLI::App& cluster) {
-    return add(cluster, "put", "give a key a value in the members' key-value store", kv::Operation::kPut);
+    return add(cluster, "put", "set a key's value in the members' key-value store", kv::Operation::kPut);
 }
 Run add_cluster_get(CLI::App& cluster) {
     return add(cluster, "get", "print the value of a key; exit status 1 if it has none", kv::Operation::kGet);
 }
 Run add_cluster_delete(CLI::App& cluster) {
-    return add(cluster, "delete", "take a key's value away", kv::Operation::kDelete);
+    return add(cluster, "delete", "delete a key", kv::Operation::kDelete);
 }
 
 }  // namespace fulmar::cli

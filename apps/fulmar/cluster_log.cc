@@ -139,11 +139,11 @@ void add_member_directory(CLI::App& verb, std::string& dir, bool& json) {
 Run add_cluster_log(CLI::App& cluster) {
     auto options = std::make_shared<ClusterLogOptions>();
     auto* verb = cluster.add_subcommand(
-        "log", "terms, members, sessions and actions in a member's log, from its directory");
+        "log", "print the terms, members, sessions and actions in a member's log, from its directory");
     add_member_directory(*verb, options->dir, options->json);
     verb->add_option("--from", options->from, "begin at this position")->check(drivers::non_negative());
     verb->add_option("--count", options->count, "lines to print; 0: all of them")->capture_default_str();
-    verb->add_flag("--commands", options->shows_commands, "clients' messages as well");
+    verb->add_flag("--commands", options->shows_commands, "also print clients' messages");
     return [options] {
         const Status done = read_log(*options);
         return done ? kExitPass : report("cluster log", done.error());

@@ -170,11 +170,13 @@ Status recover(const RecoverOptions& options) {
 
 Run add_cluster_recover(CLI::App& cluster) {
     auto options = std::make_shared<RecoverOptions>();
-    auto* verb = cluster.add_subcommand(
-        "recover", "go on from one stopped member when a quorum of the cluster's disks is lost for good");
+    auto* verb = cluster.add_subcommand("recover",
+        "restart the cluster from one stopped member when a quorum of the cluster's disks is lost for "
+        "good");
     add_member_directory(*verb, options->dir, options->json);
     verb->add_option("--give-up", options->given_up,
-            "do it: the ids of all other members, whose disks are refused from then on, as 0,2")
+            "carry out the recovery: the ids of all other members, such as 0,2; their disks are refused "
+            "from then on")
         ->delimiter(',')
         ->check(drivers::non_negative());
     verb->footer(

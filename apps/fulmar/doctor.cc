@@ -151,8 +151,8 @@ void check_driver(Findings& findings, const std::string& dir) {
         findings.add(Health::kNote, "driver", fmt::format("the one in {} has shut down", dir));
     } else if (age > 10'000 && stands_still(*driver)) {
         findings.add(Health::kBad, "driver",
-            fmt::format("pid {} in {} has shown no life for {} s; it died or is stopped", driver->cnc().pid(),
-                dir, age / 1000));
+            fmt::format("pid {} in {} has had no heartbeat for {} s; it died or is stopped",
+                driver->cnc().pid(), dir, age / 1000));
     } else {
         findings.add(Health::kOk, "driver",
             fmt::format("pid {} in {}, alive {} ms ago", driver->cnc().pid(), dir, age));
@@ -180,7 +180,7 @@ int examine(const Common& common) {
 
 Run add_doctor(CLI::App& app) {
     auto common = std::make_shared<Common>();
-    auto* verb = app.add_subcommand("doctor", "what this machine offers a driver, and what is missing");
+    auto* verb = app.add_subcommand("doctor", "check whether this machine is ready to run a driver");
     add_common(*verb, *common);
     return [common] { return examine(*common); };
 }

@@ -90,7 +90,8 @@ Status await_answer(client::DriverLink& link, std::int64_t correlation_id, drive
             }
         }
     }
-    return fail(ErrorCode::kGeneric, "the driver did not answer; only ours know faults, not a stock one");
+    return fail(ErrorCode::kGeneric,
+        "the driver did not answer; only Fulmar's driver injects faults, a stock one does not");
 }
 
 Status change(const FaultOptions& options) {
@@ -125,13 +126,14 @@ int run(const FaultOptions& options) {
 
 Run add_fault(CLI::App& app) {
     auto options = std::make_shared<FaultOptions>();
-    auto* verb = app.add_subcommand("fault", "what ports do wrong on purpose: show it, or change it at once");
+    auto* verb =
+        app.add_subcommand("fault", "show or change the faults that a running driver's ports inject");
     add_common(*verb, options->common);
     verb->add_option("--port", options->port, "only this port, named as shown; default: all that can");
     verb->add_option("SPEC", options->spec,
         "such as loss:0.01+dup:0.005+reorder:0.01+delay:50us+corrupt:0.001+seed:7+dir:rx; none stops it");
     verb->footer(
-        "Without SPEC the faults in force are shown. Ports take faults if they were opened with\n"
+        "Without SPEC the faults in force are shown. Ports inject faults only if they were opened with\n"
         "fault=, such as: fulmard --port udp,fault=none");
     return [options] {
         watch_signals();

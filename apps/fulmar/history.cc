@@ -64,11 +64,12 @@ int show_history(std::string_view verb, const HistoryOptions& options) {
 Run add_history(CLI::App& app) {
     auto options = std::make_shared<HistoryOptions>();
     auto* verb = app.add_subcommand("history",
-        "what clients asked a driver for (>), and what it told them (<), also of a driver that died");
+        "show clients' commands (>) and the driver's responses (<), even after the driver has died");
     add_common(*verb, options->common);
-    verb->add_option("--count", options->count, "so many of the last entries; a driver keeps about 1000")
+    verb->add_option(
+            "--count", options->count, "how many of the last entries to show; a driver keeps about 1000")
         ->capture_default_str();
-    verb->add_flag("-f,--follow", options->follow, "show what happens from now on, too, until a signal");
+    verb->add_flag("-f,--follow", options->follow, "keep printing new entries until interrupted");
     return [options] { return show_history("history", *options); };
 }
 

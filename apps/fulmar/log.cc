@@ -190,9 +190,9 @@ int run(const LogOptions& options) {
 
 Run add_log(CLI::App& app) {
     auto options = std::make_shared<LogOptions>();
-    auto* verb = app.add_subcommand("log", "log buffers with their positions and last frames");
+    auto* verb = app.add_subcommand("log", "show log buffers with their positions and last frames");
     add_common(*verb, options->common);
-    verb->add_option("--frames", options->frames, "the last so many frames of the newest term");
+    verb->add_option("--frames", options->frames, "how many of the newest term's last frames to show");
     verb->add_option("FILE", options->files, "these logs instead of the driver's; needed with a --log-dir");
     verb->add_flag(
             "--events", options->events, "print the driver's event log instead, as `fulmar history` does")

@@ -46,7 +46,7 @@ int list_losses(const Common& common) {
 
 Run add_loss(CLI::App& app) {
     auto common = std::make_shared<Common>();
-    auto* verb = app.add_subcommand("loss", "streams that lost packets");
+    auto* verb = app.add_subcommand("loss", "show the streams that lost packets");
     add_common(*verb, *common);
     return [common] { return list_losses(*common); };
 }

@@ -82,7 +82,7 @@ int usage(const CLI::App& app, const CLI::ParseError& error) {
 int main(int argc, char** argv) {
     using namespace fulmar::cli;
     CLI::App app{
-        "Looks into a running media driver, ours or a stock one, and tries streams by hand.", "fulmar"};
+        "Inspects a running media driver, Fulmar's or a stock one, and tries streams by hand.", "fulmar"};
     app.require_subcommand(1);
     app.set_version_flag("--version", "fulmar " FULMAR_VERSION);
     app.footer(

@@ -110,7 +110,7 @@ Run add_pub(CLI::App& app) {
         ->check(drivers::positive());
     add_timeout_option(*verb, *options, "seconds to wait for a subscriber");
     add_destination_option(
-        *verb, *options, "send there, where --channel has control-mode=manual; may be given again");
+        *verb, *options, "a destination to send to, if --channel has control-mode=manual; may be repeated");
     return [options, message] {
         watch_signals();
         options->from_stdin = message->count() == 0;
@@ -123,8 +123,8 @@ Run add_sub(CLI::App& app) {
     auto* verb = app.add_subcommand("sub", "print the messages of a stream until interrupted");
     add_stream_options(*verb, *options);
     verb->add_option("--count", options->count, "stop after so many messages")->check(drivers::positive());
-    add_destination_option(
-        *verb, *options, "receive by it, where --channel has control-mode=manual; may be given again");
+    add_destination_option(*verb, *options,
+        "a destination to receive on, if --channel has control-mode=manual; may be repeated");
     return [options] {
         watch_signals();
         return run_sub(*options);

@@ -44,13 +44,13 @@ int run(MetricsOptions& options) {
 
 Run add_metrics(CLI::App& app) {
     auto options = std::make_shared<MetricsOptions>();
-    auto* verb = app.add_subcommand("metrics", "counters of a driver, as Prometheus reads them");
+    auto* verb = app.add_subcommand("metrics", "print a driver's counters in Prometheus format");
     add_dir(*verb, options->dir);
     auto* http = verb->add_option("--http", options->http.address,
         "serve the live page, /metrics, /api/overview, /healthz and /readyz at this host:port until "
         "interrupted; a port alone, such as 9464, listens on loopback");
     verb->add_option("--token-file", options->http.token_file,
-            "file with the word that readers have to send as `Authorization: Bearer TOKEN`")
+            "file with the token that readers have to send as `Authorization: Bearer TOKEN`")
         ->needs(http);
     return [options] { return run(*options); };
 }

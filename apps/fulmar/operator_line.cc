@@ -35,7 +35,7 @@ Unexpected<Error> no_member_in(const std::string& dir) {
 Unexpected<Error> no_outcome() {
     return fail(ErrorCode::kGeneric,
         stop_requested()
-            ? "interrupted: the command may be carried out all the same"
+            ? "interrupted: the command may still be carried out"
             : "the leader has not answered in time, so the command may or may not have been carried "
               "out: look at the status, and give it again");
 }

@@ -87,7 +87,8 @@ int run_ping(const StreamOptions& options) {
     if (!wait_for(both, options.timeout_s)) {
         return report("ping",
             {ErrorCode::kGeneric,
-                fmt::format("nobody answers on {} stream {} within {} s; start an answerer with: fulmar pong",
+                fmt::format(
+                    "nobody answers on {} stream {} within {} s; start the other end with: fulmar pong",
                     options.channel, options.stream, options.timeout_s)});
     }
     base::Histogram rtt;
@@ -139,7 +140,7 @@ int run_pong(const StreamOptions& options) {
 Run add_ping(CLI::App& app) {
     auto options = std::make_shared<StreamOptions>();
     options->count = 10;
-    auto* verb = app.add_subcommand("ping", "round trips to a pong");
+    auto* verb = app.add_subcommand("ping", "measure round trips to `fulmar pong`");
     add_stream_options(*verb, *options);
     add_reply_options(*verb, *options);
     verb->add_option("--count", options->count, "how many")

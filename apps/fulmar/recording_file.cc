@@ -130,7 +130,7 @@ bool RecordingReader::take(const Frame& frame) {
         return true;
     }
     if (message_.size() + frame.payload.size() > static_cast<std::size_t>(wire::kMessageLengthMax)) {
-        drop_message("the message is longer than any can be");
+        drop_message("the message exceeds the maximum length");
         is_skipping_ = true;
         return true;
     }

@@ -199,8 +199,8 @@ Unexpected<Error> RemoteLine::explain_silence() const {
     }
     if (is_any_connected(*probes_)) {
         return fail(ErrorCode::kNotSupported,
-            "the members are of an older version, which tells its status only by its directory: run the command "
-            "on a member's machine, without --members and with its `driver-dir` as --dir");
+            "the members are of an older version, which reports its status only through its directory: "
+            "run the command on a member's machine, without --members and with its `driver-dir` as --dir");
     }
     return fail(ErrorCode::kGeneric,
         "no member answers at " + options_.ingress_endpoints +

@@ -163,7 +163,7 @@ int run_decode(const DecodeOptions& options) {
 
 Run add_sbe_decode(CLI::App& app) {
     auto options = std::make_shared<DecodeOptions>();
-    auto* verb = app.add_subcommand("decode", "print messages as JSON, one a line, by their schema");
+    auto* verb = app.add_subcommand("decode", "print messages as JSON, one per line, using their schema");
     add_stream_options(*verb, *options);
     verb->add_option("--schema", options->schema, "the schema's XML")->required();
     auto* files = verb->add_option("FILE", options->files,
@@ -172,13 +172,14 @@ Run add_sbe_decode(CLI::App& app) {
     auto* stream = verb->get_option("--stream")->excludes(files);
     verb->add_option("--count", options->count, "stop after so many messages")->check(drivers::positive());
     verb->footer(
-        "With --channel or --stream it subscribes as `fulmar sub` does, until interrupted. A bad message is\n"
-        "a line on stderr with its position and makes the exit status 1; after it decoding goes on in streams\n"
-        "and recordings and stops in a file, where nobody knows where the next message begins.\n"
-        "position: of the message in its file or recording; in a stream, where it ends. bytes_behind: of a\n"
-        "message that goes on where its schema ends. null: optional and not there, or unknown to the sender's\n"
-        "version. Data without a characterEncoding is hexadecimal. With --json a last line counts messages and\n"
-        "bad ones.");
+        "With --channel or --stream it subscribes as `fulmar sub` does, until interrupted. A bad message\n"
+        "is reported on stderr with its position, and the exit status is 1. Decoding continues after it in\n"
+        "streams and recordings, but stops in a file, where the start of the next message is unknown.\n"
+        "position: where the message starts in a file or recording, or where it ends in a stream.\n"
+        "bytes_behind: bytes of the message after the end that the schema describes.\n"
+        "null: an optional field that is absent, or a field that the sender's version lacks.\n"
+        "Data without a characterEncoding is hexadecimal. With --json a last line counts all messages and\n"
+        "the bad ones.");
     return [options, channel, stream] {
         watch_signals();
         options->is_live = channel->count() + stream->count() > 0;

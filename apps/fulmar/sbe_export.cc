@@ -27,7 +27,8 @@ struct Exported {
 
 constexpr std::array kExported{
     Exported{"archive", "the archive's control protocol", &sbe::write_schema_of<archive::Messages>},
-    Exported{"cluster", "what the cluster's clients and log speak", &sbe::write_schema_of<cluster::Messages>},
+    Exported{
+        "cluster", "the cluster's client protocol and log events", &sbe::write_schema_of<cluster::Messages>},
     Exported{"archive-mark", "the archive's mark file", &sbe::write_schema<archive::MarkFileHeader>},
     Exported{"cluster-mark", "the cluster's mark files", &sbe::write_schema<cluster::MarkFileHeader>},
     Exported{"cluster-snapshot", "the records of a member's snapshots",

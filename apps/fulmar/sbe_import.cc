@@ -31,8 +31,8 @@ Run add_sbe_import(CLI::App& sbe) {
         sbe.add_subcommand("import", "print the C++ description of an XML schema, a header to include");
     verb->add_option("FILE", *path, "the schema's XML; -: stdin")->required();
     verb->footer(
-        "The header's namespace is the schema's package; its `Messages` lists them. Files that the schema\n"
-        "includes are looked for beside it. `fulmar sbe export` goes the other way.");
+        "The header's namespace is the schema's package; its `Messages` lists the messages. Files that the\n"
+        "schema includes are looked for beside it. `fulmar sbe export` goes the other way.");
     return [path] { return run_import(*path); };
 }
 

@@ -218,11 +218,11 @@ int run_log(const LogOptions& options) {
 
 Run add_sequencer_log(CLI::App& app) {
     auto options = std::make_shared<LogOptions>();
-    auto* verb = app.add_subcommand("log", "print the order from its beginning, and go on with what comes");
+    auto* verb = app.add_subcommand("log", "print the order from its beginning, and keep following it");
     add_common(*verb, options->common);
     add_member_addresses(*verb, options->addresses);
     verb->add_option("--from", options->from, "begin with this index")->capture_default_str();
-    verb->add_option("--count", options->count, "stop after so many lines")->check(drivers::positive());
+    verb->add_option("--count", options->count, "stop after this many lines")->check(drivers::positive());
     verb->add_flag("--end", options->ends_when_live, "stop where the order ends now");
     return [options] {
         watch_signals();
@@ -233,8 +233,8 @@ Run add_sequencer_log(CLI::App& app) {
 }  // namespace
 
 Run add_sequencer(CLI::App& app) {
-    auto* sequencer =
-        app.add_subcommand("sequencer", "the one order of messages that a sequencer's members hold");
+    auto* sequencer = app.add_subcommand(
+        "sequencer", "read a sequencer's order, show its status, and control its applications");
     sequencer->require_subcommand(1);
     const std::vector<std::pair<std::string, Run>> verbs{{"log", add_sequencer_log(*sequencer)},
         {"status", add_sequencer_status(*sequencer)}, {"continue", add_sequencer_continue(*sequencer)},

@@ -210,7 +210,7 @@ Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb verb, std::
 
 Run add_sequencer_continue(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand(
-        "continue", "let an application go on that is held because its replicas differ");
+        "continue", "release an application that is held because its replicas differ");
     auto options = add_control_options(*verb);
     add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
     verb->footer(
@@ -222,12 +222,12 @@ Run add_sequencer_continue(CLI::App& sequencer) {
 
 Run add_sequencer_halt(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand(
-        "halt", "end whoever writes under a name: a gateway, or all replicas of an application");
+        "halt", "stop everything that writes under a name: a gateway, or all replicas of an application");
     auto options = add_control_options(*verb);
-    add_name(*verb, "SOURCE", options->name, "the name, as `fulmar sequencer status` has it")->required();
+    add_name(*verb, "SOURCE", options->name, "the name, as `fulmar sequencer status` shows it")->required();
     verb->footer(
-        "The programs that write under the name are told, and end. Who opens the name again may write: a gateway\n"
-        "in a new epoch, an application's replicas from where they were.");
+        "The programs that write under the name are notified and stop. A program that opens the name again\n"
+        "may write: a gateway in a new epoch, an application's replicas from where they stopped.");
     return run_control(std::move(options), ControlVerb::kHalt, "halt");
 }
 
@@ -235,8 +235,7 @@ Run add_sequencer_promote(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand("promote", "let an application's standby write what it computes");
     auto options = add_control_options(*verb);
     add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
-    add_name(
-        *verb, "REPLICA", options->replica, "the standby's --replica; each standby, if this is not given");
+    add_name(*verb, "REPLICA", options->replica, "the standby's --replica; default: every standby");
     verb->footer(
         "The command ends when the standby writes. Other replicas go on as before: the order has each message\n"
         "once. A promoted replica that is started again with --standby is a standby again.");
@@ -246,12 +245,12 @@ Run add_sequencer_promote(CLI::App& sequencer) {
 Run add_sequencer_snapshot(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand("snapshot", "have applications store snapshots now");
     auto options = add_control_options(*verb);
-    add_name(*verb, "APPLICATION", options->name, "the one that is meant; all, if this is not given");
-    add_name(
-        *verb, "REPLICA", options->replica, "the one that is meant; each that writes, if this is not given");
+    add_name(*verb, "APPLICATION", options->name, "the application; default: all");
+    add_name(*verb, "REPLICA", options->replica, "the replica; default: each one that writes");
     verb->footer(
-        "Replicas that were started with --snapshots take them one after another, since each is told nothing\n"
-        "while it takes its own. The command ends when all are stored. Members keep the log from there on.");
+        "Replicas that were started with --snapshots take them one after another, since a replica handles\n"
+        "no messages while it takes one. The command ends when all are stored. Members keep the log from\n"
+        "there on.");
     return run_control(std::move(options), ControlVerb::kSnapshot, "snapshot");
 }
 

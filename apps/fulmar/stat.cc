@@ -89,11 +89,12 @@ int run(const StatOptions& options) {
 
 Run add_stat(CLI::App& app) {
     auto options = std::make_shared<StatOptions>();
-    auto* verb = app.add_subcommand("stat", "counters of a driver");
+    auto* verb = app.add_subcommand("stat", "show a driver's counters");
     add_common(*verb, options->common);
     verb->add_option("--type", options->types, "only these counter types");
     verb->add_option("--match", options->match, "only labels that contain this");
-    drivers::add_time(*verb, "--watch", options->watch_s, "again every so many seconds, until interrupted");
+    drivers::add_time(
+        *verb, "--watch", options->watch_s, "repeat at this interval in seconds, until interrupted");
     verb->add_flag("--nonzero", options->nonzero, "only counters that are not 0");
     return [options] { return run(*options); };
 }

@@ -111,14 +111,14 @@ int run_channels(const Common& common) {
 
 Run add_streams(CLI::App& app) {
     auto common = std::make_shared<Common>();
-    auto* verb = app.add_subcommand("streams", "publications and images with their positions");
+    auto* verb = app.add_subcommand("streams", "show publications and images with their positions");
     add_common(*verb, *common);
     return [common] { return run_streams(*common); };
 }
 
 Run add_channels(CLI::App& app) {
     auto common = std::make_shared<Common>();
-    auto* verb = app.add_subcommand("channels", "channel endpoints, their status and bound address");
+    auto* verb = app.add_subcommand("channels", "show channel endpoints with their status and bound address");
     add_common(*verb, *common);
     return [common] { return run_channels(*common); };
 }

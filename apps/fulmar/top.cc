@@ -134,16 +134,16 @@ int run(const TopOptions& options) {
 
 Run add_top(CLI::App& app) {
     auto options = std::make_shared<TopOptions>();
-    auto* verb = app.add_subcommand("top",
-        "show members, applications, gateways, recordings and streams, and what is the matter with each");
+    auto* verb = app.add_subcommand(
+        "top", "show members, applications, gateways, recordings and streams, and the problems of each");
     add_common(*verb, options->common);
     verb->add_flag("--once", options->once, "watch for one second, print all rows, and end");
     verb->add_flag(
-        "--all", options->all, "also show Fulmar's own streams that have no trouble; --json always does");
+        "--all", options->all, "also show Fulmar's own streams that have no problem; --json always does");
     verb->footer(
-        "The key q quits, and the key a shows or hides Fulmar's own streams. NO_COLOR=1 switches colours off.\n"
-        "The backlog is data that is not sent yet, or that the slowest subscriber has not read. The delay is how\n"
-        "long such data was seen to wait. The driver of a cluster's leader shows the most.");
+        "Press q to quit, and a to show or hide Fulmar's own streams. NO_COLOR=1 switches colours off.\n"
+        "The backlog is data that is not sent yet, or that the slowest subscriber has not read. The delay is\n"
+        "how long such data has been waiting. The driver of a cluster's leader shows the most.");
     return [options] { return run(*options); };
 }
 

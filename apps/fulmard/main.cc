@@ -134,7 +134,7 @@ int main_of(int argc, char** argv) {
     config::SettingsLoader loader(table);
     const auto invocation = daemon::read_invocation(
         {"fulmard", "A media driver for Aeron's protocols, on poll-mode devices or kernel sockets.",
-            "Words without dashes are Java properties files. Command line > -D > environment > file."},
+            "Arguments without dashes are Java properties files. Command line > -D > environment > file."},
         argc, argv, environ, loader);
     if (!invocation) {
         return report(invocation.error(), kExitUsage);

@@ -13,7 +13,7 @@ Result<HistoryCursor> HistoryCursor::open(const std::string& dir, std::uint64_t 
     const layout::HistoryReader reader(file->bytes());
     if (!reader.is_history()) {
         return fail(ErrorCode::kGeneric,
-            dir + "/" + std::string(layout::kHistoryFileName) + " is no history of a driver");
+            dir + "/" + std::string(layout::kHistoryFileName) + " is not a driver's history file");
     }
     const std::uint64_t newest = reader.newest();
     HistoryCursor cursor;

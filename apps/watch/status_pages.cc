@@ -25,14 +25,14 @@ constexpr std::string_view kTextFormat = "text/plain; version=0.0.4; charset=utf
 
 constexpr Family kUp{"fulmar_up", "1 while the driver is alive. Its counters are left out otherwise."};
 constexpr Family kHeartbeatAge{
-    "fulmar_heartbeat_age_seconds", "Time since the driver last showed life; -1 after it has shut down."};
+    "fulmar_heartbeat_age_seconds", "Time since the driver's last heartbeat; -1 after it has shut down."};
 constexpr Family kStreamBacklog{
     "fulmar_stream_backlog_bytes", "Data that is not sent yet, or that the slowest subscriber has not read."};
 constexpr Family kStreamDelay{
-    "fulmar_stream_queueing_delay_seconds", "Time for which a stream's backlog was seen to wait."};
+    "fulmar_stream_queueing_delay_seconds", "How long a stream's backlog has been waiting."};
 constexpr Family kMemberLag{"fulmar_cluster_member_lag_bytes", "Committed log that a member lacks."};
-constexpr Family kMemberDelay{"fulmar_cluster_member_lag_seconds",
-    "Time for which a member was seen to lack a part of the committed log."};
+constexpr Family kMemberDelay{
+    "fulmar_cluster_member_lag_seconds", "How long a member has lacked a part of the committed log."};
 constexpr Family kArchiveDiskLow{
     "fulmar_archive_disk_low", "1 while an archive refuses new recordings because its disk is nearly full."};
 
@@ -103,8 +103,8 @@ void add_settings(config::SettingTable& table, HttpOptions& options) {
         .defaults_to("nowhere");
     table
         .add({"http-token-file"}, options.token_file, config::Text{},
-            "File with the word that readers of these pages have to send as `Authorization: Bearer TOKEN`. "
-            "The probes /healthz and /readyz need none")
+            "File with the token that readers of these pages have to send as `Authorization: Bearer "
+            "TOKEN`. The probes /healthz and /readyz need none")
         .defaults_to("none");
 }
 
@@ -122,7 +122,7 @@ Status read_token(HttpOptions& options) {
     }
     const std::size_t end = text.find_first_of(kBlank, begin);
     if (text.find_first_not_of(kBlank, end) != std::string::npos) {
-        return fail(ErrorCode::kGeneric, path + " has more than one word; a token is one");
+        return fail(ErrorCode::kGeneric, path + " has more than one word; a token must be a single word");
     }
     options.token = text.substr(begin, end - begin);
     return Done{};

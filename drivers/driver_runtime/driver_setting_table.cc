@@ -95,46 +95,51 @@ struct Ports {
 };
 
 void add_directory(SettingTable& table, DriverSettings& s) {
-    table.add({"dir", "aeron.dir"}, s.dir, UserPath{}, "Directory shared with clients, a new one each start.")
+    table
+        .add({"dir", "aeron.dir"}, s.dir, UserPath{},
+            "Directory shared with clients; it is recreated at each start.")
         .defaults_to("/dev/shm/aeron-<user>");
     table.add({"log-dir"}, s.log_dir, UserPath{},
         "Directory for the logs, such as a hugetlbfs mount. Empty: below dir.");
     table.add({"dir-warn-if-exists", "aeron.dir.warn.if.exists"}, s.dir_warn_if_exists, Switch{},
-        "Say so when dir exists at start.");
+        "Warn if dir exists at start.");
     table.add({"dir-delete-on-start", "aeron.dir.delete.on.start"}, s.dir_delete_on_start, Switch{},
-        "Remove all that is in dir at start, not only what a dead driver left there.");
+        "Remove everything in dir at start, not only what a dead driver left there.");
     table.add({"dir-delete-on-shutdown", "aeron.dir.delete.on.shutdown"}, s.dir_delete_on_shutdown, Switch{},
         "Remove dir at the end.");
 }
 
 void add_ports(SettingTable& table, DriverSettings& s) {
     table.add_list({"port"}, s.ports,
-        "Where packets come and go, may be repeated: DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N]"
-        "[,csum=MODE][,fault=SPEC]. With queues=2 sender and receiver have a queue each. DEVICE is udp (kernel sockets), pci:ADDRESS, pci:[ADDRESS,DRIVER_ARGUMENTS], af_packet:INTERFACE, af_xdp:INTERFACE, "
-        "memif:server:/PATH, memif:client:/PATH, tap:NAME, ring:NAME, null: or vdev:[RAW].");
-    table.add({"eal"}, s.eal, Text{}, "Arguments handed to the DPDK environment as they are.");
+        "A network port to send and receive on; may be repeated: "
+        "DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=MODE][,fault=SPEC]. With queues=2 "
+        "sender and receiver have a queue each. DEVICE is udp (kernel sockets), pci:ADDRESS, "
+        "pci:[ADDRESS,DRIVER_ARGUMENTS], af_packet:INTERFACE, af_xdp:INTERFACE, memif:server:/PATH, "
+        "memif:client:/PATH, tap:NAME, ring:NAME, null: or vdev:[RAW].");
+    table.add({"eal"}, s.eal, Text{}, "Arguments passed unchanged to DPDK's EAL.");
     table.add({"hugepages"}, s.hugepages, Words<Hugepages>{kHugepageWords},
-        "Buffers of DPDK devices lie in hugepages: on, off, or auto: where enough of them are free. "
-        "Unless this is off, logs that are not sparse get transparent hugepages.");
+        "Put the buffers of DPDK devices in hugepages: on, off, or auto (if enough are free). Unless this "
+        "is off, logs that are not sparse get transparent hugepages.");
     table.add_switch(
-        {"strict-uri"}, s.strict_uri, "Refuse channels with keys nobody knows instead of counting them.");
+        {"strict-uri"}, s.strict_uri, "Refuse channels with unknown keys instead of only counting them.");
 }
 
 /// Settings of Aeron's DPDK driver, whose launchers start ours as well.
 void add_bypass(SettingTable& table, DriverSettings& s) {
     table.add({"dpdk-address", "aeron.dpdk.local.ipv4.address"}, s.bypass.address, Text{},
-        "Address, such as 10.0.0.1/24, of a device that is bound for DPDK: a port without its PCI address. "
-        "Empty: --port says it.");
+        "Address, such as 10.0.0.1/24, of a device that is bound for DPDK; this makes a port without "
+        "naming its PCI address. Empty: use --port.");
     table.add({"dpdk-gateway", "aeron.dpdk.gateway.ipv4.address"}, s.bypass.gateway, Text{},
         "With dpdk-address: the gateway to other networks.");
     table.add({"dpdk-port-id", "aeron.dpdk.port.id"}, s.bypass.device, Count{0, 1023},
         "With dpdk-address: which of the devices that are bound for DPDK, by PCI address.");
     table.add({"dpdk-mtu", "aeron.dpdk.mtu"}, s.bypass.mtu, Count{0, 65'535},
-        "With dpdk-address: longest IP packet; 0: as the device has it.");
+        "With dpdk-address: longest IP packet; 0: the device's MTU.");
     table.add({"user", "aeron.dpdk.user"}, s.identity.user, Text{},
-        "Whom the process becomes when its ports are open. Empty: it stays who it is.");
+        "User that the process switches to after its ports are open. Empty: no switch.");
     table.add({"group", "aeron.dpdk.group"}, s.identity.group, Text{},
-        "Likewise its group, whose members may then attach, and nobody else. Empty: the user's own.");
+        "Group that the process switches to; only its members may then attach. Empty: the user's own "
+        "group.");
 }
 
 void add_port_ranges(SettingTable& table, DriverSettings& s) {
@@ -144,13 +149,14 @@ void add_port_ranges(SettingTable& table, DriverSettings& s) {
         .takes_what_it_knows();
     table
         .add({"sender-port-range", "aeron.sender.wildcard.port.range"}, s.sender_ports, Ports{},
-            "Likewise for a publication's control address.")
+            "The same range for a publication's control address.")
         .takes_what_it_knows();
 }
 
 void add_threads(SettingTable& table, DriverSettings& s) {
     table.add({"threading", "aeron.threading.mode"}, s.threading_mode, Words<ThreadingMode>{kThreadingWords},
-        "dedicated, shared-network, shared, invoker, or auto: dedicated where cores are to spare, else shared.");
+        "dedicated, shared-network, shared, invoker, or auto: dedicated if there are spare cores, else "
+        "shared.");
     table.add({"cpus"}, s.cpus, Text{},
         "Cores for the agents in the order conductor, sender, receiver, such as 2,4-6. Empty: by topology.");
     table.add({"conductor-cpu-affinity", "aeron.conductor.cpu.affinity"}, s.conductor_cpu, kCpu,
@@ -167,18 +173,18 @@ void add_threads(SettingTable& table, DriverSettings& s) {
     table.add({"receiver-idle-strategy", "aeron.receiver.idle.strategy"}, s.receiver_idle, idle,
         "As conductor-idle-strategy.");
     table.add({"shared-network-idle-strategy", "aeron.sharednetwork.idle.strategy"}, s.shared_network_idle,
-        idle, "For the thread that sends and receives in shared-network mode.");
+        idle, "Idle strategy of the thread that sends and receives in shared-network mode.");
     table.add({"shared-idle-strategy", "aeron.shared.idle.strategy"}, s.shared_idle, idle,
-        "For the only thread in shared mode.");
+        "Idle strategy of the only thread in shared mode.");
 }
 
 void add_lengths(SettingTable& table, DriverSettings& s) {
     table.add({"term-buffer-length", "aeron.term.buffer.length"}, s.term_length, kTerm,
-        "Term of a network publication.");
+        "Term length of a network publication.");
     table.add({"ipc-term-buffer-length", "aeron.ipc.term.buffer.length"}, s.ipc_term_length, kTerm,
-        "Term of an IPC publication.");
+        "Term length of an IPC publication.");
     table.add({"file-page-size", "aeron.file.page.size"}, s.page_size,
-        Bytes{4 * kKib, 1024 * kMib, Shape::kPowerOfTwo}, "Lengths of shared files are multiples of it.");
+        Bytes{4 * kKib, 1024 * kMib, Shape::kPowerOfTwo}, "Lengths of shared files are multiples of this.");
     table.add({"mtu-length", "aeron.mtu.length"}, s.mtu, kMtu,
         "Largest datagram of a publication, without IP and UDP headers.");
     table.add(
@@ -189,16 +195,16 @@ void add_lengths(SettingTable& table, DriverSettings& s) {
         s.ipc_publication_window, kWindow,
         "How far producers may run ahead of IPC subscribers; 0: half a term.");
     table.add({"initial-window-length", "aeron.rcv.initial.window.length"}, s.initial_window, kWindow,
-        "Receive window; 0: 128k on udp as Aeron has it, 2m elsewhere, at most half a term in any case.");
+        "Receive window; 0: 128k on udp as in Aeron, 2m elsewhere, at most half a term in any case.");
     table.add({"so-rcvbuf", "aeron.socket.so_rcvbuf"}, s.so_rcvbuf, Bytes{},
-        "Receive buffer of a kernel socket; 0: as the system has it.");
+        "Receive buffer of a kernel socket; 0: the system's default.");
     table.add({"so-sndbuf", "aeron.socket.so_sndbuf"}, s.so_sndbuf, Bytes{},
-        "Send buffer of a kernel socket; 0: as the system has it.");
+        "Send buffer of a kernel socket; 0: the system's default.");
     table.add({"multicast-ttl", "aeron.socket.multicast.ttl"}, s.multicast_ttl, Count{0, 255},
-        "Time to live of multicast; 0: as the system has it.");
+        "Time to live of multicast; 0: the system's default.");
     table.add({"term-buffer-sparse-file", "aeron.term.buffer.sparse.file"}, s.sparse_terms, Switch{},
-        "A log takes its memory as it is first written (true) or when it is made (false). While memory is short, "
-        "writers of the first kind wait.");
+        "A log allocates its memory on first write (true) or when it is created (false). If true, writers "
+        "wait while memory is short.");
     table.add({"perform-storage-checks", "aeron.perform.storage.checks"}, s.check_storage, Switch{},
         "Refuse a log for which there is no space.");
     table.add({"low-storage-warning-threshold", "aeron.low.file.store.warning.threshold"},
@@ -209,42 +215,45 @@ void add_shared_buffers(SettingTable& table, DriverSettings& s) {
     table.add({"conductor-buffer-length", "aeron.conductor.buffer.length"}, s.cnc_lengths.to_driver,
         Bytes{64 * kKib + layout::kRingTrailerLength, 256 * kMib + layout::kRingTrailerLength,
             Shape::kPowerOfTwoPlusRingTrailer},
-        "Ring of commands from clients, trailer included.");
+        "Length of the ring of commands from clients, trailer included.");
     table.add({"clients-buffer-length", "aeron.clients.buffer.length"}, s.cnc_lengths.to_clients,
         Bytes{64 * kKib + layout::kBroadcastTrailerLength, 256 * kMib + layout::kBroadcastTrailerLength,
             Shape::kPowerOfTwoPlusBroadcastTrailer},
-        "Broadcast of events to clients, trailer included.");
+        "Length of the broadcast of events to clients, trailer included.");
     table.add({"counters-buffer-length", "aeron.counters.buffer.length"}, s.cnc_lengths.counter_values,
-        kSharedBuffer, "Values of counters; their metadata takes four times as much.");
+        kSharedBuffer, "Length of the counters' values; their metadata takes four times as much.");
     table.add({"error-buffer-length", "aeron.error.buffer.length"}, s.cnc_lengths.error_log, kSharedBuffer,
-        "Log of distinct errors.");
+        "Length of the log of distinct errors.");
     table.add({"loss-report-buffer-length", "aeron.loss.report.buffer.length"}, s.loss_report_length,
-        kSharedBuffer, "Report of losses per stream.");
+        kSharedBuffer, "Length of the report of losses per stream.");
     table.add({"history-length"}, s.history_length, kSharedBuffer,
-        "Last commands of clients and what they were told, which fulmar history shows.");
+        "Length of the history of clients' commands and responses, which fulmar history shows.");
 }
 
 void add_timeouts(SettingTable& table, DriverSettings& s) {
     table.add({"driver-timeout", "aeron.driver.timeout"}, s.driver_timeout,
         Time{kTimeout.min, kTimeout.max, Time::Bare::kMilliseconds},
-        "A driver silent for so long is dead. A number without a unit counts milliseconds.");
+        "A driver that is silent for this long counts as dead. A number without a unit counts "
+        "milliseconds.");
     table.add({"client-liveness-timeout", "aeron.client.liveness.timeout"}, s.client_liveness_timeout,
-        kTimeout, "A client silent for so long is dead.");
+        kTimeout, "A client that is silent for this long counts as dead.");
     table.add({"image-liveness-timeout", "aeron.image.liveness.timeout"}, s.image_liveness_timeout, kTimeout,
-        "An image without packets for so long ends.");
+        "An image that receives no packets for this long is closed.");
     table.add({"publication-unblock-timeout", "aeron.publication.unblock.timeout"},
         s.publication_unblock_timeout, kTimeout,
-        "A claim uncommitted for so long becomes padding; longer than client liveness.");
+        "A claim that stays uncommitted for this long becomes padding; must be longer than "
+        "client-liveness-timeout.");
     table.add({"publication-connection-timeout", "aeron.publication.connection.timeout"},
-        s.publication_connection_timeout, kTimeout, "A receiver silent for so long is gone.");
+        s.publication_connection_timeout, kTimeout,
+        "A receiver that is silent for this long counts as gone.");
     table.add({"publication-linger-timeout", "aeron.publication.linger.timeout"},
         s.publication_linger_timeout, kTimeoutOrNone, "How long a drained publication answers NAKs.");
     table.add({"status-message-timeout", "aeron.rcv.status.message.timeout"}, s.status_message_timeout,
-        Time{milliseconds(1), seconds(10)}, "Longest silence of a receiver towards its sender.");
+        Time{milliseconds(1), seconds(10)}, "Longest time between a receiver's status messages.");
     table.add({"timer-interval", "aeron.timer.interval"}, s.timer_interval,
-        Time{milliseconds(1), seconds(60)}, "How often the conductor looks at what may have timed out.");
+        Time{milliseconds(1), seconds(60)}, "How often the conductor checks for timeouts.");
     table.add({"counters-free-to-reuse-timeout", "aeron.counters.free.to.reuse.timeout"},
-        s.counter_reuse_timeout, kTimeoutOrNone, "How long a freed counter id rests.");
+        s.counter_reuse_timeout, kTimeoutOrNone, "How long a freed counter id is not reused.");
     table.add({"untethered-window-limit-timeout", "aeron.untethered.window.limit.timeout"},
         s.untethered_window_limit_timeout, kTimeout,
         "How long an untethered subscriber may hold the window.");
@@ -254,7 +263,7 @@ void add_timeouts(SettingTable& table, DriverSettings& s) {
         s.untethered_resting_timeout, kTimeout, "How long it rests before it may join again.");
     table.add({"flow-control-receiver-timeout", "aeron.flow.control.receiver.timeout"},
         s.flow_control_receiver_timeout, kTimeout,
-        "A receiver silent for so long no longer holds a group back.");
+        "A receiver that is silent for this long no longer holds a group back.");
     table.add({"reresolution-check-interval", "aeron.driver.reresolution.check.interval"},
         s.reresolution_check_interval, Time{milliseconds(10), kVeryLong},
         "How often names of silent endpoints are looked up again.");
@@ -276,23 +285,26 @@ void add_losses(SettingTable& table, DriverSettings& s) {
         "How long repeated NAKs of a range just resent are ignored. Aeron has 10ms, which stalls a lossy stream whose "
         "round trip is shorter.");
     table.add({"max-resend", "aeron.max.resend"}, s.retransmits_max, Count{1, 256},
-        "Ranges of a publication that are resent at the same time. Aeron has 16, which a lossy fast stream exceeds.");
+        "Maximum number of ranges that a publication resends at the same time. Aeron has 16, which a "
+        "lossy fast stream exceeds.");
 }
 
 void add_streams(SettingTable& table, DriverSettings& s) {
     table.add({"send-to-sm-poll-ratio", "aeron.send.to.status.poll.ratio"}, s.send_to_status_poll_ratio,
-        Count{1, 255}, "Sends per poll for status messages while data flows.");
+        Count{1, 255}, "How many times data is sent between two polls for status messages.");
     table.add({"max-messages-per-send", "aeron.network.publication.max.messages.per.send"},
         s.packets_per_send, Count{1, 64},
-        "Datagrams of one publication in one turn. Aeron has 4; a burst of a poll-mode device holds more.");
+        "Maximum datagrams that one publication sends per duty cycle. Aeron has 4; a burst of a poll-mode "
+        "device holds more.");
     table.add({"stream-session-limit", "aeron.driver.stream.session.limit"}, s.stream_session_limit,
-        Count{1, INT32_MAX}, "Images of one stream on one endpoint.");
+        Count{1, INT32_MAX}, "Maximum number of images of one stream on one endpoint.");
     table.add({"resource-free-limit", "aeron.driver.resource.free.limit"}, s.resource_free_limit,
         Count{1, INT32_MAX}, "Logs deleted per duty cycle.");
     table.add({"reserved-session-id-low", "aeron.publication.reserved.session.id.low"},
-        s.reserved_session_low, kSessionId, "First session id the driver never chooses itself.");
+        s.reserved_session_low, kSessionId,
+        "First of the reserved session ids, which the driver never chooses itself.");
     table.add({"reserved-session-id-high", "aeron.publication.reserved.session.id.high"},
-        s.reserved_session_high, kSessionId, "Last of them.");
+        s.reserved_session_high, kSessionId, "Last of the reserved session ids.");
     table.add({"reliable-stream", "aeron.reliable.stream"}, s.reliable, Switch{},
         "Losses are NAKed; false: gaps become padding.");
     table.add({"tether-subscriptions", "aeron.tether.subscriptions"}, s.tether, Switch{},
@@ -310,17 +322,17 @@ void add_groups(SettingTable& table, DriverSettings& s) {
     table
         .add({"multicast-flow-control", "aeron.multicast.FlowControl.supplier"}, s.group_flow_control,
             Words<FlowControlKind>{kFlowControlWords},
-            "How far a publication to several receivers goes, unless its channel says fc=: as far as the fastest lets "
-            "it (max), the slowest (min), or the slowest with flow-control-group-tag (tagged).")
+            "Which receiver sets the pace of a publication to several, unless its channel has fc=: the "
+            "fastest (max), the slowest (min), or the slowest with flow-control-group-tag (tagged).")
         .takes_what_it_knows();
     table.add({"flow-control-group-tag", "aeron.flow.control.group.tag"}, s.flow_control_group_tag, kTag,
-        "Whom tagged waits for, unless the channel says.");
+        "Tag of the receivers that tagged flow control waits for, unless the channel sets one.");
     table.add({"flow-control-group-min-size", "aeron.flow.control.group.min.size"},
         s.flow_control_group_min_size, Count{},
-        "Receivers without which min and tagged send nothing, unless the channel says.");
+        "Number of receivers that min and tagged need before they send, unless the channel sets it.");
     table.add({"receiver-group-tag", "aeron.receiver.group.tag"}, s.receiver_group_tag,
         Maybe<Count>{kTag, "none"},
-        "What our receivers call themselves to tagged flow control, unless the channel says gtag=.");
+        "Tag that this driver's receivers report to tagged flow control, unless the channel has gtag=.");
     table.add({"receiver-group", "aeron.receiver.group.consideration"}, s.receiver_group,
         Maybe<Switch>{{}, "infer"},
         "Whether receivers spread their NAKs as members of a group; infer: by the sender's address and flags.");
@@ -330,27 +342,29 @@ void add_groups(SettingTable& table, DriverSettings& s) {
 void add_trials(SettingTable& table, DriverSettings& s) {
     table
         .add({"name-resolver", "aeron.name.resolver.supplier"}, s.has_name_table, Words<bool>{kResolverWords},
-            "default: as the system does; csv-table: by name-table first.")
+            "default: the system's resolver; csv-table: look in name-table first.")
         .takes_what_it_knows();
     table
         .add({"name-table", "aeron.name.resolver.init.args"}, s.name_table, Text{},
-            "NAME,HOST,OTHER-HOST|... for csv-table. A counter for each name says which host holds.")
+            "NAME,HOST,OTHER-HOST|... for csv-table. A counter for each name selects which host is used.")
         .takes_what_it_knows();
     table
         .add_list({"incoming-interceptors", "aeron.udp.channel.incoming.interceptors"}, s.loss.incoming,
-            "loss, fixed-loss and multi-gap-loss: what ports without a fault= of their own lose.")
+            "loss, fixed-loss and multi-gap-loss: packet loss injected on ports that have no fault= of "
+            "their own.")
         .takes_what_it_knows();
     table.add({"loss-args", "aeron.udp.channel.transport.bindings.loss.args"}, s.loss.random_args, Text{},
-        "Of loss: rate=0.1|seed=7|recv-msg-mask=0x2, which has a bit for each type of frame.");
+        "Arguments of loss: rate=0.1|seed=7|recv-msg-mask=0x2, which has a bit for each type of frame.");
     table.add({"fixed-loss-args", "aeron.udp.channel.transport.bindings.fixed.loss.args"}, s.loss.fixed_args,
-        Text{}, "Of fixed-loss: term-id=1|term-offset=0|length=4096.");
+        Text{}, "Arguments of fixed-loss: term-id=1|term-offset=0|length=4096.");
     table.add({"multi-gap-loss-args", "aeron.udp.channel.transport.bindings.multi.gap.loss.args"},
-        s.loss.gaps_args, Text{}, "Of multi-gap-loss: term-id=1|gap-radix=4096|gap-length=100|total-gaps=7.");
+        s.loss.gaps_args, Text{},
+        "Arguments of multi-gap-loss: term-id=1|gap-radix=4096|gap-length=100|total-gaps=7.");
 }
 
 void add_watching(SettingTable& table, DriverSettings& s) {
     table.add({"conductor-cycle-threshold", "aeron.driver.conductor.cycle.threshold"},
-        s.conductor_cycle_threshold, kThreshold, "Duty cycles longer than it are counted.");
+        s.conductor_cycle_threshold, kThreshold, "Duty cycles longer than this are counted.");
     table.add({"sender-cycle-threshold", "aeron.driver.sender.cycle.threshold"}, s.sender_cycle_threshold,
         kThreshold, "As conductor-cycle-threshold.");
     table.add({"receiver-cycle-threshold", "aeron.driver.receiver.cycle.threshold"},

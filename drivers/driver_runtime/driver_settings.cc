@@ -67,7 +67,7 @@ Status check_rest(const DriverSettings& s) {
 void choose_port(DriverSettings& s) {
     if (s.ports != DriverSettings().ports) {
         s.notes.push_back("unused setting: dpdk-address=" + s.bypass.address + ": port=" + s.ports.front() +
-                          " says where packets come and go");
+                          " takes precedence");
         return;
     }
     const BypassChoice choice = choose_bypass_port(s.bypass, pmd_glue::pci_nics());

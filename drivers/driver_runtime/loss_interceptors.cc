@@ -33,7 +33,7 @@ class Arguments {
         }
         if (read.ec != std::errc() || read.ptr != value.data() + value.size()) {
             return fail(ErrorCode::kGeneric,
-                std::string(name) + " in " + config::quoted(text_) + " is not a number that it can have");
+                std::string(name) + " in " + config::quoted(text_) + " is not a valid number");
         }
         return out;
     }
@@ -105,7 +105,7 @@ Result<net::FaultSpec> fault_of(const LossInterceptors& interceptors) {
             FULMAR_TRY_VOID(add_gaps(Arguments(interceptors.gaps_args), out));
         } else {
             return fail(ErrorCode::kGeneric,
-                "interceptor " + config::quoted(name) + " is none of loss, fixed-loss and multi-gap-loss");
+                "interceptor " + config::quoted(name) + " is not loss, fixed-loss or multi-gap-loss");
         }
     }
     out.direction = interceptors.incoming.empty() ? out.direction : net::FaultDirection::kRx;

@@ -95,7 +95,7 @@ Status become(const Identity& identity) {
         }
         if (user.id != 0 && ::setuid(0) == 0) {
             return fail(ErrorCode::kGeneric,
-                setting + ": this process can become root again; take cap_setuid from it");
+                setting + ": this process can become root again; remove its cap_setuid capability");
         }
     }
     if (!identity.group.empty()) {

@@ -31,7 +31,7 @@ Result<std::vector<TableResolver::Entry>> TableResolver::parse(std::string_view 
         const auto columns = split(row, ',');
         if (columns.size() != 3 || columns[0].empty()) {
             return fail(ErrorCode::kGeneric,
-                config::quoted(row) + " is no row NAME,HOST,OTHER-HOST of a table of names");
+                config::quoted(row) + " is not a name table row of the form NAME,HOST,OTHER-HOST");
         }
         entries.push_back({std::string(columns[0]), std::string(columns[1]), std::string(columns[2]), {}});
     }

@@ -87,8 +87,8 @@ Result<std::string> read_to_end(const File& file, const std::string& path) {
         }
         text.append(part.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
         if (text.size() > kLengthMax) {
-            return fail(ErrorCode::kGeneric,
-                path + " has more than " + std::to_string(kLengthMax) + " bytes, which are not secrets");
+            return fail(ErrorCode::kGeneric, path + " has more than " + std::to_string(kLengthMax) +
+                                                 " bytes, too many for a file of secrets");
         }
     }
 }

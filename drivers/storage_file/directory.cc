@@ -201,7 +201,7 @@ SystemOutcome Directory::list(std::vector<port::DirectoryEntry>& out) const {
 SystemOutcome Directory::free_space(std::uint64_t& out) const {
     struct statvfs facts {};
     if (::fstatvfs(fd_, &facts) != 0) {
-        return SystemOutcome::failed("cannot tell the free space", errno);
+        return SystemOutcome::failed("cannot determine the free space", errno);
     }
     out = std::uint64_t{facts.f_bavail} * facts.f_frsize;
     return {};

@@ -15,7 +15,8 @@ using Code = port::StorageCompletion::Code;
 namespace {
 
 SystemOutcome not_synced(int error) {
-    return {Code::kIo, SystemOutcome::failed("cannot sync, now or before", error).detail};
+    return {
+        Code::kIo, SystemOutcome::failed("cannot sync (this sync or an earlier one failed)", error).detail};
 }
 
 }  // namespace

@@ -245,7 +245,8 @@ Status interpret_position(Context& context) {
         return Done{};
     }
     if (given != 3) {
-        return invalid("channel keys init-term-id, term-id and term-offset must be given all three or none");
+        return invalid(
+            "channel keys init-term-id, term-id and term-offset must be given together or not at all");
     }
     const std::int32_t offset = *keys.term_offset;
     const std::int32_t offset_max = context.params.term_length.value_or(kTermLengthMax);

@@ -41,7 +41,7 @@ Result<std::string> host_value(std::string_view text, std::string_view& rest) {
     const bool bracketed = text.starts_with('[');
     const std::size_t end = bracketed ? text.find(']') : text.find_first_of(":/");
     if (bracketed && end == std::string_view::npos) {
-        return invalid("misses the closing ]");
+        return invalid("lacks the closing ]");
     }
     const std::string_view host = bracketed ? text.substr(1, end - 1) : text.substr(0, end);
     rest = end == std::string_view::npos ? std::string_view{} : text.substr(bracketed ? end + 1 : end);
@@ -89,7 +89,7 @@ Result<HostPort> host_port_value(std::string_view text) {
     std::string_view rest;
     FULMAR_TRY(host, host_value(text, rest));
     if (!rest.starts_with(':')) {
-        return invalid("misses the port, write host:port or [v6]:port");
+        return invalid("lacks the port; write host:port or [v6]:port");
     }
     FULMAR_TRY(port, port_value(rest.substr(1)));
     out.host = std::move(host);
@@ -178,7 +178,7 @@ Result<FlowControl> flow_control_value(std::string_view text) {
         return invalid("a quorum needs its size, at least 1: quorum,g:/2 or, of receivers with tag 7, g:7/2");
     }
     if (out.kind == FlowControlKind::kFree && (out.group_tag || out.group_min_size)) {
-        return invalid("a free sender waits for no receiver, so that it takes no g:");
+        return invalid("a free sender waits for no receiver, so it takes no g:");
     }
     return out;
 }

@@ -66,7 +66,7 @@ Result<std::vector<CredentialLine>> parse_credential_lines(std::string_view text
         const bool is_known = std::any_of(lines.begin(), lines.end(),
             [&](const CredentialLine& other) { return other.shown == entry.shown; });
         if (is_known) {
-            return fail(ErrorCode::kGeneric, where + "this secret of " + words[0] + " was there before");
+            return fail(ErrorCode::kGeneric, where + "this secret of " + words[0] + " is listed twice");
         }
         lines.push_back(std::move(entry));
     }

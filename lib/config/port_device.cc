@@ -106,8 +106,8 @@ Status check_device(const DeviceRow& row, std::string_view device) {
             break;
         case DeviceKind::kRing:
             if (!device.empty() && !is_interface_name(device)) {
-                return bad_device(
-                    "ring name " + quoted(device) + " is longer than 15 characters or odd" + such_as);
+                return bad_device("ring name " + quoted(device) +
+                                  " is longer than 15 characters or has invalid ones" + such_as);
             }
             break;
         case DeviceKind::kNull:

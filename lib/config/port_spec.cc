@@ -52,7 +52,7 @@ Result<std::string_view> take_device_text(std::string_view text, std::string_vie
         const std::string opening(text.substr(0, text.find('[') + 1));
         const std::size_t close = closing_bracket(text);
         if (close == std::string_view::npos) {
-            return wrong(opening + " misses its closing ]");
+            return wrong(opening + " lacks its closing ]");
         }
         end = close + 1;
         if (end < text.size() && text[end] != ',') {
@@ -75,7 +75,7 @@ Status parse_cidr(std::string_view text, PortSpec& out) {
         return wrong("ip=" + quoted(text) + " is not address/length, write it as in ip=10.0.0.1/24");
     }
     if (ip->is_multicast() || (ip->is_any() && out.kind != DeviceKind::kUdp)) {
-        return wrong("ip=" + quoted(text) + " is no address a host can have");
+        return wrong("ip=" + quoted(text) + " is not a valid host address");
     }
     out.ip = *ip;
     out.prefix_length = *length;
@@ -180,12 +180,12 @@ Status check_together(const PortSpec& spec) {
     const bool has_gateway = spec.gateway.family != port::IpAddress::Family::kNone;
     // It may lie beyond the network: clouds give a host an address alone, and a router on the same wire.
     if (has_gateway && (spec.gateway.family != spec.ip.family || spec.gateway == spec.ip)) {
-        return wrong("gw=" + quoted(port::to_string(spec.gateway)) + " is no router for " +
+        return wrong("gw=" + quoted(port::to_string(spec.gateway)) + " cannot be a router for " +
                      port::to_string(spec.ip) + ": name another host, of the same family");
     }
     if (spec.has_kernel_stack() &&
         (spec.queues != 0 || spec.vlan != 0 || spec.checksum != ChecksumMode::kAuto || has_gateway)) {
-        return wrong("gw, vlan, queues and csum are the kernel's business on udp, leave them out");
+        return wrong("gw, vlan, queues and csum are set by the kernel on udp; leave them out");
     }
     return Done{};
 }

@@ -262,7 +262,7 @@ std::string CppWriter::var_data(const ir::Composite& composite) {
             ir::size_of(length->primitive) ||
         length->primitive == Primitive::kUint64) {
         refuse("composite", composite,
-            "a description's variable-length data is a length of at most 32 bits and, right behind it, the "
+            "a description's variable-length data is a length of at most 32 bits and, right after it, the "
             "bytes");
         return "";
     }

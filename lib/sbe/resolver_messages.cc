@@ -89,7 +89,7 @@ Unexpected<fulmar::Error> Resolver::refuse(
 Status Resolver::check_schema() {
     for (const std::string* text : {&schema_.package, &schema_.semantic_version, &schema_.description}) {
         if (!detail::is_xml_text(*text)) {
-            return fail(ErrorCode::kGeneric, "schema: package, semanticVersion or description is no text");
+            return fail(ErrorCode::kGeneric, "schema: package, semanticVersion or description is not text");
         }
     }
     return Done{};
@@ -196,7 +196,7 @@ fulmar::Result<std::uint32_t> Resolver::place_fields(const ir::Block& block, Blo
 fulmar::Result<Element> Resolver::field_element(const ir::Field& field) {
     FULMAR_TRY_VOID(check_named("field", field));
     if (!detail::is_xml_text(field.time_unit) || !detail::is_xml_text(field.epoch)) {
-        return refuse("field", field, "its timeUnit or epoch holds bytes that are no text");
+        return refuse("field", field, "its timeUnit or epoch holds bytes that are not text");
     }
     Element element;
     if (const ir::Type* type = type_of(field.type)) {
@@ -243,7 +243,7 @@ Status Resolver::settle_presence(const ir::Field& field, Element& element) {
                              : element.primitive == referred.primitive && element.length == 1;
     if (!matches) {
         return refuse("field", field,
-            "valueRef " + quoted(field.value_ref) + " is no value of its type " + quoted(field.type));
+            "valueRef " + quoted(field.value_ref) + " is not a value of its type " + quoted(field.type));
     }
     element.constant = referred.value->value;
     element.size = 0;

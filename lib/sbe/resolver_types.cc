@@ -118,14 +118,15 @@ Status Resolver::check_limits(const ir::Encoding& encoding) {
     };
     if (misfit(encoding.null_value) || misfit(encoding.min_value) || misfit(encoding.max_value)) {
         return refuse("type", encoding,
-            "its nullValue, minValue or maxValue is no " + std::string(ir::to_string(encoding.primitive)));
+            "its nullValue, minValue or maxValue is not a valid " +
+                std::string(ir::to_string(encoding.primitive)));
     }
     if (encoding.min_value && encoding.max_value && is_less(*encoding.max_value, *encoding.min_value)) {
         return refuse("type", encoding, "its minValue is above its maxValue");
     }
     for (const std::string* text : {&encoding.character_encoding, &encoding.time_unit, &encoding.epoch}) {
         if (!detail::is_xml_text(*text)) {
-            return refuse("type", encoding, "an attribute holds bytes that are no text");
+            return refuse("type", encoding, "an attribute holds bytes that are not text");
         }
     }
     return Done{};
@@ -157,10 +158,10 @@ fulmar::Result<ir::Value> Resolver::constant_of(const ir::Encoding& encoding) {
     const auto* text = std::get_if<std::string>(&encoding.constant->data);
     if (text == nullptr || text->empty() || text->size() > encoding.length) {
         return refuse("type", encoding,
-            "its constant is no text of 1 to " + std::to_string(encoding.length) + " characters");
+            "its constant is not a text of 1 to " + std::to_string(encoding.length) + " characters");
     }
     if (!detail::is_xml_text(*text) || !std::all_of(text->begin(), text->end(), is_printable)) {
-        return refuse("type", encoding, "its constant holds characters that are no text");
+        return refuse("type", encoding, "its constant holds characters that are not text");
     }
     return *encoding.constant;
 }
@@ -197,7 +198,7 @@ Status Resolver::check_enum_value(const Element& element, const ir::EnumValue& v
     FULMAR_TRY_VOID(check_named("validValue", value));
     if (!detail::fits(value.value, element.primitive)) {
         return refuse(
-            "validValue", value, "its value is no " + std::string(ir::to_string(element.primitive)));
+            "validValue", value, "its value is not a valid " + std::string(ir::to_string(element.primitive)));
     }
     if (element.primitive == Primitive::kChar) {
         const std::int64_t code = std::get<std::int64_t>(value.value.data);
@@ -355,7 +356,7 @@ Status Resolver::check_named(std::string_view kind, const ir::Named& named) {
                 std::to_string(schema_.version));
     }
     if (!detail::is_xml_text(named.description) || !detail::is_xml_text(named.semantic_type)) {
-        return refuse(kind, named, "its description or semanticType holds bytes that are no text");
+        return refuse(kind, named, "its description or semanticType holds bytes that are not text");
     }
     return Done{};
 }

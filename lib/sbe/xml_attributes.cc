@@ -13,7 +13,7 @@ std::optional<std::string_view> XmlAttributes::find(const char* name) {
         return std::nullopt;
     }
     if (!is_xml_text(attribute.value())) {
-        reader_.refuse(node_, std::string(name) + " holds bytes that are no text");
+        reader_.refuse(node_, std::string(name) + " holds bytes that are not text");
     }
     return attribute.value();
 }
@@ -43,8 +43,8 @@ std::optional<std::uint32_t> XmlAttributes::number(const char* name, std::uint32
     std::uint32_t number = 0;
     const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
     if (error != std::errc{} || end != digits.data() + digits.size() || number > max) {
-        reader_.refuse(
-            node_, std::string(name) + " " + quoted(*value) + " is no number of 0 to " + std::to_string(max));
+        reader_.refuse(node_,
+            std::string(name) + " " + quoted(*value) + " is not a number from 0 to " + std::to_string(max));
         return std::nullopt;
     }
     return number;
@@ -69,7 +69,7 @@ std::optional<ir::Presence> XmlAttributes::presence() {
         return ir::Presence::kConstant;
     }
     if (!word.empty()) {
-        reader_.refuse(node_, "presence " + quoted(word) + " is none of required, optional and constant");
+        reader_.refuse(node_, "presence " + quoted(word) + " is not required, optional or constant");
     }
     return std::nullopt;
 }

@@ -95,7 +95,7 @@ Status XmlSource::check_text(std::string_view text, const std::string& name) {
     }
     for (std::size_t at = text.find("&#"); at != std::string_view::npos; at = text.find("&#", at + 1)) {
         if (!is_character_reference(text.substr(at))) {
-            return refuse(name, line_of(static_cast<std::ptrdiff_t>(at)), "a reference to no character");
+            return refuse(name, line_of(static_cast<std::ptrdiff_t>(at)), "an invalid character reference");
         }
     }
     return Done{};

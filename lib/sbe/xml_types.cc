@@ -22,7 +22,7 @@ fulmar::Result<Value> enum_value(std::string_view text, Primitive primitive) {
         return *value;
     }
     return fail(ErrorCode::kGeneric,
-        "its value " + quoted(wanted) + " is no " + std::string(ir::to_string(primitive)));
+        "its value " + quoted(wanted) + " is not a valid " + std::string(ir::to_string(primitive)));
 }
 
 }  // namespace
@@ -35,7 +35,7 @@ ir::Encoding XmlReader::encoding(pugi::xml_node node) {
     if (const auto known = ir::primitive_of(primitive)) {
         encoding.primitive = *known;
     } else {
-        refuse(node, "primitiveType " + quoted(primitive) + " is none of SBE's");
+        refuse(node, "primitiveType " + quoted(primitive) + " is not an SBE type");
     }
     const auto length = attributes.number("length");
     encoding.length = length.value_or(1);
@@ -63,7 +63,7 @@ void XmlReader::encoding_values(pugi::xml_node node, XmlAttributes& attributes, 
         auto value =
             limit_of(encoding.primitive == Primitive::kChar ? *text : trimmed(*text), encoding.primitive);
         if (!value) {
-            refuse(node, std::string(name) + " " + quoted(*text) + " is no " +
+            refuse(node, std::string(name) + " " + quoted(*text) + " is not a valid " +
                              std::string(ir::to_string(encoding.primitive)));
         }
         return value;
@@ -78,7 +78,7 @@ void XmlReader::encoding_constant(pugi::xml_node node, bool has_length, ir::Enco
     if (encoding.primitive != Primitive::kChar) {
         const auto value = value_of(trimmed(text), encoding.primitive);
         if (!value) {
-            refuse(node, "its constant " + quoted(trimmed(text)) + " is no " +
+            refuse(node, "its constant " + quoted(trimmed(text)) + " is not a valid " +
                              std::string(ir::to_string(encoding.primitive)));
             return;
         }
@@ -131,7 +131,7 @@ ir::Set XmlReader::set(pugi::xml_node node) {
         const std::string text = text_of(child);
         const auto bit = value_of(trimmed(text), Primitive::kUint8);
         if (!bit) {
-            return refuse(child, "its bit " + quoted(trimmed(text)) + " is no small number");
+            return refuse(child, "its bit " + quoted(trimmed(text)) + " is not a small number");
         }
         choice.bit = static_cast<std::uint32_t>(std::get<std::uint64_t>(bit->data));
         for_each_child(child, [this](pugi::xml_node inner) { refuse_unknown(inner); });
@@ -218,8 +218,8 @@ void XmlReader::settle_enum(const PrimitiveNames& primitives, ir::Enum& enumerat
     };
     const auto primitive = primitives.find(enumeration.encoding_type);
     if (!primitive || ir::is_floating(*primitive)) {
-        return complain(
-            enumeration, "its encodingType " + quoted(enumeration.encoding_type) + " is no integer or char");
+        return complain(enumeration,
+            "its encodingType " + quoted(enumeration.encoding_type) + " is not an integer or char");
     }
     for (ir::EnumValue& value : enumeration.values) {
         auto settled = enum_value(std::get<std::string>(value.value.data), *primitive);

@@ -243,7 +243,7 @@ class Bench {
         const Instant deadline = Node::clock_now() + kPatience;
         while (!condition()) {
             if (Node::clock_now() > deadline) {
-                return fail(ErrorCode::kGeneric, std::string("waited in vain for ") + what);
+                return fail(ErrorCode::kGeneric, std::string("timed out waiting for ") + what);
             }
             if (session_->poll() == 0) {
                 (void)::sched_yield();

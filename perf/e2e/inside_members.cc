@@ -112,7 +112,7 @@ Status InsideMembers::start_members() {
             return Done{};
         }
     }
-    return fail(ErrorCode::kGeneric, "the members have found no leader");
+    return fail(ErrorCode::kGeneric, "the members have elected no leader");
 }
 
 drivers::NodeOptions InsideMembers::options_of(int id) const {

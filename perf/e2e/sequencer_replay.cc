@@ -137,7 +137,7 @@ Result<bool> measure_replay(ClusterStage& stage, const SequencerOptions& sequenc
         fmt::print("{}\n", figures.dump());
     } else {
         fmt::print(
-            "a follower that joined behind {} messages was told them in {:.2f} s, {:.2f} M/s\n"
+            "a follower that joined after {} messages read them in {:.2f} s, {:.2f} M/s\n"
             "  from its snapshot, {} messages old, it was at the end in {:.3f} s\n",
             first, whole_s, rate / 1e6, kBehindSnapshot, rest_s);
     }

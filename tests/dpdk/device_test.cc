@@ -210,7 +210,7 @@ TEST_CASE("dpdk port: what cannot be opened says why in one line") {
         {{DeviceSpec::Kind::kMemifServer, "relative.sock"}, "must be absolute"},
         {{DeviceSpec::Kind::kMemifClient, long_path}, "shorter than"},
         {{DeviceSpec::Kind::kMemifServer, "/nosuchdir/x.sock"}, "mkdir -p /nosuchdir"},
-        {{DeviceSpec::Kind::kMemifServer, "/etc/hostname"}, "is no socket"},
+        {{DeviceSpec::Kind::kMemifServer, "/etc/hostname"}, "is not a socket"},
         {{DeviceSpec::Kind::kPci, "0000:ff:1f.7"}, "no such device"},
         {{DeviceSpec::Kind::kVdev, ""}, "device string"},
         {{DeviceSpec::Kind::kVdev, "net_nosuchdriver0"}, "cannot create it"},

@@ -27,7 +27,7 @@ int main(int argc, char** argv) {
     CommandLine command("Counts in a cluster.");
     command.add("--dir", dir, "The driver's directory (default: FULMAR_DIR, AERON_DIR, or the user's)");
     command.require("--members", options.ingress_endpoints, "0=host:port,1=host:port,...");
-    command.add("--egress", options.egress_channel, "Where members send to");
+    command.add("--egress", options.egress_channel, "The channel on which members answer");
     command.add("--count", count, "How often to add one");
     command.parse(argc, argv);
     stop_on_signal();

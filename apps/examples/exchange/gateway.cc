@@ -86,13 +86,13 @@ int main(int argc, char** argv) {
     std::string name = "gateway";
     std::uint32_t account = 1;
     CommandLine command(
-        "Brings orders to an exchange and prints what becomes of them. Its input has a line for each:\n"
+        "Sends orders to an exchange and prints the results. It reads one request per line:\n"
         "    buy 100 FULM 10.15\n"
         "    sell 100 FULM 10.15 for 5s\n"
         "    cancel 17");
     flags.add_to(command);
-    command.add("--name", name, "Of this gateway; a later one of the same name takes its place");
-    command.add("--account", account, "Whose orders these are, a number");
+    command.add("--name", name, "The gateway's name; a newer gateway with the same name replaces this one");
+    command.add("--account", account, "The number of the account that places the orders");
     command.parse(argc, argv);
     stop_on_signal();
 

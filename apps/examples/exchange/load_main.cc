@@ -38,10 +38,10 @@ int main(int argc, char** argv) {
     command.add("--name", name, "Of this gateway; a later one of the same name takes its place");
     command.add("--rate", options.rate, "Requests a second; 0: as many as the exchange takes");
     command.add("--count", options.count, "How many requests");
-    command.add("--seed", options.seed, "Of the random orders");
+    command.add("--seed", options.seed, "Seed of the random orders");
     command.add_time(
         "--patience", patience_s, fulmar::seconds(1), "Seconds without an answer after which it gives up");
-    command.add("--out", out, "File for what the exchange says: index, number of the request, text");
+    command.add("--out", out, "File for the exchange's answers: index, number of the request, text");
     command.parse(argc, argv);
     stop_on_signal();
 

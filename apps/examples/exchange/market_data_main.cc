@@ -8,10 +8,10 @@ int main(int argc, char** argv) {
     exchange::SequencerFlags flags;
     std::string out = "aeron:udp?endpoint=localhost:20140";
     std::int32_t stream_id = 2001;
-    CommandLine command("Publishes the books of an exchange, and then each change of them.");
+    CommandLine command("Publishes the books of an exchange, and then every change to them.");
     flags.add_to(command);
     command.add("--out", out, "Channel to publish to");
-    command.add("--stream", stream_id, "Stream id there");
+    command.add("--stream", stream_id, "Stream id on that channel");
     command.parse(argc, argv);
     stop_on_signal();
 

@@ -81,7 +81,7 @@ TEST_CASE("archive credentials: a list that cannot be read names the line") {
     CHECK(error_of("alice a\nbob\n").starts_with("line 2: write PRINCIPAL SECRET"));
     CHECK(error_of("a b c d").starts_with("line 1: "));
     CHECK(error_of("a:b c") == "line 1: a principal may not have a colon");
-    CHECK(error_of("a b\na b c") == "line 2: this secret of a was there before");
+    CHECK(error_of("a b\na b c") == "line 2: this secret of a is listed twice");
     CHECK(error_of("a " + std::string(5000, 'x')).find("4096") != std::string::npos);
 }
 

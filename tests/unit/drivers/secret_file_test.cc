@@ -65,8 +65,8 @@ TEST_CASE("secret file: what is none is refused") {
     const Place place;
     CHECK(place.refusal(Readers::kOwner) == "cannot read " + place.path + ": No such file or directory");
     place.write(std::string((1 << 20) + 1, 'x'), 0600);
-    CHECK(
-        place.refusal(Readers::kOwner) == place.path + " has more than 1048576 bytes, which are not secrets");
+    CHECK(place.refusal(Readers::kOwner) ==
+          place.path + " has more than 1048576 bytes, too many for a file of secrets");
     std::filesystem::remove(place.path);
     std::filesystem::create_directory(place.path, place.directory.path());
     CHECK(place.refusal(Readers::kOwner) == "cannot read " + place.path + ": Is a directory");

@@ -155,7 +155,7 @@ TEST_CASE("errors in types: each is found though nothing uses it") {
     CHECK(has(resolve_error(encoding + "minValue='2' maxValue='1'/>"), "its minValue is above its maxValue"));
     CHECK(has(resolve_error(encoding + "presence='constant' length='2'>1</type>"), "not one int8"));
     CHECK(has(resolve_error("<type name='t' primitiveType='char' presence='constant' length='2'>abc</type>"),
-        "no text of 1 to 2 characters"));
+        "not a text of 1 to 2 characters"));
     CHECK(
         has(resolve_error("<enum name='E' encodingType='uint8'><validValue name='v'>255</validValue></enum>"),
             "validValue 'E.v': its value is the null value"));

@@ -147,9 +147,9 @@ TEST_CASE("texts: escaped on writing, with blanks and line breaks kept") {
 
 TEST_CASE("errors: file, line, element and what is wrong with it") {
     CHECK(xml_error("<messageSchema id='x'/>") ==
-          "x.xml:1: <messageSchema>: id 'x' is no number of 0 to 65535");
+          "x.xml:1: <messageSchema>: id 'x' is not a number from 0 to 65535");
     CHECK(xml_error(schema_of("\n<type name='t' primitiveType='int7'/>")) ==
-          "x.xml:3: <type name='t'>: primitiveType 'int7' is none of SBE's");
+          "x.xml:3: <type name='t'>: primitiveType 'int7' is not an SBE type");
     CHECK(has(xml_error("<messageSchema"), "x.xml:1: not well-formed XML"));
     CHECK(has(xml_error("<schema/>"), "begins with messageSchema"));
     CHECK(has(xml_error(""), "not well-formed"));
@@ -158,15 +158,16 @@ TEST_CASE("errors: file, line, element and what is wrong with it") {
     CHECK(has(xml_error(schema_of("<type name='t' primitiveType='int8' size='2'/>")), "no attribute 'size'"));
     CHECK(has(xml_error(schema_of("<type name='t' primitiveType='int8' name='u'/>")), "'name' twice"));
     CHECK(has(xml_error(schema_of("<type primitiveType='int8'/>")), "it has no name"));
-    CHECK(has(xml_error(schema_of("<type name='t' primitiveType='int8' nullValue='200'/>")), "is no int8"));
+    CHECK(has(xml_error(schema_of("<type name='t' primitiveType='int8' nullValue='200'/>")),
+        "is not a valid int8"));
     CHECK(has(
         xml_error(schema_of("<type name='t' primitiveType='int8' presence='maybe'/>")), "presence 'maybe'"));
-    CHECK(
-        has(xml_error(schema_of("<type name='t' primitiveType='int8' presence='constant'/>")), "is no int8"));
+    CHECK(has(xml_error(schema_of("<type name='t' primitiveType='int8' presence='constant'/>")),
+        "is not a valid int8"));
     CHECK(has(xml_error(schema_of("<enum name='E' encodingType='nope'/>")), "encodingType 'nope'"));
     CHECK(has(xml_error(schema_of(
                   "<enum name='E' encodingType='char'><validValue name='v'>12</validValue></enum>")),
-        "its value '12' is no char"));
+        "its value '12' is not a valid char"));
     CHECK(has(xml_error(schema_of("",
                   "<message name='M' id='1'><data name='d' id='1' type='v'/>"
                   "<field name='f' id='2' type='int8'/></message>")),
@@ -185,9 +186,9 @@ TEST_CASE("hostile text: no DTD, no foreign characters, no bottomless nesting") 
     CHECK(has(xml_error("<!DOCTYPE m [<!ENTITY a 'b'>]><messageSchema/>"), "document type definition"));
     CHECK(has(xml_error("<messageSchema description='\xC0\x80'/>"), "not UTF-8"));
     CHECK(has(xml_error(std::string("<messageSchema description='a\0b'/>", 35)), "not UTF-8"));
-    CHECK(has(xml_error("<messageSchema\n package='&#0;'/>"), "x.xml:2: a reference to no character"));
-    CHECK(has(xml_error("<messageSchema package='&#4294967296;'/>"), "a reference to no character"));
-    CHECK(has(xml_error("<messageSchema package='&#xD800;'/>"), "a reference to no character"));
+    CHECK(has(xml_error("<messageSchema\n package='&#0;'/>"), "x.xml:2: an invalid character reference"));
+    CHECK(has(xml_error("<messageSchema package='&#4294967296;'/>"), "an invalid character reference"));
+    CHECK(has(xml_error("<messageSchema package='&#xD800;'/>"), "an invalid character reference"));
     std::string deep;
     for (int i = 0; i < 10000; ++i) {
         deep += "<composite name='c'>";

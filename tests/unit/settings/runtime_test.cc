@@ -114,7 +114,7 @@ TEST_CASE("losses: Aeron's interceptors become faults of what is received") {
     CHECK(text_of({.incoming = {"multi-gap-loss"},
               .gaps_args = "term-id=3|gap-radix=1000|gap-length=100|total-gaps=7"}) ==
           "dir:rx+gaps:3/1024/100/1024/7");
-    CHECK(text_of({.incoming = {"bandwidth"}}).find("'bandwidth' is none of") != std::string::npos);
+    CHECK(text_of({.incoming = {"bandwidth"}}).find("'bandwidth' is not loss") != std::string::npos);
     CHECK(text_of({.incoming = {"loss"}, .random_args = "rate=often"}).find("rate in") != std::string::npos);
     CHECK(text_of({.incoming = {"loss"}, .random_args = "rate=2|recv-msg-mask=1"}).find("0 to 1") !=
           std::string::npos);
