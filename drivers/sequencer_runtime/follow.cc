@@ -116,6 +116,12 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     drivers::add_time(command, "--snapshot-interval", interval_s, "Seconds between two snapshots")
         ->capture_default_str()
         ->check(drivers::positive());
+    int halt_status = 1;
+    command
+        .add_option("--halt-status", halt_status,
+            "Exit status after `fulmar sequencer halt`. Choose one that your supervisor does not restart, such as 0")
+        ->capture_default_str()
+        ->check(CLI::Range(0, 255));
     command.add_flag(
         "--standby", is_standby, "Compute the same, and write nothing before `fulmar sequencer promote`");
     command.add_flag("--json", is_json, "Print index and state once a second, as JSON lines");
@@ -164,9 +170,11 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         idle.idle((*follower)->poll(now));
         if ((*follower)->error()) {
             lines.tell_end(**follower);
-            // The client has told its own end.
-            return (*follower)->end_reason() == EndReason::kDriverGone ? 1
-                                                                       : print_error(*(*follower)->error());
+            const EndReason reason = (*follower)->end_reason();
+            if (reason != EndReason::kDriverGone) {  // the client's on_error has printed that one
+                (void)print_error(*(*follower)->error());
+            }
+            return reason == EndReason::kHalted ? halt_status : 1;
         }
         lines.tell(**follower, now);
     }

@@ -152,6 +152,22 @@ class SequencerOperators(SequencerTest):
         gateway = self.peer('ask', '--count', 100, *operator)
         self.assertEqual(gateway.wait(60), 0, gateway.output())
 
+    def test_a_supervisor_can_tell_a_halt_from_a_failure(self):
+        self.members_with_operator()
+        operator = ['--credentials-file', self.login('operator')]
+
+        def replica(name, status):
+            process = self.peer('count', '--replica', name, '--halt-status', status, *operator)
+            process.await_line('live at index', 30)
+            return process
+        halted = {status: replica(f'r{status}', status) for status in (0, 3)}
+        self.assert_done(self.halt('counter', *operator))
+        for status, process in halted.items():
+            self.assert_refused(process, status, 'an operator has halted it')
+        failing = replica('r0', 0)
+        self.clients.stop()
+        self.assertEqual(failing.wait(60), 1, failing.output())
+
     def test_nobody_halts_anything_over_the_network_where_no_admins_are_named(self):
         self.members()
         answer = self.halt('asker')
