@@ -22,14 +22,15 @@ void end_on_signal() {
     const auto end = [](int) { must_end.store(true, std::memory_order_relaxed); };
     (void)std::signal(SIGINT, end);
     (void)std::signal(SIGTERM, end);
-    // The application may print too, and a reader that has left must not end it. Its own handler stays.
+    // The application may print too, and a closed pipe must not kill it. A handler that it has installed
+    // stays.
     if (const auto before = std::signal(SIGPIPE, SIG_IGN); before != SIG_DFL) {
         (void)std::signal(SIGPIPE, before);
     }
 }
 
-/// A name that no other replica has, as long as its user gives none.
-std::string own_name() {
+/// The default replica name, which is unique: host and process id.
+std::string default_replica_name() {
     char host[64] = {};
     (void)::gethostname(host, sizeof host - 1);
     return std::string(host) + "-" + std::to_string(::getpid());
@@ -40,21 +41,21 @@ int print_error(const Error& error) {
     return 1;
 }
 
-/// Says how far the application is: when that is news to people, or once a second to machines.
+/// Prints the application's progress: as text when it becomes live, or as JSON once a second.
 class StatusLines {
   public:
     explicit StatusLines(bool is_json) : is_json_(is_json) {}
 
-    void tell(const Follower& follower, Instant now) {
+    void update(const Follower& follower, Instant now) {
         const bool is_live = follower.is_live();
-        if (is_json_ ? now >= tell_at_ : is_live && !was_live_) {
+        if (is_json_ ? now >= print_at_ : is_live && !was_live_) {
             print(follower);
-            tell_at_ = now + seconds(1);
+            print_at_ = now + seconds(1);
         }
         was_live_ = is_live;
     }
-    /// Machines get a last line, which names the reason.
-    void tell_end(const Follower& follower) const {
+    /// JSON output gets a last line with the end reason.
+    void finish(const Follower& follower) const {
         if (is_json_) {
             print(follower);
         }
@@ -75,7 +76,7 @@ class StatusLines {
 
     const bool is_json_;
     bool was_live_ = false;
-    Instant tell_at_{};
+    Instant print_at_{};
 };
 
 }  // namespace
@@ -85,7 +86,7 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     driver.name = group;
     driver.on_error = [](const Error& error) { (void)print_error(error); };
     FollowerOptions options;
-    options.replica = own_name();
+    options.replica = default_replica_name();
     options.sequencer.on_error = driver.on_error;
     bool is_standby = false;
     bool is_json = false;
@@ -106,12 +107,12 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         "Seconds to wait for the driver, and then for the cluster, at the start (default: 0, for ever)")
         ->check(CLI::Range(0, 86'400));
     command.add_option(
-        "--replica", options.replica, "Tells this one from others (default: host and process id)");
+        "--replica", options.replica, "A unique name for this replica (default: host and process id)");
     command.add_option("--snapshots", options.snapshots,
-        "Folder of this replica, from which it starts again (default: it is told the whole order)");
+        "This replica's folder for snapshots, from which it restarts (default: none; it replays the whole order)");
     std::string credentials_file;
     command.add_option("--credentials-file", credentials_file,
-        "Who logs in to the members: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
+        "The login for the members: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
     std::int64_t interval_s = 60;
     drivers::add_time(command, "--snapshot-interval", interval_s, "Seconds between two snapshots")
         ->capture_default_str()
@@ -169,14 +170,14 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         const Instant now = (*client)->now();
         idle.idle((*follower)->poll(now));
         if ((*follower)->error()) {
-            lines.tell_end(**follower);
+            lines.finish(**follower);
             const EndReason reason = (*follower)->end_reason();
             if (reason != EndReason::kDriverGone) {  // the client's on_error has printed that one
                 (void)print_error(*(*follower)->error());
             }
             return reason == EndReason::kHalted ? halt_status : 1;
         }
-        lines.tell(**follower, now);
+        lines.update(**follower, now);
     }
     (*follower)->close();
     return 0;

@@ -7,7 +7,8 @@
 namespace fulmar {
 namespace {
 
-/// Without a route the default stays. Connecting then says what is wrong with the members' addresses.
+/// Without a route the default channel stays. Connecting then reports what is wrong with the members'
+/// addresses.
 void choose_channel(Client& client, SequencerOptions& options) {
     if (options.channel != kLocalChannel) {
         return;
@@ -43,8 +44,8 @@ Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions
 Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions options, EndReason& reason) {
     reason = EndReason::kInvalidOptions;
     if (options.replica.empty() && options.writes) {
-        return fail(
-            ErrorCode::kGeneric, "replica is empty: name this one, so that others can be told from it");
+        return fail(ErrorCode::kGeneric,
+            "replica is empty: give this replica a name that no other replica of its application has");
     }
     if (options.snapshot_interval <= Duration{}) {
         return fail(

@@ -20,7 +20,7 @@ constexpr std::string_view kUnfinished = ".unfinished-";
 constexpr std::size_t kKept = 2;
 constexpr std::size_t kPiece = std::size_t{1} << 20;
 
-/// An open file, closed when it goes.
+/// An open file, which the destructor closes.
 class File {
   public:
     File(const std::string& path, int flags) : fd_(::open(path.c_str(), flags | O_CLOEXEC, 0644)) {}
@@ -53,7 +53,7 @@ bool write_all(int fd, std::span<const std::byte> bytes) {
     return true;
 }
 
-/// Removes what processes were writing when they died. A writer that lives holds a lock on its file.
+/// Removes the unfinished files of processes that have died. A live writer holds a lock on its file.
 void remove_unfinished(const std::string& folder) {
     std::error_code error;
     for (std::filesystem::directory_iterator each(folder, error), end; !error && each != end;
@@ -76,7 +76,7 @@ Result<std::unique_ptr<SnapshotFolder>> SnapshotFolder::open(std::string_view gi
     std::filesystem::create_directories(path, error);
     if (error) {
         return fail(
-            ErrorCode::kGeneric, "cannot make the folder for snapshots " + path + ": " + error.message());
+            ErrorCode::kGeneric, "cannot create the folder for snapshots " + path + ": " + error.message());
     }
     if (::access(path.c_str(), R_OK | W_OK | X_OK) != 0) {
         return failed("keep snapshots in", path);
@@ -136,14 +136,14 @@ Result<bool> SnapshotFolder::load(const Taker& take) {
 
 void SnapshotFolder::store(std::uint64_t index, std::vector<std::byte> snapshot) {
     wait();
-    is_busy_.store(true, std::memory_order_relaxed);  // the thread that asks
+    is_busy_.store(true, std::memory_order_relaxed);  // only this thread reads it
     writer_ = std::thread([this, index, bytes = std::move(snapshot)] {
         std::string digits = std::to_string(index);
         digits.insert(0, 20 - digits.size(), '0');
         if (const Status written = write(std::string(kPrefix) + digits, bytes); written) {
             remove_old();
         } else {
-            note(written.error());
+            set_error(written.error());
         }
         // SYNC(snapshot_folder.is_busy): release; pairs with is_busy().
         is_busy_.store(false, std::memory_order_release);
@@ -170,7 +170,7 @@ Status SnapshotFolder::write(const std::string& name, std::span<const std::byte>
     }
     const File folder(path_, O_RDONLY | O_DIRECTORY);
     if (std::rename(unfinished.c_str(), path.c_str()) != 0 || folder.fd() < 0 || ::fsync(folder.fd()) != 0) {
-        return failed("name", path);
+        return failed("rename or sync", path);
     }
     return Done{};
 }
@@ -183,18 +183,18 @@ void SnapshotFolder::remove_old() const {
 }
 
 std::string SnapshotFolder::keep(const std::string& name, const std::string& text) {
-    // A group's name may be any text, and a file's may not.
+    // A group's name may contain characters that a file name cannot.
     std::string safe = name;
     std::replace_if(
         safe.begin(), safe.end(), [](char each) { return each == '/' || each < ' '; }, '_');
     if (const Status written = write(safe, std::as_bytes(std::span(text))); !written) {
-        note(written.error());
+        set_error(written.error());
         return {};
     }
     return path_ + "/" + safe;
 }
 
-void SnapshotFolder::note(Error error) {
+void SnapshotFolder::set_error(Error error) {
     const std::lock_guard lock(mutex_);
     error_ = std::move(error);
 }

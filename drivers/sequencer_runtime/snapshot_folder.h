@@ -1,7 +1,7 @@
-/// A follower's snapshots as files of a folder: `snapshot-INDEX`, of which the last two stay.
+/// Stores a follower's snapshots in a folder, as files named `snapshot-INDEX`. The newest two are kept.
 ///
-/// A file has that name only when all of it is on the disk, so that a crash leaves the ones before.
-/// threads: the follower's; another one writes a file meanwhile.
+/// A file gets that name only when all of it is on disk, so a crash leaves the earlier snapshots intact.
+/// threads: the follower's. A background thread writes each snapshot.
 #pragma once
 
 #include <atomic>
@@ -19,8 +19,8 @@ namespace fulmar::drivers {
 
 class SnapshotFolder final : public sequencer::SnapshotStore {
   public:
-    /// Makes the folder where there is none, and removes the unfinished files of processes that have died.
-    /// errors: kGeneric when it cannot be written.
+    /// Creates the folder if it is missing, and removes the unfinished files of processes that have died.
+    /// errors: the folder cannot be created or written.
     [[nodiscard]] static Result<std::unique_ptr<SnapshotFolder>> open(std::string_view given);
 
     explicit SnapshotFolder(std::string path) : path_(std::move(path)) {}
@@ -38,15 +38,15 @@ class SnapshotFolder final : public sequencer::SnapshotStore {
 
   private:
     [[nodiscard]] Status write(const std::string& name, std::span<const std::byte> bytes) const;
-    /// Names of whole snapshots, the oldest first.
+    /// The names of the complete snapshots, oldest first.
     [[nodiscard]] std::vector<std::string> names() const;
     void remove_old() const;
-    void note(Error error);
+    void set_error(Error error);
 
     const std::string path_;
     std::thread writer_;
     std::atomic<bool> is_busy_{false};
-    std::mutex mutex_;  // for error_, which the thread sets
+    std::mutex mutex_;  // guards error_, which the background thread sets
     std::optional<Error> error_;
 };
 

@@ -13,12 +13,12 @@
 namespace fulmar::drivers {
 namespace {
 
-/// Repeats `attempt` while it fails with the code `transient`. False: `gives_up` has answered true.
+/// Repeats `attempt` while it fails with the code `transient`. Returns false once `gives_up` returns true.
 Result<bool> repeat(
     const std::function<Status()>& attempt, ErrorCode transient, const std::function<bool()>& gives_up) {
     constexpr std::chrono::milliseconds kPause(100);
     constexpr int kSilentAttempts = 10;  // for programs that a script starts together
-    std::string told;
+    std::string reported;
     for (int attempts = 1; !gives_up(); ++attempts) {
         const Status done = attempt();
         if (done) {
@@ -27,9 +27,9 @@ Result<bool> repeat(
         if (done.error().code != transient) {
             return Unexpected{done.error()};
         }
-        if (attempts > kSilentAttempts && done.error().message != told) {
-            told = done.error().message;
-            print_error_line("waiting: " + told);
+        if (attempts > kSilentAttempts && done.error().message != reported) {
+            reported = done.error().message;
+            print_error_line("waiting: " + reported);
         }
         std::this_thread::sleep_for(kPause);
     }

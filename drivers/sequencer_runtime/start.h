@@ -1,5 +1,5 @@
-/// The start of a program that follows the order. Its media driver and the members' names may come later than
-/// the program does, so it waits for them and says so on standard error.
+/// Starts a program that follows the order. The media driver may start later than the program, and the
+/// members' names may not resolve yet. The program waits for both, and says so on standard error.
 /// threads: one.
 #pragma once
 
@@ -12,8 +12,9 @@
 
 namespace fulmar::drivers {
 
-/// Connects to the driver, and chooses the channel of `sequencer` if that is the default.
-/// Returns null once `gives_up` answers true.  errors: those that waiting does not fix.
+/// Connects to the driver. If `sequencer` has the default channel, this chooses one that reaches the members.
+/// Returns null once `gives_up` returns true.
+/// errors: those that waiting does not fix.
 [[nodiscard]] Result<std::unique_ptr<Client>> await_start(
     ClientOptions driver, SequencerOptions& sequencer, const std::function<bool()>& gives_up);
 

@@ -180,7 +180,8 @@ class Client {
     /// Polled mode: one round of a wait, which polls and runs on_wait; true. With a thread of its own: false,
     /// and nothing is done.
     bool wait_step();
-    /// For libraries that read thousands of images: where writers post which of them have new frames.
+    /// Internal: for Fulmar's own libraries; programs should not use it. Writers post here which of thousands
+    /// of images have new frames.
     [[nodiscard]] layout::Arrivals arrivals() const;
 
     [[nodiscard]] std::int64_t client_id() const;

@@ -142,7 +142,7 @@ class Image {
     /// Keeps the log mapped while it lives, also beyond the image.
     [[nodiscard]] std::shared_ptr<const void> keep_mapped() const { return init_.mapping; }
 
-    /// For libraries that let the log rest, see Client::arrivals().
+    /// Internal: for Fulmar's own libraries; programs should not use it. See Client::arrivals().
     [[nodiscard]] const layout::LogBuffer& log() const { return init_.log; }
 
     /// Called by the client when the driver ended the image.

@@ -1,10 +1,10 @@
-/// Taking part in a sequencer: one order of messages, held by a cluster of `fulmar-node` with a [sequencer]
-/// table, that many gateways and applications write and follow.
+/// The clients of a sequencer. A sequencer is a cluster of `fulmar-node` with a [sequencer] table. It holds
+/// one order of messages, which many gateways and applications write and follow.
 ///
-/// A gateway brings the outside world in; each of its messages is in the order once, whatever becomes of
-/// leaders. A follower runs applications (fulmar/application.h), whose messages enter the order the same way.
-/// threads: one at a time for each object; the media driver's client outlives it.
-/// errors: error() and end_reason() stay, and the object does nothing more.
+/// A gateway brings in messages from outside. Each enters the order once, even when leaders fail. A follower
+/// runs applications (fulmar/application.h), whose messages enter the order in the same way.
+/// threads: one at a time for each object. The media driver's client must outlive the object.
+/// errors: once error() and end_reason() are set, they stay, and the object does nothing more.
 #pragma once
 
 #include <cstddef>
@@ -31,38 +31,40 @@ namespace fulmar {
 inline constexpr std::size_t kSequencerNameMax = 255;
 
 struct SequencerOptions {
-    /// `id=host:port` of all members, by commas, as their clients have them. Their feeds are four ports on.
+    /// The members' client addresses: `id=host:port`, separated by commas. A member's feed uses that port
+    /// plus 4.
     std::string members;
-    /// Where this process can be reached, with port 0 for any. If it is left as it is and the members are on
-    /// other machines, open() and join() take the address that reaches them (fulmar/route.h).
+    /// The channel on which members reach this process; port 0 means any port. If it keeps its default and
+    /// the members are on other machines, open() and join() use the address that reaches them
+    /// (fulmar/route.h).
     std::string channel{kLocalChannel};
     Duration connect_timeout = seconds(10);
     CredentialsSupplier credentials;
-    /// Hears of what goes wrong and is tried again.
+    /// Receives errors after which the operation is retried.
     std::function<void(const Error&)> on_error;
 };
 
 struct GatewayOptions {
     SequencerOptions sequencer;
-    /// Under which it writes. One gateway at a time has a name: the newest.
+    /// The name under which the gateway writes. A newer gateway with the same name fences the older one.
     std::string name;
-    /// Index from which messages to it are read again before those that are new. 0: only new ones.
+    /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
     std::uint64_t from = 0;
 };
 
 class Gateway {
   public:
-    /// The last message that the name's gateway before this one has in the order. Later ones are not there,
-    /// and will not come. An open() that fails does not count as a gateway.
+    /// The last message in the order from the previous gateway of this name. Its later messages are not in
+    /// the order, and never will be. An open() that fails does not count as a gateway.
     struct Previous {
-        std::uint64_t sequence = 0;  ///< 0: it has none
+        std::uint64_t sequence = 0;  ///< 0: there is no such message
         std::uint64_t index = 0;
     };
-    /// It may take as long as it needs. The cluster declares a gateway gone, though, that is not polled
-    /// within the members' `session-timeout`.
+    /// A handler may take as long as it needs. However, the cluster declares a gateway gone if it is not
+    /// polled within the members' `session-timeout`.
     using Handler = std::function<void(const Sequenced&)>;
 
-    /// So much may be under way, which is what comes at full rate while a leader is elected.
+    /// The limits on messages in flight. They hold what arrives at full rate during an election.
     static constexpr std::uint64_t kOpenMessagesMax = std::uint64_t{1} << 19;
     static constexpr std::size_t kOpenBytesMax = std::size_t{64} << 20;
 
@@ -79,17 +81,17 @@ class Gateway {
 
     [[nodiscard]] const Previous& previous() const;
     [[nodiscard]] SourceId id() const;
-    /// To everybody. Its number, from 1 on; or why not: too many are under way, it is longer than
-    /// max_length(), or error() is set.
+    /// Sends to everybody, and returns the message's sequence number, from 1 on. It fails if too many
+    /// messages are in flight, if the message is longer than max_length(), or if error() is set.
     SendResult send(std::span<const std::byte> message);
-    /// Messages are gathered until they fill a batch, or until the next poll() ends. This sends them now.
+    /// Messages are collected until they fill a batch, or until the next poll() ends. This sends them now.
     void flush();
-    /// The longest message that the log takes: an eighth of `log-term-length`, less 64.  units: bytes
+    /// The longest message that the log accepts: an eighth of `log-term-length`, less 64.  units: bytes
     [[nodiscard]] std::size_t max_length() const;
-    /// Sends what is due, and hands out in order: its own messages, those to it and to everybody, and
-    /// refusals. Returns how much it did.
+    /// Sends what is due. The handler receives, in order, the gateway's own messages, messages to it or to
+    /// everybody, and refusals. Returns the amount of work done.
     int poll(Instant now, const Handler& handler);
-    /// Messages that are not known to be in the order yet.
+    /// The number of sent messages that are not yet known to be in the order.
     [[nodiscard]] std::uint64_t open_messages() const;
     [[nodiscard]] const std::optional<Error>& error() const;
     /// It is kNone until error() is set.
@@ -101,25 +103,28 @@ class Gateway {
 
 struct FollowerOptions {
     SequencerOptions sequencer;
-    /// Tells replicas of one application apart. Needed where it writes or may be promoted.
+    /// The name that distinguishes this replica from the others. It is required if the replica writes or may
+    /// be promoted.
     std::string replica;
-    /// False: it computes the same and sends nothing: a standby, until `fulmar sequencer promote`; or,
-    /// without a name, an observer.
+    /// If false, the replica computes the same but sends nothing. With a name it is a standby until `fulmar
+    /// sequencer promote`. Without one it is an observer.
     bool writes = true;
-    /// This replica's folder for snapshots, from which it starts again. One is taken each minute and by
-    /// close(). Empty: it is told the whole order each time.
+    /// This replica's folder for snapshots, from which it restarts. A snapshot is taken every
+    /// `snapshot_interval` and by close(). If this is empty, every start replays the whole order.
     std::string snapshots;
     Duration snapshot_interval = seconds(60);
-    /// True: connect_timeout does not end it. It waits until the cluster is there, and tells on_error so.
+    /// If true, connect_timeout does not end the follower. It waits for the cluster, and reports that to
+    /// on_error.
     bool waits_for_cluster = false;
 };
 
-/// Feeds one or several applications, in the order in which they were added, on the thread that polls.
+/// Runs one or more applications on the thread that polls. They are called in the order in which they were
+/// added.
 class Follower {
   public:
-    /// Reads nothing before the first poll. If nothing comes within connect_timeout then, error() says so.
-    /// The time that applications take, to load a snapshot for example, does not count.
-    /// errors: a folder for snapshots that cannot be used.
+    /// Reads nothing before the first poll. If nothing arrives within connect_timeout after that, error() is
+    /// set. Time spent in applications, such as loading a snapshot, does not count.
+    /// errors: the folder for snapshots cannot be used.
     [[nodiscard]] static Result<std::unique_ptr<Follower>> join(Client& client, FollowerOptions options);
     /// The same, and `reason` says why it failed. It is kNone after success.
     [[nodiscard]] static Result<std::unique_ptr<Follower>> join(
@@ -130,19 +135,21 @@ class Follower {
     Follower(const Follower&) = delete;
     Follower& operator=(const Follower&) = delete;
 
-    /// Before the first poll. group: the name under which its replicas write. The application outlives this.
+    /// Call it before the first poll. `group` is the name under which the application's replicas write. The
+    /// application must outlive the follower.
     void add(std::string_view group, std::uint32_t version, Application& application);
     int poll(Instant now);
-    /// The last that was handled.
+    /// The last index that was handled.
     [[nodiscard]] std::uint64_t index() const;
-    /// It has handled all that was in the order when it joined, and what it writes is taken. It is false
-    /// again after an error, and while no member has been heard for three seconds.
+    /// True once the follower has handled everything that was in the order when it joined, and the cluster
+    /// accepts its messages. It is false again after an error, and while no member has been heard for three
+    /// seconds.
     [[nodiscard]] bool is_live() const;
-    /// Also when all its applications have failed.
+    /// It is also set when all applications have failed.
     [[nodiscard]] const std::optional<Error>& error() const;
     /// It is kNone until error() is set.
     [[nodiscard]] EndReason end_reason() const;
-    /// As Turn::max_length(). It is 0 until something has come from the log.  units: bytes
+    /// The same as Turn::max_length(). It is 0 until something has arrived from the log.  units: bytes
     [[nodiscard]] std::size_t max_length() const;
     /// Takes a last snapshot, and leaves.
     void close();
@@ -151,8 +158,9 @@ class Follower {
     std::unique_ptr<Core> core_;
 };
 
-/// The main() of a program that runs one application: `--help` says what it takes. It waits for its media
-/// driver and for the cluster.
+/// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
+/// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. After an operator's halt
+/// it returns the value of `--halt-status`, which is 1 by default.
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 
 }  // namespace fulmar

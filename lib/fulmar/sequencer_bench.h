@@ -1,13 +1,13 @@
-/// A sequencer in memory, on virtual time, for an application's own tests: replicas that lag, crash and come
-/// back from snapshots must all compute the same.
+/// A sequencer in memory, on virtual time, for an application's own tests. Replicas lag, crash and restart
+/// from snapshots, and must still all compute the same.
 ///
 ///     fulmar::SequencerBench bench(seed);
 ///     bench.group("engine", [] { return std::make_unique<Engine>(); }, {.replicas = 3});
 ///     const auto outcome = bench.run(random_orders, 100'000);
 ///     CHECK_MESSAGE(outcome.is_equal, outcome.text);
 ///
-/// An application that reads a clock, iterates a hash table or forgets a field in its snapshot differs from
-/// its replicas within a few seeds; `text` says at which index, and what each computed.
+/// If an application reads a clock, iterates a hash table or leaves a field out of its snapshot, its replicas
+/// diverge within a few seeds. `text` then says at which index, and what each replica computed.
 /// threads: one.  The same seed and inputs give the same run.
 #pragma once
 
@@ -30,16 +30,16 @@ class SequencerBench {
     };
     struct Outcome {
         bool is_equal = true;
-        std::string text;           ///< where and how replicas differ; empty: they do not
-        std::uint64_t index = 0;    ///< how long the order has become
-        std::uint64_t outputs = 0;  ///< messages of applications in it
+        std::string text;           ///< where and how replicas differ; empty if they agree
+        std::uint64_t index = 0;    ///< the last index of the order
+        std::uint64_t outputs = 0;  ///< the number of messages that applications wrote into it
         std::uint64_t crashes = 0;
         std::uint64_t snapshots = 0;
     };
     using Factory = std::function<std::unique_ptr<Application>()>;
-    /// Makes the next input, of any bytes. number: 1, 2, 3 ...
+    /// Returns the next input, which may be any bytes. `number` counts 1, 2, 3 ...
     using Input = std::function<std::vector<std::byte>(std::uint64_t number)>;
-    /// Sees each message of the order, once.
+    /// Is called once for each message of the order.
     using Watch = std::function<void(const Sequenced&)>;
 
     explicit SequencerBench(std::uint64_t seed);
@@ -49,8 +49,8 @@ class SequencerBench {
 
     void group(std::string_view name, Factory factory, GroupOptions options);
     void watch(Watch watch);
-    /// Sequences so many inputs of a gateway, each once, while replicas come and go, and lets all catch up.
-    /// Now and then the gateway's connection ends, and it comes again: applications hear of it by
+    /// Sequences `inputs` messages of a gateway, each once, while replicas crash and restart. Then all
+    /// replicas catch up. Now and then the gateway disconnects and reopens, which applications see in
     /// on_source().
     Outcome run(const Input& input, std::uint64_t inputs);
 

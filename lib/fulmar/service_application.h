@@ -3,13 +3,13 @@
 ///     fulmar::ServiceApplication orders(std::make_unique<OrderService>());
 ///     return fulmar::follow("orders", 1, orders, argc, argv);
 ///
-/// Whoever writes into the order has a session, whose id is the writer's number there; a message's position
-/// is its index. These things of a cluster have no counterpart in a sequencer:
-///   close_session()   a service cannot end a writer's connection, and is answered false
-///   principal         sessions have none: a sequencer judges who may write before the order
-///   query()           nobody asks replicas directly
-///   on_role()         replicas have no roles
-/// threads and errors: those of an Application.
+/// Each source appears as a session whose id is the source's id. A message's position is its index.
+/// These features of a cluster have no counterpart in a sequencer:
+///   close_session()   returns false, because a service cannot end a source's connection
+///   principal         sessions have none; the sequencer checks who may write before it sequences
+///   query()           is never called, because nobody asks replicas directly
+///   on_role()         is never called, because replicas have no roles
+/// threads and errors: the same as for an Application.
 #pragma once
 
 #include <cstddef>
@@ -33,7 +33,7 @@ class ServiceApplication final : public Application {
 
     [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) override;
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
-    /// Over a snapshot, so it takes as long as one.
+    /// Hashes a snapshot, so it takes as long as one.
     [[nodiscard]] std::uint64_t state_hash() const override;
 
   private:
@@ -43,9 +43,9 @@ class ServiceApplication final : public Application {
     [[nodiscard]] Status load_own(std::span<const std::byte> record);
 
     std::unique_ptr<ClusterService> service_;
-    std::set<std::int64_t> sessions_;  ///< open ones
-    std::set<std::int64_t> timers_;    ///< that have not fired
-    bool is_own_written_ = false;      ///< of a snapshot under way
+    std::set<std::int64_t> sessions_;  ///< the open sessions
+    std::set<std::int64_t> timers_;    ///< the timers that have not fired
+    bool is_own_written_ = false;      ///< write_own() has run for the snapshot in progress
     bool is_own_loaded_ = false;
 };
 

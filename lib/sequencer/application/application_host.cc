@@ -49,7 +49,7 @@ Status ApplicationHost::apply_as(std::span<const std::byte> message) {
     const auto event = sbe::Decoder<M>::decode(message);
     if (!event) [[unlikely]] {
         return fail(
-            ErrorCode::kGeneric, "the log's event behind index " + std::to_string(index()) +
+            ErrorCode::kGeneric, "the log's event after index " + std::to_string(index()) +
                                      " cannot be read: " + std::string(sbe::to_string(event.error().fault)));
     }
     return on(*event, message.subspan(event->encoded_length()));
@@ -68,45 +68,46 @@ void ApplicationHost::on_live() {
 Status ApplicationHost::on(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages) {
     const std::uint64_t before = order_.index();
     FULMAR_TRY_VOID(order_.apply(batch));
-    // Half of an order is what applications wrote, and a single application can take its own batch at once.
+    // About half of an order is the applications' output. A lone application confirms its own batch in one
+    // step.
     const bool passes_comparison = (before | compare_mask_) < order_.index();
     if (replicas_.size() == 1 && !passes_comparison && replicas_.front()->confirm(batch, messages)) {
         return Done{};
     }
     if (!is_sound(messages, batch.get<"count">())) [[unlikely]] {
-        // No leader writes one; all readers treat it alike.
-        tell_refused(batch, explain(RefusalReason::kMalformed));
+        // No leader writes a malformed batch. If the log has one, all readers treat it as refused.
+        notify_refused(batch, explain(RefusalReason::kMalformed));
         return Done{};
     }
     each_message(batch, messages, [this](Sequenced& message) {
         for (const auto& replica : replicas_) {
             replica->on_message(message);
         }
-        note_state(message.index);
+        record_state(message.index);
     });
     return Done{};
 }
 
 template <class Each>
-void ApplicationHost::tell(Each&& each) {
+void ApplicationHost::notify(Each&& each) {
     for (const auto& replica : replicas_) {
-        replica->pass(order_.index(), order_.time_ns());
+        replica->advance_time(order_.index(), order_.time_ns());
         each(*replica);
     }
-    note_state(order_.index());
+    record_state(order_.index());
 }
 
 template <class M>
-void ApplicationHost::tell_refused(const sbe::Decoder<M>& event, const std::string& why) {
+void ApplicationHost::notify_refused(const sbe::Decoder<M>& event, const std::string& why) {
     const Sequenced first{.index = order_.index(),
         .time_ns = order_.time_ns(),
         .from = event.template get<"source">(),
         .sequence = event.template get<"sequence">()};
-    tell([&](Replica& replica) { replica.on_refused(first, event.template get<"count">(), why); });
+    notify([&](Replica& replica) { replica.on_refused(first, event.template get<"count">(), why); });
 }
 
-void ApplicationHost::tell_source(const SourceState& source, SourceEvent event) {
-    tell([&](Replica& replica) { replica.on_source(source, event, order_.index()); });
+void ApplicationHost::notify_source(const SourceState& source, SourceEvent event) {
+    notify([&](Replica& replica) { replica.on_source(source, event, order_.index()); });
 }
 
 Status ApplicationHost::on(const sbe::Decoder<Opened>& event, std::span<const std::byte>) {
@@ -116,9 +117,9 @@ Status ApplicationHost::on(const sbe::Decoder<Opened>& event, std::span<const st
     const SourceState* source = nullptr;
     FULMAR_TRY_VOID(order_.apply(event, source));
     if (source == nullptr || (source->epoch == epoch && !was_gone)) {
-        tell([](Replica&) {});  // no room for another source, or one more replica of a group
+        notify([](Replica&) {});  // no room for another source, or one more replica of a group
     } else {
-        tell_source(*source, epoch == 0 ? SourceEvent::kOpened : SourceEvent::kAgain);
+        notify_source(*source, epoch == 0 ? SourceEvent::kOpened : SourceEvent::kAgain);
     }
     return Done{};
 }
@@ -135,29 +136,29 @@ Status ApplicationHost::on(const sbe::Decoder<Gone>& event, std::span<const std:
             }
         }
         if (!was_gone) {
-            tell_source(*source, SourceEvent::kGone);
+            notify_source(*source, SourceEvent::kGone);
             return Done{};
         }
     }
-    tell([](Replica&) {});
+    notify([](Replica&) {});
     return Done{};
 }
 
 Status ApplicationHost::on(const sbe::Decoder<Refused>& event, std::span<const std::byte>) {
     FULMAR_TRY_VOID(order_.apply(event));
-    tell_refused(event, explain(event.get<"reason">(), event.data<"awaited">()));
+    notify_refused(event, explain(event.get<"reason">(), event.data<"awaited">()));
     return Done{};
 }
 
 Status ApplicationHost::on(const sbe::Decoder<Tick>& event, std::span<const std::byte>) {
     FULMAR_TRY_VOID(order_.apply(event));
-    tell([](Replica&) {});
+    notify([](Replica&) {});
     return Done{};
 }
 
 Status ApplicationHost::on(const sbe::Decoder<StateHash>& event, std::span<const std::byte>) {
     FULMAR_TRY_VOID(order_.apply(event));
-    tell([&](Replica& replica) {
+    notify([&](Replica& replica) {
         if (replica.source() == event.get<"source">() && replica.version() == event.get<"version">()) {
             replica.on_state_hash({event.get<"atIndex">(), event.get<"hash">()});
         }
@@ -167,20 +168,20 @@ Status ApplicationHost::on(const sbe::Decoder<StateHash>& event, std::span<const
 
 Status ApplicationHost::on(const sbe::Decoder<Diverged>& event, std::span<const std::byte>) {
     FULMAR_TRY_VOID(order_.apply(event));
-    tell([](Replica&) {});
+    notify([](Replica&) {});
     return Done{};
 }
 
 Status ApplicationHost::on(const sbe::Decoder<Snapshot>& event, std::span<const std::byte>) {
     FULMAR_TRY_VOID(order_.apply(event));
-    tell([](Replica&) {});
+    notify([](Replica&) {});
     return Done{};
 }
 
-/// It is for whoever runs the replica: to the application only time passes.
+/// An instruction is for the host's owner. The application only sees time pass.
 Status ApplicationHost::on(const sbe::Decoder<Instruction>& event, std::span<const std::byte>) {
     FULMAR_TRY_VOID(order_.apply(event));
-    tell([](Replica&) {});
+    notify([](Replica&) {});
     return Done{};
 }
 

@@ -1,18 +1,21 @@
-/// Tells the committed log to the applications of one process, and keeps what they write until the log has
-/// it.
+/// Applies the committed log to the applications of one process, and keeps their output until it is in the
+/// log.
 ///
-/// Its owner reads the log, gives every message to apply(), and after each poll looks at the replicas: what
-/// is in their outboxes is to be sent, their deadlines go into Reports, and one that may not write any more
-/// says why. Equal logs give equal applications and equal outboxes, whenever and wherever they are read.
+/// The owner reads the log and passes every message to apply(). After each poll it checks the replicas: it
+/// sends their outboxes, reports their deadlines, and finds out why one may no longer write. Equal logs give
+/// equal application states and equal outboxes, whenever and wherever they are read.
 ///
 ///     ApplicationHost host;
 ///     Replica& engine = host.add("engine", 1, application);
-///     reader.poll(now, [&](auto message, std::int64_t position) { return keep(host.apply(message,
-///     position)); }); if (reader.is_live()) { host.on_live(); } send(engine.outbox());
+///     reader.poll(now, [&](auto message, auto position) { return keep(host.apply(message, position)); });
+///     if (reader.is_live()) {
+///         host.on_live();
+///     }
+///     send(engine.outbox());
 ///
-/// threads: one owner. Nothing is allocated per message once it has run for a while.
-/// errors: apply() says what cannot be in a log; nothing may follow it. What goes wrong with one application
-/// is its replica's, and the others go on.
+/// threads: one owner. Nothing is allocated per message after a warm-up.
+/// errors: apply() fails for a message that a correct log cannot contain, and must not be called after that.
+/// A failure of one application ends only its replica, and the others continue.
 #pragma once
 
 #include <algorithm>
@@ -33,31 +36,33 @@ namespace fulmar::sequencer {
 class ApplicationHost {
   public:
     struct Options {
-        /// Replicas compare their states behind each index that this divides: a power of two, the same for
-        /// all.
+        /// Replicas compare their states after each index that is a multiple of this. It is a power of two,
+        /// and the same for all replicas.
         std::uint64_t compare_interval = std::uint64_t{1} << 20;
     };
 
     ApplicationHost() : ApplicationHost(Options{}) {}
     explicit ApplicationHost(const Options& options);
 
-    /// Before the first message. group: the name under which its replicas write. The application outlives
-    /// this; the replica is there as long as this is.
+    /// Call it before the first message. `group` is the name under which the application's replicas write.
+    /// The application must outlive the host. The replica lives as long as the host.
     Replica& add(std::string_view group, std::uint32_t version, Application& application);
 
-    /// The next message of the log, and the position behind it. A cluster's own messages have no index, and
-    /// nobody is told of them.
+    /// Applies the next message of the log. `position` is where that message ends. The cluster's own messages
+    /// have no index, and applications do not see them.
     [[nodiscard]] Status apply(std::span<const std::byte> message, std::int64_t position);
-    /// All that was in the log when this began to read it has been applied. Told once.
+    /// The host has applied everything that was in the log when it began to read. Only the first call reaches
+    /// the applications.
     void on_live();
 
     [[nodiscard]] const OrderState& order() const { return order_; }
-    /// The last that was applied.
+    /// The last index that was applied.
     [[nodiscard]] std::uint64_t index() const { return order_.index(); }
-    /// Of the log, behind the last message that was applied.
+    /// The log position after the last message that was applied.
     [[nodiscard]] std::int64_t position() const { return position_; }
     [[nodiscard]] bool is_live() const { return is_live_; }
-    /// All replicas may write. Snapshots are taken of nothing else, as they would keep what is wrong.
+    /// True if all replicas may write. A snapshot of a failed or diverged replica would preserve its wrong
+    /// state.
     [[nodiscard]] bool may_snapshot() const {
         return std::ranges::all_of(replicas_, [](const auto& each) { return each->may_write(); });
     }
@@ -80,17 +85,17 @@ class ApplicationHost {
     [[nodiscard]] Status on(const sbe::Decoder<Snapshot>& event, std::span<const std::byte>);
     [[nodiscard]] Status on(const sbe::Decoder<Instruction>& event, std::span<const std::byte>);
 
-    /// Calls each(replica) for all behind their timers.
+    /// Fires each replica's due timers, and then calls each(replica).
     template <class Each>
-    void tell(Each&& each);
-    /// The messages that an event names are not in the order.
+    void notify(Each&& each);
+    /// Notifies the replicas that the messages which `event` names were refused.
     template <class M>
-    void tell_refused(const sbe::Decoder<M>& event, const std::string& why);
-    void tell_source(const SourceState& source, SourceEvent event);
-    void note_state(std::uint64_t index) {
+    void notify_refused(const sbe::Decoder<M>& event, const std::string& why);
+    void notify_source(const SourceState& source, SourceEvent event);
+    void record_state(std::uint64_t index) {
         if ((index & compare_mask_) == 0) [[unlikely]] {
             for (const auto& replica : replicas_) {
-                replica->note_state(index);
+                replica->record_state(index);
             }
         }
     }

@@ -17,14 +17,14 @@ std::string hex(std::uint64_t value) {
     return digits.data();
 }
 
-/// What is different, in the order in which a reader wants to know it.
+/// Describes the most important difference: the cause, else the recipient, else the bytes.
 std::string difference(const Output& own, const Output& logged) {
     if (own.cause != logged.cause) {
-        return "its own answers index " + std::to_string(own.cause) + ", the logged one index " +
+        return "its copy answers index " + std::to_string(own.cause) + ", the logged copy answers index " +
                std::to_string(logged.cause);
     }
     if (own.to != logged.to) {
-        return "its own goes to source " + std::to_string(own.to) + ", the logged one to source " +
+        return "its copy goes to source " + std::to_string(own.to) + ", the logged copy to source " +
                std::to_string(logged.to);
     }
     const auto [first, second] =
@@ -41,7 +41,7 @@ std::uint64_t digest_of(const Output& output) {
 
 std::string Divergence::summary() const {
     if (sequence == 0) {
-        return "this replica of '" + group + "' has another state than its group behind index " +
+        return "this replica of '" + group + "' has a different state from its group after index " +
                std::to_string(index) + ": " + hex(own_digest) + " instead of " + hex(logged_digest);
     }
     const std::string message =
@@ -50,7 +50,7 @@ std::string Divergence::summary() const {
         return "this replica has not computed " + message;
     }
     if (!logged) {
-        return "the order has a refusal in the place of " + message;
+        return "the order has a refusal in place of " + message;
     }
     return "this replica has computed another " + message + ": " + difference(*own, *logged);
 }
@@ -66,7 +66,7 @@ std::string Divergence::text() const {
         return summary() + "\n";
     }
     return summary() + "\n\nin the order: " + (logged ? describe(*logged) : "a refusal\n") +
-           "\nof this replica: " + (own ? describe(*own) : "nothing\n");
+           "\nin this replica: " + (own ? describe(*own) : "nothing\n");
 }
 
 std::string dump(std::span<const std::byte> bytes) {

@@ -1,4 +1,4 @@
-/// A replica has computed something else than the order has of its group. threads: values.
+/// Describes how a replica's result differs from what the order has for its group. threads: values.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 
 namespace fulmar::sequencer {
 
-/// What a replica computed, or the order has.
+/// A message that a replica computed, or its counterpart in the order.
 struct Output {
     std::vector<std::byte> bytes;
     SourceId to = kEverybody;
@@ -23,12 +23,13 @@ struct Output {
 
 struct Divergence {
     std::string group{};
-    /// Of the message that differs; or the replica's state differed behind this index.
+    /// The index of the message that differs, or the index after which the states differed.
     std::uint64_t index = 0;
-    /// The group's number of that message; 0: states differ, of which only digests are known.
+    /// The group's sequence number of that message. It is 0 if the states differ; then only digests are
+    /// known.
     std::uint64_t sequence = 0;
-    std::optional<Output> own{};     ///< nothing: this replica has computed no such message
-    std::optional<Output> logged{};  ///< nothing: the order has a refusal in its place
+    std::optional<Output> own{};     ///< empty: this replica computed no such message
+    std::optional<Output> logged{};  ///< empty: the order has a refusal in its place
     std::uint64_t own_digest = 0;
     std::uint64_t logged_digest = 0;
 
@@ -38,13 +39,13 @@ struct Divergence {
     [[nodiscard]] std::string text() const;
 };
 
-/// Of what replicas compare of an output.
+/// A digest of the parts that replicas compare: bytes, recipient and cause.
 [[nodiscard]] std::uint64_t digest_of(const Output& output);
 
-/// Whom it is for, what it answers, and all its bytes: lines.
+/// The recipient, the cause and all bytes, in several lines.
 [[nodiscard]] std::string describe(const Output& output);
 
-/// Bytes as people read them, 16 in a line: their place, in hexadecimal, and as characters.
+/// A hex dump with 16 bytes a line: offset, hexadecimal, and characters.
 [[nodiscard]] std::string dump(std::span<const std::byte> bytes);
 
 }  // namespace fulmar::sequencer

@@ -13,21 +13,21 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// Room for a record but for what follows its block: names have at most 255 bytes.
+/// Room for a record without its payload. Names have at most 255 bytes.
 constexpr std::size_t kBlockMax = 1024;
 
 }  // namespace
 
-/// What an application writes, with its group's number before it.
+/// Writes an application's records, each prefixed with its group's number.
 class HostSnapshot::ApplicationWriter final : public SnapshotWriter {
   public:
     explicit ApplicationWriter(HostSnapshot& snapshot) : snapshot_(snapshot) {}
     void write(std::span<const std::byte> record) override {
-        if (snapshot_.stage_ != Stage::kApplication || snapshot_.wrong_length_) {
+        if (snapshot_.stage_ != Stage::kApplication || snapshot_.invalid_length_) {
             return;
         }
         if (record.empty() || record.size() > kRecordMax) {
-            snapshot_.wrong_length_ = record.size();
+            snapshot_.invalid_length_ = record.size();
             return;
         }
         snapshot_.write<SnapshotApplication>(
@@ -42,7 +42,7 @@ class HostSnapshot::ApplicationWriter final : public SnapshotWriter {
 Result<bool> HostSnapshot::step(std::vector<std::byte>& file) {
     if (!host_.may_snapshot()) {
         return fail(ErrorCode::kGeneric,
-            "no snapshot is taken, as an application has ended or differs from its group");
+            "no snapshot is taken, because an application has ended or has diverged from its group");
     }
     file_ = &file;
     const std::size_t before = file.size();
@@ -56,8 +56,9 @@ Result<bool> HostSnapshot::step(std::vector<std::byte>& file) {
                 if (group_ == host_.replicas_.size()) {
                     stage_ = Stage::kEnd;
                 } else if (host_.replicas_[group_]->has_unfinished_snapshot_) {
-                    // The application may still be in the middle of its state, and has to come to its end.
-                    FULMAR_TRY_VOID(ask_application());
+                    // After a failed snapshot the application may be midway through its state. Let it finish
+                    // first.
+                    FULMAR_TRY_VOID(write_application());
                     return false;
                 } else {
                     FULMAR_TRY_VOID(write_group(*host_.replicas_[group_]));
@@ -65,12 +66,12 @@ Result<bool> HostSnapshot::step(std::vector<std::byte>& file) {
                 }
                 break;
             case Stage::kApplication: {
-                FULMAR_TRY(is_all, ask_application());
-                if (!is_all) {
+                FULMAR_TRY(is_complete, write_application());
+                if (!is_complete) {
                     return false;
                 }
-                if (wrong_length_) {
-                    return failure("it wrote a record of " + std::to_string(*wrong_length_) +
+                if (invalid_length_) {
+                    return failure("it wrote a record of " + std::to_string(*invalid_length_) +
                                    " bytes, and a record has 1 to " +
                                    std::to_string(SnapshotWriter::kRecordMax));
                 }
@@ -90,14 +91,14 @@ Result<bool> HostSnapshot::step(std::vector<std::byte>& file) {
     return false;
 }
 
-Result<bool> HostSnapshot::ask_application() {
+Result<bool> HostSnapshot::write_application() {
     Replica& replica = *host_.replicas_[group_];
     ApplicationWriter writer(*this);
-    bool is_all = false;
-    const Status asked = Replica::attempt(
-        "take_snapshot", [&] { is_all = replica.application_.take_snapshot(writer, kStepBytes); });
-    replica.has_unfinished_snapshot_ = !is_all;
-    return asked ? Result<bool>(is_all) : failure(asked.error().message);
+    bool is_complete = false;
+    const Status called = Replica::try_call(
+        "take_snapshot", [&] { is_complete = replica.application_.take_snapshot(writer, kStepBytes); });
+    replica.has_unfinished_snapshot_ = !is_complete;
+    return called ? Result<bool>(is_complete) : failure(called.error().message);
 }
 
 Unexpected<Error> HostSnapshot::failure(const std::string& why) const {
@@ -142,8 +143,9 @@ void HostSnapshot::write_order() {
 
 Status HostSnapshot::write_group(Replica& replica) {
     std::uint64_t hash = 0;
-    if (const Status hashed = Replica::attempt("state_hash", [&] { hash = replica.state_hash(); }); !hashed) {
-        replica.has_unfinished_snapshot_ = true;  // it may hash by means of take_snapshot
+    if (const Status hashed = Replica::try_call("state_hash", [&] { hash = replica.state_hash(); });
+        !hashed) {
+        replica.has_unfinished_snapshot_ = true;  // state_hash may have called take_snapshot
         return failure(hashed.error().message);
     }
     write<SnapshotGroup>([&](auto& to) {
@@ -161,8 +163,8 @@ Status HostSnapshot::write_group(Replica& replica) {
     for (std::uint64_t number = replica.outbox_.first(); number < next; ++number) {
         write_output(replica.outbox_.at(number));
     }
-    for (std::size_t i = 0; i < replica.own_.size(); ++i) {
-        write<SnapshotRun>([run = replica.own_.at(i)](auto& to) {
+    for (std::size_t i = 0; i < replica.own_messages_.size(); ++i) {
+        write<SnapshotRun>([run = replica.own_messages_.at(i)](auto& to) {
             to.template set<"index">(run.index)
                 .template set<"sequence">(run.sequence)
                 .template set<"count">(run.count);

@@ -1,11 +1,11 @@
 /// Snapshots of an ApplicationHost, as the bytes of a file:
 ///
 ///     magic:u64  version:u32  0:u32
-///     length:u32  record      again and again (snapshot_schema.h)
-///     0:u32  digest:u64       of all before it
+///     length:u32  record      repeated (snapshot_schema.h)
+///     0:u32  digest:u64       of everything before it
 ///
-/// Replicas of equal applications write equal bytes behind one index. Files themselves are the owner's: it
-/// gives one its name when all of it is durable.
+/// Replicas of the same applications write the same bytes after the same index. The owner handles the files,
+/// and gives a file its final name only when all of it is durable.
 /// threads: one owner.
 #pragma once
 
@@ -23,15 +23,15 @@
 namespace fulmar::sequencer {
 
 /// Takes a snapshot in steps. Nothing may be applied until it is done.
-/// errors: an application has ended or differs from its group, threw, or wrote an impossible record. The file
-/// is of no use then. The applications go on, and the next snapshot may succeed.
+/// errors: an application has ended, has diverged, threw, or wrote a record of an invalid length. The file is
+/// then unusable. The applications continue, and the next snapshot may succeed.
 class HostSnapshot {
   public:
     explicit HostSnapshot(ApplicationHost& host) : host_(host) {}
 
-    /// Appends about kStepBytes to `file`. True: that was all.
+    /// Appends about kStepBytes to `file`. Returns true when the snapshot is complete.
     [[nodiscard]] Result<bool> step(std::vector<std::byte>& file);
-    /// All replicas take the same steps, as applications may cut their records by them.
+    /// The step size is the same for all replicas, because applications may split their records by it.
     static constexpr std::size_t kStepBytes = std::size_t{64} * 1024;
 
   private:
@@ -41,7 +41,7 @@ class HostSnapshot {
     void write_order();
     [[nodiscard]] Status write_group(Replica& replica);
     void write_output(const Outbox::Message& message);
-    [[nodiscard]] Result<bool> ask_application();
+    [[nodiscard]] Result<bool> write_application();
     [[nodiscard]] Unexpected<Error> failure(const std::string& why) const;
     template <class M, class Fill>
     void write(Fill&& fill, std::span<const std::byte> payload = {});
@@ -51,23 +51,22 @@ class HostSnapshot {
     std::vector<std::byte>* file_ = nullptr;  // during a step
     Stage stage_ = Stage::kOrder;
     std::size_t group_ = 0;
-    /// The length of the first impossible record. The application still finishes, so that its next snapshot
+    /// The length of the first invalid record. The application still finishes, so that its next snapshot
     /// starts at the beginning of its state.
-    std::optional<std::size_t> wrong_length_;
+    std::optional<std::size_t> invalid_length_;
     std::uint64_t records_ = 0;
     std::uint64_t digest_ = 0;
 };
 
-/// Makes a new host, to which the same applications were added, what a snapshot says. Nothing of what is read
-/// is trusted.
-/// errors: what is wrong with it; host and applications are of no use then.
+/// Loads a snapshot into a new host, to which the same applications have been added. The file is not trusted.
+/// errors: say what is wrong with the file. The host and its applications are then unusable.
 class HostLoad {
   public:
     explicit HostLoad(ApplicationHost& host) : host_(host) {}
 
-    /// The next bytes of the file, as many as there are.
+    /// Reads the next bytes of the file, in pieces of any length.
     [[nodiscard]] Status take(std::span<const std::byte> bytes);
-    /// There are no more.
+    /// Call it at the end of the file. It fails if the snapshot is incomplete.
     [[nodiscard]] Status end() const;
 
   private:
@@ -87,23 +86,23 @@ class HostLoad {
     [[nodiscard]] Status on(
         const sbe::Decoder<SnapshotApplication>& record, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotEnd>& end, std::span<const std::byte> payload);
-    /// All records of the group that is being read have come.
+    /// Checks the current group's state hash, after all of its records have been read.
     [[nodiscard]] Status end_group();
     [[nodiscard]] Unexpected<Error> refuse(const std::string& why) const;
 
     ApplicationHost& host_;
-    std::vector<std::byte> bytes_;  // that came and are no whole part yet
+    std::vector<std::byte> partial_;  // the start of an incomplete part
     Part part_ = Part::kHead;
     std::size_t wanted_ = 16;
     std::uint64_t digest_ = 0;
     std::uint64_t records_ = 0;
-    std::uint16_t last_ = 0;  // template id
+    std::uint16_t last_kind_ = 0;  // the last record's template id
     std::size_t groups_ = 0;
-    std::size_t begun_ = 0;       // groups of which there was a record
-    Replica* replica_ = nullptr;  // of the last one
-    std::uint32_t version_ = 0;   // of the application that wrote the group's records
+    std::size_t groups_read_ = 0;  // including the current one
+    Replica* replica_ = nullptr;   // the current group's
+    std::uint32_t version_ = 0;    // the application version that wrote the current group
     std::uint64_t hash_ = 0;
-    std::vector<std::byte> output_;  // the parts of one
+    std::vector<std::byte> output_;  // a message that spans several records, as far as it is read
 };
 
 }  // namespace fulmar::sequencer

@@ -15,20 +15,20 @@ Output copy_of(std::span<const std::byte> bytes, SourceId to, std::uint64_t caus
     return {{bytes.begin(), bytes.end()}, to, cause};
 }
 
-/// The algorithms of the library take std::byte one by one.
+/// Uses memcmp, because the standard algorithms compare std::byte one at a time.
 bool has_same_bytes(std::span<const std::byte> one, std::span<const std::byte> other) {
     return one.size() == other.size() &&
            (one.empty() || std::memcmp(one.data(), other.data(), one.size()) == 0);
 }
 
 /// Call it only in a catch block.
-std::string what_was_thrown() {
+std::string describe_exception() {
     try {
         throw;
     } catch (const std::exception& thrown) {
         return std::string("threw: ") + thrown.what();
     } catch (...) {
-        return "threw something that is no std::exception";
+        return "threw something that is not a std::exception";
     }
 }
 
@@ -37,24 +37,24 @@ std::string what_was_thrown() {
 static_assert(Turn::kDefaultMaxLength == max_length_in_log(16 << 20));
 
 template <class Call>
-void Replica::call(std::uint64_t index, SourceId writer, Call&& call) {
+void Replica::invoke(std::uint64_t index, SourceId sender, Call&& call) {
     if (error_) [[unlikely]] {
         return;
     }
     cause_ = index;
-    writer_ = writer;
+    sender_ = sender;
     try {
         call();
     } catch (...) {
-        stop(EndReason::kApplicationFailed, index, "it " + what_was_thrown());
+        stop(EndReason::kApplicationFailed, index, "it " + describe_exception());
     }
 }
 
-Status Replica::attempt(std::string_view name, const std::function<void()>& call) {
+Status Replica::try_call(std::string_view name, const std::function<void()>& call) {
     try {
         call();
     } catch (...) {
-        return fail(ErrorCode::kGeneric, std::string(name) + " " + what_was_thrown());
+        return fail(ErrorCode::kGeneric, std::string(name) + " " + describe_exception());
     }
     return Done{};
 }
@@ -72,22 +72,23 @@ void Replica::stop(EndReason reason, std::uint64_t index, const std::string& why
     }
 }
 
-void Replica::tell(Sequenced& message) {
-    message.answers = message.cause == 0 ? 0 : own_.find(message.cause);
-    call(message.index, message.from, [&] { application_.on_message(message, *this); });
+void Replica::deliver(Sequenced& message) {
+    message.answers = message.cause == 0 ? 0 : own_messages_.find(message.cause);
+    invoke(message.index, message.from, [&] { application_.on_message(message, *this); });
 }
 
 void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
     const std::int64_t last_ns = time_ns_;
     timers_.fire(time_ns, [&](std::uint64_t timer, std::int64_t deadline_ns) {
         time_ns_ = std::max(deadline_ns, last_ns);
-        call(index, kEverybody, [&] { application_.on_timer(timer, *this); });
+        invoke(index, kEverybody, [&] { application_.on_timer(timer, *this); });
     });
 }
 
 void Replica::send(SourceId to, std::span<const std::byte> bytes) {
     if (bytes.size() > max_length_) [[unlikely]] {
-        // It takes its number like any other, and the log refuses it. No log takes kMessageLengthMax either.
+        // The message gets a sequence number like any other, and the leader refuses it. It is still too long
+        // for every log when it is cut to kMessageLengthMax.
         report_length(bytes.size());
         bytes = bytes.first(std::min(bytes.size(), kMessageLengthMax));
     }
@@ -103,11 +104,11 @@ void Replica::report_length(std::size_t length) const {
 }
 
 void Replica::compare(const Sequenced& logged) {
-    own_.add({logged.index, logged.sequence, 1});
+    own_messages_.add({logged.index, logged.sequence, 1});
     if (divergence_ || error_) [[unlikely]] {
         return;
     }
-    // What causes a message comes before it, so that a replica has computed it by now.
+    // A message's cause precedes it in the order, so a correct replica has computed the message by now.
     if (logged.sequence < outbox_.next()) [[likely]] {
         const Outbox::Message own = outbox_.at(logged.sequence);
         if (own.to == logged.to && own.cause == logged.cause && has_same_bytes(own.bytes, logged.bytes))
@@ -115,7 +116,7 @@ void Replica::compare(const Sequenced& logged) {
             return outbox_.release(logged.sequence);
         }
     }
-    differ_from(logged);
+    on_mismatch(logged);
 }
 
 bool Replica::confirm(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages) {
@@ -127,12 +128,12 @@ bool Replica::confirm(const sbe::Decoder<Batch>& batch, std::span<const std::byt
         return false;
     }
     time_ns_ = last_ns;
-    own_.add({batch.get<"index">(), run.first, run.count});
+    own_messages_.add({batch.get<"index">(), run.first, run.count});
     outbox_.release(run.first + run.count - 1);
     return true;
 }
 
-void Replica::differ_from(const Sequenced& logged) {
+void Replica::on_mismatch(const Sequenced& logged) {
     Divergence divergence{.index = logged.index,
         .sequence = logged.sequence,
         .logged = copy_of(logged.bytes, logged.to, logged.cause)};
@@ -158,7 +159,7 @@ void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::strin
         refused.to = own.to;
         refused.cause = own.cause;
         outbox_.release(refused.sequence);
-        call(refused.index, kEverybody, [&] { application_.on_message(refused, *this); });
+        invoke(refused.index, kEverybody, [&] { application_.on_message(refused, *this); });
     }
 }
 
@@ -166,14 +167,14 @@ void Replica::on_source(const SourceState& source, SourceEvent event, std::uint6
     if (source.name == group_) {
         source_ = source.id;
         if (source.kind != SourceKind::kGroup) {
-            stop(EndReason::kNameTaken, index, "a gateway has its name: give one of them another");
+            stop(EndReason::kNameTaken, index, "a gateway has the same name; rename one of them");
         }
     }
-    call(index, source.id, [&] { application_.on_source({source.id, source.name}, event, *this); });
+    invoke(index, source.id, [&] { application_.on_source({source.id, source.name}, event, *this); });
 }
 
 void Replica::on_live(std::uint64_t index) {
-    call(index, kEverybody, [&] { application_.on_live(index); });
+    invoke(index, kEverybody, [&] { application_.on_live(index); });
 }
 
 std::uint64_t Replica::state_hash() const {
@@ -184,12 +185,12 @@ std::uint64_t Replica::state_hash() const {
     return hash;
 }
 
-void Replica::note_state(std::uint64_t index) {
+void Replica::record_state(std::uint64_t index) {
     if (!may_write()) {
         return;
     }
     StateAt state{.index = index};
-    if (const Status hashed = attempt("state_hash", [&] { state.hash = state_hash(); }); !hashed) {
+    if (const Status hashed = try_call("state_hash", [&] { state.hash = state_hash(); }); !hashed) {
         return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
                       hashed.error().message);
     }
@@ -198,12 +199,12 @@ void Replica::note_state(std::uint64_t index) {
 }
 
 void Replica::on_state_hash(const StateAt& state) {
-    // The log's first hash of an index is the group's, as its first copy of a message is.
+    // The first hash in the log for an index counts as the group's, like the first copy of a message.
     const auto own = std::ranges::find(states_, state.index, &StateAt::index);
-    if (state.index <= settled_ || own == states_.end() || divergence_) {
+    if (state.index <= last_compared_ || own == states_.end() || divergence_) {
         return;
     }
-    settled_ = state.index;
+    last_compared_ = state.index;
     if (own->hash != state.hash) {
         diverge({.index = state.index, .own_digest = own->hash, .logged_digest = state.hash});
     }

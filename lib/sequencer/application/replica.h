@@ -1,11 +1,11 @@
-/// One application in this process: a replica of its group. It is told the order, and what it writes is kept
-/// by the group's numbers until the order has it.
+/// One application in this process, which is a replica of its group. It receives the order. Its output is
+/// kept under the group's sequence numbers until it is in the order.
 ///
-/// All replicas of a group compute the same messages, and the order has the first copy of each. A replica
-/// compares that with its own before it forgets it. One that differs is a witness from then on: it is still
-/// told everything, and writes nothing.
-/// threads: one owner. Nothing is allocated per message once it has run for a while.
-/// errors: error() stays, and the application is not called any more.
+/// All replicas of a group compute the same messages, and the order takes the first copy of each. A replica
+/// compares that copy with its own, and then drops its own. If they differ, the replica has diverged: it
+/// still receives everything, but writes nothing more.
+/// threads: one owner. Nothing is allocated per message after a warm-up.
+/// errors: once error() is set, it stays, and the application is not called again.
 #pragma once
 
 #include <array>
@@ -30,7 +30,7 @@ namespace fulmar::sequencer {
 
 class Replica final : private Turn {
   public:
-    /// The application's state behind an index.
+    /// The hash of the application's state after an index.
     struct StateAt {
         std::uint64_t index = 0;
         std::uint64_t hash = 0;
@@ -41,88 +41,89 @@ class Replica final : private Turn {
     Replica(const Replica&) = delete;
     Replica& operator=(const Replica&) = delete;
 
-    /// The log takes messages of this length. It is set before the first message.  units: bytes
+    /// Sets the longest message that the log accepts. Call it before the first message.  units: bytes
     void set_max_length(std::size_t length) { max_length_ = length; }
-    /// The handler hears of failures that the application survives.
+    /// The handler receives the failures that the application survives.
     void report_to(std::function<void(const Error&)> on_error) { on_error_ = std::move(on_error); }
 
-    // ---- for whoever writes into the order
+    // ---- for the code that sends this replica's output
 
     [[nodiscard]] const std::string& group() const { return group_; }
     [[nodiscard]] std::uint32_t version() const { return version_; }
-    /// The group's number in the order; 0: the log has not come to its opening.
+    /// The group's source id. It is 0 until the replica has read the group's opening in the log.
     [[nodiscard]] SourceId source() const { return source_; }
-    /// What the order does not have yet, as far as this replica has read it. A replica behind the log's end
-    /// has messages here that are in the order already: they are sent from its end on, by those that
+    /// The output that this replica has not yet seen in the order. While the replica lags, some of it is in
+    /// the order already. So it is sent only when the replica has reached the log's end, and only if
     /// may_write().
     [[nodiscard]] const Outbox& outbox() const { return outbox_; }
     [[nodiscard]] Outbox& outbox() { return outbox_; }
     [[nodiscard]] bool may_write() const { return !divergence_ && !error_; }
-    /// Of its earliest timer, for Report; 0: it has none.
+    /// The deadline of the earliest timer, for Report. It is 0 if there is no timer.
     [[nodiscard]] std::int64_t deadline() const {
         return timers_.deadline() == Timers::kNever ? 0 : timers_.deadline();
     }
-    /// The newest of the states that replicas compare, for StateHash; index 0: none yet.
+    /// The newest state hash that replicas compare, for StateHash. Its index is 0 if there is none yet.
     [[nodiscard]] const StateAt& compared_state() const { return states_[newest_state_]; }
-    /// Where it first differed from its group; it stays.
+    /// The first divergence from the group. Once set, it stays.
     [[nodiscard]] const std::optional<Divergence>& divergence() const { return divergence_; }
-    /// The application threw, or did what it must not.
+    /// Why the replica has ended: the application threw, was halted, or has a gateway's name.
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
-    /// Over the application's state, its timers, and how much it has written.
+    /// A hash of the application's state, its timers, and the number of messages that it has written.
     [[nodiscard]] std::uint64_t state_hash() const;
 
-    /// Where an operator has halted the group, last; 0: nowhere. Replicas that came before that are to end.
+    /// The index of the group's latest halt, or 0. Replicas that opened before that index must end.
     [[nodiscard]] std::uint64_t halted_at() const { return halted_at_; }
-    /// This one is such a replica.
+    /// Ends this replica because it opened before the halt.
     void halt() {
         stop(EndReason::kHalted, halted_at_, "an operator has halted it; start it again when it may write");
     }
 
-    // ---- what the log says, told by the ApplicationHost: each index passes once, before what it says
+    // ---- events of the log, from the ApplicationHost. Time advances once for each index, before its event.
 
-    /// Time has come to that of an index: fires the timers that are due.
-    void pass(std::uint64_t index, std::int64_t time_ns) {
+    /// Advances to the time of an index, and fires the timers that are due.
+    void advance_time(std::uint64_t index, std::int64_t time_ns) {
         if (timers_.deadline() <= time_ns) [[unlikely]] {
             fire_timers(index, time_ns);
         }
         time_ns_ = time_ns;
     }
-    /// A message of the order, be it for this application or not. Which of this replica's own it answers is
-    /// set.
+    /// Handles a message of the order, which may be for another application. Sets `message.answers` if it
+    /// delivers the message.
     void on_message(Sequenced& message) {
-        pass(message.index, message.time_ns);
+        advance_time(message.index, message.time_ns);
         if (message.from == source_) {
             compare(message);
         } else if (message.to == kEverybody || message.to == source_) {
-            tell(message);
+            deliver(message);
         }
     }
-    /// Does what on_message() does for each message of a batch, if that is this group's own, equals what this
-    /// replica wrote, and passes no timer. False: nothing was done.
+    /// A fast path with the effect of on_message() for each message of a batch. It applies if the batch is
+    /// the group's own, equals this replica's output, and makes no timer due. Otherwise it does nothing and
+    /// returns false.
     [[nodiscard]] bool confirm(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages);
-    /// Messages of a source, from `first` on, are not in the order.
+    /// `count` messages of a source were refused, starting with `first`.
     void on_refused(const Sequenced& first, std::uint16_t count, std::string_view why);
     void on_source(const SourceState& source, SourceEvent event, std::uint64_t index);
-    /// A replica of this group told the hash of its state.
+    /// A replica of this group has reported its state hash.
     void on_state_hash(const StateAt& state);
     void on_live(std::uint64_t index);
     void on_halt(const SourceState& source, std::uint64_t index) {
         halted_at_ = source.id == source_ ? index : halted_at_;
     }
-    /// Notes the state behind an index at which all replicas do.
-    void note_state(std::uint64_t index);
+    /// Records the state hash after an index at which all replicas record theirs.
+    void record_state(std::uint64_t index);
 
   private:
     friend class HostSnapshot;
     friend class HostLoad;
 
-    /// Hashes are compared when the log has them, which is later than their index.
+    /// A hash is compared when it appears in the log, some time after its index. So several are kept.
     static constexpr std::size_t kStatesKept = 4;
 
     [[nodiscard]] std::int64_t time_ns() const override { return time_ns_; }
     void reply(std::span<const std::byte> bytes) override {
-        if (writer_ != kEverybody) {
-            send(writer_, bytes);
+        if (sender_ != kEverybody) {
+            send(sender_, bytes);
         }
     }
     void send(SourceId to, std::span<const std::byte> bytes) override;
@@ -131,19 +132,19 @@ class Replica final : private Turn {
     void cancel(std::uint64_t timer) override { timers_.cancel(timer); }
     [[nodiscard]] std::size_t max_length() const override { return max_length_; }
 
-    void tell(Sequenced& message);
+    void deliver(Sequenced& message);
     void compare(const Sequenced& logged);
-    [[gnu::cold, gnu::noinline]] void differ_from(const Sequenced& logged);
+    [[gnu::cold, gnu::noinline]] void on_mismatch(const Sequenced& logged);
     [[gnu::cold, gnu::noinline]] void report_length(std::size_t length) const;
     void fire_timers(std::uint64_t index, std::int64_t time_ns);
     void diverge(Divergence divergence);
-    /// Runs a call of the application, which is about what the order has at `index`, of `writer`.
+    /// Calls the application for the event at `index`, which `sender` wrote. An exception ends the replica.
     template <class Call>
-    void call(std::uint64_t index, SourceId writer, Call&& call);
-    /// Runs a call whose failure does not end the application. The error says what it threw.
-    [[nodiscard]] static Status attempt(std::string_view name, const std::function<void()>& call);
+    void invoke(std::uint64_t index, SourceId sender, Call&& call);
+    /// Makes a call whose failure does not end the replica. The error says what it threw.
+    [[nodiscard]] static Status try_call(std::string_view name, const std::function<void()>& call);
     void report(const std::string& what) const;
-    /// The application is not called any more.
+    /// Ends the replica. The application is not called again.
     void stop(EndReason reason, std::uint64_t index, const std::string& why);
 
     const std::string group_;
@@ -152,18 +153,18 @@ class Replica final : private Turn {
     SourceId source_ = 0;
     Outbox outbox_;
     Timers timers_;
-    OwnMessages own_;
+    OwnMessages own_messages_;
     std::int64_t time_ns_ = 0;
-    std::uint64_t cause_ = 0;       // of what is being handled
-    SourceId writer_ = kEverybody;  // of the same; kEverybody: there is none to reply to
+    std::uint64_t cause_ = 0;       // the index of the event that is being handled
+    SourceId sender_ = kEverybody;  // that event's source; kEverybody: nobody to reply to
     std::array<StateAt, kStatesKept> states_{};
     std::size_t newest_state_ = 0;
-    std::uint64_t settled_ = 0;  // the last index whose hash the log had
+    std::uint64_t last_compared_ = 0;  // the last index whose hash was compared with the log's
     std::uint64_t halted_at_ = 0;
     std::optional<Divergence> divergence_;
     std::optional<Ending> error_;
     std::size_t max_length_ = kDefaultMaxLength;
-    bool has_unfinished_snapshot_ = false;  // the application threw in the last one
+    bool has_unfinished_snapshot_ = false;  // take_snapshot has not returned true since it began
     std::function<void(const Error&)> on_error_;
 };
 

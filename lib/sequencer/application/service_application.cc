@@ -11,8 +11,8 @@ namespace fulmar {
 
 namespace {
 
-/// A snapshot begins with records of numbers: how many such records follow, how many of the numbers behind
-/// are sessions, and the ids of sessions and timers.
+/// A snapshot begins with records of 64-bit numbers. Each has the number of such records still to come, the
+/// number of session ids in it, the session ids, and then timer ids.
 constexpr std::size_t kNumber = sizeof(std::int64_t);
 constexpr std::size_t kHead = 2;
 constexpr std::size_t kIdsMax = SnapshotWriter::kRecordMax / kNumber - kHead;
@@ -25,7 +25,7 @@ class HashWriter final : public SnapshotWriter {
 
 }  // namespace
 
-/// What a service can do, by what an application can.
+/// Implements a service's context with an application's Turn.
 class ServiceApplication::Context final : public ClusterServiceContext {
   public:
     Context(ServiceApplication& application, Turn& turn) : application_(application), turn_(turn) {}
@@ -56,7 +56,7 @@ class ServiceApplication::Context final : public ClusterServiceContext {
 
 void ServiceApplication::on_message(const Sequenced& message, Turn& turn) {
     if (message.is_refused) {
-        return;  // One of the service's own, of which a cluster would not have told it either.
+        return;  // A cluster does not tell a service about its undelivered messages either.
     }
     Context context(*this, turn);
     service_->on_message({{message.from}, message.bytes, static_cast<std::int64_t>(message.index)}, context);
@@ -71,7 +71,7 @@ void ServiceApplication::on_timer(std::uint64_t timer, Turn& turn) {
 
 void ServiceApplication::on_source(const SequencerSource& source, SourceEvent event, Turn& turn) {
     Context context(*this, turn);
-    // A writer that comes again has a new session, although its number is the same.
+    // A source that reopens has a new session, although its id is the same.
     if (sessions_.erase(source.id) != 0) {
         service_->on_session_close({source.id}, SessionEnd::kTimeout, context);
     }

@@ -1,4 +1,4 @@
-/// What stands around the records of a snapshot (host_snapshot.h). threads: values.
+/// The framing around the records of a snapshot (host_snapshot.h). threads: values.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@ inline constexpr std::uint64_t kMagic = 0x73707061'5f6d6c66;  // "flm_apps"
 inline constexpr std::uint32_t kVersion = 1;
 inline constexpr std::size_t kHeadLength = 16;
 inline constexpr std::size_t kEndLength = sizeof(std::uint32_t) + sizeof(std::uint64_t);
-/// Of one record, with its block.
+/// The longest record, including its block.
 inline constexpr std::size_t kRecordMax = std::size_t{1} << 20;
 
 static_assert(SnapshotWriter::kRecordMax < kRecordMax);

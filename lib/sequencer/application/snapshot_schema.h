@@ -1,5 +1,5 @@
-/// The records of a snapshot of an ApplicationHost, in the order in which they are described here; those from
-/// SnapshotGroup on come once for each application.
+/// The records of an ApplicationHost's snapshot, in the order in which the file has them. Those from
+/// SnapshotGroup to SnapshotApplication repeat for each application.
 /// threads: values.
 #pragma once
 
@@ -10,12 +10,12 @@ namespace fulmar::sequencer {
 struct SnapshotSchema : sbe::Schema<"fulmar.sequencer.snapshot", 7108, 1,
                             sbe::Description<"A snapshot of a sequencer's applications.">> {};
 
-/// Where it was taken: behind this index and position.
+/// The snapshot has the state after this index and log position.
 struct SnapshotBegin : sbe::Message<SnapshotSchema, "SnapshotBegin", 1, sbe::Field<"index", 1, std::uint64_t>,
                            sbe::Field<"position", 2, std::int64_t>, sbe::Field<"time", 3, std::int64_t>,
                            sbe::Field<"groups", 4, std::uint16_t>> {};
 
-/// In the order of ids: a source, as order.h has it.
+/// A SourceState (order_state.h). Sources are sorted by id.
 struct SnapshotSource
     : sbe::Message<SnapshotSchema, "SnapshotSource", 2, sbe::Field<"source", 1, std::uint16_t>,
           sbe::Field<"kind", 2, SourceKindType>, sbe::Field<"isGone", 3, std::uint8_t>,
@@ -24,12 +24,13 @@ struct SnapshotSource
           sbe::Field<"previousIndex", 8, std::uint64_t>, sbe::Data<"name", 9, sbe::VarAscii>,
           sbe::Data<"fenced", 10, sbe::VarBytes>> {};
 
-/// Behind its source, for each of its writers.
+/// One for each writer of the preceding source.
 struct SnapshotWriterOf
     : sbe::Message<SnapshotSchema, "SnapshotWriterOf", 3, sbe::Field<"clusterSessionId", 1, std::int64_t>,
           sbe::Field<"openId", 2, std::uint64_t>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
-/// first: the number of its first message that the order does not have. hash: Replica::state_hash().
+/// `first` is the sequence number of the group's first message that is not in the order. `hash` is
+/// Replica::state_hash().
 struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
                            sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
                            sbe::Field<"hash", 3, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};
@@ -37,20 +38,20 @@ struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
 struct SnapshotTimer : sbe::Message<SnapshotSchema, "SnapshotTimer", 5, sbe::Field<"timer", 1, std::uint64_t>,
                            sbe::Field<"deadline", 2, std::int64_t>> {};
 
-/// A message that the order does not have. Its bytes follow the block; of a long one, the next records have
-/// more, until there are `length`.
+/// A message that is not in the order yet. Its bytes follow the block. A long message continues in the next
+/// records, until it has `length` bytes.
 struct SnapshotOutput : sbe::Message<SnapshotSchema, "SnapshotOutput", 6, sbe::Field<"to", 1, std::uint16_t>,
                             sbe::Field<"length", 2, std::uint32_t>, sbe::Field<"cause", 3, std::uint64_t>> {};
 
-/// Messages of the group's own in the order (own_messages.h).
+/// A run of the group's own messages in the order (own_messages.h).
 struct SnapshotRun : sbe::Message<SnapshotSchema, "SnapshotRun", 7, sbe::Field<"index", 1, std::uint64_t>,
                          sbe::Field<"sequence", 2, std::uint64_t>, sbe::Field<"count", 3, std::uint64_t>> {};
 
-/// What the application wrote follows the block.
+/// One record of the application, which follows the block.
 struct SnapshotApplication
     : sbe::Message<SnapshotSchema, "SnapshotApplication", 8, sbe::Field<"group", 1, std::uint16_t>> {};
 
-/// The last. records: before this one.
+/// The last record. `records` counts those before it.
 struct SnapshotEnd : sbe::Message<SnapshotSchema, "SnapshotEnd", 9, sbe::Field<"records", 1, std::uint64_t>> {
 };
 

@@ -6,23 +6,24 @@ namespace fulmar::sequencer {
 
 void Timers::schedule(std::uint64_t id, std::int64_t at_ns) {
     cancel(id);
-    // 0 stands for no deadline where replicas tell theirs. Every time of an order is later than 1.
+    // In a replica's Report, 0 means no deadline. A deadline of 1 is just as overdue, as every time in an
+    // order is later.
     at_ns = std::clamp(at_ns, std::int64_t{1}, kNever - 1);
     by_id_.emplace(id, Entry{at_ns, at_ns <= handling_ns_ ? pass_ : 0});
-    waiting_.emplace(at_ns, id);
-    on_changed();
+    by_deadline_.emplace(at_ns, id);
+    update_deadline();
 }
 
 void Timers::cancel(std::uint64_t id) {
     if (const auto found = by_id_.find(id); found != by_id_.end()) {
-        remove(waiting_.find({found->second.at_ns, id}));
+        remove(by_deadline_.find({found->second.at_ns, id}));
     }
 }
 
 void Timers::remove(std::pmr::set<Key>::const_iterator timer) {
     by_id_.erase(timer->second);
-    waiting_.erase(timer);
-    on_changed();
+    by_deadline_.erase(timer);
+    update_deadline();
 }
 
 }  // namespace fulmar::sequencer

@@ -1,6 +1,6 @@
-/// An application's timers. They fire by the time of the order, so that every replica fires them between the
-/// same two messages.
-/// threads: one owner. Timers that come and go take no memory from the system.
+/// An application's timers. They fire by the order's time, so every replica fires them between the same two
+/// messages.
+/// threads: one owner. A new timer reuses the memory of those that have fired or were cancelled.
 #pragma once
 
 #include <cstdint>
@@ -21,50 +21,50 @@ class Timers {
     Timers(const Timers&) = delete;
     Timers& operator=(const Timers&) = delete;
 
-    /// Moves the timer if it is there.
+    /// Moves the deadline if the timer exists.
     void schedule(std::uint64_t id, std::int64_t at_ns);
     void cancel(std::uint64_t id);
-    /// Of the earliest.
+    /// The earliest deadline, or kNever.
     [[nodiscard]] std::int64_t deadline() const { return deadline_; }
 
-    /// Calls handler(id, deadline) for all that are due at this time, in the order of (deadline, id), each
-    /// gone before its call. The handler may schedule and cancel. A timer that it schedules at or before the
-    /// deadline being handled waits for the next call of fire().
+    /// Calls handler(id, deadline) for each timer that is due at this time, sorted by (deadline, id). A timer
+    /// is removed before its call. The handler may schedule and cancel timers. One that it schedules at or
+    /// before the deadline being handled waits for the next call of fire().
     template <class Handler>
     void fire(std::int64_t time_ns, Handler&& handler) {
         ++pass_;
-        for (auto next = waiting_.begin(); next != waiting_.end() && next->first <= time_ns;) {
+        for (auto next = by_deadline_.begin(); next != by_deadline_.end() && next->first <= time_ns;) {
             const Key key = *next;
             remove(next);
             handling_ns_ = key.first;
             handler(key.second, key.first);
-            next = waiting_.upper_bound(key);
-            while (next != waiting_.end() && by_id_.find(next->second)->second.not_in == pass_) {
+            next = by_deadline_.upper_bound(key);
+            while (next != by_deadline_.end() && by_id_.find(next->second)->second.skipped_pass == pass_) {
                 ++next;
             }
         }
-        handling_ns_ = kNobody;
+        handling_ns_ = kNotFiring;
     }
 
     /// (deadline, id), in that order.
     using Key = std::pair<std::int64_t, std::uint64_t>;
-    [[nodiscard]] const std::pmr::set<Key>& all() const { return waiting_; }
+    [[nodiscard]] const std::pmr::set<Key>& all() const { return by_deadline_; }
 
   private:
     struct Entry {
         std::int64_t at_ns = 0;
-        std::uint64_t not_in = 0;  // the pass in which it does not fire
+        std::uint64_t skipped_pass = 0;  // it does not fire in this call of fire()
     };
-    static constexpr std::int64_t kNobody = std::numeric_limits<std::int64_t>::min();
+    static constexpr std::int64_t kNotFiring = std::numeric_limits<std::int64_t>::min();
 
     void remove(std::pmr::set<Key>::const_iterator timer);
-    void on_changed() { deadline_ = waiting_.empty() ? kNever : waiting_.begin()->first; }
+    void update_deadline() { deadline_ = by_deadline_.empty() ? kNever : by_deadline_.begin()->first; }
 
     std::pmr::unsynchronized_pool_resource memory_;
     std::pmr::map<std::uint64_t, Entry> by_id_{&memory_};
-    std::pmr::set<Key> waiting_{&memory_};
+    std::pmr::set<Key> by_deadline_{&memory_};
     std::int64_t deadline_ = kNever;
-    std::int64_t handling_ns_ = kNobody;
+    std::int64_t handling_ns_ = kNotFiring;
     std::uint64_t pass_ = 0;
 };
 

@@ -18,9 +18,8 @@ constexpr std::size_t kSnapshotEvery = 64;
 constexpr std::size_t kSnapshotsKept = 3;
 
 constexpr std::string_view kAdvice =
-    "\nAn application may depend on nothing but what it is told. What replicas usually differ by: a clock, a "
-    "random number,\nan address, memory that was never written, the order in which a hash table is iterated, or "
-    "state that take_snapshot\nleaves out.\n";
+    "\nAn application may depend only on what it receives. The usual causes are a clock, a random number, an\n"
+    "address, uninitialised memory, a hash table's iteration order, or state that take_snapshot leaves out.\n";
 
 std::string hash_text(std::uint64_t hash) {
     std::array<char, 17> digits;
@@ -28,13 +27,13 @@ std::string hash_text(std::uint64_t hash) {
     return digits.data();
 }
 
-/// The message at this index, for whoever asks what an answer is about.
+/// Shows the message at this index, so that the user sees what caused an output.
 std::string quote(const BenchLog& log, std::uint64_t index) {
     const BenchLog::Entry* entry = log.find(index);
     const auto batch = entry == nullptr ? sbe::Result<sbe::Decoder<Batch>>(sbe::Error{})
                                         : sbe::Decoder<Batch>::decode(entry->bytes);
     if (!batch) {
-        return "";  // an event without messages: a tick, say, that brought a timer's time
+        return "";  // an event without messages, such as a tick that made a timer due
     }
     std::string text;
     each_message(
@@ -65,7 +64,7 @@ BenchGroup::BenchGroup(std::string_view name, SequencerBench::Factory factory,
     processes_.resize(static_cast<std::size_t>(options.replicas));
 }
 
-void BenchGroup::find(const std::string& what) {
+void BenchGroup::record_finding(const std::string& what) {
     if (finding_.empty()) {
         finding_ = what + std::string(kAdvice);
     }
@@ -78,22 +77,23 @@ void BenchGroup::start(std::size_t replica) {
     process.host->add(name_, version_, *process.application);
     process.read = 0;
     process.equal_index = 0;
-    std::string life = "replica " + std::to_string(replica + 1);
+    std::string text = "replica " + std::to_string(replica + 1);
     if (snapshots_.empty() || random_.chance(0.2)) {
-        life += ", which was told everything since index 1";
+        text += ", which read the order from index 1";
     } else {
         const Snapshot& snapshot = snapshots_[random_.below(snapshots_.size())];
-        life += ", which came back from the snapshot behind index " + std::to_string(snapshot.index);
+        text += ", which restarted from the snapshot at index " + std::to_string(snapshot.index);
         HostLoad load(*process.host);
         if (const Status loaded = load.take(snapshot.file); !loaded) {
-            find("Replica " + std::to_string(replica + 1) + " of '" + name_ +
-                 "' cannot come back from the snapshot behind index " + std::to_string(snapshot.index) +
-                 ", which " + who(snapshot.life) + ", has taken.\n" + loaded.error().message + "\n");
+            record_finding("Replica " + std::to_string(replica + 1) + " of '" + name_ +
+                           "' cannot restart from the snapshot at index " + std::to_string(snapshot.index) +
+                           ", taken by " + label(snapshot.incarnation) + ".\n" + loaded.error().message +
+                           "\n");
         }
         process.read = snapshot.read;
     }
-    lives_.push_back(std::move(life));
-    process.life = static_cast<int>(lives_.size());
+    incarnations_.push_back(std::move(text));
+    process.incarnation = static_cast<int>(incarnations_.size());
 }
 
 void BenchGroup::crash(std::size_t replica) {
@@ -131,10 +131,11 @@ std::uint64_t BenchGroup::waiting() const {
 void BenchGroup::check(const Process& process, const BenchLog& log) {
     const Replica& replica = *process.host->replicas().front();
     if (replica.error()) {
-        find(replica.error()->message + "\n(" + who(process.life) + ")\n");
+        record_finding(replica.error()->message + "\n(" + label(process.incarnation) + ")\n");
     } else if (replica.divergence()) {
         const Divergence& found = *replica.divergence();
-        report({log.find(found.index)->author, found.logged}, {process.life, found.own}, found.sequence, log);
+        report({log.find(found.index)->author, found.logged}, {process.incarnation, found.own},
+            found.sequence, log);
     }
 }
 
@@ -144,11 +145,11 @@ void BenchGroup::report(
                        std::to_string(number) + ".\n";
     std::uint64_t cause = UINT64_MAX;
     for (const Computed* each : {&one, &other}) {
-        text +=
-            "\nBy " + who(each->life) + ":\n" + (each->output ? describe(*each->output) : "it has none\n");
+        text += "\nBy " + label(each->incarnation) + ":\n" +
+                (each->output ? describe(*each->output) : "no such message\n");
         cause = each->output ? std::min(cause, each->output->cause) : cause;
     }
-    find(text + quote(log, cause));
+    record_finding(text + quote(log, cause));
 }
 
 void BenchGroup::finish(std::size_t replica, const BenchLog& log) {
@@ -163,31 +164,32 @@ void BenchGroup::finish(std::size_t replica, const BenchLog& log) {
 void BenchGroup::compare_state(Process& process) {
     const std::uint64_t hash = process.host->replicas().front()->state_hash();
     const std::uint64_t index = process.host->index();
-    const auto [found, is_first] = states_.try_emplace(process.read, State{hash, process.life});
+    const auto [found, is_first] = states_.try_emplace(process.read, State{hash, process.incarnation});
     const State& other = found->second;
     if (other.hash != hash) {
-        find("Two replicas of '" + name_ + "' have different states behind index " + std::to_string(index) +
-             ", though all their messages before it are equal.\n" + hash_text(other.hash) + ": " +
-             who(other.life) + "\n" + hash_text(hash) + ": " + who(process.life) + "\n" +
-             (process.equal_index == 0 ? "They were not compared before.\n"
-                                       : "States were still equal behind index " +
-                                             std::to_string(process.equal_index) + ".\n"));
+        record_finding(
+            "Two replicas of '" + name_ + "' have different states after index " + std::to_string(index) +
+            ", though all their messages before it are equal.\n" + hash_text(other.hash) + ": " +
+            label(other.incarnation) + "\n" + hash_text(hash) + ": " + label(process.incarnation) + "\n" +
+            (process.equal_index == 0
+                    ? "They were not compared before.\n"
+                    : "States were still equal after index " + std::to_string(process.equal_index) + ".\n"));
     } else if (!is_first) {
         process.equal_index = index;
     }
 }
 
 void BenchGroup::take_snapshot(Process& process, const BenchLog& log) {
-    Snapshot snapshot{process.read, process.host->index(), {}, process.life};
+    Snapshot snapshot{process.read, process.host->index(), {}, process.incarnation};
     HostSnapshot taking(*process.host);
-    for (bool is_all = false; !is_all;) {
+    for (bool is_complete = false; !is_complete;) {
         const auto done = taking.step(snapshot.file);
         if (!done) {
-            return find(done.error().message + "\n");
+            return record_finding(done.error().message + "\n");
         }
-        is_all = *done;
+        is_complete = *done;
     }
-    ++taken_;
+    ++snapshots_taken_;
     const auto same = std::ranges::find(snapshots_, snapshot.read, &Snapshot::read);
     if (same == snapshots_.end()) {
         snapshots_.push_back(std::move(snapshot));
@@ -200,7 +202,7 @@ void BenchGroup::take_snapshot(Process& process, const BenchLog& log) {
 }
 
 void BenchGroup::report_snapshots(const Snapshot& one, const Snapshot& other, const BenchLog& log) {
-    // They also hold what the order does not have yet, so that a message may be what differs.
+    // Snapshots include the outbox, so the difference may be a message. That makes a better report.
     const std::unique_ptr<Application> applications[] = {factory_(), factory_()};
     ApplicationHost hosts[2];
     for (int i = 0; i < 2; ++i) {
@@ -211,15 +213,16 @@ void BenchGroup::report_snapshots(const Snapshot& one, const Snapshot& other, co
     const Outbox& second = hosts[1].replicas().front()->outbox();
     for (std::uint64_t number = first.first(); number < std::max(first.next(), second.next()); ++number) {
         const Computed computed[] = {
-            {one.life, copy_of(first, number)}, {other.life, copy_of(second, number)}};
+            {one.incarnation, copy_of(first, number)}, {other.incarnation, copy_of(second, number)}};
         if (computed[0].output != computed[1].output) {
             return report(computed[0], computed[1], number, log);
         }
     }
-    find("Two replicas of '" + name_ + "' write different snapshots behind index " +
-         std::to_string(one.index) + ".\n" + std::to_string(one.file.size()) + " bytes: " + who(one.life) +
-         "\n" + std::to_string(other.file.size()) + " bytes: " + who(other.life) +
-         "\nReplicas with equal states must write equal records, in one order.\n");
+    record_finding("Two replicas of '" + name_ + "' write different snapshots after index " +
+                   std::to_string(one.index) + ".\n" + std::to_string(one.file.size()) +
+                   " bytes: " + label(one.incarnation) + "\n" + std::to_string(other.file.size()) +
+                   " bytes: " + label(other.incarnation) +
+                   "\nReplicas with equal states must write equal records, in one order.\n");
 }
 
 }  // namespace fulmar::sequencer

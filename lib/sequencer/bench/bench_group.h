@@ -1,4 +1,5 @@
-/// The replicas of one application in a SequencerBench: their lives, their snapshots, and whether they agree.
+/// The replicas of one application in a SequencerBench: their restarts, their snapshots, and whether they
+/// agree.
 /// threads: one owner.
 #pragma once
 
@@ -26,75 +27,75 @@ class BenchGroup {
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] std::size_t size() const { return processes_.size(); }
     [[nodiscard]] bool is_up(std::size_t replica) const { return processes_[replica].host != nullptr; }
-    /// Of one that is up.
+    /// The replica must be up.
     [[nodiscard]] const Replica& replica(std::size_t replica) const {
         return *processes_[replica].host->replicas().front();
     }
-    /// Stands for this replica's present life in the log.
-    [[nodiscard]] int author(std::size_t replica) const { return processes_[replica].life; }
+    /// Identifies this replica's current incarnation in the log.
+    [[nodiscard]] int author(std::size_t replica) const { return processes_[replica].incarnation; }
 
-    /// It begins with a snapshot that the group has, or with the log.
+    /// Starts the replica from one of the group's snapshots, or from the beginning of the log.
     void start(std::size_t replica);
     void crash(std::size_t replica);
-    /// Tells it up to `entries_max` more entries.
+    /// Applies up to `entries_max` more entries to the replica.
     void read(std::size_t replica, const BenchLog& log, std::size_t entries_max);
-    /// It has read everything: compares its state and its snapshot with those of others.
+    /// Compares the replica's state and snapshot with those of the others, after it has read the whole log.
     void finish(std::size_t replica, const BenchLog& log);
-    /// How many messages the replica with the fewest has that are not in the order.
+    /// The number of messages in the shortest outbox among the replicas that are up.
     [[nodiscard]] std::uint64_t waiting() const;
 
-    /// What is wrong, in words; empty: nothing was found.
+    /// A description of the first problem that was found. It is empty if there was none.
     [[nodiscard]] const std::string& finding() const { return finding_; }
     [[nodiscard]] std::uint64_t crashes() const { return crashes_; }
-    [[nodiscard]] std::uint64_t snapshots() const { return taken_; }
+    [[nodiscard]] std::uint64_t snapshots() const { return snapshots_taken_; }
 
   private:
     struct Process {
         std::unique_ptr<Application> application;
         std::unique_ptr<ApplicationHost> host;
-        std::size_t read = 0;           // entries of the log
-        int life = 0;                   // in lives_, from 1 on
-        std::uint64_t equal_index = 0;  // behind which it was equal to another
+        std::size_t read = 0;           // the number of log entries applied
+        int incarnation = 0;            // in incarnations_, from 1 on
+        std::uint64_t equal_index = 0;  // the last index at which its state matched another's
     };
     struct Snapshot {
         std::size_t read = 0;
         std::uint64_t index = 0;
         std::vector<std::byte> file;
-        int life = 0;
+        int incarnation = 0;
     };
     struct Computed {
-        int life = 0;
-        std::optional<Output> output{};  // nothing: it has none
+        int incarnation = 0;
+        std::optional<Output> output{};  // empty: it computed no such message
     };
     struct State {
         std::uint64_t hash = 0;
-        int life = 0;
+        int incarnation = 0;
     };
 
-    /// With others that have read as much.
+    /// Compares the state with that of the first replica that read the same number of entries.
     void compare_state(Process& process);
     void take_snapshot(Process& process, const BenchLog& log);
     void check(const Process& process, const BenchLog& log);
-    /// Both have computed a message with this number.
+    /// Reports that two replicas computed different messages for this sequence number.
     void report(const Computed& one, const Computed& other, std::uint64_t number, const BenchLog& log);
-    /// Both were taken behind one index, and differ.
+    /// Reports that two snapshots of the same index differ.
     void report_snapshots(const Snapshot& one, const Snapshot& other, const BenchLog& log);
-    /// "replica 2, which came back from its snapshot behind index 700"
-    [[nodiscard]] const std::string& who(int life) const {
-        return lives_[static_cast<std::size_t>(life) - 1];
+    /// For example "replica 2, which restarted from the snapshot at index 700".
+    [[nodiscard]] const std::string& label(int incarnation) const {
+        return incarnations_[static_cast<std::size_t>(incarnation) - 1];
     }
-    void find(const std::string& what);
+    void record_finding(const std::string& what);
 
     const std::string name_;
     const SequencerBench::Factory factory_;
     const std::uint32_t version_;
     base::Prng random_;
     std::vector<Process> processes_;
-    std::vector<std::string> lives_;
-    std::deque<Snapshot> snapshots_;       // the latest
+    std::vector<std::string> incarnations_;
+    std::deque<Snapshot> snapshots_;       // the newest ones
     std::map<std::size_t, State> states_;  // by how many entries were read
     std::uint64_t crashes_ = 0;
-    std::uint64_t taken_ = 0;
+    std::uint64_t snapshots_taken_ = 0;
     std::string finding_;
 };
 

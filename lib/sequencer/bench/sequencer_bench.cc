@@ -21,9 +21,9 @@ using sequencer::SourceKind;
 
 constexpr std::size_t kFrameLength = 1376;
 constexpr std::uint64_t kGatewayAhead = 256;  // units: messages
-/// The gateway waits for a group whose replicas all have more to bring into the order.
+/// The gateway waits while all replicas of a group have at least this many messages in their outboxes.
 constexpr std::uint64_t kOutputsMax = 512;
-/// How often replicas answer each other at the end, where they never stop.
+/// Limits the final rounds, in case applications answer each other for ever.
 constexpr int kRoundsMax = 1'000;
 
 }  // namespace
@@ -47,11 +47,11 @@ class SequencerBench::Core {
     Outcome run(const Input& input, std::uint64_t inputs);
 
   private:
-    /// Blocks of memory that come and go between the calls of applications, so that each replica gets others:
-    /// else all would see their addresses in the same order.
+    /// Allocates and frees blocks between the calls of applications, so that each replica gets different
+    /// addresses. Otherwise all replicas would see their addresses in the same order.
     class Heap {
       public:
-        void stir(base::Prng& random) {
+        void churn(base::Prng& random) {
             for (int i = 0; i < 32; ++i) {
                 blocks_[random.below(blocks_.size())] = std::make_unique<std::byte[]>(16 + random.below(200));
             }
@@ -73,8 +73,8 @@ class SequencerBench::Core {
     void start(const Member& member);
     void write(const Outbox& outbox, SourceId source, int author, bool all);
     void write_inputs(bool all);
-    void lose_gateway();
-    [[nodiscard]] Member any();
+    void reopen_gateway();
+    [[nodiscard]] Member random_member();
     [[nodiscard]] bool has_room() const;
     template <class Each>
     void each_member(Each&& each);
@@ -84,8 +84,8 @@ class SequencerBench::Core {
     base::Prng random_;
     BenchLog log_;
     std::deque<BenchGroup> groups_;
-    std::uint64_t made_ = 0;  // inputs
-    Outbox inputs_;           // those that are not known to be in the order
+    std::uint64_t inputs_made_ = 0;  // the number of inputs so far
+    Outbox inputs_;                  // the inputs that are not yet known to be in the order
     BatchBuilder batch_{kFrameLength};
     SourceId gateway_ = 0;
     std::uint64_t outputs_ = 0;
@@ -109,7 +109,7 @@ const std::string* SequencerBench::Core::finding() const {
 }
 
 void SequencerBench::Core::start(const Member& member) {
-    heap_.stir(random_);
+    heap_.churn(random_);
     member.group->start(member.replica);
     log_.open(member.group->name(), SourceKind::kGroup, std::to_string(member.replica + 1), random_.next());
 }
@@ -119,16 +119,16 @@ void SequencerBench::Core::open_all() {
     each_member([this](const Member& each) { start(each); });
 }
 
-SequencerBench::Core::Member SequencerBench::Core::any() {
+SequencerBench::Core::Member SequencerBench::Core::random_member() {
     BenchGroup& group = groups_[random_.below(groups_.size())];
     return {&group, random_.below(group.size())};
 }
 
 void SequencerBench::Core::write(const Outbox& outbox, SourceId source, int author, bool all) {
     if (source == kEverybody) {
-        return;  // a replica that has not come to its group's opening
+        return;  // the replica has not read its group's opening yet
     }
-    // Now and then it repeats something that the leader has.
+    // Sometimes resend messages that the leader already has.
     const std::uint64_t next = log_.next(source);
     std::uint64_t number = std::max(outbox.first(), next - std::min(next, random_.below(4)));
     while (number < outbox.next()) {
@@ -158,8 +158,9 @@ void SequencerBench::Core::make_inputs(const Input& input, std::uint64_t last) {
     if (!has_room()) {
         return;
     }
-    for (std::uint64_t i = random_.below(20); i > 0 && made_ < last && inputs_.size() < kGatewayAhead; --i) {
-        const std::vector<std::byte> message = input(++made_);
+    for (std::uint64_t i = random_.below(20); i > 0 && inputs_made_ < last && inputs_.size() < kGatewayAhead;
+         --i) {
+        const std::vector<std::byte> message = input(++inputs_made_);
         inputs_.add(message, kEverybody, 0);
     }
 }
@@ -169,8 +170,8 @@ void SequencerBench::Core::write_inputs(bool all) {
     write(inputs_, gateway_, 0, all);
 }
 
-/// Its connection ends, and it comes again. What is not in the order by then has other numbers.
-void SequencerBench::Core::lose_gateway() {
+/// Disconnects the gateway and reopens it. Inputs that are not in the order by then get new sequence numbers.
+void SequencerBench::Core::reopen_gateway() {
     if (random_.chance(0.5)) {
         log_.leave(*log_.order().find(gateway_));
     }
@@ -190,7 +191,7 @@ void SequencerBench::Core::act(const Member& member) {
         return;
     }
     if (random_.chance(0.6)) {
-        heap_.stir(random_);
+        heap_.churn(random_);
         member.group->read(member.replica, log_, 1 + random_.below(random_.chance(0.3) ? 500 : 20));
     } else {
         write(member.group->replica(member.replica).outbox(), member.group->replica(member.replica).source(),
@@ -201,7 +202,7 @@ void SequencerBench::Core::act(const Member& member) {
 void SequencerBench::Core::step() {
     // Mostly microseconds; now and then nothing happens for seconds.
     log_.pass_time(random_.between(0, random_.chance(0.02) ? 3'000'000'000 : 100'000));
-    act(any());
+    act(random_member());
     log_.commit(random_.chance(0.2) ? SIZE_MAX : random_.below(8));
     if (random_.chance(0.02)) {
         log_.tick();
@@ -210,12 +211,12 @@ void SequencerBench::Core::step() {
         log_.change_leader(random_.between(-1'000'000, 1'000'000));
     }
     if (random_.chance(0.01)) {
-        lose_gateway();
+        reopen_gateway();
     }
-    // Ever more seldom, since who comes back may have to read everything again.
+    // Crashes become rarer as the log grows, because a restarted replica may have to read all of it.
     if (log_.committed().size() >= crash_at_) {
         crash_at_ += 16 + log_.committed().size() / 8;
-        if (const Member member = any(); member.group->is_up(member.replica)) {
+        if (const Member member = random_member(); member.group->is_up(member.replica)) {
             member.group->crash(member.replica);
         }
     }
@@ -240,7 +241,7 @@ void SequencerBench::Core::settle() {
         }
     }
     if (finding() != nullptr) {
-        return;  // not all are up
+        return;  // some replicas may be down
     }
     each_member([this](const Member& each) { each.group->read(each.replica, log_, SIZE_MAX); });
     each_member([this](const Member& each) { each.group->finish(each.replica, log_); });
@@ -251,8 +252,8 @@ SequencerBench::Outcome SequencerBench::Core::run(const Input& input, std::uint6
     if (log_.order().index() == 0) {
         open_all();
     }
-    const std::uint64_t last = made_ + inputs;
-    while (made_ < last && finding() == nullptr) {
+    const std::uint64_t last = inputs_made_ + inputs;
+    while (inputs_made_ < last && finding() == nullptr) {
         make_inputs(input, last);
         write_inputs(false);
         step();

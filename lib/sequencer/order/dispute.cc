@@ -19,12 +19,12 @@ void Dispute::on_diverged(const Witness& witness, std::span<const Writer> writer
     if (witness.at_index <= settled_) {
         return;
     }
-    const auto against = static_cast<std::size_t>(
+    const auto disagreeing = static_cast<std::size_t>(
         std::ranges::count_if(witnesses_, [this](const Witness& each) { return each.at_index > settled_; }));
-    // The order has what one replica wrote, also when that one has left.
+    // At least one replica agrees: the one that wrote what the order has, even if it has left.
     const std::size_t agreeing = std::max(writers.size() - witnesses_.size(), std::size_t{1});
-    if (against >= agreeing) {
-        verdict_ = std::max(verdict_, against > agreeing ? Verdict::kOutnumbered : Verdict::kEven);
+    if (disagreeing >= agreeing) {
+        verdict_ = std::max(verdict_, disagreeing > agreeing ? Verdict::kOutnumbered : Verdict::kEven);
     }
 }
 

@@ -1,6 +1,6 @@
-/// The replicas of a group that differ from the order, and whether they outnumber those that agree with it.
+/// Tracks the replicas of a group that have diverged from the order, and whether they outnumber the others.
 ///
-/// The log alone moves it, so that each member comes to the same verdict, and so does whoever leads next.
+/// Only events of the log change it, so every member reaches the same verdict, including the next leader.
 /// threads: one owner.
 #pragma once
 
@@ -13,11 +13,11 @@ namespace fulmar::sequencer {
 
 struct Writer;
 
-/// A replica that has computed something else than the order has of its group.
+/// A replica whose result differs from what the order has for its group.
 struct Witness {
-    std::int64_t session = -1;     ///< of the replica with the cluster
-    std::uint64_t at_index = 0;    ///< where it differed first
-    std::uint64_t own_digest = 0;  ///< of what it computed
+    std::int64_t session = -1;     ///< the replica's cluster session
+    std::uint64_t at_index = 0;    ///< where it first diverged
+    std::uint64_t own_digest = 0;  ///< the digest of its own result
     std::uint64_t logged_digest = 0;
 };
 
@@ -30,29 +30,30 @@ class Dispute {
     };
 
     Dispute() = default;
-    /// As a snapshot has it.
+    /// Restores it from a snapshot.
     Dispute(Verdict verdict, std::uint64_t settled, std::vector<Witness> witnesses)
         : verdict_(verdict), settled_(settled), witnesses_(std::move(witnesses)) {}
 
-    /// A replica says that it differs. writers: the group's replicas; who has not said so agrees.
+    /// A replica reports that it has diverged. `writers` are the group's replicas. Those that have not
+    /// reported a divergence count as agreeing.
     void on_diverged(const Witness& witness, std::span<const Writer> writers);
-    /// An operator has decided that the order stands as it is up to this index.
+    /// An operator has accepted the order up to this index.
     void settle(std::uint64_t index) {
         settled_ = index;
         verdict_ = Verdict::kNone;
     }
-    /// An operator has ended all replicas.
+    /// An operator has halted all replicas.
     void on_halt() {
         witnesses_.clear();
         verdict_ = Verdict::kNone;
     }
 
-    /// It stays when replicas come and go, until an operator decides.
+    /// The verdict stays until an operator decides, even when replicas join or leave.
     [[nodiscard]] Verdict verdict() const { return verdict_; }
     [[nodiscard]] std::uint64_t settled() const { return settled_; }
-    /// In the order in which they said so. Some may have left since.
+    /// The diverged replicas, in the order of their reports. Some may have left since.
     [[nodiscard]] std::span<const Witness> witnesses() const { return witnesses_; }
-    /// Null: the replica with this session has not said that it differs.
+    /// Returns null if the replica with this session has not reported a divergence.
     [[nodiscard]] const Witness* find(std::int64_t session) const;
 
   private:

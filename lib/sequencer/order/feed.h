@@ -1,7 +1,7 @@
-/// What members that publish a feed and its readers have agreed on, besides the messages of schema.h.
+/// The constants that a feed's publishers and readers share. Their messages are in schema.h.
 ///
-/// A feed is the committed log as one member publishes it. All members' feeds have one session id, one shape
-/// and the same frames at the same positions, so that one image takes them all.
+/// A feed is the committed log as one member publishes it. All members' feeds have the same session id, the
+/// same term layout and the same frames at the same positions, so one image can receive them all.
 /// threads: values.
 #pragma once
 
@@ -11,13 +11,13 @@ namespace fulmar::sequencer {
 
 inline constexpr std::int32_t kFeedSessionId = 7107;
 inline constexpr std::int32_t kFeedStreamId = 110;
-/// From the port that a member's clients send to.
+/// A member's feed port is its client port plus this.
 inline constexpr int kFeedPortOffset = 4;
-/// Between this and 0 lie the session ids of replays, which readers draw.
+/// Readers choose random session ids for replays between this and 0.
 inline constexpr std::int32_t kReplaySessionIdMin = -0x7fff'fff0;
 
-/// The reserved value of each frame that comes live says which member led when it was published. 0: it is not
-/// known.
+/// The reserved value of a live frame names the member that led when the frame was published. It is 0 if the
+/// leader was unknown.
 constexpr std::int64_t leader_mark(std::int32_t member) {
     return std::int64_t{member} + 1;
 }

@@ -10,10 +10,10 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// Later ones have no room for a batch's messages.
+/// A later time would overflow within a batch, whose messages are one nanosecond apart.
 constexpr std::int64_t kTimeMax = std::numeric_limits<std::int64_t>::max() - 65'535;
 
-Unexpected<Error> impossible(std::uint64_t index, const std::string& what) {
+Unexpected<Error> invalid_event(std::uint64_t index, const std::string& what) {
     return fail(
         ErrorCode::kGeneric, "the order cannot go on at index " + std::to_string(index) + ": " + what);
 }
@@ -25,31 +25,33 @@ const SourceState* OrderState::find(std::string_view name) const {
     return found == names_.end() ? nullptr : find(found->second);
 }
 
-Status OrderState::move(std::uint64_t index, std::int64_t time_ns, std::uint64_t count) {
+Status OrderState::advance_index(std::uint64_t index, std::int64_t time_ns, std::uint64_t count) {
     if (index != index_ + 1) {
-        return impossible(index, "the index before it is " + std::to_string(index_));
+        return invalid_event(index, "the index before it is " + std::to_string(index_));
     }
     if (count == 0) {
-        return impossible(index, "it is a batch without messages");
+        return invalid_event(index, "it is a batch without messages");
     }
     if (time_ns <= time_ns_ || time_ns > kTimeMax) {
-        return impossible(index, "its time is not behind that of the index before");
+        return invalid_event(index, "its time is not after that of the previous index, or is out of range");
     }
     index_ += count;
     time_ns_ = time_ns + static_cast<std::int64_t>(count) - 1;
     return Done{};
 }
 
-Status OrderState::advance(SourceId id, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count) {
+Status OrderState::advance_source(
+    SourceId id, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count) {
     if (find(id) == nullptr) {
-        return impossible(index_, "it is of source " + std::to_string(id) + ", which nobody has opened");
+        return invalid_event(
+            index_, "it comes from source " + std::to_string(id) + ", which nobody has opened");
     }
     SourceState& source = sources_[id - 1U];
     if (source.epoch != epoch || source.sequence + 1 != sequence) {
-        return impossible(index_, "it is message " + std::to_string(sequence) + " of epoch " +
-                                      std::to_string(epoch) + " of '" + source.name +
-                                      "', which has come to " + std::to_string(source.sequence) +
-                                      " in epoch " + std::to_string(source.epoch));
+        return invalid_event(index_, "it is message " + std::to_string(sequence) + " of epoch " +
+                                         std::to_string(epoch) + " of '" + source.name +
+                                         "', whose last message is " + std::to_string(source.sequence) +
+                                         " in epoch " + std::to_string(source.epoch));
     }
     source.sequence += count;
     source.index = index_;
@@ -58,13 +60,13 @@ Status OrderState::advance(SourceId id, std::uint32_t epoch, std::uint64_t seque
 
 Status OrderState::apply(const sbe::Decoder<Batch>& batch) {
     const std::uint16_t count = batch.get<"count">();
-    FULMAR_TRY_VOID(move(batch.get<"index">(), batch.get<"time">(), count));
-    return advance(batch.get<"source">(), batch.get<"epoch">(), batch.get<"sequence">(), count);
+    FULMAR_TRY_VOID(advance_index(batch.get<"index">(), batch.get<"time">(), count));
+    return advance_source(batch.get<"source">(), batch.get<"epoch">(), batch.get<"sequence">(), count);
 }
 
 Status OrderState::apply(const sbe::Decoder<Refused>& event) {
-    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
-    return advance(
+    FULMAR_TRY_VOID(advance_index(event.get<"index">(), event.get<"time">(), 1));
+    return advance_source(
         event.get<"source">(), event.get<"epoch">(), event.get<"sequence">(), event.get<"count">());
 }
 
@@ -86,7 +88,7 @@ const ReplicaSnapshot* SourceState::newest_snapshot() const {
 }
 
 void OrderState::begin_epoch(SourceState& source, bool is_trial) const {
-    // No program has seen an epoch whose open() failed, so the one before it stays the previous one.
+    // No program has seen an epoch whose open() failed, so it does not count as the previous epoch.
     if (!source.is_on_trial()) {
         source.previous = std::exchange(source.sequence, 0);
         source.previous_index = source.index;
@@ -99,7 +101,7 @@ void OrderState::begin_epoch(SourceState& source, bool is_trial) const {
 Status OrderState::apply(
     const sbe::Decoder<Opened>& event, const SourceState*& opened, std::span<const std::byte> principal) {
     opened = nullptr;
-    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    FULMAR_TRY_VOID(advance_index(event.get<"index">(), event.get<"time">(), 1));
     const std::string_view name = event.data<"name">();
     auto found = names_.find(name);
     if (found == names_.end()) {
@@ -126,16 +128,16 @@ Status OrderState::apply(
         return Done{};
     }
     if (same != source.writers.end()) {
-        same->session = writer.session;  // asked again, perhaps by another connection
+        same->session = writer.session;  // a repeated request, perhaps over a new connection
         if (step == gateway_step::kConfirm && source.is_on_trial()) {
             source.index = index_;
         }
     } else {
-        // A gateway fences the one before; replicas write beside each other.
+        // A new gateway fences the previous one. The replicas of a group share one epoch.
         if (source.kind == SourceKind::kGateway || source.epoch == 0 || FULMAR_PLANTED(kReplicaFences)) {
             begin_epoch(source, !step.empty());
         }
-        // One that comes back takes its own place.
+        // A restarted replica replaces its earlier entry.
         std::erase_if(source.writers, [&](const Writer& each) { return each.replica == writer.replica; });
         source.writers.push_back(std::move(writer));
     }
@@ -147,7 +149,7 @@ Status OrderState::apply(
 }
 
 Status OrderState::apply(const sbe::Decoder<Gone>& event) {
-    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    FULMAR_TRY_VOID(advance_index(event.get<"index">(), event.get<"time">(), 1));
     if (const SourceState* source = find(event.get<"source">());
         source != nullptr && source->epoch == event.get<"epoch">()) {
         SourceState& gone = sources_[source->id - 1U];
@@ -165,7 +167,7 @@ Status OrderState::apply(const sbe::Decoder<Gone>& event) {
 }
 
 Status OrderState::apply(const sbe::Decoder<Snapshot>& event) {
-    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    FULMAR_TRY_VOID(advance_index(event.get<"index">(), event.get<"time">(), 1));
     if (find(event.get<"source">()) == nullptr) {
         return Done{};
     }
@@ -182,7 +184,7 @@ Status OrderState::apply(const sbe::Decoder<Snapshot>& event) {
 }
 
 Status OrderState::apply(const sbe::Decoder<Diverged>& event) {
-    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    FULMAR_TRY_VOID(advance_index(event.get<"index">(), event.get<"time">(), 1));
     if (find(event.get<"source">()) != nullptr) {
         SourceState& source = sources_[event.get<"source">() - 1U];
         source.dispute.on_diverged({.session = event.get<"clusterSessionId">(),
@@ -195,7 +197,7 @@ Status OrderState::apply(const sbe::Decoder<Diverged>& event) {
 }
 
 Status OrderState::apply(const sbe::Decoder<Instruction>& event) {
-    FULMAR_TRY_VOID(move(event.get<"index">(), event.get<"time">(), 1));
+    FULMAR_TRY_VOID(advance_index(event.get<"index">(), event.get<"time">(), 1));
     const SourceState* source = find(event.data<"application">());
     if (source != nullptr && event.get<"verb">() == ControlVerb::kContinue) {
         sources_[source->id - 1U].dispute.settle(index_);
@@ -206,7 +208,7 @@ Status OrderState::apply(const sbe::Decoder<Instruction>& event) {
 std::int64_t OrderState::needed_from() const {
     std::int64_t from = INT64_MAX;
     for (const SourceState& source : sources_) {
-        // A halted one counts too: operators halt an application in order to start it again.
+        // A halted application counts too: operators halt one in order to restart it.
         if (source.kind == SourceKind::kGroup && source.snapshots.empty()) {
             return 0;
         }
@@ -223,7 +225,8 @@ void OrderState::on_session_end(std::int64_t session) {
             std::erase_if(source.writers, [session](const Writer& each) { return each.session == session; });
             continue;
         }
-        // A gateway may ask again by another connection, and is the same one then: to readers of the log too.
+        // A gateway may repeat its open request over a new connection. It then remains the same writer, for
+        // members as for readers of the log.
         for (Writer& writer : source.writers) {
             if (writer.session == session) {
                 writer.session = Writer::kNoSession;

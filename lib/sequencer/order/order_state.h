@@ -1,7 +1,8 @@
-/// The sequencer's part of the replicated state: who writes, and how far each writer's messages are in the
-/// order. Whoever applies the log has the same one at the same position: members, applications, tests.
+/// The sequencer's replicated state: the sources, and how many messages of each are in the order. Members,
+/// applications and tests all have the same state at the same log position.
 ///
-/// threads: one owner.  errors: apply() says what cannot be; the log holds what no leader writes then.
+/// threads: one owner.
+/// errors: apply() fails for an event that no correct leader writes.
 #pragma once
 
 #include <algorithm>
@@ -22,12 +23,12 @@
 
 namespace fulmar::sequencer {
 
-/// One that has opened a source, and the request by which it did.
+/// A gateway or replica that has opened a source. `open_id` identifies its open request.
 struct Writer {
     static constexpr std::int64_t kNoSession = -1;
 
-    std::int64_t session =
-        kNoSession;  ///< none: its connection has ended, which the log's readers do not see
+    /// kNoSession: its connection has ended. Only members see that; readers of the log do not.
+    std::int64_t session = kNoSession;
     std::uint64_t open_id = 0;
     std::string replica;
 };
@@ -35,38 +36,41 @@ struct Writer {
 /// A replica's newest snapshot.
 struct ReplicaSnapshot {
     std::string replica;
-    std::int64_t position = 0;  ///< of the log, from where on the replica needs it; 0: it has none yet
-    /// When the log was told of it. A member's snapshot does not keep this, and gives its own time instead.
+    std::int64_t position = 0;  ///< the replica needs the log from here on; 0: it has no snapshot yet
+    /// When the snapshot was reported to the log. A member's snapshot does not store this; after loading one,
+    /// it is the time of the member's snapshot.
     std::int64_t time_ns = 0;
 };
 
 struct SourceState {
-    /// Who is fenced asks no longer than its session lasts.
+    /// A fenced gateway retries only while its session lasts, so the latest open requests are enough.
     static constexpr std::size_t kFencedMax = 64;
 
     SourceId id = 0;
     SourceKind kind = SourceKind::kGateway;
     std::string name;
     std::uint32_t epoch = 0;
-    std::uint64_t sequence = 0;  ///< the last of this epoch
-    std::uint64_t index = 0;     ///< where that is; of none: where the epoch began
-    std::uint64_t previous = 0;  ///< the last of the epoch before, leaving out those that stayed on trial
+    std::uint64_t sequence = 0;  ///< the last sequence number of this epoch
+    std::uint64_t index = 0;     ///< the index of that message; without one, where the epoch began
+    std::uint64_t previous = 0;  ///< the previous epoch's last sequence number; trial epochs do not count
     std::uint64_t previous_index = 0;
     std::vector<Writer> writers;
-    std::vector<ReplicaSnapshot> snapshots;  ///< one each of the replicas that take any
-    Dispute dispute;                         ///< for members: its replicas that differ from the order
-    bool is_gone = false;                    ///< the log says that nobody writes any more
-    bool is_halted = false;                  ///< since an operator wants it so
-    /// For members: who opened it first, or first since it was halted. Only they may open it. Empty: anybody.
+    std::vector<ReplicaSnapshot> snapshots;  ///< one for each replica that takes snapshots
+    Dispute dispute;                         ///< members only: the replicas that have diverged
+    bool is_gone = false;                    ///< the log says that it has no writer any more
+    bool is_halted = false;                  ///< it is gone because an operator halted it
+    /// Members only: the principal that opened it first, or first after a halt. No other principal may open
+    /// it. If this is empty, anybody may.
     std::vector<std::byte> principal;
-    /// Openings of gateways whose place another one has taken: one that comes again, late, changes nothing.
+    /// The open requests of fenced gateways. A late repeat of one of them changes nothing.
     std::vector<std::uint64_t> fenced;
 
-    /// Another gateway takes its writers' place.
+    /// Removes all writers. A gateway's open request is remembered in `fenced`.
     void fence();
-    /// The epoch's gateway has neither written nor confirmed its opening, so `index` has not moved on.
+    /// True if the epoch's gateway has neither written nor confirmed its opening, so `index` has not
+    /// advanced.
     [[nodiscard]] bool is_on_trial() const { return sequence == 0 && index == previous_index; }
-    /// It is an application that has written, and that no operator has halted. Gateways wait for it.
+    /// True for an application that has written and is not halted. Gateways wait for such applications.
     [[nodiscard]] bool answers() const {
         return kind == SourceKind::kGroup && !is_halted && (sequence > 0 || previous > 0);
     }
@@ -84,7 +88,7 @@ struct SourceState {
     [[nodiscard]] bool may_open(std::span<const std::byte> who) const {
         return principal.empty() || is_halted || std::ranges::equal(principal, who);
     }
-    /// For members: whether one of its writers has a connection.
+    /// Members only: true if one of its writers has a connection.
     [[nodiscard]] bool is_connected() const {
         return std::ranges::any_of(
             writers, [](const Writer& each) { return each.session != Writer::kNoSession; });
@@ -95,22 +99,23 @@ class OrderState {
   public:
     static constexpr std::size_t kSourcesMax = 65'535;
 
-    /// The index that was given out last, and its time.
+    /// The last index that was assigned, and its time.
     [[nodiscard]] std::uint64_t index() const { return index_; }
     [[nodiscard]] std::int64_t time_ns() const { return time_ns_; }
-    /// In the order of their ids, which are 1, 2, 3 ...
+    /// Sorted by id. The ids are 1, 2, 3 ...
     [[nodiscard]] std::span<const SourceState> sources() const { return sources_; }
-    /// Null: there is none.
+    /// Returns null if there is no such source.
     [[nodiscard]] const SourceState* find(SourceId id) const {
         return id == 0 || id > sources_.size() ? nullptr : &sources_[id - 1U];
     }
     [[nodiscard]] const SourceState* find(std::string_view name) const;
 
-    /// The next event of the log; one overload each. The head's index and time follow what was before.
-    /// messages: what follows the batch's block.
+    /// Applies the next event of the log; there is an overload for each kind. The event must have the next
+    /// index, and a later time than the event before it.
     [[nodiscard]] Status apply(const sbe::Decoder<Batch>& batch);
-    /// opened: its source; null: there is no room for another. The writer is there, unless a newer gateway
-    /// has taken its place. principal: of its session, which members know.
+    /// Sets `opened` to the source, or to null if there is no room for another source. The writer is then
+    /// among the source's writers, unless a newer gateway has fenced it. `principal` is that of the writer's
+    /// session, which only members know.
     [[nodiscard]] Status apply(const sbe::Decoder<Opened>& event, const SourceState*& opened,
         std::span<const std::byte> principal = {});
     [[nodiscard]] Status apply(const sbe::Decoder<Gone>& event);
@@ -118,27 +123,27 @@ class OrderState {
     [[nodiscard]] Status apply(const sbe::Decoder<Snapshot>& event);
     [[nodiscard]] Status apply(const sbe::Decoder<Diverged>& event);
     [[nodiscard]] Status apply(const sbe::Decoder<Instruction>& event);
-    /// Where the log must begin for each replica to go on from its newest snapshot. It is 0 while an
-    /// application has no snapshot at all, and INT64_MAX if there is no application.
+    /// The position from which the log is needed, so that each replica can restart from its newest snapshot.
+    /// It is 0 while an application has no snapshot at all, and INT64_MAX if there is no application.
     [[nodiscard]] std::int64_t needed_from() const;
-    /// A connection to the cluster has ended: of this only members know, so that it changes nothing of what
-    /// later events do.
+    /// A cluster session has ended. Only members see this, so it must not change the effect of later events.
     void on_session_end(std::int64_t session);
-    /// Ticks and hashes of states move index and time alone.
+    /// Ticks and state hashes only advance the index and the time.
     template <class M>
     [[nodiscard]] Status apply(const sbe::Decoder<M>& event) {
-        return move(event.template get<"index">(), event.template get<"time">(), 1);
+        return advance_index(event.template get<"index">(), event.template get<"time">(), 1);
     }
 
-    /// For snapshots: a source as it was. False: it cannot follow what is here.
+    /// The restore functions load a snapshot. This one sets the last index and its time.
     void restore(std::uint64_t index, std::int64_t time_ns) {
         index_ = index;
         time_ns_ = time_ns;
     }
+    /// Returns false if the source does not have the next id, or if its name is taken.
     [[nodiscard]] bool restore(SourceState source);
-    /// The source that was restored last: openings that were fenced, as the bytes of `fenced`.
+    /// This and the following functions add to the source that was restored last. `ids` are the bytes of its
+    /// `fenced`.
     void restore_fenced(std::span<const std::byte> ids);
-    /// A writer of the source that was restored last.
     void restore(Writer writer) { sources_.back().writers.push_back(std::move(writer)); }
     void restore(ReplicaSnapshot snapshot) {
         snapshot.time_ns = time_ns_;
@@ -148,8 +153,8 @@ class OrderState {
 
   private:
     void begin_epoch(SourceState& source, bool is_trial) const;
-    [[nodiscard]] Status move(std::uint64_t index, std::int64_t time_ns, std::uint64_t count);
-    [[nodiscard]] Status advance(
+    [[nodiscard]] Status advance_index(std::uint64_t index, std::int64_t time_ns, std::uint64_t count);
+    [[nodiscard]] Status advance_source(
         SourceId id, std::uint32_t epoch, std::uint64_t sequence, std::uint16_t count);
 
     std::uint64_t index_ = 0;

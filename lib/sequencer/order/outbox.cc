@@ -13,10 +13,10 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// A message's header has its cause at this offset (batch.h).
+/// The offset of the cause in a message's header (batch.h).
 constexpr std::size_t kCauseAt = 6;
-/// The highest count of messages in a batch, and the highest distance between two causes.
-constexpr std::uint64_t kReach = std::numeric_limits<std::uint16_t>::max();
+/// The most messages in a batch, and the largest distance between two of its causes.
+constexpr std::uint64_t kRunSpanMax = std::numeric_limits<std::uint16_t>::max();
 
 }  // namespace
 
@@ -51,20 +51,19 @@ bool Outbox::fill(Run& run, std::size_t length_max) {
     const std::size_t mask = mask_;
     const std::size_t begin = entry(run.first).at;
     const std::uint64_t cause = entry(run.first).cause;
-    const std::uint64_t reach = cause == 0 ? 0 : kReach;
-    std::size_t behind = begin + run.length;
-    for (const std::uint64_t end = std::min(next_, run.first + kReach); number < end; ++number) {
+    const std::uint64_t reach = cause == 0 ? 0 : kRunSpanMax;
+    std::size_t run_end = begin + run.length;
+    for (const std::uint64_t end = std::min(next_, run.first + kRunSpanMax); number < end; ++number) {
         const Entry& next = entries[number & mask];
-        const std::size_t next_behind =
-            next.at + length_in_batch(base::load_le<std::uint32_t>(buffer, next.at));
-        if (next.at != behind || next.cause - cause > reach ||
-            (next_behind - begin > length_max && behind != begin)) {
+        const std::size_t next_end = next.at + length_in_batch(base::load_le<std::uint32_t>(buffer, next.at));
+        if (next.at != run_end || next.cause - cause > reach ||
+            (next_end - begin > length_max && run_end != begin)) {
             break;
         }
-        base::store_le(buffer, behind + kCauseAt, static_cast<std::uint16_t>(next.cause - cause));
-        behind = next_behind;
+        base::store_le(buffer, run_end + kCauseAt, static_cast<std::uint16_t>(next.cause - cause));
+        run_end = next_end;
     }
-    run = {run.first, cause, static_cast<std::uint16_t>(number - run.first), behind - begin};
+    run = {run.first, cause, static_cast<std::uint16_t>(number - run.first), run_end - begin};
     return number < next_;
 }
 
@@ -80,7 +79,7 @@ bool Outbox::equals(const Run& run, std::span<const std::byte> batch) const {
         if (length > batch.size()) {
             return false;
         }
-        // The header's cause here counts from the batch that this replica made, which may be another one.
+        // Our header's cause is relative to the batch that this replica formed, which may have other bounds.
         const auto head = base::load_le<std::uint64_t>(batch.data(), 0);
         if ((head ^ base::load_le<std::uint64_t>(place, 0)) << (64 - kCauseShift) != 0 ||
             own.cause != (run.cause == 0 ? 0 : run.cause + (head >> kCauseShift)) ||
@@ -118,7 +117,7 @@ void Outbox::make_room(std::size_t length) {
     if (end_ >= begin && buffer_.size() - end_ < length && length < begin) {
         end_ = 0;
     }
-    // The ring is never filled, so that the newest message cannot end where the oldest begins.
+    // The ring is never filled completely, so the newest message cannot end where the oldest begins.
     room_end_ = end_ >= begin ? buffer_.size() : begin - 1;
     if (end_ + length > room_end_) {
         grow_buffer(length);

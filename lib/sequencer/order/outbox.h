@@ -1,6 +1,6 @@
-/// What a writer has to bring into the order: its messages by their numbers, kept until the order has them.
-/// They lie in memory as a batch has them (batch.h), so that sending some takes no copy.
-/// threads: one owner. Takes no memory for a message once it has held as many bytes before.
+/// A writer's outgoing messages, by sequence number. Each is kept until it is in the order.
+/// They are stored in batch format (batch.h), so sending needs no copy.
+/// threads: one owner. It allocates only when it holds more messages or bytes than ever before.
 #pragma once
 
 #include <algorithm>
@@ -18,30 +18,31 @@ namespace fulmar::sequencer {
 class Outbox {
   public:
     struct Message {
-        std::span<const std::byte> bytes{};  ///< good until the next add()
+        std::span<const std::byte> bytes{};  ///< valid until the next add()
         SourceId to = kEverybody;
         std::uint64_t cause = 0;
     };
 
-    /// Messages that follow each other and make a batch.
+    /// Consecutive messages that form a batch.
     struct Run {
-        std::uint64_t first = 0;  ///< number
-        std::uint64_t cause = 0;  ///< of the first one, and so the lowest
+        std::uint64_t first = 0;  ///< the first message's sequence number
+        std::uint64_t cause = 0;  ///< the first message's cause, which is the lowest
         std::uint16_t count = 0;
-        std::size_t length = 0;  ///< as they lie in memory.  units: bytes
+        std::size_t length = 0;  ///< with headers and padding.  units: bytes
     };
 
-    /// sums: whether it adds its messages up, as replicas need it.
+    /// If `sums` is true, it keeps a running checksum of its messages, which replicas need.
     explicit Outbox(bool sums = true) : sums_(sums) {}
 
-    /// Returns its number: the first after restart(n) is n + 1.
+    /// Returns the message's sequence number. The first one after restart(n) is n + 1.
     std::uint64_t add(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause);
-    /// The oldest that is kept, and the number that the next one gets: equal when there are none.
+    /// The oldest sequence number that is kept, and the next one to be assigned. They are equal when the
+    /// outbox is empty.
     [[nodiscard]] std::uint64_t first() const { return first_; }
     [[nodiscard]] std::uint64_t next() const { return next_; }
     [[nodiscard]] std::uint64_t size() const { return next_ - first_; }
     [[nodiscard]] std::size_t bytes() const { return added_.bytes - released_.bytes; }
-    /// One that is kept.
+    /// The message must be in the outbox.
     [[nodiscard]] Message at(std::uint64_t number) const {
         FULMAR_ASSERT(number >= first_ && number < next_, "a message that is kept");
         const Entry& found = entry(number);
@@ -49,23 +50,23 @@ class Outbox {
         return {{buffer_.data() + found.at + kMessageHeader, head & kMessageLengthMax},
             static_cast<SourceId>(head >> kToShift), found.cause};
     }
-    /// Takes the messages behind the run into it. True: it is full, as the next one would make it longer than
-    /// this, or lies elsewhere, or has a cause that is too far from the first one's. A message that is longer
-    /// than that makes a run alone.
+    /// Extends the run with the messages after it, and returns true if the run is full. It is full if the
+    /// next message would make it longer than `length_max`, is not adjacent in memory, or has a cause too far
+    /// from the run's. A message that is longer than `length_max` forms a run of its own.
     [[nodiscard]] bool fill(Run& run, std::size_t length_max);
-    /// As a batch has them. Good until the next add().
+    /// The run's messages in batch format. They are valid until the next add().
     [[nodiscard]] std::span<const std::byte> messages(const Run& run) const {
         return std::span(buffer_).subspan(run.count == 0 ? 0 : entry(run.first).at, run.length);
     }
-    /// Whether a batch's messages are exactly those of the run: bytes, recipients and causes. The batch need
-    /// not have been checked.
+    /// True if a batch's messages equal those of the run in bytes, recipients and causes. The batch may be
+    /// malformed.
     [[nodiscard]] bool equals(const Run& run, std::span<const std::byte> batch) const;
-    /// What all messages up to this one add up to (output_sum.h); one that is kept, or the one before those.
-    /// Only differences mean anything.
+    /// The running checksum (output_sum.h) up to and including this message. `number` is in the outbox, or is
+    /// first() - 1. Only the difference of two sums has a meaning.
     [[nodiscard]] std::uint32_t sum(std::uint64_t number) const {
         return number < first_ ? released_.sum : entry(number).total.sum;
     }
-    /// The order has all up to this number.
+    /// Drops the messages up to and including `number`, which are now in the order.
     void release(std::uint64_t number) {
         const std::uint64_t last = std::min(number, next_ - 1);
         if (last >= first_) {
@@ -73,14 +74,14 @@ class Outbox {
             first_ = last + 1;
         }
     }
-    /// Forgets everything; `last` is the last number that was used.
+    /// Drops all messages. The next one gets the sequence number `last` + 1.
     void restart(std::uint64_t last);
 
   private:
-    /// A message's header has its recipient this many bits up (batch.h).
+    /// The bit offset of the recipient in a message's header (batch.h).
     static constexpr int kToShift = 32;
 
-    /// What all messages up to some point add up to.
+    /// Running totals over all messages up to some point.
     struct Total {
         std::size_t bytes = 0;
         std::uint32_t sum = 0;
@@ -88,11 +89,11 @@ class Outbox {
     struct Entry {
         std::size_t at = 0;  // in buffer_
         std::uint64_t cause = 0;
-        Total total;  // with this one
+        Total total;  // including this message
     };
     [[nodiscard]] const Entry& entry(std::uint64_t number) const { return entries_[number & mask_]; }
     void grow_entries();
-    /// Makes room for one more entry, and for so many bytes between end_ and room_end_.
+    /// Makes room for one more entry, and for `length` bytes between end_ and room_end_.
     void make_room(std::size_t length);
     void grow_buffer(std::size_t length);
 
@@ -100,8 +101,8 @@ class Outbox {
     Total released_;                                       // before first_
     Total added_;                                          // before next_
     std::vector<Entry> entries_ = std::vector<Entry>(64);  // by number; a power of two
-    std::vector<std::byte> buffer_;                        // a ring of whole messages
-    std::size_t end_ = 0;                                  // behind the newest
+    std::vector<std::byte> buffer_;                        // a ring; no message wraps around
+    std::size_t end_ = 0;                                  // the end of the newest message
     std::size_t room_end_ = 0;                             // the buffer is known to be free from end_ to here
     std::size_t mask_ = entries_.size() - 1;
     std::uint64_t first_ = 1;

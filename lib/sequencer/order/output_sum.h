@@ -1,5 +1,5 @@
-/// A number for each message that replicas write, so that sums of them tell whether two replicas have written
-/// the same between two places. Not against an adversary.
+/// A checksum of a message that a replica writes. Sums of these show whether two replicas wrote the same
+/// range of messages. It does not protect against an adversary.
 /// threads: pure functions.
 #pragma once
 
@@ -13,28 +13,29 @@
 
 namespace fulmar::sequencer {
 
-/// number: the group's. The steps of its loop do not wait for each other: a message costs a few nanoseconds.
+/// `number` is the group's sequence number. The loop's iterations are independent of each other, so a message
+/// costs a few nanoseconds.
 [[nodiscard]] inline std::uint32_t output_sum(
     std::uint64_t number, std::span<const std::byte> bytes, SourceId to, std::uint64_t cause) {
     constexpr std::uint64_t kStep = 0x9e3779b97f4a7c15ULL;
     constexpr std::uint64_t kLow = 0xffff'ffffULL;
-    std::uint64_t place = (number + 1) * kStep;
+    std::uint64_t salt = (number + 1) * kStep;
     std::uint64_t mixed = bytes.size() + (std::uint64_t{to} << 32);
-    const auto take = [&](std::uint64_t word) {
-        const std::uint64_t moved = word + place;
-        mixed += (moved & kLow) * (moved >> 32) + word;
-        place += kStep;
+    const auto mix = [&](std::uint64_t word) {
+        const std::uint64_t salted = word + salt;
+        mixed += (salted & kLow) * (salted >> 32) + word;
+        salt += kStep;
     };
-    const std::size_t whole = bytes.size() / sizeof(std::uint64_t) * sizeof(std::uint64_t);
-    for (std::size_t at = 0; at < whole; at += sizeof(std::uint64_t)) {
-        take(base::load_le<std::uint64_t>(bytes.data(), at));
+    const std::size_t words_end = bytes.size() / sizeof(std::uint64_t) * sizeof(std::uint64_t);
+    for (std::size_t at = 0; at < words_end; at += sizeof(std::uint64_t)) {
+        mix(base::load_le<std::uint64_t>(bytes.data(), at));
     }
-    if (whole < bytes.size()) {
+    if (words_end < bytes.size()) {
         std::uint64_t rest = 0;
-        for (std::size_t at = bytes.size(); at-- > whole;) {
+        for (std::size_t at = bytes.size(); at-- > words_end;) {
             rest = rest << 8 | std::to_integer<std::uint64_t>(bytes[at]);
         }
-        take(rest);
+        mix(rest);
     }
     return static_cast<std::uint32_t>(base::digest(mixed, cause * kStep + number) >> 32);
 }

@@ -1,8 +1,8 @@
-/// Which of a reader's own messages stand where in the order, so that an answer, which names an index, can be
-/// told with the reader's own number.
+/// Maps the indexes of a reader's own messages to their sequence numbers. An answer names its cause by index,
+/// and is delivered with the reader's sequence number for that cause.
 ///
-/// Only the latest are known: of the last kRunsMax batches, or more where batches follow each other. An
-/// answer to an older one comes with 0. Whoever reads the same log knows the same ones.
+/// Only the last kRunsMax runs are kept; consecutive batches share a run. An answer to an older message is
+/// delivered with 0. All readers of the same log keep the same runs.
 /// threads: one owner. Nothing is allocated after construction.
 #pragma once
 
@@ -16,14 +16,14 @@ class OwnMessages {
   public:
     static constexpr std::size_t kRunsMax = 4096;
 
-    /// Messages that follow each other in the order and in their writer's numbers.
+    /// Messages with consecutive indexes and consecutive sequence numbers.
     struct Run {
         std::uint64_t index = 0;
         std::uint64_t sequence = 0;
         std::uint64_t count = 0;
     };
 
-    /// The order has come to this batch. Indexes grow.
+    /// Records a batch that is now in the order. Indexes must increase.
     void add(const Run& run) {
         if (size_ > 0) {
             Run& last = slot(size_ - 1);
@@ -39,9 +39,10 @@ class OwnMessages {
         slot(size_++) = run;
     }
 
-    /// The writer's number of the message at this index; 0: it is none of the reader's, or too old.
+    /// The sequence number of the message at this index. It is 0 if the message is not the reader's, or too
+    /// old.
     [[nodiscard]] std::uint64_t find(std::uint64_t index) {
-        // Answers mostly come in the order of what they answer: in the run that was found last, or the next.
+        // Answers mostly arrive in the order of their causes, so try the last run found and the one after it.
         for (int i = 0; i < 2; ++i) {
             const Run& run = runs_[found_];
             if (index - run.index < run.count) {
@@ -52,7 +53,7 @@ class OwnMessages {
         return search(index);
     }
 
-    /// For snapshots: the oldest is 0.
+    /// For snapshots. Run 0 is the oldest.
     [[nodiscard]] std::size_t size() const { return size_; }
     [[nodiscard]] const Run& at(std::size_t run) const { return runs_[(first_ + run) % kRunsMax]; }
 
@@ -77,7 +78,7 @@ class OwnMessages {
     std::vector<Run> runs_ = std::vector<Run>(kRunsMax);
     std::size_t first_ = 0;
     std::size_t size_ = 0;
-    std::size_t found_ = 0;  // a place in runs_
+    std::size_t found_ = 0;  // where in runs_ the last lookup ended
 };
 
 }  // namespace fulmar::sequencer

@@ -1,4 +1,4 @@
-/// Why messages are not in the order, in words for whoever wrote them. threads: pure functions.
+/// The text that tells a writer why its messages were refused. threads: pure functions.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace fulmar::sequencer {
 
-/// awaited: the application that is away.
+/// `awaited` names the application that is away.
 [[nodiscard]] inline std::string explain(RefusalReason reason, std::string_view awaited = {}) {
     switch (reason) {
         case RefusalReason::kMalformed: return "its batch is malformed";

@@ -10,9 +10,9 @@
 
 namespace fulmar::sequencer {
 
-/// Calls each(Sequenced&) for the messages behind a batch's block, which are sound (batch.h). What they
-/// answer of the reader's own is not known here: who knows sets it in place, as a copy costs more than the
-/// rest.
+/// Calls each(Sequenced&) for the messages after a batch's block, which must be well-formed (batch.h).
+/// `answers` is not set here. The callback may set it in place, because a copy would cost more than the rest
+/// of the loop.
 template <class Each>
 void each_message(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages, Each&& each) {
     Sequenced message{.index = batch.get<"index">(),

@@ -239,7 +239,7 @@ TEST_CASE("application host: replicas compare their states") {
     CHECK(replica.compared_state().index == 8);
     REQUIRE(host.apply(log.state_hash(1, 8, 5), 448));
     CHECK_FALSE(replica.may_write());
-    CHECK(replica.divergence()->summary().find("another state than its group behind index 8") !=
+    CHECK(replica.divergence()->summary().find("a different state from its group after index 8") !=
           std::string::npos);
 }
 
@@ -265,7 +265,7 @@ TEST_CASE("application host: a gateway and a group cannot have one name") {
     OrderLog log;
     REQUIRE(host.apply(log.open("gate"), 64));
     REQUIRE(replica.error());
-    CHECK(replica.error()->message.find("give one of them another") != std::string::npos);
+    CHECK(replica.error()->message.find("rename one of them") != std::string::npos);
 }
 
 TEST_CASE("application host: a log that was changed on its way harms nobody else") {

@@ -221,7 +221,7 @@ TEST_CASE("sequencer bench: a field that a snapshot leaves out is found") {
     // Even where the hash leaves it out as well: answers tell.
     const auto [later, hidden] = search(accounts(Accounts::Flaw::kForgetsHiddenField));
     CHECK(later > 0);
-    CHECK(hidden.find("came back from the snapshot") != std::string::npos);
+    CHECK(hidden.find("restarted from the snapshot") != std::string::npos);
 }
 
 TEST_CASE("sequencer bench: an order of output that depends on addresses or on a hash table is found") {

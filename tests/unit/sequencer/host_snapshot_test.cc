@@ -123,7 +123,7 @@ TEST_CASE("host snapshot: a damaged one is refused wherever it is damaged") {
     Bytes longer = file;
     longer.push_back({});
     SnapshotScene back;
-    CHECK(back.load(longer).find("something follows its end") != std::string::npos);
+    CHECK(back.load(longer).find("the file continues after its end") != std::string::npos);
 }
 
 TEST_CASE("host snapshot: one of other applications is refused") {
@@ -132,14 +132,14 @@ TEST_CASE("host snapshot: one of other applications is refused") {
     Scripted application;
     ApplicationHost host;
     host.add("engine", 1, application);
-    CHECK(HostLoad(host).take(file).error().message.find("of 2 applications, and this program runs 1") !=
+    CHECK(HostLoad(host).take(file).error().message.find("holds 2 applications, and this program runs 1") !=
           std::string::npos);
     CHECK(HostLoad(host).take(file).error().code == ErrorCode::kNotSupported);
     ApplicationHost other;
     other.add("engine", 1, application);
     other.add("engineer", 1, application);
     CHECK(HostLoad(other).take(file).error().message.find(
-              "it is of 'observer' where this program runs 'engineer'") != std::string::npos);
+              "it holds 'observer' where this program runs 'engineer'") != std::string::npos);
 }
 
 TEST_CASE("host snapshot: an application that forgets a part of its state is told so") {

@@ -128,7 +128,7 @@ TEST_CASE("order: what cannot follow is said") {
     }
     SUBCASE("time") {
         log.time_ns = 1'000;
-        CHECK(fault_of<Tick>(order, log.tick()).find("its time is not behind") != std::string::npos);
+        CHECK(fault_of<Tick>(order, log.tick()).find("its time is not after") != std::string::npos);
     }
     SUBCASE("sequence") {
         CHECK(fault_of<Batch>(order, log.batch(1, 3, {{"x"}})).find("message 3 of epoch 1 of 'gate'") !=
