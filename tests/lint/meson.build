@@ -9,3 +9,6 @@ foreach rule : ['shell', 'python', 'types']
 endforeach
 # A setting that nobody reads would change nothing.
 test('lint settings', find_program('python3'), args: files('../../scripts/checks/settings.py'), env: lint_env, suite: 'lint')
+# The public headers take nothing new from the inner modules.
+test('lint public interface', find_program('python3'), args: files('../../scripts/checks/public_interface.py'), env: lint_env,
+    suite: 'lint')
