@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/plant.h"
 #include "sequencer/order/batch.h"
 #include "sequencer/order/refusal.h"
 #include "sequencer/order/sequenced.h"
@@ -11,7 +12,7 @@
 namespace fulmar::sequencer {
 
 ApplicationHost::ApplicationHost(const Options& options) : compare_mask_(options.compare_interval - 1) {
-    FULMAR_ASSERT(base::is_power_of_two(options.compare_interval), "states are compared at powers of two");
+    FULMAR_ASSERT(base::is_power_of_two(options.compare_interval), "compare_interval is a power of two");
 }
 
 Replica& ApplicationHost::add(std::string_view group, std::uint32_t version, Application& application) {
@@ -39,6 +40,7 @@ Status ApplicationHost::apply(std::span<const std::byte> message, std::int64_t p
         }
     }
     if (applied) {
+        FULMAR_SIM_ASSERT(position > position_, "each message of the log is applied once, in order");
         position_ = position;
     }
     return applied;
@@ -80,6 +82,7 @@ Status ApplicationHost::on(const sbe::Decoder<Batch>& batch, std::span<const std
         return Done{};
     }
     each_message(batch, messages, [this](Sequenced& message) {
+        FULMAR_SIM_ASSERT(message.index <= order_.index(), "a batch has no more messages than its count");
         for (const auto& replica : replicas_) {
             replica->on_message(message);
         }
@@ -119,6 +122,7 @@ Status ApplicationHost::on(const sbe::Decoder<Opened>& event, std::span<const st
     if (source == nullptr || (source->epoch == epoch && !was_gone)) {
         notify([](Replica&) {});  // no room for another source, or one more replica of a group
     } else {
+        FULMAR_SIM_ASSERT(source->epoch == epoch || source->epoch == epoch + 1, "no epoch is skipped");
         notify_source(*source, epoch == 0 ? SourceEvent::kOpened : SourceEvent::kAgain);
     }
     return Done{};

@@ -2,6 +2,7 @@
 #include <exception>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "sequencer/application/host_snapshot.h"
@@ -63,6 +64,7 @@ Status HostLoad::take(std::span<const std::byte> bytes) {
 }
 
 Status HostLoad::take_part(std::span<const std::byte> part) {
+    FULMAR_ASSERT(part.size() == wanted_, "only complete parts are read");
     const auto expect = [this](Part next, std::size_t length) {
         part_ = next;
         wanted_ = length;
@@ -115,6 +117,8 @@ Status HostLoad::take_record(std::span<const std::byte> record) {
     if (!output_.empty() && kind != SnapshotOutput::kId) {
         return refuse("the message before it is incomplete");
     }
+    FULMAR_ASSERT(replica_ != nullptr || kind <= SnapshotGroup::kId || kind >= SnapshotEnd::kId,
+        "may_follow() admits a group's records only after the group");
     last_kind_ = kind;
     switch (kind) {
         case SnapshotBegin::kId: return take_as<SnapshotBegin>(record);
@@ -180,6 +184,7 @@ Status HostLoad::on(const sbe::Decoder<SnapshotGroup>& group, std::span<const st
     if (groups_read_ == groups_) {
         return refuse("the file has more applications than it declares");
     }
+    FULMAR_ASSERT(groups_read_ < host_.replicas_.size(), "the number of groups was checked at the beginning");
     Replica& replica = *host_.replicas_[groups_read_];
     const std::string name(group.data<"name">());
     if (name != replica.group_) {

@@ -142,6 +142,10 @@ void HostSnapshot::write_order() {
 }
 
 Status HostSnapshot::write_group(Replica& replica) {
+    FULMAR_ASSERT(!replica.has_unfinished_snapshot_, "the application starts at the beginning of its state");
+    const SourceState* source = host_.order_.find(replica.source_);
+    FULMAR_SIM_ASSERT(replica.outbox_.first() == (source == nullptr ? 0 : source->sequence) + 1,
+        "the outbox begins where the order ends, or the snapshot could not be loaded");
     std::uint64_t hash = 0;
     if (const Status hashed = Replica::try_call("state_hash", [&] { hash = replica.state_hash(); });
         !hashed) {
@@ -195,7 +199,9 @@ void HostSnapshot::write(Fill&& fill, std::span<const std::byte> payload) {
     sbe::Encoder<M> record(room);
     fill(record);
     const auto encoded = record.finish();
-    FULMAR_ASSERT(encoded, "names have room in a record");
+    FULMAR_ASSERT(encoded, "names fit in a record");
+    FULMAR_ASSERT(
+        encoded->size() + payload.size() <= snapshot_format::kRecordMax, "HostLoad accepts this length");
     base::store_le(buffer.data(), 0, static_cast<std::uint32_t>(encoded->size() + payload.size()));
     const std::size_t begin = file_->size();
     file_->insert(file_->end(), buffer.begin(), encoded->data() + encoded->size());

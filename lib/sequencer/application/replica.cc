@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "base/plant.h"
 #include "sequencer/order/batch.h"
 
 namespace fulmar::sequencer {
@@ -79,7 +80,11 @@ void Replica::deliver(Sequenced& message) {
 
 void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
     const std::int64_t last_ns = time_ns_;
+    FULMAR_SIM_ASSERT(time_ns > last_ns, "time advances with each index");
     timers_.fire(time_ns, [&](std::uint64_t timer, std::int64_t deadline_ns) {
+        FULMAR_SIM_ASSERT(deadline_ns <= time_ns, "no timer fires early");
+        FULMAR_SIM_ASSERT(
+            std::max(deadline_ns, last_ns) >= time_ns_, "an application's time never goes back");
         time_ns_ = std::max(deadline_ns, last_ns);
         invoke(index, kEverybody, [&] { application_.on_timer(timer, *this); });
     });
@@ -108,6 +113,7 @@ void Replica::compare(const Sequenced& logged) {
     if (divergence_ || error_) [[unlikely]] {
         return;
     }
+    FULMAR_SIM_ASSERT(logged.sequence == outbox_.first(), "the outbox begins where the order ends");
     // A message's cause precedes it in the order, so a correct replica has computed the message by now.
     if (logged.sequence < outbox_.next()) [[likely]] {
         const Outbox::Message own = outbox_.at(logged.sequence);
@@ -127,6 +133,8 @@ bool Replica::confirm(const sbe::Decoder<Batch>& batch, std::span<const std::byt
         !outbox_.equals(run, messages)) {
         return false;
     }
+    FULMAR_SIM_ASSERT(run.first == outbox_.first(), "the outbox begins where the order ends");
+    FULMAR_SIM_ASSERT(last_ns > time_ns_, "time advances with each index");
     time_ns_ = last_ns;
     own_messages_.add({batch.get<"index">(), run.first, run.count});
     outbox_.release(run.first + run.count - 1);
@@ -152,6 +160,7 @@ void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::strin
     refused.is_refused = true;
     refused.bytes = std::as_bytes(std::span(why));
     for (std::uint16_t i = 0; i < count; ++i, ++refused.sequence) {
+        FULMAR_SIM_ASSERT(refused.sequence == outbox_.first(), "the outbox begins where the order ends");
         if (refused.sequence >= outbox_.next()) {
             return diverge({.index = refused.index, .sequence = refused.sequence});
         }
@@ -165,6 +174,7 @@ void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::strin
 
 void Replica::on_source(const SourceState& source, SourceEvent event, std::uint64_t index) {
     if (source.name == group_) {
+        FULMAR_ASSERT(source_ == 0 || source_ == source.id, "a name keeps its source id");
         source_ = source.id;
         if (source.kind != SourceKind::kGroup) {
             stop(EndReason::kNameTaken, index, "a gateway has the same name; rename one of them");
@@ -189,6 +199,7 @@ void Replica::record_state(std::uint64_t index) {
     if (!may_write()) {
         return;
     }
+    FULMAR_SIM_ASSERT(index > compared_state().index, "the state is recorded once for an index");
     StateAt state{.index = index};
     if (const Status hashed = try_call("state_hash", [&] { state.hash = state_hash(); }); !hashed) {
         return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
@@ -211,6 +222,7 @@ void Replica::on_state_hash(const StateAt& state) {
 }
 
 void Replica::diverge(Divergence divergence) {
+    FULMAR_ASSERT(!divergence_, "only the first divergence is recorded");
     divergence.group = group_;
     if (divergence.own) {
         divergence.own_digest = digest_of(*divergence.own);

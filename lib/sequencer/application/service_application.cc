@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 
@@ -105,6 +106,7 @@ void ServiceApplication::write_own(SnapshotWriter& writer) const {
         record.insert(record.end(), part.begin(), part.end());
         writer.write(std::as_bytes(std::span(record)));
     } while (!left.empty());
+    FULMAR_ASSERT(sessions == 0, "every session is in a record");
 }
 
 Status ServiceApplication::load_snapshot(std::span<const std::byte> record, std::uint32_t /*version*/) {

@@ -71,6 +71,7 @@ void BenchGroup::record_finding(const std::string& what) {
 }
 
 void BenchGroup::start(std::size_t replica) {
+    FULMAR_ASSERT(!is_up(replica), "only a replica that is down is started");
     Process& process = processes_[replica];
     process.application = factory_();
     process.host = std::make_unique<ApplicationHost>();
@@ -97,17 +98,21 @@ void BenchGroup::start(std::size_t replica) {
 }
 
 void BenchGroup::crash(std::size_t replica) {
+    FULMAR_ASSERT(is_up(replica), "only a running replica crashes");
     processes_[replica].host.reset();
     processes_[replica].application.reset();
     ++crashes_;
 }
 
 void BenchGroup::read(std::size_t replica, const BenchLog& log, std::size_t entries_max) {
+    FULMAR_ASSERT(is_up(replica), "only a running replica reads");
     Process& process = processes_[replica];
+    FULMAR_ASSERT(process.read <= log.committed().size(), "the committed log never shrinks");
     for (; entries_max > 0 && process.read < log.committed().size() && finding_.empty(); --entries_max) {
         const BenchLog::Entry& entry = log.committed()[process.read++];
         const Status applied = process.host->apply(entry.bytes, entry.position);
         FULMAR_ASSERT(applied, "the bench's log can be read");
+        FULMAR_ASSERT(process.host->index() == entry.index, "replica and leader agree on the index");
         check(process, log);
         if (process.read % kCompareEvery == 0 && finding_.empty()) {
             compare_state(process);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/plant.h"
 #include "sequencer/order/order_state.h"
 
 namespace fulmar::sequencer {
@@ -15,7 +16,9 @@ void Dispute::on_diverged(const Witness& witness, std::span<const Writer> writer
     if (has_left(witness)) {
         return;
     }
+    FULMAR_ASSERT(find(witness.session) == nullptr, "a replica has one vote");
     witnesses_.push_back(witness);
+    FULMAR_SIM_ASSERT(witnesses_.size() <= writers.size(), "only the group's current replicas vote");
     if (witness.at_index <= settled_) {
         return;
     }

@@ -18,6 +18,24 @@ Unexpected<Error> invalid_event(std::uint64_t index, const std::string& what) {
         ErrorCode::kGeneric, "the order cannot go on at index " + std::to_string(index) + ": " + what);
 }
 
+/// Only the simulator checks these, because a snapshot file can make them false.
+void assert_consistent(const SourceState& source, std::uint64_t last_index) {
+    FULMAR_SIM_ASSERT(source.epoch > 0, "a source's first opening begins epoch 1");
+    FULMAR_SIM_ASSERT(source.previous_index <= source.index, "an epoch follows the previous one");
+    FULMAR_SIM_ASSERT(source.index <= last_index, "a source's last message is in the order");
+    FULMAR_SIM_ASSERT(source.kind != SourceKind::kGateway || source.writers.size() <= 1,
+        "a name has one gateway at a time");
+    FULMAR_SIM_ASSERT(
+        source.kind == SourceKind::kGateway || source.fenced.empty(), "only gateways are fenced");
+    FULMAR_SIM_ASSERT(
+        source.fenced.size() <= SourceState::kFencedMax, "the list of fenced gateways is bounded");
+    FULMAR_SIM_ASSERT(std::ranges::none_of(
+                          source.writers, [&](const Writer& each) { return source.is_fenced(each.open_id); }),
+        "a fenced gateway never writes again");
+    FULMAR_SIM_ASSERT(!source.is_gone || source.writers.empty(), "a source that is gone has no writer");
+    FULMAR_SIM_ASSERT(!source.is_halted || source.is_gone, "a halted source is gone");
+}
+
 }  // namespace
 
 const SourceState* OrderState::find(std::string_view name) const {
@@ -55,6 +73,7 @@ Status OrderState::advance_source(
     }
     source.sequence += count;
     source.index = index_;
+    assert_consistent(source, index_);
     return Done{};
 }
 
@@ -96,6 +115,7 @@ void OrderState::begin_epoch(SourceState& source, bool is_trial) const {
     source.index = is_trial ? source.previous_index : index_;
     ++source.epoch;
     source.fence();
+    FULMAR_ASSERT(source.sequence == 0, "an epoch begins without messages");
 }
 
 Status OrderState::apply(
@@ -116,7 +136,9 @@ Status OrderState::apply(
         sources_.push_back(std::move(source));
         found = names_.emplace(name, sources_.back().id).first;
     }
+    FULMAR_ASSERT(names_.size() == sources_.size(), "each source has exactly one name");
     SourceState& source = sources_[found->second - 1U];
+    FULMAR_ASSERT(source.id == found->second && source.name == name, "a name maps to its own source");
     const bool is_gateway = event.get<"kind">() == SourceKind::kGateway;
     const std::string_view step = is_gateway ? event.data<"replica">() : "";
     Writer writer{event.get<"clusterSessionId">(), event.get<"openId">(),
@@ -145,6 +167,8 @@ Status OrderState::apply(
         source.principal.assign(principal.begin(), principal.end());
     }
     source.is_gone = source.is_halted = false;
+    FULMAR_ASSERT(source.has_writer(event.get<"openId">()), "an opening that is not fenced has a writer");
+    assert_consistent(source, index_);
     return Done{};
 }
 
@@ -162,6 +186,7 @@ Status OrderState::apply(const sbe::Decoder<Gone>& event) {
         if (gone.is_halted) {
             gone.dispute.on_halt();
         }
+        assert_consistent(gone, index_);
     }
     return Done{};
 }
@@ -235,9 +260,14 @@ void OrderState::on_session_end(std::int64_t session) {
     }
 }
 
+SourceState& OrderState::last_restored() {
+    FULMAR_ASSERT(!sources_.empty(), "the loader has checked that a source precedes its details");
+    return sources_.back();
+}
+
 void OrderState::restore_fenced(std::span<const std::byte> ids) {
     for (std::size_t at = 0; at + sizeof(std::uint64_t) <= ids.size(); at += sizeof(std::uint64_t)) {
-        sources_.back().fenced.push_back(base::load_le<std::uint64_t>(ids.data(), at));
+        last_restored().fenced.push_back(base::load_le<std::uint64_t>(ids.data(), at));
     }
 }
 

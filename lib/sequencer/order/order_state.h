@@ -144,14 +144,15 @@ class OrderState {
     /// This and the following functions add to the source that was restored last. `ids` are the bytes of its
     /// `fenced`.
     void restore_fenced(std::span<const std::byte> ids);
-    void restore(Writer writer) { sources_.back().writers.push_back(std::move(writer)); }
+    void restore(Writer writer) { last_restored().writers.push_back(std::move(writer)); }
     void restore(ReplicaSnapshot snapshot) {
         snapshot.time_ns = time_ns_;
-        sources_.back().snapshots.push_back(std::move(snapshot));
+        last_restored().snapshots.push_back(std::move(snapshot));
     }
-    void restore(Dispute dispute) { sources_.back().dispute = std::move(dispute); }
+    void restore(Dispute dispute) { last_restored().dispute = std::move(dispute); }
 
   private:
+    [[nodiscard]] SourceState& last_restored();
     void begin_epoch(SourceState& source, bool is_trial) const;
     [[nodiscard]] Status advance_index(std::uint64_t index, std::int64_t time_ns, std::uint64_t count);
     [[nodiscard]] Status advance_source(

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/plant.h"
 #include "sequencer/order/batch.h"
 #include "sequencer/order/output_sum.h"
 
@@ -21,11 +22,15 @@ constexpr std::uint64_t kRunSpanMax = std::numeric_limits<std::uint16_t>::max();
 }  // namespace
 
 std::uint64_t Outbox::add(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause) {
-    FULMAR_ASSERT(bytes.size() <= kMessageLengthMax, "who sends a message has looked at its length");
+    FULMAR_ASSERT(bytes.size() <= kMessageLengthMax, "the caller has checked the length");
     const std::size_t length = length_in_batch(bytes.size());
     if (size() == 0 || size() > mask_ || end_ + length > room_end_) [[unlikely]] {
         make_room(length);
     }
+    FULMAR_SIM_ASSERT(size() < entries_.size(), "there is a free entry");
+    FULMAR_SIM_ASSERT(end_ + length <= buffer_.size(), "the message fits in the buffer");
+    FULMAR_SIM_ASSERT(size() == 0 || end_ > entry(first_).at || end_ + length < entry(first_).at,
+        "the message does not reach the oldest one in the ring");
     const std::uint64_t number = next_++;
     const Total total{
         added_.bytes + bytes.size(), sums_ ? added_.sum + output_sum(number, bytes, to, cause) : 0};
@@ -46,6 +51,7 @@ bool Outbox::fill(Run& run, std::size_t length_max) {
     if (number >= next_) {
         return false;
     }
+    FULMAR_SIM_ASSERT(run.first >= first_, "no message of the run has been released");
     std::byte* const buffer = buffer_.data();
     const Entry* const entries = entries_.data();
     const std::size_t mask = mask_;
@@ -63,6 +69,7 @@ bool Outbox::fill(Run& run, std::size_t length_max) {
         base::store_le(buffer, run_end + kCauseAt, static_cast<std::uint16_t>(next.cause - cause));
         run_end = next_end;
     }
+    FULMAR_SIM_ASSERT(number > run.first, "a run takes at least one message");
     run = {run.first, cause, static_cast<std::uint16_t>(number - run.first), run_end - begin};
     return number < next_;
 }
@@ -98,6 +105,7 @@ void Outbox::restart(std::uint64_t last) {
 }
 
 void Outbox::grow_entries() {
+    FULMAR_ASSERT(size() == entries_.size(), "the entries grow exactly when they are full");
     std::vector<Entry> larger(entries_.size() * 2);
     for (std::uint64_t number = first_; number < next_; ++number) {
         larger[number & (larger.size() - 1)] = entry(number);
@@ -135,6 +143,7 @@ void Outbox::grow_buffer(std::size_t length) {
     }
     buffer_ = std::move(larger);
     room_end_ = buffer_.size();
+    FULMAR_ASSERT(end_ + length <= room_end_, "the larger buffer has room for the next message");
 }
 
 }  // namespace fulmar::sequencer

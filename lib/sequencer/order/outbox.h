@@ -44,7 +44,7 @@ class Outbox {
     [[nodiscard]] std::size_t bytes() const { return added_.bytes - released_.bytes; }
     /// The message must be in the outbox.
     [[nodiscard]] Message at(std::uint64_t number) const {
-        FULMAR_ASSERT(number >= first_ && number < next_, "a message that is kept");
+        FULMAR_ASSERT(number >= first_ && number < next_, "the message is in the outbox");
         const Entry& found = entry(number);
         const auto head = base::load_le<std::uint64_t>(buffer_.data(), found.at);
         return {{buffer_.data() + found.at + kMessageHeader, head & kMessageLengthMax},
