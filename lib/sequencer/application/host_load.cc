@@ -258,10 +258,9 @@ Status HostLoad::end_group() {
         return refuse("'" + replica_->group_ + "' cannot check it: " + hashed.error().message);
     }
     if (hash != hash_) {
-        return refuse(
-            "'" + replica_->group_ +
-            "' has a different state after loading than when the snapshot was taken: what it writes in take_snapshot, or reads in "
-            "load_snapshot, is not all of its state");
+        return refuse("'" + replica_->group_ +
+                      "' has a different state after loading than when the snapshot was taken: "
+                      "what it writes in take_snapshot, or reads in load_snapshot, is not all of its state");
     }
     return Done{};
 }

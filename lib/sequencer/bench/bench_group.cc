@@ -18,8 +18,9 @@ constexpr std::size_t kSnapshotEvery = 64;
 constexpr std::size_t kSnapshotsKept = 3;
 
 constexpr std::string_view kAdvice =
-    "\nAn application may depend only on what it receives. The usual causes are a clock, a random number, an\n"
-    "address, uninitialised memory, a hash table's iteration order, or state that take_snapshot leaves out.\n";
+    "\nAn application may depend only on what it receives. Replicas usually differ because of a clock,\n"
+    "a random number, an address, uninitialised memory, the iteration order of a hash table, or state that\n"
+    "take_snapshot leaves out.\n";
 
 std::string hash_text(std::uint64_t hash) {
     std::array<char, 17> digits;
