@@ -65,7 +65,7 @@ ReplayMerge::ReplayMerge(ArchiveClient& archive, Subscription& subscription, Rep
       options_(std::move(options)),
       last_progress_(archive.client().now()),
       next_ask_(last_progress_),
-      ask_pause_(kAskPauseMin) {}
+      ask_backoff_(kAskPauseMin, kAskPauseMax) {}
 
 ArchiveStatus ReplayMerge::begin() {
     FULMAR_TRY(subscribed, parse_udp("the subscription's channel", subscription_.channel()));
@@ -170,7 +170,7 @@ ArchiveResult<int> ReplayMerge::start_replay(Instant now) {
     request_ = -1;
     replay_session_id_ = *answer;
     is_replay_active_ = true;
-    ask_pause_ = kAskPauseMin;
+    ask_backoff_.reset();
     next_ask_ = now;
     progressed(now);
     enter(State::kCatchup);
@@ -246,8 +246,8 @@ ArchiveResult<bool> ReplayMerge::poll_recorded_position(Instant now) {
         }
         FULMAR_TRY(id, archive_.async_max_recorded_position(options_.recording_id));
         request_ = id;
-        ask_pause_ = std::min(ask_pause_ * 2, kAskPauseMax);
-        next_ask_ = now + ask_pause_;
+        ask_backoff_.lengthen();
+        next_ask_ = now + ask_backoff_.wait();
         return false;
     }
     FULMAR_TRY(answer, archive_.find_response(request_));

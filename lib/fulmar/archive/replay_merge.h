@@ -18,6 +18,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/backoff.h"
 #include "fulmar/archive_client.h"
 
 namespace fulmar {
@@ -117,7 +118,7 @@ class ReplayMerge {
     std::int64_t last_position_ = kNullPosition;
     Instant last_progress_;
     Instant next_ask_;
-    Duration ask_pause_;
+    base::Backoff ask_backoff_;
     Image* image_ = nullptr;
     std::int64_t image_id_ = -1;  ///< its correlation id
 };
