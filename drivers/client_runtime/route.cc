@@ -3,23 +3,29 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
+#include <future>
 #include <memory>
 #include <netdb.h>
 #include <optional>
 #include <sys/socket.h>
 #include <system_error>
+#include <thread>
 #include <unistd.h>
+#include <utility>
+#include <vector>
+
+#include "client/hosts.h"
+#include "client/requested.h"
+#include "drivers/client_runtime/route_search.h"
+#include "fulmar/idle.h"
+#include "port/endpoint.h"
 
 namespace fulmar {
 namespace {
 
 /// The driver opens its endpoint for this stream, to which nobody subscribes.
 constexpr std::int32_t kProbeStreamId = 7107;
-
-/// `host` or `[host]` of `host:port`.
-std::string_view host_of(std::string_view endpoint) {
-    return endpoint.substr(0, endpoint.rfind(':'));
-}
 
 /// Connecting a datagram socket makes the kernel choose a source address, and sends nothing.
 Result<std::string> source_towards(const addrinfo& target) {
@@ -43,7 +49,7 @@ Result<std::string> source_towards(const addrinfo& target) {
 
 /// The kernel's answer. IPv4 comes first, as it does for the driver.
 Result<std::string> kernel_address(std::string_view endpoint) {
-    std::string_view host = host_of(endpoint);
+    std::string_view host = client::host_of(endpoint);
     if (host.starts_with('[') && host.ends_with(']')) {
         host = host.substr(1, host.size() - 2);
     }
@@ -66,14 +72,9 @@ Result<std::string> kernel_address(std::string_view endpoint) {
 
 /// A port that bypasses the kernel has an address of its own, which only the driver knows. A driver on
 /// sockets binds all addresses, and nothing is returned.
-std::optional<std::string> driver_address(Client& client, std::string_view endpoint) {
-    const auto probe = client.add_exclusive_publication(
-        "aeron:udp?endpoint=" + std::string(endpoint) + "|term-length=64k|linger=0", kProbeStreamId);
-    if (!probe) {
-        return std::nullopt;
-    }
-    for (const std::string& address : (*probe)->local_socket_addresses()) {
-        if (const std::string_view host = host_of(address); host != "0.0.0.0" && host != "[::]") {
+std::optional<std::string> driver_address(const ExclusivePublication& probe) {
+    for (const std::string& address : probe.local_socket_addresses()) {
+        if (const std::string_view host = client::host_of(address); host != "0.0.0.0" && host != "[::]") {
             return std::string(host);
         }
     }
@@ -95,28 +96,109 @@ std::string_view take_endpoint(std::string_view& endpoints) {
     return entry.substr(0, entry.find(' '));
 }
 
+/// Tries one endpoint after the other: first it asks the kernel, then the media driver.
+class RouteSearch final : public connecting::EndpointSearch {
+  public:
+    RouteSearch(Client& client, std::string_view endpoints, bool may_block)
+        : client_(client),
+          may_block_(may_block),
+          why_{ErrorCode::kInvalidChannel,
+              "'" + std::string(endpoints) + "' is not id=host:port,id=host:port"} {
+        while (!endpoints.empty()) {
+            if (const std::string_view endpoint = take_endpoint(endpoints); is_host_and_port(endpoint)) {
+                endpoints_.emplace_back(endpoint);
+            }
+        }
+    }
+
+    Result<std::optional<std::string>> poll() override {
+        using Found = std::optional<std::string>;
+        for (; next_ < endpoints_.size(); ++next_) {
+            const std::string& endpoint = endpoints_[next_];
+            if (!by_kernel_) {
+                by_kernel_ = ask_kernel(endpoint);
+                if (!by_kernel_) {
+                    return Found();
+                }
+                if (*by_kernel_ && (*by_kernel_)->starts_with("127.")) {
+                    return Found("localhost:0");
+                }
+                // If the driver refuses the probe, the kernel's answer counts.
+                (void)probe_.ask(
+                    client_, "aeron:udp?endpoint=" + endpoint + "|term-length=64k|linger=0", kProbeStreamId);
+            }
+            (void)probe_.look();
+            if (probe_.is_asked() && probe_ == nullptr) {
+                return Found();
+            }
+            const Found by_driver = probe_ == nullptr ? std::nullopt : driver_address(*probe_.take());
+            const Result<std::string> by_kernel = *std::exchange(by_kernel_, std::nullopt);
+            if (by_driver || by_kernel) {
+                return Found((by_driver ? *by_driver : *by_kernel) + ":0");
+            }
+            why_ = {ErrorCode::kUnknownHost, "no address of this machine reaches " + endpoint + ": " +
+                                                 by_kernel.error().message +
+                                                 "; check the name and the route, or give the channel"};
+        }
+        return Unexpected{why_};
+    }
+
+  private:
+    /// Returns nothing while a name is being looked up.
+    std::optional<Result<std::string>> ask_kernel(const std::string& endpoint) {
+        if (client::host_of(endpoint) == "localhost") {
+            return Result<std::string>(std::string("127.0.0.1"));
+        }
+        if (may_block_ || port::parse_endpoint(endpoint)) {
+            return kernel_address(endpoint);
+        }
+        if (!lookup_.valid()) {
+            // A name server may take minutes, and a lookup cannot be cancelled, so the thread is detached.
+            std::packaged_task<Result<std::string>()> task([endpoint] { return kernel_address(endpoint); });
+            auto lookup = task.get_future();
+            try {
+                std::thread(std::move(task)).detach();
+            } catch (const std::system_error& error) {
+                return Result<std::string>(fail(ErrorCode::kGeneric, error.what()));
+            }
+            lookup_ = std::move(lookup);
+        }
+        if (lookup_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+            return std::nullopt;
+        }
+        return lookup_.get();
+    }
+
+    Client& client_;
+    bool may_block_;
+    Error why_;
+    std::vector<std::string> endpoints_;
+    std::size_t next_ = 0;  ///< the endpoint that is being tried
+    std::future<Result<std::string>> lookup_;
+    std::optional<Result<std::string>> by_kernel_;  ///< empty until the kernel has answered or failed
+    client::Requested<ExclusivePublication> probe_;
+};
+
 }  // namespace
 
+std::unique_ptr<connecting::EndpointSearch> drivers::search_route(
+    Client& client, std::string_view endpoints) {
+    return std::make_unique<RouteSearch>(client, endpoints, /*may_block=*/false);
+}
+
 Result<std::string> channel_reaching(Client& client, std::string_view endpoints) {
-    Error why{
-        ErrorCode::kInvalidChannel, "'" + std::string(endpoints) + "' is not id=host:port,id=host:port"};
-    while (!endpoints.empty()) {
-        const std::string_view endpoint = take_endpoint(endpoints);
-        if (!is_host_and_port(endpoint)) {
-            continue;
+    FULMAR_TRY_VOID(client.check_may_wait());
+    RouteSearch search(client, endpoints, /*may_block=*/true);
+    BackoffIdle idle;
+    for (;;) {
+        FULMAR_TRY(endpoint, search.poll());
+        if (endpoint) {
+            return "aeron:udp?endpoint=" + *endpoint;
         }
-        const Result<std::string> by_kernel = kernel_address(endpoint);
-        if (by_kernel && by_kernel->starts_with("127.")) {
-            return std::string(kLocalChannel);
+        if (!client.wait_step()) {
+            idle.idle(0);
         }
-        if (const auto by_driver = driver_address(client, endpoint); by_driver || by_kernel) {
-            return "aeron:udp?endpoint=" + (by_driver ? *by_driver : *by_kernel) + ":0";
-        }
-        why = {ErrorCode::kUnknownHost, "no address of this machine reaches " + std::string(endpoint) + ": " +
-                                            by_kernel.error().message +
-                                            "; check the name and the route, or give the channel"};
     }
-    return Unexpected{std::move(why)};
 }
 
 }  // namespace fulmar

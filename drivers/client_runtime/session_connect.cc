@@ -1,22 +1,75 @@
-// ClusterClient::connect is here because it asks the system for a route.
+// The clients of a cluster and of an archive connect here, because they ask the system for a route. Without a
+// route their channel for replies stays on loopback, and connecting says which server it could not reach.
+#include <string>
 #include <utility>
 
+#include "archive_client/connector.h"
+#include "client/hosts.h"
 #include "cluster_client/connector.h"
+#include "drivers/client_runtime/route_search.h"
+#include "fulmar/archive_client.h"
 #include "fulmar/cluster_client.h"
 #include "fulmar/route.h"
 
 namespace fulmar {
+namespace {
+
+/// Connecting reports an invalid channel, so this function does not.
+std::string server_of(const std::string& channel) {
+    const auto uri = config::ChannelUri::parse(channel);
+    return uri ? std::string(client::unicast_endpoint(*uri)) : std::string();
+}
+
+/// The endpoints whose route chooses the channel for replies. Empty if there is nothing to choose.
+std::string endpoints_to_reach(const ClusterClientOptions& options) {
+    if (options.egress_channel != kLocalChannel) {
+        return {};
+    }
+    return options.ingress_endpoints.empty() ? server_of(options.ingress_channel) : options.ingress_endpoints;
+}
+
+std::string endpoints_to_reach(const ArchiveClientOptions& options) {
+    return options.control_response_channel.empty() ? server_of(options.control_request_channel)
+                                                    : std::string();
+}
+
+void choose_channel(Client& client, const std::string& endpoints, std::string& channel) {
+    if (endpoints.empty()) {
+        return;
+    }
+    if (auto chosen = channel_reaching(client, endpoints)) {
+        channel = *std::move(chosen);
+    }
+}
+
+std::unique_ptr<connecting::EndpointSearch> search_for(Client& client, const std::string& endpoints) {
+    return endpoints.empty() ? nullptr : drivers::search_route(client, endpoints);
+}
+
+}  // namespace
 
 ClusterResult<std::unique_ptr<ClusterClient>> ClusterClient::connect(
     Client& client, ClusterClientOptions options) {
-    FULMAR_TRY_VOID(client.check_may_wait());
-    if (options.egress_channel == kLocalChannel) {
-        // If there is no route, the connect fails and says which member it could not reach.
-        if (auto chosen = channel_reaching(client, options.ingress_endpoints)) {
-            options.egress_channel = *std::move(chosen);
-        }
-    }
+    choose_channel(client, endpoints_to_reach(options), options.egress_channel);
     return cluster_client::connect(client, std::move(options));
+}
+
+ClusterResult<std::unique_ptr<AsyncClusterConnect>> ClusterClient::async_connect(
+    Client& client, ClusterClientOptions options) {
+    auto search = search_for(client, endpoints_to_reach(options));
+    return cluster_client::async_connect(client, std::move(options), std::move(search));
+}
+
+ArchiveResult<std::unique_ptr<ArchiveClient>> ArchiveClient::connect(
+    Client& client, ArchiveClientOptions options) {
+    choose_channel(client, endpoints_to_reach(options), options.control_response_channel);
+    return archive_client::connect(client, std::move(options));
+}
+
+ArchiveResult<std::unique_ptr<AsyncArchiveConnect>> ArchiveClient::async_connect(
+    Client& client, ArchiveClientOptions options) {
+    auto search = search_for(client, endpoints_to_reach(options));
+    return archive_client::async_connect(client, std::move(options), std::move(search));
 }
 
 }  // namespace fulmar

@@ -1,5 +1,8 @@
 #include "archive_client/channels.h"
 
+#include "client/hosts.h"
+#include "fulmar/route.h"
+
 namespace fulmar::archive_client {
 
 using config::ChannelUri;
@@ -33,6 +36,18 @@ std::string response_request_channel(
     set_number(request_channel, "term-length", term_length);
     request_channel.set("ssc", "false");
     return request_channel.text();
+}
+
+std::string reachable_replay_channel(std::string channel, const ArchiveClientOptions& options) {
+    const auto responses = config::ChannelUri::parse(options.control_response_channel);
+    if (channel != kLocalChannel || !responses || is_response_mode(*responses)) {
+        return channel;
+    }
+    const std::string_view endpoint = client::unicast_endpoint(*responses);
+    if (endpoint.empty() || client::is_loopback(endpoint)) {
+        return channel;
+    }
+    return "aeron:udp?endpoint=" + std::string(client::host_of(endpoint)) + ":0";
 }
 
 }  // namespace fulmar::archive_client

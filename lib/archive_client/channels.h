@@ -23,6 +23,10 @@ void set_number(config::ChannelUri& channel, std::string_view key, std::int64_t 
 [[nodiscard]] std::string response_request_channel(
     config::ChannelUri request_channel, std::int64_t subscription_registration_id, std::int32_t term_length);
 
+/// Replaces the default channel for replays, which is on loopback, by a free port of the address to which the
+/// archive sends its responses. Other channels come back as they are.
+[[nodiscard]] std::string reachable_replay_channel(std::string channel, const ArchiveClientOptions& options);
+
 /// How close to its end a replay has come when the live stream is joined: what a receiver's window holds
 /// meanwhile.  units: bytes
 [[nodiscard]] constexpr std::int64_t live_join_window(std::int32_t term_length) {

@@ -28,13 +28,13 @@ std::string_view AsyncArchiveConnect::step() const {
     return connector_->step();
 }
 
-ArchiveResult<std::unique_ptr<AsyncArchiveConnect>> ArchiveClient::async_connect(
-    Client& client, ArchiveClientOptions options) {
-    FULMAR_TRY(connector, Connector::create(client, std::move(options)));
+ArchiveResult<std::unique_ptr<AsyncArchiveConnect>> archive_client::async_connect(
+    Client& client, ArchiveClientOptions options, std::unique_ptr<connecting::EndpointSearch> search) {
+    FULMAR_TRY(connector, Connector::create(client, std::move(options), std::move(search)));
     return std::make_unique<AsyncArchiveConnect>(std::move(connector));
 }
 
-ArchiveResult<std::unique_ptr<ArchiveClient>> ArchiveClient::connect(
+ArchiveResult<std::unique_ptr<ArchiveClient>> archive_client::connect(
     Client& client, ArchiveClientOptions options) {
     FULMAR_TRY_VOID(client.check_may_wait());
     FULMAR_TRY(connecting, async_connect(client, std::move(options)));

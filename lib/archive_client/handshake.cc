@@ -3,6 +3,7 @@
 #include "archive_client/channels.h"
 #include "archive_client/texts.h"
 #include "base/semantic_version.h"
+#include "client/hosts.h"
 #include "connecting/connector.h"
 #include "fulmar/sbe/dispatch.h"
 
@@ -76,6 +77,11 @@ Handshake::~Handshake() {
         client_.cancel(session_id_request_);
     }
     close_session();
+}
+
+void Handshake::receive_at(const std::string& endpoint) {
+    responses_.channel().set("endpoint", endpoint);
+    options_.control_response_channel = "aeron:udp?endpoint=" + endpoint;
 }
 
 std::string_view Handshake::step() const {
@@ -271,7 +277,12 @@ ArchiveError Handshake::timeout_error(std::string text) const {
         text += ": nobody takes requests on " + options_.control_request_channel + " stream " +
                 std::to_string(options_.control_request_stream_id) + "; is an archive running there?";
     } else if (step_ == Step::kSubscriptionConnected) {
-        text += ": nothing came to " + responses_.address() + "; can the archive reach that address?";
+        text += ": nothing came to " + responses_.address() +
+                (client::may_be_unreachable(responses_.channel(), request_channel_)
+                        ? ", a loopback address, which an archive on another machine cannot reach; "
+                          "set the response channel (control_response_channel) "
+                          "to an address of this machine"
+                        : "; can the archive reach that address?");
     }
     return {ArchiveErrorCode::kTimeout, std::move(text), correlation_id_};
 }

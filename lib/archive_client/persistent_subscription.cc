@@ -33,6 +33,8 @@ std::string_view to_string(PersistentSubscription::State state) {
 ArchiveResult<std::unique_ptr<PersistentSubscription>> PersistentSubscription::create(
     ArchiveClient& archive, PersistentSubscriptionOptions options) {
     FULMAR_TRY_VOID(ChannelUri::parse(options.live_channel));
+    options.replay_channel =
+        archive_client::reachable_replay_channel(options.replay_channel, archive.options());
     FULMAR_TRY(replay, ChannelUri::parse(options.replay_channel));
     if (archive_client::is_response_mode(replay)) {
         return Unexpected{ArchiveError({ErrorCode::kNotSupported,

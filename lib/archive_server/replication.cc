@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "archive_client/connector.h"
 #include "config/channel_uri.h"
 
 namespace fulmar::archive {
@@ -49,7 +50,7 @@ Replication::Replication(Request request, ServerContext& context, Recordings& re
     if (!request_.credentials.empty()) {
         options.credentials.initial = [credentials = request_.credentials] { return credentials; };
     }
-    auto connecting = ArchiveClient::async_connect(context_.client, std::move(options));
+    auto connecting = archive_client::async_connect(context_.client, std::move(options));
     if (!connecting) {
         fail(ArchiveErrorCode::kReplicationConnectionFailure,
             "replication connection failed: " + connecting.error().message);

@@ -3,7 +3,7 @@ client_version = vcs_tag(input: 'version.cc.in', output: 'client_version.cc',
     command: ['git', 'rev-parse', '--short=10', 'HEAD'], fallback: 'unknown')
 client_sources = [files(
     'client.cc', 'conductor.cc', 'conductor_events.cc', 'conductor_requests.cc', 'counters_reader.cc',
-    'driver_link.cc', 'fragment_assembler.cc', 'handles.cc', 'heartbeat.cc', 'image.cc', 'image_set.cc',
+    'driver_link.cc', 'fragment_assembler.cc', 'handles.cc', 'heartbeat.cc', 'hosts.cc', 'image.cc', 'image_set.cc',
     'log_mappings.cc', 'wildcard_port.cc'), client_version]
 client_args = ['-DFULMAR_VERSION="' + meson.project_version() + '"']
 client_deps = [term_dep, ring_dep, layout_dep, port_dep, observe_dep, config_dep]

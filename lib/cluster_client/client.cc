@@ -32,16 +32,16 @@ std::string_view AsyncClusterConnect::step() const {
     return connector_->step();
 }
 
-ClusterResult<std::unique_ptr<AsyncClusterConnect>> ClusterClient::async_connect(
-    Client& client, ClusterClientOptions options) {
-    FULMAR_TRY(connector, Connector::create(client, std::move(options)));
+ClusterResult<std::unique_ptr<AsyncClusterConnect>> cluster_client::async_connect(
+    Client& client, ClusterClientOptions options, std::unique_ptr<connecting::EndpointSearch> search) {
+    FULMAR_TRY(connector, Connector::create(client, std::move(options), std::move(search)));
     return std::make_unique<AsyncClusterConnect>(std::move(connector));
 }
 
 ClusterResult<std::unique_ptr<ClusterClient>> cluster_client::connect(
     Client& client, ClusterClientOptions options) {
     FULMAR_TRY_VOID(client.check_may_wait());
-    FULMAR_TRY(connecting, ClusterClient::async_connect(client, std::move(options)));
+    FULMAR_TRY(connecting, async_connect(client, std::move(options)));
     BackoffIdle idle;
     for (;;) {
         FULMAR_TRY(cluster, connecting->poll());

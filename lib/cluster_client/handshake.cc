@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/semantic_version.h"
+#include "client/hosts.h"
 #include "cluster/session_details.h"
 #include "config/text.h"
 #include "connecting/connector.h"
@@ -57,6 +58,11 @@ Handshake::Handshake(Client& client, ClusterClientOptions options, std::unique_p
       ingress_(std::move(ingress)),
       egress_(std::move(egress_channel), options_.egress_stream_id,
           [this](std::span<const std::byte> message) { on_message(message); }) {}
+
+void Handshake::receive_at(const std::string& endpoint) {
+    egress_.channel().set("endpoint", endpoint);
+    options_.egress_channel = "aeron:udp?endpoint=" + endpoint;
+}
 
 std::string_view Handshake::step() const {
     switch (step_) {
@@ -256,8 +262,13 @@ ClusterError Handshake::timeout_error(std::string text) const {
     if (step_ == Step::kMember) {
         text += ": nobody takes requests on " + ingress_->text() + "; is the cluster running there?";
     } else if (step_ == Step::kAnswer) {
+        const auto member = config::ChannelUri::parse(asked_->channel);
         text += ": nothing came to " + egress_.address() +
-                "; has the cluster a leader, and can it reach that address?";
+                (member && client::may_be_unreachable(egress_.channel(), *member)
+                        ? ", a loopback address, which a member on another machine cannot reach; "
+                          "set egress_channel to an address of this machine, or check that the cluster "
+                          "has a leader"
+                        : "; has the cluster a leader, and can it reach that address?");
     }
     return {ClusterErrorCode::kTimeout, std::move(text)};
 }

@@ -33,6 +33,7 @@ class Handshake {
     Handshake(const Handshake&) = delete;
     Handshake& operator=(const Handshake&) = delete;
 
+    void receive_at(const std::string& endpoint);
     ClusterResult<bool> advance(Instant now);
     [[nodiscard]] bool is_done() const { return step_ == Step::kDone; }
     [[nodiscard]] std::unique_ptr<Session> finish();

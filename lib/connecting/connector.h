@@ -6,6 +6,7 @@
 /// - the types `Options`, `Opened` and `Failure`, and a function `create(client, options)`;
 /// - `advance(now)`, which takes one step and returns false if that step has to wait;
 /// - `is_done()`, and `finish()`, which then hands out the session;
+/// - `receive_at(endpoint)`, which changes the endpoint for replies before the first step;
 /// - `step()`, which names what it waits for, and `timeout_error(text)`, which adds advice to that text.
 ///
 /// threads: the client's.
@@ -20,6 +21,7 @@
 
 #include "client/heartbeat.h"
 #include "config/channel_uri.h"
+#include "connecting/endpoint_search.h"
 #include "fulmar/client.h"
 #include "fulmar/credentials.h"
 
@@ -53,9 +55,11 @@ class Connector {
     using Failure = typename Handshake::Failure;
     using Opened = std::unique_ptr<typename Handshake::Opened>;
 
+    /// search: chooses the endpoint for replies. The one in the options stays if there is no search, if it
+    /// fails, or if it takes more than half of the timeout.
     /// errors: an option is invalid.
-    static Result<std::unique_ptr<Connector>, Failure> create(
-        Client& client, typename Handshake::Options options) {
+    static Result<std::unique_ptr<Connector>, Failure> create(Client& client,
+        typename Handshake::Options options, std::unique_ptr<EndpointSearch> search = nullptr) {
         constexpr std::size_t kLongestName = 100;
         if (options.client_name.size() > kLongestName) {
             return Unexpected{Failure(Error{ErrorCode::kGeneric,
@@ -64,13 +68,15 @@ class Connector {
         }
         const Duration timeout = options.message_timeout;
         FULMAR_TRY(handshake, Handshake::create(client, std::move(options)));
-        return std::make_unique<Connector>(client, timeout, std::move(handshake));
+        return std::make_unique<Connector>(client, timeout, std::move(handshake), std::move(search));
     }
-    Connector(Client& client, Duration timeout, std::unique_ptr<Handshake> handshake)
+    Connector(Client& client, Duration timeout, std::unique_ptr<Handshake> handshake,
+        std::unique_ptr<EndpointSearch> search)
         : client_(client),
           timeout_(timeout),
           deadline_(client.now() + timeout),
-          handshake_(std::move(handshake)) {}
+          handshake_(std::move(handshake)),
+          search_(std::move(search)) {}
 
     /// Returns the session once the server has accepted it, and null until then. Every later call fails.
     Result<Opened, Failure> poll() {
@@ -86,12 +92,30 @@ class Connector {
         return session;
     }
     /// Names what the connector waits for.
-    [[nodiscard]] std::string_view step() const { return handshake_->step(); }
+    [[nodiscard]] std::string_view step() const {
+        return search_ != nullptr ? "the address at which this machine can be answered" : handshake_->step();
+    }
     [[nodiscard]] Client& client() const { return client_; }
 
   private:
+    /// Returns false while the search goes on. Its error is dropped, because the handshake then fails too,
+    /// and says which server it could not reach.
+    bool finish_search(Instant now) {
+        const auto found = search_->poll();
+        if (found && *found) {
+            handshake_->receive_at(**found);
+        } else if (found && now < deadline_ - timeout_ / 2) {
+            return false;
+        }
+        search_.reset();
+        return true;
+    }
+
     Result<Opened, Failure> take_steps() {
         const Instant now = client_.now();
+        if (search_ != nullptr && !finish_search(now)) {
+            return Opened();
+        }
         for (;;) {
             FULMAR_TRY(has_advanced, handshake_->advance(now));
             if (handshake_->is_done()) {
@@ -113,6 +137,7 @@ class Connector {
     Duration timeout_;
     Instant deadline_;
     std::unique_ptr<Handshake> handshake_;
+    std::unique_ptr<EndpointSearch> search_;
     std::optional<Failure> ended_;
 };
 

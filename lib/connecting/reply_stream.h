@@ -27,6 +27,7 @@ class ReplyStream {
 
     /// The channel may be changed until the first call of await_subscription().
     [[nodiscard]] config::ChannelUri& channel() { return channel_; }
+    [[nodiscard]] const config::ChannelUri& channel() const { return channel_; }
     /// Returns true once the driver has made the subscription. Everything below requires that.
     [[nodiscard]] Result<bool> await_subscription(Client& client) {
         return subscription_.await(client, channel_.text(), stream_id_);

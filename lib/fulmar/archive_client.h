@@ -67,6 +67,7 @@ class ArchiveClient {
     /// Waits up to message_timeout.
     [[nodiscard]] static ArchiveResult<std::unique_ptr<ArchiveClient>> connect(
         Client& client, ArchiveClientOptions options);
+    /// Without a control_response_channel, the archive's host name is looked up on a short-lived thread.
     /// errors: a channel that is none.
     [[nodiscard]] static ArchiveResult<std::unique_ptr<AsyncArchiveConnect>> async_connect(
         Client& client, ArchiveClientOptions options);

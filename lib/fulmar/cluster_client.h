@@ -70,6 +70,7 @@ class ClusterClient {
     /// Waits up to message_timeout.
     [[nodiscard]] static ClusterResult<std::unique_ptr<ClusterClient>> connect(
         Client& client, ClusterClientOptions options);
+    /// With the default egress_channel, members' host names are looked up on a short-lived thread.
     /// errors: options that cannot be.
     [[nodiscard]] static ClusterResult<std::unique_ptr<AsyncClusterConnect>> async_connect(
         Client& client, ClusterClientOptions options);

@@ -3,6 +3,8 @@
 #include <charconv>
 #include <optional>
 
+#include "cluster_client/connector.h"
+
 namespace fulmar::lab {
 namespace {
 
@@ -59,7 +61,7 @@ void KvClient::connect() {
         options.on_reply = [this](const ClusterReply& reply) { on_reply(reply, commands_); };
         options.on_answer = [this](const ClusterReply& reply) { on_reply(reply, questions_); };
         options.on_error = options_.on_error;
-        auto connecting = ClusterClient::async_connect(client_, std::move(options));
+        auto connecting = cluster_client::async_connect(client_, std::move(options));
         if (!connecting) {
             return options_.on_error(connecting.error());
         }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "archive_client/connector.h"
 #include "tests/sim/aim.h"
 
 namespace fulmar::sim {
@@ -172,7 +173,7 @@ bool ArchiveWorld::connect() {
         options.on_signal = [this](const RecordingSignalEvent& event) {
             deletions_ += event.signal == RecordingSignal::kDelete ? 1 : 0;
         };
-        auto connected = ArchiveClient::connect(*client_, std::move(options));
+        auto connected = archive_client::connect(*client_, std::move(options));
         if (connected) {
             archive_ = *std::move(connected);
             return true;

@@ -70,8 +70,8 @@ struct ArchiveClientOptions {
     std::string control_request_channel;
     std::int32_t control_request_stream_id = 10;
     /// Where it sends responses; the endpoint must be ours as the archive sees it, port 0 takes a free one.
-    /// Empty: `aeron:ipc` beside an IPC request channel, else `aeron:udp?endpoint=localhost:0`. With
-    /// `control-mode=response` responses come back the way that requests go.
+    /// Empty: `aeron:ipc` beside an IPC request channel, else a free port of the address that reaches the
+    /// archive. With `control-mode=response` responses come back the way that requests go.
     std::string control_response_channel;
     std::int32_t control_response_stream_id = 20;
     /// For connecting as a whole, and for each request from being asked to its answer.

@@ -40,7 +40,8 @@ struct PersistentSubscriptionOptions {
     /// It carries one session at a time.
     std::string live_channel;
     std::int32_t live_stream_id = 0;
-    /// Where the archive sends replays; a wildcard port is seen to.
+    /// Where the archive sends replays; a wildcard port is seen to. This default is replaced by the address
+    /// to which the archive sends its responses.
     std::string replay_channel = "aeron:udp?endpoint=localhost:0";
     std::int32_t replay_stream_id = 0;
     std::function<void()> on_live_joined;

@@ -29,7 +29,8 @@ struct ReplayMergeOptions {
     /// What the archive publishes to, without endpoint: `aeron:udp?session-id=7`; the destination's is put
     /// in.
     std::string replay_channel = "aeron:udp";
-    /// Where the replay is received: `aeron:udp?endpoint=localhost:0`, as the archive can reach it.
+    /// Where the replay is received, as the archive can reach it. This default is replaced by the address to
+    /// which the archive sends its responses.
     std::string replay_destination = "aeron:udp?endpoint=localhost:0";
     /// Where the live stream is received.
     std::string live_destination;

@@ -95,8 +95,7 @@ struct ClusterClientOptions {
     std::string ingress_channel = "aeron:udp";
     std::int32_t ingress_stream_id = 101;
     /// Where members send replies: an address of ours that they can reach. Port 0 takes a free one. connect()
-    /// replaces this default by the address that reaches the members. async_connect() cannot wait for that,
-    /// so give it what channel_reaching() of fulmar/route.h returns.
+    /// and async_connect() replace this default by the address that reaches the members.
     std::string egress_channel = "aeron:udp?endpoint=localhost:0";
     std::int32_t egress_stream_id = 102;
     /// Of these streams, where their channels do not say. A message is at most an eighth of it.

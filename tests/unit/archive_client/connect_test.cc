@@ -1,4 +1,6 @@
 // Connecting, and every way in which an archive may spoil it.
+#include "archive_client/channels.h"
+#include "fulmar/route.h"
 #include "scripted_archive.h"
 
 using namespace fulmar;
@@ -16,6 +18,35 @@ ArchiveError refusal(Stage& at) {
 
 bool says(const ArchiveError& error, const std::string& part) {
     return error.message.find(part) != std::string::npos;
+}
+
+using Found = Result<std::optional<std::string>>;
+
+/// Has no answer at its first ten polls.
+class SlowSearch : public connecting::EndpointSearch {
+  public:
+    explicit SlowSearch(Found answer) : answer_(std::move(answer)) {}
+    Found poll() override { return ++polls_ > 10 ? answer_ : Found(std::optional<std::string>()); }
+
+  private:
+    Found answer_;
+    int polls_ = 0;
+};
+
+/// The response channel of a session that was opened with such a search.
+std::string response_channel_after(Stage& at, Found answer) {
+    auto connecting =
+        archive_client::async_connect(*at.client, at.options, std::make_unique<SlowSearch>(std::move(answer)))
+            .value();
+    CHECK(connecting->step() == "the address at which this machine can be answered");
+    std::unique_ptr<ArchiveClient> session;
+    REQUIRE(at.run_until([&] {
+        auto polled = connecting->poll();
+        REQUIRE_MESSAGE(polled, (polled ? "" : polled.error().message));
+        session = *std::move(polled);
+        return session != nullptr;
+    }));
+    return session->options().control_response_channel;
 }
 
 }  // namespace
@@ -242,7 +273,7 @@ TEST_CASE("archive client: an archive that goes away while one connects is notic
     Stage at;
     at.options.message_timeout = seconds(60);
     at.archive.script = [&](const Request& request) { return request.is<archive::AuthConnectRequest>(); };
-    auto connecting = ArchiveClient::async_connect(*at.client, at.options).value();
+    auto connecting = archive_client::async_connect(*at.client, at.options).value();
     ArchiveResult<std::unique_ptr<ArchiveClient>> session(nullptr);
     const auto poll = [&] {
         session = connecting->poll();
@@ -279,7 +310,7 @@ TEST_CASE("archive client: giving up at any step leaves nothing behind") {
     // A step more each time.
     int finished = 0;
     for (int steps = 0; finished == 0; ++steps) {
-        auto connecting = ArchiveClient::async_connect(*at.client, at.options).value();
+        auto connecting = archive_client::async_connect(*at.client, at.options).value();
         for (int i = 0; i < steps && finished == 0; ++i) {
             auto session = connecting->poll();
             REQUIRE(session);
@@ -299,7 +330,7 @@ TEST_CASE("archive client: giving up at any step leaves nothing behind") {
 TEST_CASE("archive client: options that cannot be are refused at once") {
     Stage at;
     const auto code = [&] {
-        const auto connecting = ArchiveClient::async_connect(*at.client, at.options);
+        const auto connecting = archive_client::async_connect(*at.client, at.options);
         return connecting ? ErrorCode::kNone : connecting.error().code;
     };
     at.options.control_request_channel = "";
@@ -316,4 +347,36 @@ TEST_CASE("archive client: options that cannot be are refused at once") {
     at.options.client_name.clear();
     at.options.control_request_channel = "aeron:udp?endpoint=10.77.0.1:8010|mtu=7";
     CHECK(refusal(at).code == ErrorCode::kInvalidChannel);
+}
+
+TEST_CASE("archive client: a search chooses where responses go") {
+    Stage at;
+    SUBCASE("it finds an address") {
+        at.options.control_response_channel.clear();
+        CHECK(response_channel_after(at, std::optional<std::string>("10.77.0.1:0")) == kResponseChannel);
+    }
+    SUBCASE("it fails") {
+        CHECK(response_channel_after(at, fail(ErrorCode::kUnknownHost, "no route")) == kResponseChannel);
+    }
+    SUBCASE("it never ends") {
+        CHECK(response_channel_after(at, std::optional<std::string>()) == kResponseChannel);
+    }
+}
+
+TEST_CASE("archive client: replays go where responses go, unless the program chose a channel") {
+    const auto chosen = [](std::string_view replays, const char* responses) {
+        ArchiveClientOptions options;
+        options.control_response_channel = responses;
+        return archive_client::reachable_replay_channel(std::string(replays), options);
+    };
+    CHECK(chosen(kLocalChannel, "aeron:udp?endpoint=10.77.0.2:8020|mtu=1408") ==
+          "aeron:udp?endpoint=10.77.0.2:0");
+    CHECK(chosen(kLocalChannel, "aeron:udp?endpoint=[fd00::2]:0") == "aeron:udp?endpoint=[fd00::2]:0");
+    CHECK(chosen("aeron:ipc", "aeron:udp?endpoint=10.77.0.2:0") == "aeron:ipc");
+    for (const char* responses :
+        {"aeron:ipc", "aeron:udp?endpoint=127.0.0.1:0", "aeron:udp?endpoint=0.0.0.0:8020",
+            "aeron:udp?endpoint=239.1.1.1:8020", "aeron:udp?control-mode=response|control=10.77.0.1:8020"}) {
+        CAPTURE(responses);
+        CHECK(chosen(kLocalChannel, responses) == kLocalChannel);
+    }
 }

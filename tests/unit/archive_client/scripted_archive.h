@@ -12,6 +12,7 @@
 #include <doctest/doctest.h>
 
 #include "archive/messages.h"
+#include "archive_client/connector.h"
 #include "fulmar/archive_client.h"
 #include "fulmar/fragment_assembler.h"
 #include "fulmar/sbe/decoder.h"
@@ -231,7 +232,7 @@ class Stage {
     }
     /// The session, or why there is none.
     ArchiveResult<std::unique_ptr<ArchiveClient>> try_connect() {
-        return ArchiveClient::connect(*client, options);
+        return archive_client::connect(*client, options);
     }
     ArchiveClient& connected() {
         auto made = try_connect();

@@ -14,6 +14,7 @@
 #include <doctest/doctest.h>
 
 #include "archive/start_up.h"
+#include "archive_client/connector.h"
 #include "archive_server/server.h"
 #include "drivers/storage_memory/memory_disk.h"
 #include "drivers/storage_memory/memory_storage.h"
@@ -127,7 +128,7 @@ class Rig {
         return made;
     }
     ArchiveResult<std::unique_ptr<ArchiveClient>> try_connect(ArchiveClientOptions made) {
-        return ArchiveClient::connect(*client, std::move(made));
+        return archive_client::connect(*client, std::move(made));
     }
     ArchiveClient& connected() {
         auto made = try_connect(session_options());

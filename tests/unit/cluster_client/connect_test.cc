@@ -193,7 +193,7 @@ TEST_CASE("cluster client: giving up at any step leaves nothing behind") {
     bool is_done = false;
     // A step more each time.
     for (int steps = 0; !is_done; ++steps) {
-        auto connecting = ClusterClient::async_connect(*at.client, at.options).value();
+        auto connecting = cluster_client::async_connect(*at.client, at.options).value();
         for (int i = 0; i < steps && !is_done; ++i) {
             auto session = connecting->poll();
             REQUIRE_MESSAGE(session, (session ? "" : session.error().message));
@@ -218,7 +218,7 @@ TEST_CASE("cluster client: options that cannot be are refused at once") {
     const auto refused = [&](auto&& spoil) {
         ClusterClientOptions options = at.options;
         spoil(options);
-        const auto connecting = ClusterClient::async_connect(*at.client, options);
+        const auto connecting = cluster_client::async_connect(*at.client, options);
         return connecting ? std::string() : connecting.error().message;
     };
     CHECK(refused([](auto&) {}).empty());
