@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures Fulmar on this machine: round trips, streams, recordings, a cluster and a sequencer, each in turn with the bare
+"""Measures Fulmar on this machine: round trips, streams, recordings, a cluster and a sequencer, each alternating with the bare
 device or with a stock Aeron driver under the same client. Leaves results.json and a page, index.html."""
 from __future__ import annotations
 
@@ -52,10 +52,10 @@ def parse() -> argparse.Namespace:
     arguments = argparse.ArgumentParser(prog='scripts/bench', description=__doc__)
     arguments.add_argument('--quick', action='store_true', help='fewer rows and shorter runs, within 10 minutes')
     arguments.add_argument('--peer', type=pathlib.Path, metavar='DIR', help='where a stock Aeron was built: its aeronmd')
-    arguments.add_argument('--runs', type=int, help='of each side; default: 5, or 3 with --quick')
+    arguments.add_argument('--runs', type=int, help='runs of each side; default: 5, or 3 with --quick')
     arguments.add_argument('--only', default='', metavar='TEXT', help='rows whose name contains this')
     arguments.add_argument('--out', type=pathlib.Path, default=pathlib.Path('bench'), metavar='DIR', help='default: bench')
-    arguments.add_argument('--json', action='store_true', help='the result as JSON alone')
+    arguments.add_argument('--json', action='store_true', help='print only the result, as JSON')
     options = arguments.parse_args()
     options.runs = options.runs if options.runs is not None else (3 if options.quick else 5)
     if options.runs < 1:

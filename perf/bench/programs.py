@@ -90,7 +90,7 @@ def _last_words(program: subprocess.Popen[str]) -> str:
     _end(program)
     assert program.stderr is not None
     said = program.stderr.read().strip().splitlines()
-    return said[-1] if said else f'it ended with {program.returncode} and said nothing'
+    return said[-1] if said else f'it ended with {program.returncode} and printed nothing'
 
 
 def _lines_of(program: subprocess.Popen[str], seconds: float) -> list[Figures]:

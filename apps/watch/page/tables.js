@@ -6,7 +6,7 @@ const STREAM = column('Stream', 'stream_id', 'number');
 const RATE = column('Rate', 'bytes_per_s', 'number', rateText);
 const POSITION = column('Position', 'position', 'number', countText);
 const DELAY = column('Delay', 'delay_s', 'number', timeText);
-const MATTER = column('What is the matter', null, 'matter', (_, row) => row.matter);
+const MATTER = column('Problem', null, 'matter', (_, row) => row.matter);
 const DISK_FREE = column('Disk free', 'disk_free', 'number', bytes => bytes === null ? '–' : sizeText(bytes));
 const SNAPSHOT_AGE = column('Snapshot age', 'snapshot_age_s', 'number', timeText);
 const STATE = column('State', 'state', '');
