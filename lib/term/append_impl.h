@@ -50,7 +50,7 @@ inline void store_negative_length(std::byte* frame, const FrameSpec& spec) {
     // SYNC(term.claim): release; the unblocker, which looks for non-zero words behind a zero length, must not
     // see payload before the negative length. Store-store order with what follows: a release operation orders
     // only what precedes it, so this is the one place for a fence. TSan does not model fences and no data
-    // race depends on this one.
+    // race depends on this one. It also orders the tail before the payload, for sequencer::is_copy_intact.
 #if !defined(__SANITIZE_THREAD__)
     std::atomic_thread_fence(std::memory_order_release);
 #endif

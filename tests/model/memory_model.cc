@@ -43,7 +43,7 @@ Lane lane_of(const void* at, std::size_t size) {
 
 void MemoryModel::reset(bool detect_races) {
     detect_races_ = detect_races;
-    clocks_ = {};
+    clocks_ = fenced_ = observed_ = {};
     for (std::size_t i = 0; i < clocks_.size(); ++i) {
         clocks_[i].at[i] = 1;
     }
@@ -100,12 +100,10 @@ std::size_t MemoryModel::oldest_visible(int thread, const Location& location) co
 }
 
 void MemoryModel::acquire(int thread, const Store& store, const Lane& lane, std::memory_order order) {
-    if (!is_acquire(order)) {
-        return;
-    }
+    Clock& target = is_acquire(order) ? clock(thread) : observed_[static_cast<std::size_t>(thread)];
     for (unsigned half = 0; half < 2; ++half) {
         if ((lane.halves >> half & 1U) != 0) {
-            clock(thread).join(store.released[half]);
+            target.join(store.released[half]);
         }
     }
 }
@@ -157,14 +155,24 @@ void MemoryModel::append(
         if (!carry_on) {
             store.released[half] = {};
         }
-        if (is_release(order)) {
-            store.released[half].join(clock(thread));
-        }
+        store.released[half].join(
+            is_release(order) ? clock(thread) : fenced_[static_cast<std::size_t>(thread)]);
     }
     place.history.push_back(store);
     place.seen[static_cast<std::size_t>(thread)] = place.history.size() - 1;
     std::memcpy(reinterpret_cast<void*>(lane.word), &store.value, sizeof store.value);
     ++clock(thread).at[static_cast<std::size_t>(thread)];
+}
+
+void MemoryModel::fence(int thread, std::memory_order order) {
+    const auto index = static_cast<std::size_t>(thread);
+    if (is_acquire(order)) {
+        clock(thread).join(observed_[index]);
+    }
+    if (is_release(order)) {
+        fenced_[index] = clock(thread);
+        ++clock(thread).at[index];
+    }
 }
 
 /// An atomic access races with plain writes (and, if it writes, with plain reads) without order.

@@ -1,11 +1,13 @@
 /// What loads may see. Each aligned word of eight bytes that is accessed atomically keeps the history of its
 /// stores; each thread has a vector clock. A load may see any store that is not older than the newest one
 /// that happened before it and than the last it saw itself. An acquire load joins the clock that the store
-/// released. Read-modify-writes see the newest store and carry on its release.
+/// released. Read-modify-writes see the newest store and carry on its release. After a release fence, every
+/// store releases the clock of that fence. An acquire fence joins what the earlier relaxed loads have seen.
 ///
 /// So stale relaxed loads, store buffering and missing release or acquire are found; reordering of a load
-/// with a later store of the same thread is not modelled, nor are fences, spurious failures of a weak
-/// exchange, and stores that enter the modification order late. seq_cst counts as acquire and release.
+/// with a later store of the same thread is not modelled, nor are spurious failures of a weak exchange and
+/// stores that enter the modification order late. Only a SimFence counts as a fence, and the model does not
+/// see std::atomic_thread_fence. seq_cst counts as acquire and release.
 /// Plain accesses are checked against the same clocks: two without order, one of them a write, are a race.
 /// threads: one real thread.
 #pragma once
@@ -54,6 +56,8 @@ class MemoryModel {
     std::uint64_t newest(int thread, const Lane& lane, std::memory_order order);
     void replace(int thread, const Lane& lane, std::uint64_t value, std::memory_order order);
 
+    void fence(int thread, std::memory_order order);
+
     void plain_read(int thread, const void* at, std::size_t size);
     void plain_write(int thread, const void* at, std::size_t size);
 
@@ -98,6 +102,8 @@ class MemoryModel {
     bool detect_races_ = true;
     std::uint64_t execution_ = 0;
     std::array<Clock, kThreadsMax> clocks_;
+    std::array<Clock, kThreadsMax> fenced_;    // each thread's clock at its last release fence
+    std::array<Clock, kThreadsMax> observed_;  // what its next acquire fence will join
     // Kept from execution to execution, whose state mostly lies at the same addresses.
     std::unordered_map<std::uintptr_t, Location> locations_;
     std::unordered_map<std::uintptr_t, Shadow> shadows_;  // by four bytes

@@ -12,6 +12,8 @@ model_tests = {
     'job': [[], [lib_inc], []],
     'ring': [[], [lib_inc], []],
     'shm': [files('../../lib/ring/shm_broadcast.cc', '../../lib/ring/shm_mpsc_ring.cc'), [shadow_inc, lib_inc], []],
+    'spy': [files('../../lib/layout/log_buffer.cc', '../../lib/term/append.cc', '../../lib/term/copy.cc'),
+        [shadow_inc, lib_inc], []],
     'term': [files('../../lib/layout/log_buffer.cc', '../../lib/term/append.cc', '../../lib/term/clean.cc', '../../lib/term/copy.cc',
             '../../lib/term/gap.cc', '../../lib/term/unblock.cc'), [shadow_inc, lib_inc], ['-DFULMAR_PLANT']],
 }

@@ -418,6 +418,12 @@ void sim_modify_end(void* at, std::size_t size, std::uint64_t value, std::memory
     scheduler.note("modifies", at, value, site);
 }
 
+void sim_fence(std::memory_order order, Site site) {
+    Scheduler& scheduler = *g_scheduler;
+    scheduler.memory().fence(scheduler.current(), scheduler.effective(order, site));
+    scheduler.note("passes a fence", nullptr, 0, site);
+}
+
 void sim_plain_read(const void* at, std::size_t size) {
     Scheduler& scheduler = *g_scheduler;
     scheduler.memory().plain_read(scheduler.current(), at, size);

@@ -22,6 +22,9 @@ void sim_store(void* at, std::size_t size, std::uint64_t value, std::memory_orde
 std::uint64_t sim_modify_begin(void* at, std::size_t size, std::memory_order order, Site site);
 void sim_modify_end(void* at, std::size_t size, std::uint64_t value, std::memory_order order, Site site);
 
+/// A fence is no switch point.
+void sim_fence(std::memory_order order, Site site);
+
 void sim_plain_read(const void* at, std::size_t size);
 void sim_plain_write(const void* at, std::size_t size);
 

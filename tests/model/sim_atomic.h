@@ -108,6 +108,11 @@ class SimAtomic {
     alignas(8) T value_{};
 };
 
+/// Stands in for std::atomic_thread_fence.
+struct SimFence {
+    static void pass(std::memory_order order, FULMAR_SITE_ARGS) { sim_fence(order, {file, line}); }
+};
+
 /// A plain variable of the program under test.
 template <class T>
 class SimVar {

@@ -4,6 +4,7 @@
 
 #include "base/plant.h"
 #include "fulmar/counters_reader.h"
+#include "sequencer/client/spy_check.h"
 #include "sequencer/order/feed.h"
 
 namespace fulmar::sequencer {
@@ -90,12 +91,7 @@ std::int64_t FeedSpy::sender_position() {
 
 bool FeedSpy::is_intact(std::int64_t position) const {
     FULMAR_SIM_ASSERT(image_ != nullptr, "the image stays known while it is read");
-    // The copy must be complete before the tail is loaded. This pairs with the release of the tail, which the
-    // member has stored more than a term before it overwrites anything here.
-    std::atomic_thread_fence(std::memory_order_acquire);
-    // The tail is used because it stays valid after the feed has ended, unlike a counter. The driver cleans
-    // the oldest of the three terms, and leaves one term length before the tail untouched.
-    return image_->log().producer_position() - position <= image_->term_length();
+    return is_copy_intact(image_->log(), position);
 }
 
 }  // namespace fulmar::sequencer
