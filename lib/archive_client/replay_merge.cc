@@ -4,6 +4,7 @@
 
 #include "archive_client/channels.h"
 #include "archive_client/images.h"
+#include "base/backoff.h"
 #include "client/wildcard_port.h"
 
 namespace fulmar {
@@ -12,8 +13,7 @@ using config::ChannelUri;
 
 namespace {
 
-constexpr Duration kAskPauseMin = milliseconds(8);
-constexpr Duration kAskPauseMax = milliseconds(500);
+constexpr base::Backoff kAskBackoff(milliseconds(8), milliseconds(500));
 /// Both transports carry the image.
 constexpr std::int32_t kTransportsMerged = 2;
 
@@ -66,8 +66,7 @@ ReplayMerge::ReplayMerge(ArchiveClient& archive, Subscription& subscription, Rep
       subscription_(subscription),
       options_(std::move(options)),
       last_progress_(archive.client().now()),
-      next_ask_(last_progress_),
-      ask_backoff_(kAskPauseMin, kAskPauseMax) {}
+      next_ask_(last_progress_) {}
 
 ArchiveStatus ReplayMerge::begin() {
     FULMAR_TRY(subscribed, parse_udp("the subscription's channel", subscription_.channel()));
@@ -172,7 +171,7 @@ ArchiveResult<int> ReplayMerge::start_replay(Instant now) {
     request_ = -1;
     replay_session_id_ = *answer;
     is_replay_active_ = true;
-    ask_backoff_.reset();
+    asks_ = 0;
     next_ask_ = now;
     progressed(now);
     enter(State::kCatchup);
@@ -248,8 +247,7 @@ ArchiveResult<bool> ReplayMerge::poll_recorded_position(Instant now) {
         }
         FULMAR_TRY(id, archive_.async_max_recorded_position(options_.recording_id));
         request_ = id;
-        ask_backoff_.lengthen();
-        next_ask_ = now + ask_backoff_.wait();
+        next_ask_ = now + kAskBackoff.wait_after(++asks_);
         return false;
     }
     FULMAR_TRY(answer, archive_.find_response(request_));

@@ -6,7 +6,6 @@
 #include <sched.h>
 #include <time.h>
 
-#include "base/backoff.h"
 #include "fulmar/time.h"
 
 namespace fulmar {
@@ -41,12 +40,12 @@ struct YieldIdle {
 class BackoffIdle {
   public:
     BackoffIdle() = default;
-    BackoffIdle(Duration park_min, Duration park_max) : park_(park_min, park_max) {}
+    BackoffIdle(Duration park_min, Duration park_max) : park_min_(park_min), park_max_(park_max) {}
 
     void idle(int work_count) {
         if (work_count > 0) {
             rounds_ = 0;
-            park_.reset();
+            park_ = park_min_;
             return;
         }
         ++rounds_;
@@ -56,17 +55,20 @@ class BackoffIdle {
             (void)::sched_yield();
         } else {
             rounds_ = kSpins + kYields;  // stay in this branch without counting up for ever
-            const Duration park = park_.next();
-            const timespec pause{park.ns / 1'000'000'000, park.ns % 1'000'000'000};
+            const timespec pause{park_.ns / 1'000'000'000, park_.ns % 1'000'000'000};
             (void)::nanosleep(&pause, nullptr);
+            park_ = earlier_of(park_ * 2, park_max_);
         }
     }
 
   private:
     static constexpr std::uint32_t kSpins = 20;
     static constexpr std::uint32_t kYields = 50;
+    static constexpr Duration earlier_of(Duration a, Duration b) { return a < b ? a : b; }
 
-    base::Backoff park_{microseconds(1), milliseconds(1)};
+    Duration park_min_ = microseconds(1);
+    Duration park_max_ = milliseconds(1);
+    Duration park_ = park_min_;
     std::uint32_t rounds_ = 0;
 };
 

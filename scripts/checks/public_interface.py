@@ -32,7 +32,6 @@ KNOWN: dict[str, str] = {
     'header.h': 'base/bytes.h wire/frame.h base::load_le wire::field::kFlags wire::field::kReservedValue '
                 'wire::field::kTermId wire::field::kTermOffset wire::flag::kBegin wire::flag::kEnd '
                 'wire::flag::kUnfragmented',
-    'idle.h': 'base/backoff.h base::Backoff',
     'image.h': 'base/position.h client/image_impl.h layout/log_buffer.h observe/counters.h port/memory_map.h term/read.h '
                'base::compute_term_offset base::partition_of_position client::Conductor client::ImageInit '
                'layout::LogBuffer observe::Counter port::Mapping wire::kFrameAlignment',

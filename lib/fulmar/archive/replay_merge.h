@@ -12,13 +12,13 @@
 /// source: Aeron's replay merge.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "base/backoff.h"
 #include "fulmar/archive_client.h"
 
 namespace fulmar {
@@ -119,7 +119,7 @@ class ReplayMerge {
     std::int64_t last_position_ = kNullPosition;
     Instant last_progress_;
     Instant next_ask_;
-    base::Backoff ask_backoff_;
+    std::size_t asks_ = 0;  ///< requests for the recorded position; each lengthens the pause
     Image* image_ = nullptr;
     std::int64_t image_id_ = -1;  ///< its correlation id
 };
