@@ -9,7 +9,8 @@ if with_drivers
     subdir('agent')
 endif
 if with_apps
-    foreach module : ['archive', 'archive_streams', 'raft', 'cluster', 'cluster_services', 'archive_server', 'cluster_log', 'cluster_member', 'metrics']
+    foreach module : ['archive', 'archive_streams', 'raft', 'cluster', 'cluster_services', 'archive_server', 'cluster_log', 'cluster_member',
+            'sequencer/leader', 'metrics']
         subdir(module)
     endforeach
 endif

@@ -13,7 +13,6 @@ namespace {
 
 using cluster::MemberAddress;
 using cluster::MemberOptions;
-using cluster::OnDivergence;
 using cluster::TimeUnit;
 using config::Bytes;
 using config::Count;
@@ -26,6 +25,7 @@ using config::Words;
 using drivers::NodeOptions;
 using drivers::UserPath;
 using raft::Durability;
+using sequencer::OnDivergence;
 using Shape = config::LengthShape;
 
 constexpr int kPortsBehind = 3;  // of a member's first one
@@ -225,18 +225,17 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
 }
 
 void add_sequencer(SettingTable& table, NodeOptions& o) {
-    table.add({"sequencer.enabled"}, o.member.is_sequencer, config::Switch{},
+    table.add({"sequencer.enabled"}, o.is_sequencer, config::Switch{},
         "Run as a sequencer: gateways and applications write one order of messages, and read it four "
         "ports after each member's port; must be the same on all members and can never change");
-    table.add({"sequencer.log-max"}, o.member.sequencer_log_max, LogAmount(),
+    table.add({"sequencer.log-max"}, o.sequencer.log_max, LogAmount(),
         "How much log is kept for applications that start from an older snapshot");
-    table.add({"sequencer.lead-max"}, o.member.sequencer_lead_max, Count{},
+    table.add({"sequencer.lead-max"}, o.sequencer.lead_max, Count{},
         "Gateways wait while an application that writes is this many messages behind; 0: they never wait");
-    table.add({"sequencer.away-max"}, o.member.sequencer_away_max, kInterval,
+    table.add({"sequencer.away-max"}, o.sequencer.away_max, kInterval,
         "How long gateways wait for a writing application that has no replica left; after that their "
         "messages are refused until a replica returns or the application is halted");
-    table.add({"sequencer.on-divergence"}, o.member.sequencer_on_divergence,
-        Words<OnDivergence>{kDivergenceWords},
+    table.add({"sequencer.on-divergence"}, o.sequencer.on_divergence, Words<OnDivergence>{kDivergenceWords},
         "What an application does when exactly half of its replicas differ from the order: go on "
         "(continue) or wait for an operator (hold). It always waits when more differ. Must be the same on "
         "all members");
@@ -336,7 +335,7 @@ std::vector<std::string> warnings(const config::SettingsLoader& loader, const No
 }
 
 Status complete(const config::SettingsLoader& loader, NodeOptions& options) {
-    if (options.member.is_sequencer) {
+    if (options.is_sequencer) {
         set_feeds(options.member);
     }
     FULMAR_TRY_VOID(check(loader, options));

@@ -13,6 +13,7 @@
 #include "apps/watch/driver_view.h"
 #include "cluster_member/member_counters.h"
 #include "fulmar/sbe/encoder.h"
+#include "sequencer/leader/operator_schema.h"
 
 namespace fulmar::cli {
 
@@ -204,7 +205,7 @@ Status OperatorLine::command(cluster::OperatorVerb verb, std::int32_t member) {
 Status OperatorLine::command(sequencer::ControlVerb verb, std::string_view name, std::string_view replica) {
     const Instant end = now() + timeout_;
     std::vector<std::byte> buffer(
-        sbe::encoded_length<cluster::SequencerCommand> + name.size() + replica.size());
+        sbe::encoded_length<sequencer::SequencerCommand> + name.size() + replica.size());
     for (;;) {
         FULMAR_TRY(before, await_leader(*this, end));
         if (before->acting_version() < kHealthVersion) {
@@ -213,7 +214,7 @@ Status OperatorLine::command(sequencer::ControlVerb verb, std::string_view name,
                 "of them with --members and --credentials-file");
         }
         const std::int64_t correlation_id = client_->next_correlation_id();
-        sbe::Encoder<cluster::SequencerCommand> request(buffer);
+        sbe::Encoder<sequencer::SequencerCommand> request(buffer);
         request.set<"correlationId">(correlation_id)
             .set<"timeout">(std::max((end - now()).ns, std::int64_t{0}))
             .set<"verb">(verb);

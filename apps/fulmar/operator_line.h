@@ -14,6 +14,7 @@
 #include "apps/fulmar/member_line.h"
 #include "fulmar/client.h"
 #include "fulmar/fragment_assembler.h"
+#include "sequencer/order/schema.h"
 
 namespace fulmar::cli {
 

@@ -11,9 +11,9 @@
 #include "archive/messages.h"
 #include "cluster/mark_file.h"
 #include "cluster/messages.h"
-#include "cluster/snapshot_schema.h"
 #include "fulmar/sbe/describe.h"
 #include "sequencer/application/snapshot_schema.h"
+#include "sequencer/leader/order_records_schema.h"
 #include "sequencer/order/schema.h"
 
 namespace fulmar::cli {
@@ -32,7 +32,7 @@ constexpr std::array kExported{
     Exported{"archive-mark", "the archive's mark file", &sbe::write_schema<archive::MarkFileHeader>},
     Exported{"cluster-mark", "the cluster's mark files", &sbe::write_schema<cluster::MarkFileHeader>},
     Exported{"cluster-snapshot", "the records of a member's snapshots",
-        &sbe::write_schema_of<cluster::SnapshotMessages>},
+        &sbe::write_schema_of<sequencer::member_snapshot::Records>},
     Exported{"sequencer", "the events of a sequencer's log", &sbe::write_schema_of<sequencer::LogEvents>},
     Exported{"sequencer-snapshot", "the records of an application's snapshots",
         &sbe::write_schema_of<sequencer::SnapshotRecords>},

@@ -19,8 +19,8 @@ namespace fulmar::cli {
 
 namespace {
 
-using cluster::InputVerdict;
 using sequencer::ApplicationState;
+using sequencer::InputVerdict;
 using sequencer::LogClaim;
 
 std::string_view state_word(sequencer::ApplicationState state) {

@@ -6,7 +6,7 @@ namespace fulmar::cli {
 
 namespace {
 
-using cluster::SequencerAnswer;
+using sequencer::SequencerAnswer;
 
 /// Between the two looks that make a rate.
 constexpr double kRateSeconds = 0.25;
@@ -63,7 +63,7 @@ void take_sources(const sbe::Decoder<SequencerAnswer>& answer, OrderStatus& stat
 
 Status take_standbys(MemberLine& line, OrderStatus& status) {
     FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, -1));
-    FULMAR_TRY(answer, MemberAnswer<cluster::StandbysAnswer>::read(std::move(bytes)));
+    FULMAR_TRY(answer, MemberAnswer<sequencer::StandbysAnswer>::read(std::move(bytes)));
     for (const auto standby : answer->group<"standbys">()) {
         const auto application =
             std::ranges::find(status.sources, standby.get<"source">(), &SourceStatus::id);

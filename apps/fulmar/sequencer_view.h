@@ -9,6 +9,7 @@
 
 #include "apps/fulmar/member_line.h"
 #include "sequencer/leader/counters.h"
+#include "sequencer/leader/operator_schema.h"
 
 namespace fulmar::cli {
 
@@ -57,7 +58,7 @@ struct OrderStatus {
     std::uint64_t index = 0;
     std::int64_t time_ns = 0;
     double rate = 0;  ///< indexes a second
-    cluster::InputVerdict inputs = cluster::InputVerdict::kTaken;
+    sequencer::InputVerdict inputs = sequencer::InputVerdict::kTaken;
     std::string awaited;  ///< the application for which gateways wait
     std::uint64_t refused = 0;
     std::int64_t log_begin = 0;

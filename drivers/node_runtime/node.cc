@@ -26,7 +26,7 @@ namespace {
 /// Of an image that ended: longer than any disk should hold up what is on its way.
 constexpr Duration kImageLinger = seconds(10);
 constexpr Duration kCloseTimeout = seconds(5);
-constexpr const char* kNoKey = "members: no key, anybody on the network may speak for one";
+constexpr const char* kNoKey = "members: no key, anybody on the network can impersonate a member";
 
 std::string_view to_string(raft::Durability durability) {
     switch (durability) {
@@ -116,8 +116,11 @@ class RunningNode final : public Node {
 
 Status RunningNode::start() {
     options_.member.services = names_of(options_.services);
-    if (options_.member.is_sequencer) {
+    if (options_.is_sequencer) {
         options_.member.services += options_.member.services.empty() ? "sequencer" : ", sequencer";
+        sequencer::install(options_.member, options_.sequencer);
+    } else {
+        sequencer::install_disabled(options_.member, options_.sequencer);
     }
     FULMAR_TRY_VOID(read_secrets());
     FULMAR_TRY_VOID(open_directory());
@@ -165,11 +168,11 @@ Status RunningNode::read_secrets() {
         options_.member.key = *key;
         if (*key == cluster::Secret{}) {
             warn(options_.key_file +
-                 ": the key is all zeros, which switches authentication off, so anybody on the "
-                 "network may speak for a member; make a key with: openssl rand -hex 32");
+                 ": the key is all zeros, which switches authentication off, so anybody on the network "
+                 "can impersonate a member; make a key with: openssl rand -hex 32");
         }
         description_.push_back(
-            *key == cluster::Secret{} ? kNoKey : "members: vouched for by " + options_.key_file);
+            *key == cluster::Secret{} ? kNoKey : "members: authenticated with " + options_.key_file);
     }
     if (!options_.credentials_file.empty()) {
         FULMAR_TRY(text, read_secret_file(options_.credentials_file, Readers::kOwnerAndGroup));

@@ -16,6 +16,7 @@
 #include "config/settings.h"
 #include "fulmar/driver.h"
 #include "fulmar/result.h"
+#include "sequencer/leader/options.h"
 
 namespace fulmar::drivers {
 
@@ -26,6 +27,9 @@ struct NodeOptions {
     /// Of the log and of what the member has promised.
     std::string dir;
     cluster::MemberOptions member;
+    /// It is the same on all members.
+    bool is_sequencer = false;
+    sequencer::LeaderOptions sequencer;
     /// `echo`, `kv`, or a shared object `/path/service.so`, with settings behind a `?`; in this order.
     std::vector<std::string> services;
     /// The key that members share (cluster/member_key.h); empty: anybody may speak for a member.

@@ -29,7 +29,7 @@ Result<std::unique_ptr<ClusterService>> load(const std::string& path, const std:
     const std::string symbol(kClusterServiceFactoryName);
     void* factory = ::dlsym(object, symbol.c_str());
     if (factory == nullptr) {
-        return fail(ErrorCode::kGeneric, path + " is no service: it does not export " + symbol);
+        return fail(ErrorCode::kGeneric, path + " is not a service: it does not export " + symbol);
     }
     if (const std::uint32_t version = version_of(object, factory);
         version < 1 || version > kClusterServiceVersion) {
@@ -48,7 +48,7 @@ Result<std::unique_ptr<ClusterService>> load(const std::string& path, const std:
         return fail(ErrorCode::kGeneric, "the service " + path + " does not start: " + exception.what());
     } catch (...) {
         return fail(ErrorCode::kGeneric,
-            "the service " + path + " does not start: it threw something that is no std::exception");
+            "the service " + path + " does not start: it threw something that is not a std::exception");
     }
     if (service == nullptr) {
         return fail(ErrorCode::kGeneric, "the service " + path + " does not start: " + why.data());

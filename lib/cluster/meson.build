@@ -1,5 +1,5 @@
 # What a cluster's clients and its log say is headers alone.
-cluster_deps = [archive_dep, sequencer_order_dep, raft_dep, wire_dep, base_dep, crypto_dep, sodium_dep]
+cluster_deps = [archive_dep, raft_dep, wire_dep, base_dep, crypto_dep, sodium_dep]
 cluster_sources = files(
     'consensus_messages.cc', 'log_scan.cc', 'mac.cc', 'member_auth.cc', 'member_key.cc', 'membership_message.cc', 'session_table.cc',
     'snapshot_file.cc', 'snapshot_input.cc', 'snapshot_load.cc', 'snapshot_output.cc', 'snapshot_search.cc',

@@ -12,7 +12,7 @@ struct RelaySchema
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kVitals;
 };
 
-/// command: an OperatorRequest or a SequencerCommand (operator_schema.h). It is not passed on again.
+/// command: an OperatorRequest (operator_schema.h), or a command for the layer. It is not passed on again.
 struct RelayedCommand : sbe::Message<RelaySchema, "RelayedCommand", 1, ClusterIdField, FromField, ToField,
                             sbe::Data<"command", 4, sbe::VarBytes>> {};
 

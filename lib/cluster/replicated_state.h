@@ -7,10 +7,10 @@
 #include <optional>
 
 #include "cluster/session_table.h"
+#include "cluster/state_layer.h"
 #include "cluster/timer_table.h"
 #include "raft/membership.h"
 #include "raft/types.h"
-#include "sequencer/order/order_state.h"
 
 namespace fulmar::cluster {
 
@@ -26,7 +26,7 @@ struct ReplicatedState {
     bool is_suspended = false;
     SessionTable sessions;
     TimerTable timers;
-    sequencer::OrderState order;  ///< of a cluster that is a sequencer
+    StateLayer* layer = nullptr;  ///< or null
 
     /// Takes `value` into the hash. For a given value no two hashes become one.
     void note(std::uint64_t value) { hash = std::rotl((hash ^ value) * 0x9e3779b97f4a7c15ULL, 29); }

@@ -12,21 +12,18 @@ namespace fulmar::cluster {
 namespace {
 
 /// Which part of a snapshot a record belongs to; parts come in this order.
-enum class Part : std::uint8_t { kNone, kBegin, kSessions, kTimers, kOrder, kSources, kServices, kEnd };
+enum class Part : std::uint8_t { kNone, kBegin, kSessions, kTimers, kLayer, kServices, kEnd };
 
 Part part_of(std::uint16_t template_id) {
     switch (template_id) {
+        case 0: return Part::kNone;
         case SnapshotBegin::kId: return Part::kBegin;
         case SnapshotSession::kId:
         case SnapshotReply::kId: return Part::kSessions;
         case SnapshotTimer::kId: return Part::kTimers;
-        case SnapshotOrder::kId: return Part::kOrder;
-        case SnapshotSource::kId:
-        case SnapshotSourceWriter::kId:
-        case SnapshotReplica::kId: return Part::kSources;
         case SnapshotServiceRecord::kId: return Part::kServices;
         case SnapshotEnd::kId: return Part::kEnd;
-        default: return Part::kNone;
+        default: return Part::kLayer;
     }
 }
 
@@ -37,13 +34,11 @@ bool may_follow(std::uint16_t last, std::uint16_t next) {
     switch (next) {
         case SnapshotBegin::kId: return last == 0;
         case SnapshotReply::kId: return before == part;
-        case SnapshotOrder::kId:
         case SnapshotEnd::kId: return before > Part::kNone && before < part;
-        case SnapshotSource::kId: return before == Part::kOrder || before == part;
-        case SnapshotSourceWriter::kId:
-        case SnapshotReplica::kId: return before == part;
         default:
-            return before > Part::kNone && before != Part::kEnd && (before <= part || part == Part::kNone);
+            // A record of an unknown kind is refused later, and with a better reason.
+            return before > Part::kNone && before != Part::kEnd &&
+                   (before <= part || part == Part::kLayer || part == Part::kNone);
     }
 }
 
@@ -74,13 +69,17 @@ Status SnapshotLoad::take_any(std::uint16_t template_id, std::span<const std::by
         case SnapshotReply::kId: return take_as<SnapshotReply>(record);
         case SnapshotTimer::kId: return take_as<SnapshotTimer>(record);
         case SnapshotServiceRecord::kId: return take_as<SnapshotServiceRecord>(record);
-        case SnapshotOrder::kId: return take_as<SnapshotOrder>(record);
-        case SnapshotSource::kId: return take_as<SnapshotSource>(record);
-        case SnapshotSourceWriter::kId: return take_as<SnapshotSourceWriter>(record);
-        case SnapshotReplica::kId: return take_as<SnapshotReplica>(record);
         case SnapshotEnd::kId: return take_as<SnapshotEnd>(record);
-        default: return refuse("its kind is unknown: it is of a newer version");
+        default: return take_for_layer(template_id, record);
     }
+}
+
+Status SnapshotLoad::take_for_layer(std::uint16_t template_id, std::span<const std::byte> record) {
+    if (state_.layer == nullptr || part_of(last_) > Part::kLayer) {
+        return refuse("its kind is unknown: it is of a newer version");
+    }
+    const Status loaded = state_.layer->load_snapshot(template_id, record);
+    return loaded ? loaded : refuse(loaded.error().message);
 }
 
 template <class M>
@@ -172,62 +171,6 @@ Status SnapshotLoad::on(
     service_ = service;
     const Status loaded = services_[service]->load_snapshot(payload);
     return loaded ? loaded : refuse("service " + std::to_string(service) + ": " + loaded.error().message);
-}
-
-Status SnapshotLoad::on(const sbe::Decoder<SnapshotOrder>& order, std::span<const std::byte>) {
-    state_.order.restore(order.get<"index">(), order.get<"timestamp">());
-    return Done{};
-}
-
-Status SnapshotLoad::on(const sbe::Decoder<SnapshotSource>& source, std::span<const std::byte> payload) {
-    const auto principal = source.data<"principal">();
-    const bool is_next = state_.order.restore({.id = source.get<"source">(),
-        .kind = source.get<"kind">(),
-        .name = std::string(source.data<"name">()),
-        .epoch = source.get<"epoch">(),
-        .sequence = source.get<"sequence">(),
-        .index = source.get<"index">(),
-        .previous = source.get<"previous">(),
-        .previous_index = source.get<"previousIndex">(),
-        .writers = {},
-        .is_gone = source.get<"isGone">() == YesNo::kYes,
-        .is_halted = source.get<"isHalted">() == YesNo::kYes,
-        .principal = {principal.begin(), principal.end()}});
-    if (!is_next) {
-        return refuse("its source does not follow the one before");
-    }
-    state_.order.restore_fenced(source.data<"fenced">());
-    return payload.empty() ? Status(Done{}) : take_dispute(payload);
-}
-
-Status SnapshotLoad::take_dispute(std::span<const std::byte> payload) {
-    const auto dispute = sbe::Decoder<SnapshotDispute>::decode(payload);
-    if (!dispute || !sbe::known<DisputeVerdictType>(dispute->get<"verdict">())) {
-        return refuse("what its replicas differ in cannot be read");
-    }
-    std::vector<sequencer::Witness> witnesses;
-    for (const auto witness : dispute->group<"witnesses">()) {
-        witnesses.push_back({.session = witness.get<"clusterSessionId">(),
-            .at_index = witness.get<"atIndex">(),
-            .own_digest = witness.get<"own">(),
-            .logged_digest = witness.get<"logged">()});
-    }
-    state_.order.restore(
-        sequencer::Dispute(dispute->get<"verdict">(), dispute->get<"settled">(), std::move(witnesses)));
-    return Done{};
-}
-
-Status SnapshotLoad::on(const sbe::Decoder<SnapshotSourceWriter>& writer, std::span<const std::byte>) {
-    state_.order.restore(sequencer::Writer{.session = writer.get<"clusterSessionId">(),
-        .open_id = writer.get<"openId">(),
-        .replica = std::string(writer.data<"replica">())});
-    return Done{};
-}
-
-Status SnapshotLoad::on(const sbe::Decoder<SnapshotReplica>& snapshot, std::span<const std::byte>) {
-    state_.order.restore(
-        sequencer::ReplicaSnapshot{std::string(snapshot.data<"replica">()), snapshot.get<"logPosition">()});
-    return Done{};
 }
 
 Status SnapshotLoad::on(const sbe::Decoder<SnapshotEnd>& end, std::span<const std::byte>) {

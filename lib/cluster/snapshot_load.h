@@ -35,16 +35,9 @@ class SnapshotLoad {
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotTimer>& timer, std::span<const std::byte> payload);
     [[nodiscard]] Status on(
         const sbe::Decoder<SnapshotServiceRecord>& record, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotOrder>& order, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotSource>& source, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(
-        const sbe::Decoder<SnapshotSourceWriter>& writer, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(
-        const sbe::Decoder<SnapshotReplica>& snapshot, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotEnd>& end, std::span<const std::byte> payload);
 
-    /// Of the source that was read last.
-    [[nodiscard]] Status take_dispute(std::span<const std::byte> payload);
+    [[nodiscard]] Status take_for_layer(std::uint16_t template_id, std::span<const std::byte> record);
     /// All replies of the last session have been read.
     [[nodiscard]] Status end_session();
     [[nodiscard]] Unexpected<Error> refuse(std::string_view why) const;

@@ -20,30 +20,16 @@ constexpr std::size_t kReplyPartMax = kSnapshotRecordMax - sbe::encoded_length<S
 static_assert(SnapshotWriter::kRecordMax + sbe::encoded_length<SnapshotServiceRecord> <= kSnapshotRecordMax);
 static_assert(SessionTable::kOpeningBytesMax + sbe::encoded_length<SnapshotSession> <= kSnapshotRecordMax);
 
-/// Empty: there is none, and there never was.
-std::vector<std::byte> encode_dispute(const sequencer::Dispute& dispute) {
-    if (dispute.witnesses().empty() && dispute.settled() == 0 &&
-        dispute.verdict() == sequencer::Dispute::Verdict::kNone) {
-        return {};
-    }
-    std::vector<std::byte> buffer(
-        sbe::encoded_length<SnapshotDispute> +
-        dispute.witnesses().size() * sbe::element_length<SnapshotDispute, "witnesses">);
-    sbe::Encoder<SnapshotDispute> to(buffer);
-    to.set<"settled">(dispute.settled()).set<"verdict">(dispute.verdict());
-    auto witnesses = to.group<"witnesses">();
-    for (const sequencer::Witness& witness : dispute.witnesses()) {
-        witnesses.add()
-            .set<"clusterSessionId">(witness.session)
-            .set<"atIndex">(witness.at_index)
-            .set<"own">(witness.own_digest)
-            .set<"logged">(witness.logged_digest);
-    }
-    FULMAR_ASSERT(to.finish(), "the buffer has room for each witness");
-    return buffer;
-}
-
 }  // namespace
+
+class SnapshotTaking::LayerWriter final : public SnapshotWriter {
+  public:
+    explicit LayerWriter(SnapshotTaking& taking) : taking_(taking) {}
+    void write(std::span<const std::byte> record) override { taking_.emit(record); }
+
+  private:
+    SnapshotTaking& taking_;
+};
 
 /// What a service writes, with its number before it.
 class SnapshotTaking::ServiceWriter final : public SnapshotWriter {
@@ -91,8 +77,8 @@ SnapshotTaking::Stage SnapshotTaking::write_next() {
     switch (stage_) {
         case Stage::kBegin: write_begin(); return Stage::kSessions;
         case Stage::kSessions: return write_session() ? stage_ : Stage::kTimers;
-        case Stage::kTimers: return write_timer() ? stage_ : Stage::kOrder;
-        case Stage::kOrder: return write_order() ? stage_ : Stage::kServices;
+        case Stage::kTimers: return write_timer() ? stage_ : Stage::kLayer;
+        case Stage::kLayer: return write_layer() ? stage_ : Stage::kServices;
         case Stage::kEnd: write_end(); return Stage::kDone;
         case Stage::kServices:
         case Stage::kDone: break;
@@ -178,50 +164,9 @@ bool SnapshotTaking::write_timer() {
     return true;
 }
 
-bool SnapshotTaking::write_order() {
-    const sequencer::OrderState& order = state_.order;
-    if (order.index() == 0) {
-        return false;  // no sequencer, whose snapshots older builds read
-    }
-    if (source_ == 0) {
-        write<SnapshotOrder>([&](auto& to) {
-            to.template set<"index">(order.index()).template set<"timestamp">(order.time_ns());
-        });
-    }
-    if (source_ == order.sources().size()) {
-        return false;
-    }
-    const sequencer::SourceState& source = order.sources()[source_++];
-    const std::vector<std::byte> dispute = encode_dispute(source.dispute);
-    write<SnapshotSource>(
-        [&](auto& to) {
-            to.template set<"source">(source.id)
-                .template set<"kind">(source.kind)
-                .template set<"epoch">(source.epoch)
-                .template set<"sequence">(source.sequence)
-                .template set<"index">(source.index)
-                .template set<"previous">(source.previous)
-                .template set<"previousIndex">(source.previous_index)
-                .template set<"isGone">(source.is_gone ? YesNo::kYes : YesNo::kNo)
-                .template set<"isHalted">(source.is_halted ? YesNo::kYes : YesNo::kNo)
-                .template data<"name">(source.name)
-                .template data<"fenced">(std::as_bytes(std::span(source.fenced)))
-                .template data<"principal">(source.principal);
-        },
-        dispute);
-    for (const sequencer::Writer& writer : source.writers) {
-        write<SnapshotSourceWriter>([&](auto& to) {
-            to.template set<"clusterSessionId">(writer.session)
-                .template set<"openId">(writer.open_id)
-                .template data<"replica">(writer.replica);
-        });
-    }
-    for (const sequencer::ReplicaSnapshot& snapshot : source.snapshots) {
-        write<SnapshotReplica>([&](auto& to) {
-            to.template set<"logPosition">(snapshot.position).template data<"replica">(snapshot.replica);
-        });
-    }
-    return true;
+bool SnapshotTaking::write_layer() {
+    LayerWriter writer(*this);
+    return state_.layer != nullptr && state_.layer->take_snapshot(layer_part_++, writer);
 }
 
 bool SnapshotTaking::ask_service(std::size_t bytes_wanted) {
@@ -254,7 +199,10 @@ void SnapshotTaking::write(Fill&& fill, std::span<const std::byte> payload) {
     const auto encoded = message.finish();
     FULMAR_ASSERT(encoded && encoded->size() + payload.size() <= record_.size(), "a record has room");
     std::copy(payload.begin(), payload.end(), record_.begin() + std::ssize(*encoded));
-    const auto record = std::span<const std::byte>(record_).first(encoded->size() + payload.size());
+    emit(std::span<const std::byte>(record_).first(encoded->size() + payload.size()));
+}
+
+void SnapshotTaking::emit(std::span<const std::byte> record) {
     checksum_ = archive::crc32c(record, checksum_);
     ++records_;
     written_ += record.size();

@@ -29,7 +29,8 @@ class SnapshotTaking {
     [[nodiscard]] bool is_service_stuck() const { return throws_ >= kThrowsMax; }
 
   private:
-    enum class Stage : std::uint8_t { kBegin, kSessions, kTimers, kOrder, kServices, kEnd, kDone };
+    enum class Stage : std::uint8_t { kBegin, kSessions, kTimers, kLayer, kServices, kEnd, kDone };
+    class LayerWriter;
     class ServiceWriter;
     /// A service that throws is called again, so that it may finish its part. It is given up after so many
     /// throws.
@@ -42,7 +43,7 @@ class SnapshotTaking {
     [[nodiscard]] bool write_session();
     void write_reply(std::uint64_t sequence, std::span<const std::byte> reply);
     [[nodiscard]] bool write_timer();
-    [[nodiscard]] bool write_order();
+    [[nodiscard]] bool write_layer();
     /// False: it has written its part for this step, and has more.
     [[nodiscard]] bool ask_service(std::size_t bytes_wanted);
     void fail_service(const std::string& what);
@@ -50,6 +51,7 @@ class SnapshotTaking {
     /// The message that `fill` sets, with `payload` behind its block.
     template <class M, class Fill>
     void write(Fill&& fill, std::span<const std::byte> payload = {});
+    void emit(std::span<const std::byte> record);
 
     const ReplicatedState& state_;
     const Services& services_;
@@ -57,7 +59,7 @@ class SnapshotTaking {
     SessionId session_ = 0;   // no session before it is left
     std::size_t part_ = 0;    // of it: 0 itself, then its replies
     std::int64_t timer_ = 0;  // no timer before it is left
-    std::size_t source_ = 0;  // sources that are written
+    std::size_t layer_part_ = 0;
     std::size_t service_ = 0;
     std::string failure_;
     int throws_ = 0;

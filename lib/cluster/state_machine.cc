@@ -129,6 +129,9 @@ Status StateMachine::apply_any(std::span<const std::byte> message) {
         return refuse("a message without a header");
     }
     const auto schema = base::load_le<std::uint16_t>(message.data(), kSchemaIdAt);
+    if (schema == layer_schema_) {
+        return apply_to_layer(message);
+    }
     const auto id = base::load_le<std::uint16_t>(message.data(), kTemplateIdAt);
     switch (kind(schema, id)) {
         case kKindOf<Command>: return refuse_malformed<Command>(message);
@@ -140,9 +143,6 @@ Status StateMachine::apply_any(std::span<const std::byte> message) {
         case kKindOf<NewLeadershipTermEvent>: return apply_as<NewLeadershipTermEvent>(message);
         case kKindOf<MembershipMessage>: return apply_membership(message);
         default: break;
-    }
-    if (schema == sequencer::SequencerSchema::kId) {
-        return apply_sequenced(id, message);
     }
     return refuse("message " + std::to_string(id) + " of schema " + std::to_string(schema) +
                   " is unknown here: the log is of a newer version");
@@ -284,44 +284,13 @@ Status StateMachine::apply_membership(std::span<const std::byte> message) {
     return Done{};
 }
 
-// ---- what a sequencer's log holds besides
-
-Status StateMachine::apply_sequenced(std::uint16_t template_id, std::span<const std::byte> message) {
-    switch (template_id) {
-        case sequencer::Batch::kId: return apply_event<sequencer::Batch>(message);
-        case sequencer::Opened::kId: return apply_event<sequencer::Opened>(message);
-        case sequencer::Gone::kId: return apply_event<sequencer::Gone>(message);
-        case sequencer::Refused::kId: return apply_event<sequencer::Refused>(message);
-        case sequencer::Tick::kId: return apply_event<sequencer::Tick>(message);
-        case sequencer::StateHash::kId: return apply_event<sequencer::StateHash>(message);
-        case sequencer::Diverged::kId: return apply_event<sequencer::Diverged>(message);
-        case sequencer::Snapshot::kId: return apply_event<sequencer::Snapshot>(message);
-        case sequencer::Instruction::kId: return apply_event<sequencer::Instruction>(message);
-        default: break;
+Status StateMachine::apply_to_layer(std::span<const std::byte> message) {
+    const Result<std::int64_t> time_ns = state_.layer->apply(message, before_, state_.sessions);
+    if (!time_ns) [[unlikely]] {
+        return refuse(time_ns.error().message);
     }
-    return refuse("event " + std::to_string(template_id) +
-                  " of a sequencer is unknown here: the log is of a newer version");
-}
-
-template <class M>
-Status StateMachine::apply_event(std::span<const std::byte> message) {
-    const auto event = sbe::Decoder<M>::decode(message);
-    if (!event) {
-        return refuse_malformed<M>(message);
-    }
-    Status applied = Done{};
-    if constexpr (std::is_same_v<M, sequencer::Opened>) {
-        const sequencer::SourceState* source = nullptr;
-        const SessionId id = event->template get<"clusterSessionId">();
-        const SessionTable::Session* session = state_.sessions.find(id);
-        applied = state_.order.apply(*event, source,
-            session == nullptr ? std::span<const std::byte>() : std::span(session->opening.principal));
-        output_.on_source(id, event->template get<"openId">(), source, before_);
-    } else {
-        applied = state_.order.apply(*event);
-    }
-    state_.time_ns = std::max(state_.time_ns, state_.order.time_ns());
-    return applied ? applied : refuse(applied.error().message);
+    state_.time_ns = std::max(state_.time_ns, *time_ns);
+    return Done{};
 }
 
 // ---- services
@@ -351,7 +320,9 @@ void StateMachine::end_sessions() {
         const ClusterSession seen = seen_by_services(ended_[i].session);
         const CloseReason why = ended_[i].why;
         each_service([&](ClusterService& service) { service.on_session_close(seen, end_of(why), *this); });
-        state_.order.on_session_end(seen.id);
+        if (state_.layer != nullptr) {
+            state_.layer->on_session_end(seen.id);
+        }
         output_.on_closed(seen.id, why);
     }
     ended_.clear();

@@ -37,15 +37,6 @@ class StateOutput {
         std::span<const std::byte> bytes) = 0;
     /// What a service answers a message without number, or sends by itself.
     virtual void on_message(SessionId session, std::span<const std::byte> bytes) = 0;
-    /// Of a sequencer: the log has an opening of this source. Its writer is there, unless a newer one has
-    /// taken its place. `position`: of the log, before the event. Null: there is no room for another source.
-    virtual void on_source(SessionId session, std::uint64_t open_id, const sequencer::SourceState* source,
-        std::int64_t position) {
-        (void)session;
-        (void)open_id;
-        (void)source;
-        (void)position;
-    }
     /// The log has come to an operator's wish.
     virtual void on_action(ClusterAction action, std::int64_t position) = 0;
 
@@ -64,6 +55,13 @@ class StateMachine final : private ClusterServiceContext {
     StateMachine(const StateMachine&) = delete;
     StateMachine& operator=(const StateMachine&) = delete;
 
+    /// Adds a layer's state to this one. Call it before anything is loaded or applied. The layer is used by
+    /// every later call.
+    void install(StateLayer& layer) {
+        state_.layer = &layer;
+        layer_schema_ = layer.schema_id();
+    }
+
     /// The next whole message of the log; `position` is behind it, frames and all.
     /// errors: one line that says what and where; from then on always the same.
     [[nodiscard]] Status apply(std::span<const std::byte> message, std::int64_t position);
@@ -79,8 +77,10 @@ class StateMachine final : private ClusterServiceContext {
     [[nodiscard]] const std::optional<raft::MembershipEntry>& membership() const { return state_.membership; }
 
     [[nodiscard]] const SessionTable& sessions() const { return state_.sessions; }
-    /// Of a sequencer: who writes, and how far each is.
-    [[nodiscard]] const sequencer::OrderState& order() const { return state_.order; }
+    /// Returns the position from which the layer needs the log, or INT64_MAX.
+    [[nodiscard]] std::int64_t log_needed_from() const {
+        return state_.layer != nullptr ? state_.layer->log_needed_from() : INT64_MAX;
+    }
     /// No session that the log has opened has this id or a greater one. A leader goes on from here once it
     /// has applied the event of its own term.
     [[nodiscard]] SessionId next_session_id() const { return state_.next_session_id; }
@@ -144,10 +144,7 @@ class StateMachine final : private ClusterServiceContext {
     [[nodiscard]] Status on(
         const sbe::Decoder<NewLeadershipTermEvent>& event, std::span<const std::byte> payload);
     [[nodiscard]] Status apply_membership(std::span<const std::byte> message);
-    // What a sequencer's log holds besides.
-    [[nodiscard]] Status apply_sequenced(std::uint16_t template_id, std::span<const std::byte> message);
-    template <class M>
-    [[nodiscard]] Status apply_event(std::span<const std::byte> message);
+    [[nodiscard]] Status apply_to_layer(std::span<const std::byte> message);
 
     /// Calls each service, with `service_` saying which.
     template <class Call>
@@ -163,6 +160,7 @@ class StateMachine final : private ClusterServiceContext {
     StateOutput& output_;
     Services services_;
     ReplicatedState state_;
+    std::int32_t layer_schema_ = -1;
     std::int64_t before_ = 0;  // position of the message before this one
     std::optional<Error> failure_;
 

@@ -1,18 +1,9 @@
 #include "cluster_member/channels.h"
 
 #include "base/position.h"
-#include "sequencer/order/feed.h"
 
 namespace fulmar::cluster {
 namespace {
-
-/// All streams of the log are one: they have the same terms, whoever publishes.
-std::string log_shape(const MemberOptions& options, std::int64_t position) {
-    const std::int64_t term_id = position / options.log_term_length;
-    return "|term-length=" + std::to_string(options.log_term_length) +
-           "|mtu=" + std::to_string(options.log_mtu) + "|init-term-id=0|term-id=" + std::to_string(term_id) +
-           "|term-offset=" + std::to_string(position % options.log_term_length);
-}
 
 std::string log_tag(raft::Term term) {
     return std::to_string(std::int64_t{7'100'000'000'000} + log_session_id(term));
@@ -67,21 +58,11 @@ std::string catchup_channel(const MemberOptions& options, const std::string& add
            "|linger=0|eos=false" + log_shape(options, position);
 }
 
-std::string feed_channel(const MemberOptions& options, std::int64_t position) {
-    const MemberAddress* own = options.find(options.id);
-    // Readers that have this member's driver read its log, and may hold it up for 50 ms: the time-out, and
-    // one interval of the driver's checks. They need no linger, since they notice what is overwritten. They
-    // rest for long, so that one which stands still does not hold the feed up again and again.
-    constexpr std::string_view kPatience =
-        "|untethered-window-limit-timeout=40ms|untethered-linger-timeout=0|untethered-resting-timeout=60s";
-    return "aeron:udp?control=" + (own != nullptr ? own->feed : "") +
-           "|control-mode=dynamic|session-id=" + std::to_string(sequencer::kFeedSessionId) +
-           "|fc=free|ssc=true|eos=false|linger=0" + std::string(kPatience) + log_shape(options, position);
-}
-
-std::string feed_spy_channel(const MemberOptions& options) {
-    const MemberAddress* own = options.find(options.id);
-    return "aeron-spy:aeron:udp?control=" + (own != nullptr ? own->feed : "") + "|control-mode=dynamic";
+std::string log_shape(const MemberOptions& options, std::int64_t position) {
+    const std::int64_t term_id = position / options.log_term_length;
+    return "|term-length=" + std::to_string(options.log_term_length) +
+           "|mtu=" + std::to_string(options.log_mtu) + "|init-term-id=0|term-id=" + std::to_string(term_id) +
+           "|term-offset=" + std::to_string(position % options.log_term_length);
 }
 
 }  // namespace fulmar::cluster

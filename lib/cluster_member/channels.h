@@ -34,10 +34,8 @@ namespace fulmar::cluster {
 [[nodiscard]] std::string catchup_channel(
     const MemberOptions& options, const std::string& address, std::int32_t session_id, std::int64_t position);
 
-/// The committed log from `position` on, to all who come. It waits for none of them, and its end is not told:
-/// another member's feed goes on.
-[[nodiscard]] std::string feed_channel(const MemberOptions& options, std::int64_t position);
-/// By which a member keeps its own feed connected.
-[[nodiscard]] std::string feed_spy_channel(const MemberOptions& options);
+/// Returns the parameters that make a stream begin at `position` of the log. All streams of the log have the
+/// same terms, whoever publishes them.
+[[nodiscard]] std::string log_shape(const MemberOptions& options, std::int64_t position);
 
 }  // namespace fulmar::cluster

@@ -3,9 +3,6 @@
 #include "cluster/session_details.h"
 #include "cluster_member/channels.h"
 #include "fulmar/sbe/dispatch.h"
-#include "sequencer/leader/control_requests.h"
-#include "sequencer/leader/feed_replays.h"
-#include "sequencer/leader/leader.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -22,14 +19,12 @@ constexpr std::uint32_t kind(std::uint32_t schema, std::uint32_t template_id) {
 }  // namespace
 
 Ingress::Ingress(const MemberOptions& options, Client& client, ClientConnects& connects,
-    ClientSessions& sessions, LogAppender& log, sequencer::Leader& sequencer,
-    const sequencer::OrderState& applied)
+    ClientSessions& sessions, LogAppender& log, PendingReads& reads)
     : options_(options),
       connects_(connects),
       sessions_(sessions),
       log_(log),
-      sequencer_(sequencer),
-      batches_(sequencer, applied),
+      reads_(reads),
       images_(client.arrivals()),
       subscriptions_(client) {
     SubscriptionHandlers handlers;
@@ -47,11 +42,7 @@ int Ingress::poll(Instant now, const Leadership& leadership, bool is_suspended) 
     now_ = now;
     leadership_ = leadership;
     is_suspended_ = is_suspended;
-    if (options_.is_sequencer) {
-        batches_.poll(now, leadership);
-    }
-    return subscriptions_.open() +
-           images_.poll(assembler_, options_.is_sequencer ? kBatchesMax : kCommandsMax);
+    return subscriptions_.open() + images_.poll(assembler_, options_.ingress_turn_max);
 }
 
 ControlledAction Ingress::on_message(std::span<const std::byte> message) {
@@ -61,45 +52,15 @@ ControlledAction Ingress::on_message(std::span<const std::byte> message) {
     ++counts_.messages;
     const auto template_id = base::load_le<std::uint16_t>(message.data(), kTemplateAt);
     const auto schema = base::load_le<std::uint16_t>(message.data(), kSchemaAt);
-    if (schema == sequencer::SequencerSchema::kId) {
-        return on_sequencer(message);
+    if (schema == layer_schema_) {
+        const auto action = layer_->on_ingress(message, now_);
+        return action ? *action : refuse();
     }
     switch (kind(schema, template_id)) {
         case kind(ClusterSchema::kId, SessionMessageHeader::kId): return on_session_message(message);
         case kind(CommandSchema::kId, Command::kId): return on_command(message);
         case kind(CommandSchema::kId, Read::kId): return on_read(message);
         default: on_other(message); break;
-    }
-    return ControlledAction::kContinue;
-}
-
-ControlledAction Ingress::on_sequencer(std::span<const std::byte> message) {
-    if (!options_.is_sequencer) {
-        return refuse();
-    }
-    const auto template_id = base::load_le<std::uint16_t>(message.data(), kTemplateAt);
-    if (template_id == sequencer::ReplayRequest::kId || template_id == sequencer::ReplayStop::kId) {
-        return on_replay(message);
-    }
-    if (template_id == sequencer::ControlRequest::kId) {
-        return sequencer::obey(message, {options_, sessions_, sequencer_, now_});
-    }
-    if (template_id != sequencer::Batch::kId) {
-        return sequencer_.on_message(message, now_);
-    }
-    // A suspension stops only messages. Writers still open, and replicas still report.
-    return is_suspended_ && leadership_.is_ours ? sequencer_.leave(message, now_)
-                                                : batches_.on_batch(message, now_);
-}
-
-/// Any member replays its log, whoever leads.
-ControlledAction Ingress::on_replay(std::span<const std::byte> message) {
-    if (const auto request = sbe::Decoder<sequencer::ReplayRequest>::decode(message)) {
-        replays_->on_request(*request, now_);
-    } else if (const auto stop = sbe::Decoder<sequencer::ReplayStop>::decode(message)) {
-        replays_->on_stop(*stop);
-    } else {
-        return refuse();
     }
     return ControlledAction::kContinue;
 }
@@ -170,18 +131,15 @@ ControlledAction Ingress::on_read(std::span<const std::byte> message) {
         return refuse();
     }
     session->sends_requests = true;
-    if (reads_.size() >= kReadsMax) {
+    if (reads_.is_full()) {
         (void)refuse();
         return take(*session);
     }
     if (!session->egress->has_room()) {
         return leave(*session);
     }
-    const auto question = message.subspan(read->encoded_length());
-    reads_.push_back({.id = ++last_read_,
-        .session_id = read->get<"clusterSessionId">(),
-        .correlation_id = read->get<"correlationId">(),
-        .question = {question.begin(), question.end()}});
+    reads_.add(read->get<"clusterSessionId">(), read->get<"correlationId">(),
+        message.subspan(read->encoded_length()));
     return take(*session);
 }
 

@@ -6,31 +6,19 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <span>
-#include <vector>
 
 #include "cluster_member/busy_images.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/client_sessions.h"
+#include "cluster_member/layer.h"
+#include "cluster_member/pending_reads.h"
 #include "cluster_member/subscription_group.h"
 #include "fulmar/fragment_assembler.h"
-#include "sequencer/leader/batch_intake.h"
-#include "sequencer/leader/feed_replays.h"
 
 namespace fulmar::cluster {
-
-/// A question to the service, on its way to an answer.
-struct ClientRead {
-    std::uint64_t id = 0;
-    SessionId session_id = 0;
-    std::int64_t correlation_id = 0;
-    bool is_answered = false;    ///< by the consensus:
-    std::int64_t position = -1;  ///< to which the service has to have applied the log; -1: ask the leader
-    std::vector<std::byte> question;
-};
 
 class Ingress {
   public:
@@ -38,25 +26,18 @@ class Ingress {
         std::uint64_t messages = 0;
         std::uint64_t refused = 0;  ///< of no session here, of another term, or no message at all
     };
-    static constexpr std::size_t kReadsMax = 4096;
 
     Ingress(const MemberOptions& options, Client& client, ClientConnects& connects, ClientSessions& sessions,
-        LogAppender& log, sequencer::Leader& sequencer, const sequencer::OrderState& applied);
+        LogAppender& log, PendingReads& reads);
 
-    /// Of a sequencer: who replays the log to readers.
-    void set_replays(sequencer::FeedReplays& replays) { replays_ = &replays; }
+    /// The layer gets the messages of its schema from now on.
+    void install(Layer& layer) {
+        layer_ = &layer;
+        layer_schema_ = layer.schema_id();
+    }
 
     /// `is_suspended`: an operator wants no messages taken.
     int poll(Instant now, const Leadership& leadership, bool is_suspended);
-
-    /// Reads that have come since; the member asks the consensus about each.
-    [[nodiscard]] std::deque<ClientRead>& reads() { return reads_; }
-    /// Null: nobody waits for it any more.
-    [[nodiscard]] ClientRead* find_read(std::uint64_t id) {
-        // Their ids follow one another.
-        const std::uint64_t index = reads_.empty() ? 0 : id - reads_.front().id;
-        return index < reads_.size() ? &reads_[index] : nullptr;
-    }
 
     [[nodiscard]] bool is_open() const { return subscriptions_.is_open(); }
     [[nodiscard]] const std::optional<Error>& error() const { return subscriptions_.error(); }
@@ -69,15 +50,10 @@ class Ingress {
             return ingress->on_message(message);
         }
     };
-    /// One turn takes this many. A sequencer's frames are full batches, so it takes fewer.
-    static constexpr int kCommandsMax = 256;
-    static constexpr int kBatchesMax = 64;
 
     [[nodiscard]] ControlledAction on_message(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_session_message(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_command(std::span<const std::byte> message);
-    [[nodiscard]] ControlledAction on_sequencer(std::span<const std::byte> message);
-    [[nodiscard]] ControlledAction on_replay(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_read(std::span<const std::byte> message);
     void on_other(std::span<const std::byte> message);
     [[nodiscard]] bool on_admin_request(const sbe::Decoder<AdminRequest>& request);
@@ -105,15 +81,13 @@ class Ingress {
     ClientConnects& connects_;
     ClientSessions& sessions_;
     LogAppender& log_;
-    sequencer::Leader& sequencer_;
-    sequencer::BatchIntake batches_;
-    sequencer::FeedReplays* replays_ = nullptr;
+    PendingReads& reads_;
+    Layer* layer_ = nullptr;
+    std::int32_t layer_schema_ = -1;
     BusyImages images_;
     ControlledFragmentAssembler<OnMessage> assembler_{OnMessage{this}};
     /// Its handlers use the two members above, so it is destroyed before them.
     SubscriptionGroup subscriptions_;
-    std::deque<ClientRead> reads_;
-    std::uint64_t last_read_ = 0;
     Counts counts_;
     // Of this round.
     Instant now_;

@@ -54,7 +54,7 @@ class LogAppender {
     [[nodiscard]] bool append_membership(const raft::Membership& membership);
     [[nodiscard]] bool append_action(ClusterAction action);
 
-    /// An event of a sequencer, in pieces. Members of an older build end at it: who has a sequencer has none.
+    /// Appends an entry of the layer, given in pieces. A member without that layer ends at it.
     [[nodiscard]] bool append_event(std::span<const std::span<const std::byte>> pieces);
 
     /// Any other event; `fill(encoder)` sets what is its own.

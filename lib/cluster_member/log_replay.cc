@@ -7,9 +7,9 @@ namespace {
 
 constexpr std::int32_t kReadLength = 1 << 20;
 /// To come: the reader's driver may need long to set the stream up.
-constexpr Duration kConnectPatience = seconds(2);
+constexpr Duration kReplayConnectPatience = seconds(2);
 /// To read on.
-constexpr Duration kReaderPatience = seconds(1);
+constexpr Duration kReplayReaderPatience = seconds(1);
 
 }  // namespace
 
@@ -30,7 +30,7 @@ void LogReplay::begin(Instant now) {
     init.live = log_.written;
     init.publication = publication_.get();
     init.read_length = kReadLength;
-    init.connect_timeout = kConnectPatience;
+    init.connect_timeout = kReplayConnectPatience;
     init.now = now;
     session_ = std::make_unique<archive::ReplaySession>(std::move(init), storage_);
 }
@@ -42,7 +42,7 @@ void LogReplay::watch(Instant now) {
         session_->state() != archive::ReplaySession::State::kReplaying) {
         reached_ = session_->position();
         moved_ = now;
-    } else if (now - moved_ > kReaderPatience) {
+    } else if (now - moved_ > kReplayReaderPatience) {
         session_->stop();
     }
 }

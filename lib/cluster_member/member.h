@@ -16,17 +16,16 @@
 #include "cluster_log/log_opening.h"
 #include "cluster_log/log_reader.h"
 #include "cluster_log/log_store.h"
-#include "cluster_member/catchup_server.h"
-#include "cluster_member/client_connects.h"
-#include "cluster_member/client_sessions.h"
+#include "cluster_member/chore_schedule.h"
+#include "cluster_member/client_service.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/former_members.h"
+#include "cluster_member/hand_over.h"
 #include "cluster_member/health_counters.h"
 #include "cluster_member/health_watch.h"
-#include "cluster_member/ingress.h"
+#include "cluster_member/layer.h"
 #include "cluster_member/log_appender.h"
-#include "cluster_member/log_follower.h"
-#include "cluster_member/log_publisher.h"
+#include "cluster_member/log_streams.h"
 #include "cluster_member/member_comparison.h"
 #include "cluster_member/member_counters.h"
 #include "cluster_member/member_opening.h"
@@ -34,12 +33,9 @@
 #include "cluster_member/operator_desk.h"
 #include "cluster_member/options.h"
 #include "cluster_member/snapshot_keeper.h"
+#include "cluster_member/vote_keeper.h"
 #include "port/clock.h"
 #include "raft/node.h"
-#include "sequencer/leader/feed_publisher.h"
-#include "sequencer/leader/feed_replays.h"
-#include "sequencer/leader/leader.h"
-#include "sequencer/leader/monitor.h"
 
 namespace fulmar::cluster {
 
@@ -67,7 +63,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int poll(Instant now);
     /// Ends in order: the leadership goes to another member, if one can have it, and the log to the disk. Go
     /// on polling until is_closed.
-    void close();
+    void close() { hand_over_.begin_leaving(now_); }
     [[nodiscard]] bool is_closed() const { return log_->is_closed(); }
     /// Listens on all its addresses.
     [[nodiscard]] bool is_ready() const;
@@ -81,9 +77,11 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     /// Its services or its state differ from a quorum's, so it serves no clients.
     [[nodiscard]] bool is_apart() const { return comparison_.is_apart(); }
     /// Clients are served here.
-    [[nodiscard]] bool is_serving() const { return leadership_.is_ours; }
-    [[nodiscard]] const ClientSessions& sessions() const { return sessions_; }
-    [[nodiscard]] const LogFollower& follower() const { return follower_; }
+    [[nodiscard]] bool is_serving() const { return clients_.leadership().is_ours; }
+    [[nodiscard]] const ClientSessions& sessions() const { return clients_.sessions(); }
+    [[nodiscard]] const LogFollower& follower() const { return streams_.follower(); }
+    /// Returns what stands on this cluster (MemberOptions::layer), or null.
+    [[nodiscard]] const Layer* layer() const { return layer_.get(); }
     /// It has installed another member's snapshot: from now on it does nothing. A new one, made of the
     /// directory, goes on; this one ends together with its Storage.
     [[nodiscard]] bool is_to_reopen() const { return snapshots_.is_installed(); }
@@ -94,48 +92,36 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] bool is_shutdown_asked() const { return is_shutdown_asked_; }
 
   private:
-    // member.cc: one turn
-    // Each returns how much it did.
+    // member.cc: one turn. A function that returns an int returns the work that it did.
     int move_messages();
+    int move_messages_with_chores();
     int do_chores();
+    int do_chores_after_messages();
     void watch_health();
-    [[nodiscard]] sequencer::LogExtent log_extent() const;
-    [[nodiscard]] bool are_chores_due();
     int take_log(bool polls_files);
     int run_consensus();
-    void act(raft::Ready& ready);
-    void send_waiting();
-    [[nodiscard]] std::int64_t feed_limit() const;
-    int publish_feed();
-    int apply();
-    void leave();
+    [[nodiscard]] std::int64_t apply_limit() const;
+    int apply(std::int64_t limit);
+    void after_applying();
+    int serve_clients();
     void check_errors();
     void fail(const Error& error);
 
-    // member_orders.cc: what the consensus wants of the log
+    // member_leading.cc
     void obey(const raft::Order& order);
-    void answer_order();
-    void begin_to_lead();
-    void stop_leading();
-
-    // member_clients.cc
+    void begin_term();
     void update_leadership();
-    int serve_clients();
-    int attend_clients();
+    int attend_leadership();
     void renew_stream();
-    void fire_timers();
-    void ask_reads();
-    void answer_reads();
-    [[nodiscard]] ReplyCode answer_query(std::span<const std::byte> question);
-    void hand_over();
-    void on_opened(const SessionTable::Session& session) override;
-    void on_closed(SessionId session, CloseReason why) override;
+
+    void on_opened(const SessionTable::Session& session) override { clients_.on_opened(session, now_); }
+    void on_closed(SessionId session, CloseReason why) override { clients_.on_closed(session, why); }
     void on_reply(SessionId session, std::uint64_t sequence, ReplyCode code, std::int64_t position,
-        std::span<const std::byte> bytes) override;
-    void on_message(SessionId session, std::span<const std::byte> bytes) override;
-    void on_source(SessionId session, std::uint64_t open_id, const sequencer::SourceState* source,
-        std::int64_t position) override {
-        sequencer_.on_source(session, open_id, source, position);
+        std::span<const std::byte> bytes) override {
+        clients_.on_reply(session, sequence, code, position, bytes);
+    }
+    void on_message(SessionId session, std::span<const std::byte> bytes) override {
+        clients_.on_message(session, bytes);
     }
 
     // member_snapshots.cc
@@ -148,8 +134,6 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
 
     // member_operators.cc
     void on_status(sbe::Encoder<StatusAnswer>& answer) override;
-    [[nodiscard]] Status on_sequencer(
-        sbe::Encoder<SequencerAnswer>& answer, std::int32_t first, std::size_t room) override;
     [[nodiscard]] Status on_verb(OperatorVerb verb, std::int32_t member) override;
     [[nodiscard]] std::string why_not_serving() const;
 
@@ -162,64 +146,49 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
         return former_.on_message(way, message) || comparison_.on_message(way, message) ||
                health_.on_message(way, message) || desk_.on_message(way, message);
     }
-    void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRequest>& request) override;
-    void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupStop>& stop) override;
+    void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRequest>& request) override {
+        streams_.on_catchup(from, request, clients_.leadership().term);
+    }
+    void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupStop>& stop) override {
+        streams_.catchup().stop(from, stop.get<"sessionId">());
+    }
 
     const MemberOptions options_;
     Client& client_;
     archive::StorageHub& storage_;
     Instant now_;
-    Instant chores_at_;
-    int turns_until_chores_ = 0;
-    bool is_chore_turn_ = true;
+    ChoreSchedule chores_;
 
-    std::unique_ptr<VoteFile> vote_file_;
+    // The consensus and its log
     std::unique_ptr<LogStore> log_;
     raft::Node node_;
     raft::Ready ready_;
-    std::vector<raft::Message> waiting_;  // for the state to be durable
-    std::uint64_t state_durable_ = 0;
-    raft::Order order_;  // the last one
-    bool is_order_open_ = false;
-
     ConsensusLinks links_;
+    VoteKeeper votes_;
     FormerMembers former_;
     MemberComparison comparison_;
-    LogPublisher publisher_;
-    LogFollower follower_;
-    CatchupServer catchup_;
-    std::shared_ptr<archive::LivePosition> written_ = std::make_shared<archive::LivePosition>();
-    Image* source_ = nullptr;  // of this turn
+    LogStreams streams_;
 
+    // The replicated state
     StateMachine state_;
     LogReader reader_;
-    // Of a sequencer: for those who follow the log.
-    std::optional<sequencer::FeedPublisher> feed_;
-    std::optional<sequencer::FeedReplays> feed_replays_;
     SnapshotKeeper snapshots_;
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
     HealthWatch health_;
 
+    // Leading
     LogAppender appender_;
-    ClientConnects connects_;
-    ClientSessions sessions_;
-    sequencer::Leader sequencer_;
-    Ingress ingress_;
-    Leadership leadership_;
     bool has_begun_term_ = false;  // its first event is in the log
-    std::optional<std::int64_t> due_timer_;
-    std::uint64_t reads_asked_ = 0;
-    std::vector<std::byte> answer_;
-    raft::MemberId successor_ = raft::kNobody;  // the last that was asked to lead instead
+    ClientService clients_;
+    HandOver hand_over_;
+    std::unique_ptr<Layer> layer_;
 
+    // Operators
     MembershipSteps membership_;
     OperatorDesk desk_;
     MemberCounters counters_;
     HealthCounters health_counters_;
-    sequencer::Monitor sequencer_monitor_{options_, client_, state_.order(), sequencer_};
     bool is_shutdown_asked_ = false;
-    std::optional<Instant> leave_by_;  // when closing: whoever leads then
-    bool has_left_ = false;            // and only its log is to be closed yet
 
     std::optional<Error> error_;
 };

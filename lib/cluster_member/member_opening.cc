@@ -12,8 +12,7 @@ MemberOpening::MemberOpening(archive::StorageHub& hub, const MemberOptions& opti
     subject_.options.term_length = options.log_term_length;
     subject_.options.mtu = options.log_mtu;
     subject_.options.segment_length = options.segment_length;
-    if (options.is_sequencer) {
-        // Its feed reads the log behind the applied state, and out of memory where it can.
+    if (options.layer.reads_log) {
         subject_.options.memory_lag = options.log_term_length / 8;
     }
     // Until the log names others, they are whom the configuration has, by whatever disk.

@@ -2,9 +2,7 @@
 #include <algorithm>
 
 #include "cluster_member/member.h"
-#include "cluster_member/operator_answers.h"
 #include "raft/given_up_disks.h"
-#include "sequencer/leader/status.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -47,11 +45,6 @@ void tell_health(sbe::Encoder<StatusAnswer>& answer, const MemberHealth& health,
     }
     answer.data<"whyNotReady">(health.why_not_ready());
     answer.data<"snapshotFailure">(std::string_view(health.snapshot_failure).substr(0, kSnapshotFailureMax));
-}
-
-/// The consensus goes on naming a silent leader until another one is elected, which may be never.
-raft::MemberId present_leader(const raft::Node& node) {
-    return node.role() == raft::Role::kLeader || node.hears_leader() ? node.leader() : raft::kNobody;
 }
 
 bool is_peer(const MemberHealth& health, raft::MemberId member, Standing standing) {
@@ -100,7 +93,7 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
         .set<"sessions">(static_cast<std::uint32_t>(state_.sessions().size()))
         .set<"role">(status_role(node_.role()))
         .set<"durability">(static_cast<std::uint8_t>(options_.durability))
-        .set<"isServing">(leadership_.is_ours ? 1 : 0)
+        .set<"isServing">(is_serving() ? 1 : 0)
         .set<"isSuspended">(state_.is_suspended() ? 1 : 0);
     auto members = answer.group<"members">();
     for (const raft::Member& member : node_.membership().members) {
@@ -132,31 +125,6 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     answer.data<"directory">(client_.dir());
 }
 
-Status Member::on_sequencer(sbe::Encoder<SequencerAnswer>& answer, std::int32_t first, std::size_t room) {
-    if (!options_.is_sequencer) {
-        return fulmar::fail(ErrorCode::kNotSupported, std::string(kNoSequencer));
-    }
-    answer.set<"memberId">(options_.id)
-        .set<"leaderId">(present_leader(node_))
-        .set<"index">(state_.order().index())
-        .set<"time">(state_.order().time_ns())
-        .set<"clock">(clock_ns())
-        .set<"isSuspended">(state_.is_suspended() ? 1 : 0)
-        .set<"refused">(sequencer_.counts().refused_in_log)
-        .set<"beginPosition">(log_->begin_position())
-        .set<"endPosition">(node_.log_end())
-        .set<"isServing">(leadership_.is_ours ? 1 : 0);
-    const sequencer::InputGuard& guard = sequencer_.guard();
-    if (leadership_.is_ours) {
-        answer.set<"inputs">(static_cast<InputVerdict>(guard.verdict()));
-    }
-    const std::string& awaited = leadership_.is_ours ? guard.awaited() : std::string();
-    sequencer::tell_sources(answer, {state_.order(), sequencer_, leadership_.is_ours, log_extent()},
-        static_cast<SourceId>(first), room - awaited.size());
-    answer.data<"awaited">(awaited);
-    return Done{};
-}
-
 std::string Member::why_not_serving() const {
     if (node_.leader() == raft::kNobody) {
         return "there is no leader now: try again";
@@ -172,7 +140,7 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         is_shutdown_asked_ = true;
         return Done{};
     }
-    if (!leadership_.is_ours) {
+    if (!is_serving()) {
         return fulmar::fail(ErrorCode::kGeneric, why_not_serving());
     }
     const auto append_action = [this](ClusterAction action) -> Status {
@@ -207,10 +175,7 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
             FULMAR_TRY_VOID(check_removal(node_, health(), member));
             return membership_.remove(member);
         }
-        case OperatorVerb::kStatus:
-        case OperatorVerb::kSequencer:
-        case OperatorVerb::kStandbys:
-        case OperatorVerb::kShutdown: break;
+        default: break;  // Questions change nothing.
     }
     return Done{};
 }

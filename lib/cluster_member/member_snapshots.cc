@@ -4,7 +4,7 @@
 namespace fulmar::cluster {
 
 int Member::poll_snapshots() {
-    const int work = snapshots_.poll(now_, order_);
+    const int work = snapshots_.poll(now_, streams_.order());
     if (snapshots_.is_installing()) {
         (void)log_->poll(now_);
         check_errors();

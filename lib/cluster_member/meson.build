@@ -1,13 +1,14 @@
 cluster_member_sources = files(
-    'backup_refusals.cc', 'busy_images.cc', 'catchup_server.cc', 'channels.cc', 'client_connects.cc', 'client_sessions.cc',
-    'consensus_links.cc', 'egress.cc', 'former_members.cc', 'health_counters.cc', 'health_watch.cc', 'ingress.cc',
-    'log_appender.cc', 'log_follower.cc', 'log_publisher.cc', 'log_replay.cc', 'member.cc', 'member_addresses.cc',
-    'member_clients.cc', 'member_comparison.cc', 'member_counters.cc', 'member_opening.cc', 'member_operators.cc',
-    'member_orders.cc', 'member_snapshots.cc', 'membership_steps.cc', 'operator_answers.cc', 'operator_commands.cc',
-    'operator_desk.cc', 'peer_vitals.cc', 'quorum_clock.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc', 'snapshot_server.cc',
-    'standings.cc', 'state_hashes.cc', 'status_server.cc', 'subscription_group.cc')
+    'backup_refusals.cc', 'busy_images.cc', 'catchup_server.cc', 'channels.cc', 'client_connects.cc', 'client_service.cc',
+    'client_sessions.cc', 'consensus_links.cc', 'egress.cc', 'former_members.cc', 'hand_over.cc', 'health_counters.cc',
+    'health_watch.cc', 'ingress.cc', 'log_appender.cc', 'log_follower.cc', 'log_publisher.cc', 'log_replay.cc',
+    'log_streams.cc', 'member.cc', 'member_addresses.cc', 'member_comparison.cc', 'member_counters.cc', 'member_leading.cc',
+    'member_opening.cc', 'member_operators.cc', 'member_snapshots.cc', 'membership_steps.cc', 'operator_answers.cc',
+    'operator_commands.cc', 'operator_desk.cc', 'peer_vitals.cc', 'pending_reads.cc', 'quorum_clock.cc', 'snapshot_fetch.cc',
+    'snapshot_keeper.cc', 'snapshot_server.cc', 'standings.cc', 'state_hashes.cc', 'status_server.cc',
+    'subscription_group.cc')
 cluster_member_deps = [cluster_log_dep, cluster_dep, archive_streams_dep, raft_dep, client_dep]
-cluster_member_lib = static_library('fulmar_cluster_member', cluster_member_sources, sequencer_leader_sources,
+cluster_member_lib = static_library('fulmar_cluster_member', cluster_member_sources,
     include_directories: lib_inc,
     dependencies: cluster_member_deps)
 cluster_member_dep = declare_dependency(link_with: cluster_member_lib, include_directories: lib_inc,

@@ -1,7 +1,9 @@
 #include "cluster_member/operator_commands.h"
 
-#include <algorithm>
+#include <optional>
+#include <string>
 
+#include "base/bytes.h"
 #include "cluster/relay_schema.h"
 
 namespace fulmar::cluster {
@@ -9,10 +11,15 @@ namespace {
 
 /// A command or a refusal of this length fits into a message between members.  units: bytes
 constexpr std::size_t kRelayedMax = 1024;
-constexpr Duration kHaltTimeoutMax = seconds(3600);
 
-constexpr CommandOutcome kUnknownCommand{"this member does not know that command: it is of an older version"};
-constexpr CommandOutcome kTooManyCommands{"too many commands wait for the leader: try again", true};
+/// Every command begins with its correlation id, also one that only the layer knows.
+std::optional<std::int64_t> correlation_id_of(std::span<const std::byte> command) {
+    constexpr std::size_t kAt = sbe::header_length<OperatorRequest>;
+    if (!sbe::read_header<OperatorSchema>(command) || command.size() < kAt + sizeof(std::int64_t)) {
+        return std::nullopt;
+    }
+    return base::load_le<std::int64_t>(command.data(), kAt);
+}
 
 }  // namespace
 
@@ -40,7 +47,6 @@ int OperatorCommands::poll(Instant now, OperatorHandler& handler) {
         take(each.from, each.command, now, handler);
     }
     relayed_.clear();
-    std::erase_if(halts_, [&](Halt& halt) { return advance(halt, now); });
     return work;
 }
 
@@ -53,10 +59,13 @@ void OperatorCommands::take(
         } else {
             pass_on(asker, command, "run the same command on its machine, with its `driver-dir` as --dir");
         }
-    } else if (const auto control = sbe::Decoder<SequencerCommand>::decode(command)) {
-        const Asker asker{from, control->get<"correlationId">()};
-        if (parts_.leadership.is_ours) {
-            obey(asker, *control, now);
+    } else if (const auto correlation_id = correlation_id_of(command)) {
+        const Asker asker{from, *correlation_id};
+        if (parts_.layer == nullptr) {
+            answer(asker, kUnknownCommand);
+        } else if (parts_.leadership.is_ours) {
+            parts_.layer->obey(
+                command, now, [this, asker](const CommandOutcome& outcome) { answer(asker, outcome); });
         } else {
             pass_on(
                 asker, command, "upgrade it, or log in as an admin with --members and --credentials-file");
@@ -77,27 +86,6 @@ void OperatorCommands::obey(
                              done.error().code == ErrorCode::kResourceTemporarilyUnavailable});
 }
 
-void OperatorCommands::obey(const Asker& asker, const sbe::Decoder<SequencerCommand>& command, Instant now) {
-    const sequencer::ReplicaInstructions::Instructed wanted{
-        command.get<"verb">(), std::string(command.data<"name">()), std::string(command.data<"replica">())};
-    const Duration timeout = nanoseconds(command.get<"timeout">());
-    if (!parts_.options.is_sequencer) {
-        answer(asker, {kNoSequencer});
-    } else if (!sbe::known<sequencer::ControlVerbType>(wanted.verb)) {
-        answer(asker, kUnknownCommand);
-    } else if (std::max(wanted.application.size(), wanted.replica.size()) > sequencer::Leader::kNameMax) {
-        answer(asker, {"names have at most 255 characters"});
-    } else if (wanted.verb != sequencer::ControlVerb::kHalt) {
-        parts_.sequencer.instructions().take(
-            wanted, timeout, [this, asker](std::string_view refusal) { answer(asker, {refusal}); }, now);
-    } else if (halts_.size() >= kWaitingMax) {
-        answer(asker, kTooManyCommands);
-    } else {
-        halts_.push_back({asker, wanted.application, parts_.leadership.term,
-            now + std::clamp(timeout, Duration{}, kHaltTimeoutMax)});
-    }
-}
-
 void OperatorCommands::pass_on(
     const Asker& asker, std::span<const std::byte> command, std::string_view if_older) {
     const raft::MemberId leader = parts_.leadership.leader;
@@ -116,26 +104,6 @@ void OperatorCommands::pass_on(
         parts_.links.send<RelayedCommand>(
             leader, [command](auto& relayed) { relayed.template data<"command">(command); });
     }
-}
-
-bool OperatorCommands::advance(Halt& halt, Instant now) {
-    if (!parts_.leadership.is_ours || parts_.leadership.term != halt.term) {
-        answer(halt.asker, {"the leader has changed: give the command again", true});
-        return true;
-    }
-    if (const auto logged = halt.logged_until ? std::nullopt : parts_.sequencer.halt(halt.name)) {
-        if (!*logged) {
-            answer(halt.asker, {logged->error().message});
-            return true;
-        }
-        halt.logged_until = parts_.log.position();
-    }
-    const bool is_done = halt.logged_until && parts_.state.position() >= *halt.logged_until;
-    if (!is_done && now < halt.deadline) {
-        return false;
-    }
-    answer(halt.asker, {is_done ? "" : "the log has not taken the command in time: give it again"});
-    return true;
 }
 
 void OperatorCommands::answer(const Asker& asker, const CommandOutcome& outcome) {

@@ -8,18 +8,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <span>
-#include <string>
 #include <utility>
 #include <vector>
 
-#include "cluster/state_machine.h"
+#include "cluster_member/client_connects.h"
 #include "cluster_member/consensus_links.h"
-#include "cluster_member/log_appender.h"
 #include "cluster_member/operator_answers.h"
 #include "fulmar/sbe/decoder.h"
-#include "sequencer/leader/leader.h"
 
 namespace fulmar::cluster {
 
@@ -30,9 +26,7 @@ class OperatorCommands {
         const MemberOptions& options;
         ConsensusLinks& links;
         const Leadership& leadership;
-        const LogAppender& log;
-        const StateMachine& state;
-        sequencer::Leader& sequencer;
+        Layer* layer;  ///< or null
     };
     /// Answers an operator of this member.
     using Tell = std::function<void(std::int64_t correlation_id, const CommandOutcome&)>;
@@ -41,7 +35,7 @@ class OperatorCommands {
     OperatorCommands(const OperatorCommands&) = delete;
     OperatorCommands& operator=(const OperatorCommands&) = delete;
 
-    /// Takes an OperatorRequest or a SequencerCommand from an operator of this member.
+    /// Takes an OperatorRequest, or a command for the layer, from an operator of this member.
     void take(std::span<const std::byte> command, Instant now, OperatorHandler& handler) {
         take(parts_.options.id, command, now, handler);
     }
@@ -60,28 +54,17 @@ class OperatorCommands {
         raft::MemberId from = raft::kNobody;
         std::vector<std::byte> command;
     };
-    struct Halt {
-        Asker asker;
-        std::string name;
-        raft::Term term = 0;
-        Instant deadline;
-        std::optional<std::int64_t> logged_until{};  ///< The halt holds when the log is applied up to here.
-    };
 
     void take(raft::MemberId from, std::span<const std::byte> command, Instant now, OperatorHandler& handler);
     void obey(const Asker& asker, const sbe::Decoder<OperatorRequest>& request, OperatorHandler& handler);
-    void obey(const Asker& asker, const sbe::Decoder<SequencerCommand>& command, Instant now);
     /// Passes a command on to the leader, or tells the operator why it cannot. if_older: the advice for a
     /// leader whose build takes no such command.
     void pass_on(const Asker& asker, std::span<const std::byte> command, std::string_view if_older);
-    /// Returns whether the operator has been answered.
-    [[nodiscard]] bool advance(Halt& halt, Instant now);
     void answer(const Asker& asker, const CommandOutcome& outcome);
 
     const Parts parts_;
     const Tell tell_;
     std::vector<Relayed> relayed_;  // They wait for the member's chores.
-    std::vector<Halt> halts_;
 };
 
 }  // namespace fulmar::cluster

@@ -10,7 +10,7 @@ constexpr int kRequestsMax = 4;
 }  // namespace
 
 OperatorDesk::OperatorDesk(Client& client, const Parts& parts)
-    : encoder_(parts.state.order(), parts.sequencer),
+    : encoder_(parts.layer),
       commands_(
           parts, [this](std::int64_t correlation_id,
                      const CommandOutcome& outcome) { send(encoder_.outcome(correlation_id, outcome)); }),
@@ -35,8 +35,9 @@ int OperatorDesk::poll(Instant now, OperatorHandler& handler) {
         [&](std::span<const std::byte> message, const Header& /*header*/) {
             const auto request = sbe::Decoder<OperatorRequest>::decode(message);
             if (request && is_question(request->get<"verb">())) {
-                send(encoder_.status(handler, request->get<"correlationId">(), request->get<"verb">(),
-                    request->get<"memberId">()));
+                send(encoder_.status(handler,
+                    {request->get<"verb">(), request->get<"correlationId">(), request->get<"memberId">()},
+                    now));
             } else {
                 commands_.take(message, now, handler);
             }

@@ -2,22 +2,24 @@
 /// threads: the member's.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 
 #include "cluster/operator_schema.h"
 #include "fulmar/result.h"
 #include "fulmar/sbe/encoder.h"
+#include "raft/node.h"
 
 namespace fulmar::cluster {
+
+/// Returns the leader as operators see it. The consensus goes on naming a silent leader until another one is
+/// elected, which may be never.
+[[nodiscard]] inline raft::MemberId present_leader(const raft::Node& node) {
+    return node.role() == raft::Role::kLeader || node.hears_leader() ? node.leader() : raft::kNobody;
+}
 
 class OperatorHandler {
   public:
     virtual void on_status(sbe::Encoder<StatusAnswer>& answer) = 0;
-    /// first: of the sources that are to be told of.  room: for them.  units: bytes
-    /// errors: this cluster is no sequencer.
-    [[nodiscard]] virtual Status on_sequencer(
-        sbe::Encoder<SequencerAnswer>& answer, std::int32_t first, std::size_t room) = 0;
     /// errors: one line saying why not; kResourceTemporarilyUnavailable if it may succeed in a moment.
     [[nodiscard]] virtual Status on_verb(OperatorVerb verb, std::int32_t member) = 0;
 

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -28,7 +29,7 @@ struct MemberAddress {
     std::string consensus;  ///< members talk to it here
     std::string log;        ///< a leader publishes the log to here
     std::string catchup;    ///< and repeats here what a follower has missed
-    std::string feed;       ///< of a sequencer: its readers follow the log here
+    std::string feed;       ///< a layer publishes the committed log here; empty without one
 
     bool operator==(const MemberAddress&) const = default;
 };
@@ -49,6 +50,19 @@ inline constexpr std::array<std::string_view, 3> kTimeUnitNames{"ns", "us", "ms"
                                              : ns / 1'000'000;
 }
 
+class Layer;
+struct LayerPorts;
+
+/// What stands on the cluster (layer.h). All members have the same layer.
+struct LayerOptions {
+    /// It is called each time that the member opens its directory. Empty: there is no layer.
+    std::function<std::unique_ptr<Layer>(const LayerPorts&)> make;
+    /// The layer reads the log after the state has applied it, so the log stays in memory for longer.
+    bool reads_log = false;
+    /// The member keeps at most this much log for the layer's sake.
+    std::int64_t log_max = 0;
+};
+
 struct MemberOptions {
     std::int32_t cluster_id = 0;
     raft::MemberId id = 0;
@@ -60,10 +74,7 @@ struct MemberOptions {
     /// The names of its services, by which members find out that one runs others. Empty: nobody is told.
     std::string services;
 
-    /// The log is open to writers and followers of a sequencer. The same on all members.
-    bool is_sequencer = false;
-    /// So much log waits for a sequencer's applications whose newest snapshots are older.
-    std::int64_t sequencer_log_max = std::int64_t{16} << 30;
+    LayerOptions layer;
     /// Gateways wait when the order is so many messages ahead of an application that answers. 0: they do not.
     std::int64_t sequencer_lead_max = 65'536;
     /// Their messages wait so long for an application without any replica, and are refused then.
@@ -97,10 +108,12 @@ struct MemberOptions {
     TimeUnit time_unit = TimeUnit::kNanoseconds;
     /// A leader opens no more sessions than this.
     std::size_t sessions_max = 4096;
+    /// One turn takes at most this many frames from clients.
+    int ingress_turn_max = 256;
     /// Of clients; null: everybody may come. Outlives the member.
     archive::Authenticator* authenticator = nullptr;
     /// Whom it has to have accepted a client as, for the client to ask for a snapshot, or to command the
-    /// writers of a sequencer. None: nobody may, as at a stock member.
+    /// layer. None: nobody may, as at a stock member.
     std::vector<std::string> admins;
 
     /// Hears of what went wrong, once for each distinct thing.

@@ -187,19 +187,18 @@ std::int64_t SnapshotKeeper::counted() {
 
 std::int64_t SnapshotKeeper::log_allowed() const {
     if (disk_free_ < 0) {
-        return options_.sequencer_log_max;
+        return options_.layer.log_max;
     }
     // Only whole segments are removed, so one more may stay than is allowed.
     const std::int64_t room =
         length_at_free_ + disk_free_ - options_.disk_reserve() - options_.segment_length;
-    return std::min(options_.sequencer_log_max, std::max(room, std::int64_t{0}));
+    return std::min(options_.layer.log_max, std::max(room, std::int64_t{0}));
 }
 
 /// Neither who is catching up is cut off, nor who applies the log here.
 void SnapshotKeeper::tidy() {
     const std::int64_t all_before = counted();
-    // A sequencer's applications begin from snapshots of their own.
-    const std::int64_t needed = std::max(state_.order().needed_from(), log_.end() - log_allowed());
+    const std::int64_t needed = std::max(state_.log_needed_from(), log_.end() - log_allowed());
     const std::int64_t begin = std::min({shelf_.log_begin(all_before), state_.position(), needed});
     if (begin > 0 && catchup_.size() == 0 && !log_.is_closed()) {
         log_.purge(begin);

@@ -88,9 +88,9 @@ class SnapshotKeeper {
     [[nodiscard]] std::int64_t newest_time_ns() const { return newest_time_ns_; }
     /// Says why the last snapshot failed. It is empty if none has, or a later one is on the disk.
     [[nodiscard]] const std::string& failure() const { return failure_; }
-    /// Returns how much log is kept for applications at most: log-max, or less if the disk lacks the room.
+    /// Returns how much log is kept for the layer at most: log-max, or less if the disk lacks the room.
     [[nodiscard]] std::int64_t log_allowed() const;
-    /// The log is kept for applications only while the disk has its reserve. -1: the space is not known.
+    /// The log is kept for the layer only while the disk has its reserve. -1: the space is not known.
     void set_disk_free(std::int64_t bytes) {
         if (std::exchange(disk_free_, bytes) != bytes) {
             length_at_free_ = log_.end() - log_.begin_position();

@@ -81,7 +81,7 @@ void StatusServer::answer(Visitor& visitor, const Question& question, Instant no
     const std::int64_t id = question.correlation_id;
     visitor.egress->post(
         is_question(question.verb)
-            ? answers_.status(handler, id, question.verb, question.first)
+            ? answers_.status(handler, {question.verb, id, question.first}, now)
             : answers_.outcome(id, {"commands are not taken over the network: run it with a member's --dir"}),
         {});
 }

@@ -1,3 +1,4 @@
-foreach part : ['order', 'application', 'bench', 'client', 'leader']
+# lib/meson.build adds leader/, which stands on the cluster's member.
+foreach part : ['order', 'application', 'bench', 'client']
     subdir(part)
 endforeach

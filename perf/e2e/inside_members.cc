@@ -124,7 +124,7 @@ drivers::NodeOptions InsideMembers::options_of(int id) const {
     }
     node.member.id = id;
     node.member.durability = options_.durability;
-    node.member.is_sequencer = options_.is_sequencer;
+    node.is_sequencer = options_.is_sequencer;
     node.member.snapshot_interval = options_.snapshot_interval;
     node.member.election_timeout = kLeaderPatience;
     node.member.log_term_length = kLogTermLength;

@@ -13,6 +13,7 @@
 #include "drivers/storage_memory/memory_disk.h"
 #include "drivers/storage_memory/memory_storage.h"
 #include "perf/instructions/machine.h"
+#include "sequencer/leader/options.h"
 
 namespace fulmar::instructions {
 
@@ -55,7 +56,9 @@ class MemberHost {
     static cluster::MemberOptions options_of(int id, bool is_sequencer) {
         cluster::MemberOptions options;
         options.id = id;
-        options.is_sequencer = is_sequencer;
+        if (is_sequencer) {
+            sequencer::install(options, {});
+        }
         // What is under way stays in memory, and a sync costs a system's instructions, not ours.
         options.log_term_length = 4 << 20;
         options.segment_length = 16 << 20;

@@ -27,18 +27,23 @@ ALLOWED = {
     'connecting': {'client', 'config', 'fulmar'},
     'agent': {'transport', 'net', 'port', 'ring', 'layout', 'config', 'observe', 'term', 'wire', 'base', 'fulmar'},
     'archive': {'fulmar', 'base', 'wire', 'port'},
-    'sequencer': {'archive', 'base', 'client', 'cluster', 'cluster_client', 'cluster_log', 'cluster_member', 'config', 'fulmar',
-                  'raft', 'wire'},
+    'sequencer/order': {'base', 'fulmar'},
+    'sequencer/application': {'sequencer/order', 'base', 'fulmar'},
+    'sequencer/bench': {'sequencer/application', 'sequencer/order', 'base', 'fulmar'},
+    'sequencer/client': {'sequencer/application', 'sequencer/order', 'cluster_client', 'cluster', 'client', 'config', 'base',
+                         'fulmar'},
+    'sequencer/leader': {'sequencer/order', 'cluster_member', 'cluster_log', 'cluster', 'archive', 'raft', 'client', 'wire',
+                         'base', 'fulmar'},
     'archive_streams': {'archive', 'client', 'wire', 'base', 'fulmar'},
     'archive_client': {'archive', 'connecting', 'client', 'config', 'base', 'fulmar'},
     'archive_server': {'archive', 'archive_client', 'archive_streams', 'client', 'config', 'layout', 'observe', 'port', 'ring',
                        'wire', 'base', 'fulmar'},
     'cluster_client': {'cluster', 'connecting', 'client', 'config', 'base', 'fulmar'},
-    'cluster': {'archive', 'base', 'fulmar', 'port', 'raft', 'sequencer', 'wire'},
+    'cluster': {'archive', 'base', 'fulmar', 'port', 'raft', 'wire'},
     'cluster_services': {'base', 'fulmar'},
-    'cluster_member': {'sequencer', 'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
+    'cluster_member': {'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
                        'port', 'raft', 'wire'},
-    'metrics': {'archive_server', 'cluster_member', 'sequencer', 'observe', 'layout', 'base', 'fulmar'},
+    'metrics': {'archive_server', 'cluster_member', 'sequencer/client', 'sequencer/leader', 'observe', 'layout', 'base', 'fulmar'},
     'cluster_log': {'archive', 'base', 'cluster', 'fulmar', 'port', 'raft', 'wire'},
 }
 DPDK_ROOMS = ('pmd_glue', 'drivers/packet_dpdk', 'tests/dpdk', 'perf/micro')
@@ -46,6 +51,12 @@ URING_ROOM = 'drivers/storage_file'
 # Calls that a sans-IO module may not make: clocks, files, sockets, threads.
 IO_HEADERS = re.compile(r'^(sys/socket|sys/mman|fcntl|unistd|pthread|netinet/.*|arpa/.*)\.h$|^(thread|fstream|iostream|chrono)$')
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.M)
+
+
+def module_of(path: str) -> str:
+    """Returns the module of a path below lib/. Each folder of the sequencer is one."""
+    folders = path.split('/')[:-1]
+    return '/'.join(folders[:2] if folders[:1] == ['sequencer'] else folders[:1])
 
 
 def violations(root: pathlib.Path):
@@ -63,14 +74,14 @@ def violations(root: pathlib.Path):
                 continue
             if header == 'base/plant.h' and path.suffix == '.h':
                 yield f'{relative}: includes {header}; only .cc files may, as the simulator compiles those once more'
-            module = parts[1]
+            module = module_of('/'.join(parts[1:]))
             if IO_HEADERS.match(header):
                 yield f'{relative}: includes {header}; lib/ has no sockets, files, threads or clocks'
             if kind == '"' and '/' in header:
-                target = header.split('/')[0]
+                target = module_of(header)
                 if target in ('drivers', 'pmd_glue', 'apps', 'tests', 'perf'):
                     yield f'{relative}: lib/ may not include {header}'
-                elif target in ALLOWED and target != module and target not in ALLOWED.get(module, set()):
+                elif target != module and (root / 'lib' / target).is_dir() and target not in ALLOWED.get(module, set()):
                     yield f'{relative}: {module} may not include {target} ({header})'
 
 
@@ -79,7 +90,11 @@ def self_test() -> bool:
         root = pathlib.Path(directory)
         (root / 'lib/base').mkdir(parents=True)
         (root / 'lib/base/a.h').write_text('#include "transport/image.h"\n#include <rte_mbuf.h>\n#include <thread>\n#include <liburing.h>\n')
-        return len(list(violations(root))) == 4
+        for module in ('transport', 'sequencer/order', 'cluster', 'cluster_client', 'cluster_log', 'cluster_member'):
+            (root / 'lib' / module).mkdir(parents=True)
+            if module.startswith('cluster'):
+                (root / 'lib' / module / 'a.h').write_text('#include "sequencer/order/schema.h"\n')
+        return len(list(violations(root))) == 8
 
 
 def main() -> int:

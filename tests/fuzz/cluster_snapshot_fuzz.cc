@@ -11,6 +11,7 @@
 #include "cluster/state_machine.h"
 #include "cluster_services/builtin.h"
 #include "fuzz.h"
+#include "sequencer/leader/order_layer.h"
 
 namespace {
 
@@ -37,7 +38,7 @@ struct Kept final : SnapshotWriter {
 };
 
 struct Member {
-    Member() : machine({}, services(), output) {}
+    Member() : machine({}, services(), output) { machine.install(order); }
     static Services services() {
         Services all;
         all.push_back(*cluster_services::make_builtin_service("echo"));
@@ -63,6 +64,7 @@ struct Member {
     }
 
     Silent output;
+    sequencer::OrderLayer order;
     StateMachine machine;
 };
 

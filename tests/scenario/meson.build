@@ -5,5 +5,5 @@ test('scenario',
     suite: 'scenario', protocol: 'exitcode', timeout: 120)
 test('scenario feed',
     executable('feed_scenario_test', 'feed_test.cc',
-        dependencies: [sim_world_dep, sequencer_client_dep, cluster_member_dep, storage_memory_dep, unit_dep]),
+        dependencies: [sim_world_dep, sequencer_client_dep, sequencer_leader_dep, storage_memory_dep, unit_dep]),
     suite: 'scenario', protocol: 'exitcode', timeout: 120)

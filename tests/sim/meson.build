@@ -1,4 +1,4 @@
-sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_client_dep, cluster_member_dep, cluster_client_dep, sequencer_client_dep,
+sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_client_dep, sequencer_leader_dep, cluster_client_dep, sequencer_client_dep,
     history_dep, memory_map_dep, storage_memory_dep, storage_fault_dep]
 # Libraries that know of planted bugs (lib/base/plant.h), once more with them. They are linked whole, so that the
 # libraries' own objects are never asked for. Headers know of none: everything else is the same code.

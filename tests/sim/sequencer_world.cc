@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "sequencer/leader/options.h"
+#include "sequencer/leader/order_layer.h"
 #include "sequencer/order/feed.h"
 #include "tests/sim/careless_writer.h"
 #include "tests/sim/cluster_world_inside.h"
@@ -91,7 +93,7 @@ class SequencerGuests final : public ClusterGuests {
 };
 
 void SequencerGuests::configure(cluster::MemberOptions& member) {
-    member.is_sequencer = true;
+    sequencer::LeaderOptions leader;
     members_.clear();
     for (cluster::MemberAddress& each : member.members) {
         members_ += (members_.empty() ? "" : ",") + std::to_string(each.id) + "=" + each.ingress;
@@ -108,12 +110,13 @@ void SequencerGuests::configure(cluster::MemberOptions& member) {
     if (more_draws_.chance(0.4)) {
         options_.differs_from = 1 + more_draws_.below(800);
         options_.holds_even = more_draws_.chance(0.5);
-        member.sequencer_on_divergence =
-            options_.holds_even ? cluster::OnDivergence::kHold : cluster::OnDivergence::kContinue;
+        leader.on_divergence =
+            options_.holds_even ? sequencer::OnDivergence::kHold : sequencer::OnDivergence::kContinue;
     }
     if (more_draws_.chance(0.3)) {
-        member.sequencer_away_max = milliseconds(more_draws_.between(10, 300));
+        leader.away_max = milliseconds(more_draws_.between(10, 300));
     }
+    sequencer::install(member, leader);
 }
 
 void SequencerGuests::enter(const ClusterStage& stage) {
@@ -359,7 +362,9 @@ void SequencerGuests::describe() const {
     for (const auto& host : stage_->hosts) {
         const cluster::Member* member = host->member();
         const sequencer::SourceState* engine =
-            member == nullptr ? nullptr : member->state().order().find("engine");
+            member == nullptr
+                ? nullptr
+                : static_cast<const sequencer::OrderLayer*>(member->layer())->applied().find("engine");
         if (engine != nullptr) {
             stage_->verdict.note("member " + std::to_string(host->id()) + ": engine has " +
                                  std::to_string(engine->writers.size()) + " writers, verdict " +

@@ -27,6 +27,26 @@ std::int64_t length_in_log(std::int64_t length, std::int64_t mtu) {
            (has_rest ? wire::align_frame(static_cast<std::int32_t>(rest) + wire::kDataHeaderLength) : 0);
 }
 
+/// The feed waits for no reader. Its end is not announced, because another member's feed goes on.
+std::string feed_channel(const cluster::MemberOptions& options, std::int64_t position) {
+    const cluster::MemberAddress* own = options.find(options.id);
+    // Readers that have this member's driver read its log, and may hold it up for 50 ms: the time-out, and
+    // one interval of the driver's checks. They need no linger, since they notice what is overwritten. They
+    // rest for long, so that one which stands still does not hold the feed up again and again.
+    constexpr std::string_view kPatience =
+        "|untethered-window-limit-timeout=40ms|untethered-linger-timeout=0|untethered-resting-timeout=60s";
+    return "aeron:udp?control=" + (own != nullptr ? own->feed : "") +
+           "|control-mode=dynamic|session-id=" + std::to_string(kFeedSessionId) +
+           "|fc=free|ssc=true|eos=false|linger=0" + std::string(kPatience) +
+           cluster::log_shape(options, position);
+}
+
+/// A member keeps its own feed connected with this channel.
+std::string feed_spy_channel(const cluster::MemberOptions& options) {
+    const cluster::MemberAddress* own = options.find(options.id);
+    return "aeron-spy:aeron:udp?control=" + (own != nullptr ? own->feed : "") + "|control-mode=dynamic";
+}
+
 }  // namespace
 
 void FeedPublisher::begin(Instant now, std::int64_t commit) {
@@ -37,12 +57,11 @@ void FeedPublisher::begin(Instant now, std::int64_t commit) {
     is_begun_ = true;
     is_off_ = false;
     if (const Status asked =
-            publication_.ask(client_, cluster::feed_channel(options_, commit), options_.feed_stream_id);
+            publication_.ask(client_, feed_channel(options_, commit), options_.feed_stream_id);
         !asked) {
         return try_later(now, asked.error());
     }
-    if (const Status asked = spy_.ask(client_, cluster::feed_spy_channel(options_), options_.feed_stream_id);
-        !asked) {
+    if (const Status asked = spy_.ask(client_, feed_spy_channel(options_), options_.feed_stream_id); !asked) {
         try_later(now, asked.error());
     }
 }

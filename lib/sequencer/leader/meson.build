@@ -1,4 +1,11 @@
 sequencer_leader_sources = files(
     'application_health.cc', 'batch_intake.cc', 'control_requests.cc', 'dispute_warnings.cc', 'feed_publisher.cc',
     'feed_replays.cc', 'gateway_shares.cc', 'input_guard.cc', 'leader.cc', 'leader_batches.cc', 'leader_replies.cc',
-    'monitor.cc', 'openings.cc', 'replica_instructions.cc', 'service_warnings.cc', 'status.cc')
+    'monitor.cc', 'openings.cc', 'operator_commands.cc', 'order_layer.cc', 'order_records.cc', 'replica_instructions.cc',
+    'sequencer_layer.cc', 'service_warnings.cc', 'status.cc')
+sequencer_leader_deps = [sequencer_order_dep, cluster_member_dep]
+sequencer_leader_lib = static_library('fulmar_sequencer_leader', sequencer_leader_sources,
+    include_directories: lib_inc,
+    dependencies: sequencer_leader_deps)
+sequencer_leader_dep = declare_dependency(link_with: sequencer_leader_lib, include_directories: lib_inc,
+    dependencies: sequencer_leader_deps)

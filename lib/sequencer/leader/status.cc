@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "fulmar/sbe/encoder.h"
 #include "sequencer/leader/leader.h"
+#include "sequencer/leader/operator_schema.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -10,27 +12,27 @@ namespace {
 /// Applications have a few replicas. More are counted, and not named.
 constexpr std::size_t kReplicasMax = 16;
 
-std::size_t replicas_told(const SourceState& source) {
+std::size_t replicas_named(const SourceState& source) {
     return source.kind == SourceKind::kGroup ? std::min(source.writers.size(), kReplicasMax) : 0;
 }
 
 std::size_t length_of(const SourceState& source) {
-    std::size_t length = sbe::element_length<cluster::SequencerAnswer, "sources"> + source.name.size();
-    for (std::size_t i = 0; i < replicas_told(source); ++i) {
-        length += sbe::element_length<cluster::SourceGroup, "replicas"> + source.writers[i].replica.size();
+    std::size_t length = sbe::element_length<SequencerAnswer, "sources"> + source.name.size();
+    for (std::size_t i = 0; i < replicas_named(source); ++i) {
+        length += sbe::element_length<SourceGroup, "replicas"> + source.writers[i].replica.size();
     }
     return length;
 }
 
-/// This is an application's share in Order::needed_from().
+/// This is an application's share in OrderState::needed_from().
 std::int64_t kept_from(const SourceState& application) {
     const auto oldest = std::ranges::min_element(application.snapshots, {}, &ReplicaSnapshot::position);
     return oldest == application.snapshots.end() ? 0 : oldest->position;
 }
 
 template <class Entry>
-void tell_application(Entry& entry, const SourceState& application, const StatusView& view) {
-    const ApplicationHealth health = health_of(application, view.applied, view.desk);
+void describe_application(Entry& entry, const SourceState& application, const StatusView& view) {
+    const ApplicationHealth health = health_of(application, view.applied, view.leader);
     entry.template set<"logClaim">(static_cast<std::uint8_t>(log_claim(application, view.log)))
         .template set<"snapshotAge">(health.snapshot_age ? health.snapshot_age->ns : -1)
         .template set<"keptFrom">(kept_from(application));
@@ -42,12 +44,11 @@ void tell_application(Entry& entry, const SourceState& application, const Status
     }
 }
 
-}  // namespace
-
-void tell_sources(sbe::Encoder<cluster::SequencerAnswer>& answer, const StatusView& view, SourceId first,
-    std::size_t room) {
+/// Adds the sources from the id `first` on that fit into `room` bytes. The answer says where to go on.
+void add_sources(
+    sbe::Encoder<SequencerAnswer>& answer, const StatusView& view, SourceId first, std::size_t room) {
     const OrderState& applied = view.applied;
-    const Leader& leader = view.desk;
+    const Leader& leader = view.leader;
     auto sources = answer.group<"sources">();
     for (std::size_t id = std::max<std::size_t>(first, 1); id <= applied.sources().size(); ++id) {
         const SourceState& source = applied.sources()[id - 1];
@@ -68,10 +69,10 @@ void tell_sources(sbe::Encoder<cluster::SequencerAnswer>& answer, const StatusVi
             .set<"isHeld">(leader.guard().holds(source) ? 1 : 0)
             .set<"isHalted">(source.is_halted ? 1 : 0);
         if (source.kind == SourceKind::kGroup) {
-            tell_application(entry, source, view);
+            describe_application(entry, source, view);
         }
         auto replicas = entry.group<"replicas">();
-        for (std::size_t i = 0; i < replicas_told(source); ++i) {
+        for (std::size_t i = 0; i < replicas_named(source); ++i) {
             const ReplicaReport* report = leader.reports().find(source.writers[i].session);
             auto replica = replicas.add();
             const auto version = leader.roster().version(source.writers[i].session);
@@ -88,13 +89,51 @@ void tell_sources(sbe::Encoder<cluster::SequencerAnswer>& answer, const StatusVi
     }
 }
 
-void tell_standbys(sbe::Encoder<cluster::StandbysAnswer>& answer, const OrderState& applied,
-    const Leader& desk, std::size_t room) {
+template <class M>
+Result<std::span<const std::byte>> finish_answer(sbe::Encoder<M>& answer) {
+    const auto bytes = answer.finish();
+    if (!bytes) {
+        return fail(ErrorCode::kGeneric, "the status is too long for one answer: use shorter names");
+    }
+    return std::span<const std::byte>(*bytes);
+}
+
+}  // namespace
+
+Result<std::span<const std::byte>> encode_status(
+    const StatusView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    sbe::Encoder<SequencerAnswer> answer(buffer);
+    answer.set<"correlationId">(question.correlation_id)
+        .set<"memberId">(view.member_id)
+        .set<"leaderId">(view.leader_id)
+        .set<"index">(view.applied.index())
+        .set<"time">(view.applied.time_ns())
+        .set<"clock">(view.clock_ns)
+        .set<"isSuspended">(view.is_suspended ? 1 : 0)
+        .set<"refused">(view.leader.counts().refused_in_log)
+        .set<"beginPosition">(view.log.begin)
+        .set<"endPosition">(view.consensus_end)
+        .set<"isServing">(view.leads ? 1 : 0);
+    std::string_view awaited;
+    if (view.leads) {
+        answer.set<"inputs">(static_cast<InputVerdict>(view.leader.guard().verdict()));
+        awaited = view.leader.guard().awaited();
+    }
+    add_sources(answer, view, static_cast<SourceId>(question.first),
+        buffer.size() - sbe::encoded_length<SequencerAnswer> - awaited.size());
+    answer.data<"awaited">(awaited);
+    return finish_answer(answer);
+}
+
+Result<std::span<const std::byte>> encode_standbys(
+    const StatusView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    sbe::Encoder<StandbysAnswer> answer(buffer);
+    answer.set<"correlationId">(question.correlation_id);
+    std::size_t room = buffer.size() - sbe::encoded_length<StandbysAnswer>;
     auto standbys = answer.group<"standbys">();
-    for (const StandbyReport& report : desk.roster().standbys()) {
-        const SourceState* application = applied.find(report.application);
-        const std::size_t length =
-            sbe::element_length<cluster::StandbysAnswer, "standbys"> + report.name.size();
+    for (const StandbyReport& report : view.leader.roster().standbys()) {
+        const SourceState* application = view.applied.find(report.application);
+        const std::size_t length = sbe::element_length<StandbysAnswer, "standbys"> + report.name.size();
         if (application != nullptr && is_standby_of(*application, report) && length <= room) {
             room -= length;
             auto entry = standbys.add();
@@ -104,6 +143,7 @@ void tell_standbys(sbe::Encoder<cluster::StandbysAnswer>& answer, const OrderSta
             entry.data<"name">(report.name);
         }
     }
+    return finish_answer(answer);
 }
 
 }  // namespace fulmar::sequencer

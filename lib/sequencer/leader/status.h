@@ -1,11 +1,14 @@
-/// What a member tells operators about a sequencer's order. threads: the member's.
+/// Encodes what a member reports to operators about the order.
+/// threads: the member's.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <span>
 
-#include "cluster/operator_schema.h"
-#include "fulmar/application.h"
-#include "fulmar/sbe/encoder.h"
+#include "cluster_member/layer.h"
+#include "fulmar/result.h"
+#include "raft/types.h"
 #include "sequencer/leader/application_health.h"
 #include "sequencer/order/order_state.h"
 
@@ -13,19 +16,24 @@ namespace fulmar::sequencer {
 
 class Leader;
 
-/// What the member knows besides its order and its desk.
+/// How one member sees the sequencer.
 struct StatusView {
     const OrderState& applied;
-    const Leader& desk;
-    bool leads = false;
+    const Leader& leader;
     LogExtent log;
+    raft::MemberId member_id = 0;
+    raft::MemberId leader_id = raft::kNobody;
+    std::int64_t consensus_end = 0;  ///< where the log ends, as far as the consensus has heard
+    std::int64_t clock_ns = 0;
+    bool leads = false;
+    bool is_suspended = false;
 };
 
-/// Sources from the id `first` on, as many as fit into `room` bytes; the answer says where to go on.
-void tell_sources(
-    sbe::Encoder<cluster::SequencerAnswer>& answer, const StatusView& view, SourceId first, std::size_t room);
-/// Names as many standbys as fit into `room` bytes.
-void tell_standbys(sbe::Encoder<cluster::StandbysAnswer>& answer, const OrderState& applied,
-    const Leader& desk, std::size_t room);
+/// Returns a SequencerAnswer with as many sources as fit into `buffer`, beginning with `question.first`.
+[[nodiscard]] Result<std::span<const std::byte>> encode_status(
+    const StatusView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+/// Returns a StandbysAnswer with as many standbys as fit into `buffer`.
+[[nodiscard]] Result<std::span<const std::byte>> encode_standbys(
+    const StatusView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
 
 }  // namespace fulmar::sequencer

@@ -5,7 +5,7 @@ unit_groups += {
             'member_auth_test.cc', 'service_interface_test.cc', 'session_table_test.cc', 'snapshot_disk_test.cc', 'state_machine_test.cc',
             'state_snapshot_failure_test.cc', 'state_snapshot_test.cc', 'vote_file_test.cc'),
         'with': files('layout_test.cc'),
-        'deps': cluster_test_deps,
+        'deps': [cluster_test_deps, sequencer_leader_dep],
     },
     'cluster steady': {'files': files('state_steady_test.cc'), 'deps': cluster_test_deps},
 }

@@ -4,6 +4,7 @@
 #include "cluster/state_machine.h"
 #include "cluster_services/builtin.h"
 #include "scripted_service.h"
+#include "sequencer/leader/order_layer.h"
 #include "state_log.h"
 #include "tests/unit/sequencer/order_log.h"
 
@@ -166,27 +167,68 @@ TEST_CASE("state snapshot: a reply that is longer than a record comes back whole
     CHECK(restored(log.command(1, 1, "")) == told);
 }
 
+namespace {
+
+/// A member with a sequencer's order on top, whose log has three replicas of `engine`. One has diverged.
+struct WithOrder {
+    WithOrder() { member.machine.install(layer); }
+    void fill(Log& log, sequencer::test::OrderLog& order) {
+        for (const std::int64_t session : {1, 2, 3}) {
+            member(log.add(order.open("engine", sequencer::SourceKind::kGroup,
+                static_cast<std::uint64_t>(session), std::to_string(session), session)));
+        }
+        member(log.add(order.diverged(1, 1, 3, 153, 170)));
+    }
+    [[nodiscard]] const sequencer::Dispute& dispute() const {
+        return layer.applied().find("engine")->dispute;
+    }
+
+    sequencer::OrderLayer layer;
+    Member member{services_of(*cluster_services::make_builtin_service("echo"))};
+};
+
+}  // namespace
+
 TEST_CASE("state snapshot: a member that begins with one knows which replicas differ") {
-    const auto echo = [] { return services_of(*cluster_services::make_builtin_service("echo")); };
-    Member member(echo());
+    WithOrder first;
     Log log;
     sequencer::test::OrderLog order;
-    for (const std::int64_t session : {1, 2, 3}) {
-        member(log.add(order.open("engine", sequencer::SourceKind::kGroup,
-            static_cast<std::uint64_t>(session), std::to_string(session), session)));
-    }
-    member(log.add(order.diverged(1, 1, 3, 153, 170)));
-    Member restored(echo());
-    REQUIRE(load(restored.machine, snapshot_of(member.machine, 100)) == "");
-    const auto dispute = [](const Member& of) { return of.machine.order().find("engine")->dispute; };
-    REQUIRE(dispute(restored).find(1) != nullptr);
-    CHECK(dispute(restored).find(1)->own_digest == 153);
+    first.fill(log, order);
+    WithOrder restored;
+    REQUIRE(load(restored.member.machine, snapshot_of(first.member.machine, 100)) == "");
+    REQUIRE(restored.dispute().find(1) != nullptr);
+    CHECK(restored.dispute().find(1)->own_digest == 153);
     const Entry second = log.add(order.diverged(1, 2, 3, 153, 170));
-    member(second);
-    restored(second);
-    CHECK(dispute(member).verdict() == sequencer::Dispute::Verdict::kOutnumbered);
-    CHECK(dispute(restored).verdict() == sequencer::Dispute::Verdict::kOutnumbered);
-    CHECK(snapshot_of(restored.machine, 100) == snapshot_of(member.machine, 100));
+    first.member(second);
+    restored.member(second);
+    CHECK(first.dispute().verdict() == sequencer::Dispute::Verdict::kOutnumbered);
+    CHECK(restored.dispute().verdict() == sequencer::Dispute::Verdict::kOutnumbered);
+    CHECK(snapshot_of(restored.member.machine, 100) == snapshot_of(first.member.machine, 100));
+}
+
+TEST_CASE("state snapshot: a layer's records are refused without the layer, and out of their order") {
+    WithOrder first;
+    Log log;
+    sequencer::test::OrderLog order;
+    first.fill(log, order);
+    const Records records = snapshot_of(first.member.machine, 100);
+    REQUIRE(records.size() == 7);  // begin, order, source, three writers, end
+
+    Member plain(services_of(*cluster_services::make_builtin_service("echo")));
+    CHECK(load(plain.machine, records).ends_with("its kind is unknown: it is of a newer version"));
+    const auto refusal = [&](std::initializer_list<std::size_t> chosen) {
+        Records some;
+        for (const std::size_t index : chosen) {
+            some.push_back(records[index]);
+        }
+        WithOrder loading;
+        return load(loading.member.machine, some);
+    };
+    CHECK(refusal({1}).ends_with("wrong place"));
+    CHECK(refusal({0, 2}).ends_with("wrong place"));
+    CHECK(refusal({0, 1, 1}).ends_with("wrong place"));
+    CHECK(refusal({0, 1, 3}).ends_with("wrong place"));
+    CHECK(refusal({0, 1, 2, 3, 4, 5, 6, 3}).ends_with("wrong place"));
 }
 
 TEST_CASE("state snapshot: one that is not as it was written is refused") {

@@ -8,7 +8,6 @@ namespace {
 
 MemberOptions impatient() {
     MemberOptions options;
-    options.is_sequencer = true;
     options.session_timeout = milliseconds(400);
     return options;
 }

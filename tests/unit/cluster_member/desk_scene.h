@@ -21,6 +21,7 @@
 #include "sequencer/leader/batch_intake.h"
 #include "sequencer/leader/control_requests.h"
 #include "sequencer/leader/leader.h"
+#include "sequencer/leader/order_layer.h"
 #include "sequencer/order/batch.h"
 #include "sequencer/order/schema.h"
 #include "tests/unit/agent/driver_harness.h"
@@ -63,6 +64,7 @@ class DeskScene {
         : options(std::move(with)), driver_(world_.make_driver(0)), client_(connect_client()) {
         log_out_ = client_->add_exclusive_publication("aeron:ipc", kLogStream).value();
         log_in_ = client_->add_subscription("aeron:ipc", kLogStream).value();
+        ingress_.install(writers_);
         lead(1);
         run(milliseconds(10));
     }
@@ -300,7 +302,19 @@ class DeskScene {
   private:
     sequencer::BatchIntake intake_{desk, applied};
     ClientConnects connects_{options, *client_, appender_};
-    Ingress ingress_{options, *client_, connects_, sessions_, appender_, desk, applied};
+    PendingReads reads_;
+    Ingress ingress_{options, *client_, connects_, sessions_, appender_, reads_};
+
+    /// Takes what writers offer to the leader, as a member's SequencerLayer does.
+    struct Writers final : sequencer::OrderLayer {
+        explicit Writers(DeskScene& of) : scene(of) {}
+        std::optional<ControlledAction> on_ingress(std::span<const std::byte> message, Instant now) override {
+            const bool is_batch =
+                sbe::read_header<sequencer::SequencerSchema>(message)->template_id == sequencer::Batch::kId;
+            return is_batch && scene.is_suspended ? scene.desk.leave(message, now) : scene.say(message);
+        }
+        DeskScene& scene;
+    } writers_{*this};
 };
 
 }  // namespace fulmar::cluster::test

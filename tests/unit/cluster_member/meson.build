@@ -6,7 +6,7 @@ unit_groups += {
             'member_addresses_test.cc', 'quorum_clock_test.cc', 'replica_instructions_test.cc', 'sequencer_desk_test.cc',
             'sequencer_monitor_test.cc', 'standings_test.cc', 'state_hashes_test.cc'),
         'with': files('desk_scene.cc'),
-        'deps': [cluster_member_dep, agent_dep, memory_map_dep, packet_loop_dep],
+        'deps': [sequencer_leader_dep, agent_dep, memory_map_dep, packet_loop_dep],
     },
     'cluster_member images': {'files': files('busy_images_test.cc'), 'deps': [cluster_member_dep] + client_test_deps},
 }

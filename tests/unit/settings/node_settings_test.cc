@@ -77,7 +77,7 @@ TEST_CASE("node settings: the environment names keys of tables with underscores,
         REQUIRE(node.loader.apply_environment(environment).has_value());
         REQUIRE(node.load().has_value());
         CHECK(node.loader.unused().empty());
-        CHECK(node.options.member.is_sequencer);
+        CHECK(node.options.is_sequencer);
         REQUIRE(node.options.member.members.size() == 2);
         CHECK(node.options.member.members[0].feed == "a:20004");
         CHECK(node.options.member.members[1].feed == "public:30004");

@@ -1,0 +1,101 @@
+#include "cluster_member/client_service.h"
+
+#include "cluster_member/health_watch.h"
+
+namespace fulmar::cluster {
+
+ClientService::ClientService(const Parts& parts)
+    : options_(parts.options),
+      node_(parts.node),
+      state_(parts.state),
+      appender_(parts.appender),
+      health_(parts.health),
+      connects_(options_, parts.client, appender_),
+      sessions_(options_, parts.client, appender_),
+      ingress_(options_, parts.client, connects_, sessions_, appender_, reads_) {}
+
+void ClientService::on_change(const Leadership& leadership, Instant now) {
+    if (leadership.is_ours) {
+        health_.time().go_on_from(state_.time_ns(), now);
+        appender_.set_time(health_.time().at(now));
+        state_.forget_taken_timers();
+        state_.set_role(ClusterRole::kLeader);
+        sessions_.lead(leadership.term, state_.sessions(), now);
+    } else if (leadership_.is_ours) {
+        state_.set_role(ClusterRole::kFollower);
+        sessions_.clear();
+        connects_.on_leadership();
+        reads_.clear();
+        due_timer_.reset();
+    }
+}
+
+int ClientService::poll(Instant now) {
+    const int work = ingress_.poll(now, leadership_, state_.is_suspended());
+    if (!leadership_.is_ours) {
+        return work;
+    }
+    fire_timers();
+    if (!reads_.is_empty()) {
+        reads_.ask(node_);
+        reads_.answer(state_, leadership_.term, sessions_, health_);
+    }
+    return work + sessions_.poll(now);
+}
+
+void ClientService::fire_timers() {
+    for (;;) {
+        due_timer_ = due_timer_ ? due_timer_ : state_.take_due_timer(appender_.time_ns());
+        const bool was_logged = due_timer_ && appender_.append<TimerEvent>([this](auto& event) {
+            event.template set<"correlationId">(*due_timer_);
+        });
+        if (!was_logged) {
+            return;
+        }
+        due_timer_.reset();
+    }
+}
+
+void ClientService::on_opened(const SessionTable::Session& session, Instant now) {
+    if (leadership_.is_ours) {
+        sessions_.open(session, connects_.take_opened(session.opening.id), now);
+    }
+}
+
+void ClientService::on_closed(SessionId session, CloseReason why) {
+    if (leadership_.is_ours) {
+        sessions_.close(session, why);
+    }
+}
+
+void ClientService::on_reply(SessionId id, std::uint64_t sequence, ReplyCode code, std::int64_t position,
+    std::span<const std::byte> bytes) {
+    if (leadership_.is_ours) {
+        sessions_.post<Reply>(
+            id,
+            [&](auto& reply) {
+                reply.template set<"leadershipTermId">(leadership_.term)
+                    .template set<"clusterSessionId">(id)
+                    .template set<"timestamp">(state_.time_ns())
+                    .template set<"sequence">(sequence)
+                    .template set<"position">(position)
+                    .template set<"code">(code);
+            },
+            bytes);
+    }
+}
+
+void ClientService::on_message(SessionId id, std::span<const std::byte> bytes) {
+    if (leadership_.is_ours) {
+        sessions_.post<SessionMessageHeader>(
+            id,
+            [&](auto& header) {
+                header.template set<"leadershipTermId">(leadership_.term)
+                    .template set<"clusterSessionId">(id)
+                    .template set<"timestamp">(in_unit(options_.time_unit, state_.time_ns()));
+            },
+            bytes);
+    }
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,78 @@
+/// Everything that a member does for its clients. Every member takes their requests to connect, and redirects
+/// them to the leader. The leader puts their messages into the log, fires the services' timers, answers
+/// queries, and sends what the replicated state replies.
+/// threads: the member's.  errors: error(), which stays.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "cluster/state_machine.h"
+#include "cluster_member/client_connects.h"
+#include "cluster_member/client_sessions.h"
+#include "cluster_member/ingress.h"
+#include "cluster_member/pending_reads.h"
+
+namespace fulmar::cluster {
+
+class ClientService {
+  public:
+    /// All of these outlive this object.
+    struct Parts {
+        const MemberOptions& options;
+        Client& client;
+        raft::Node& node;
+        StateMachine& state;
+        LogAppender& appender;
+        HealthWatch& health;
+    };
+    explicit ClientService(const Parts& parts);
+
+    [[nodiscard]] const Leadership& leadership() const { return leadership_; }
+    void set_leadership(const Leadership& leadership, Instant now) {
+        if (leadership.is_ours != leadership_.is_ours || leadership.term != leadership_.term) [[unlikely]] {
+            on_change(leadership, now);
+        }
+        leadership_ = leadership;
+    }
+
+    /// Moves messages, and returns the work done.
+    int poll(Instant now);
+    /// Attends to clients that are connecting, and returns the work done.
+    int do_chores(Instant now) {
+        return connects_.poll(now, leadership_, state_.sessions().size(), state_.next_session_id());
+    }
+
+    // These pass the output of the replicated state on (StateOutput), if this member leads.
+    void on_opened(const SessionTable::Session& session, Instant now);
+    void on_closed(SessionId session, CloseReason why);
+    void on_reply(SessionId id, std::uint64_t sequence, ReplyCode code, std::int64_t position,
+        std::span<const std::byte> bytes);
+    void on_message(SessionId id, std::span<const std::byte> bytes);
+
+    [[nodiscard]] ClientSessions& sessions() { return sessions_; }
+    [[nodiscard]] const ClientSessions& sessions() const { return sessions_; }
+    [[nodiscard]] PendingReads& reads() { return reads_; }
+    [[nodiscard]] Ingress& ingress() { return ingress_; }
+    [[nodiscard]] bool is_open() const { return ingress_.is_open(); }
+    [[nodiscard]] const std::optional<Error>& error() const { return ingress_.error(); }
+
+  private:
+    void on_change(const Leadership& leadership, Instant now);
+    void fire_timers();
+
+    const MemberOptions& options_;
+    raft::Node& node_;
+    StateMachine& state_;
+    LogAppender& appender_;
+    HealthWatch& health_;
+    Leadership leadership_;
+    ClientConnects connects_;
+    ClientSessions sessions_;
+    PendingReads reads_;
+    Ingress ingress_;
+    std::optional<std::int64_t> due_timer_;  // The log has not taken its event yet.
+};
+
+}  // namespace fulmar::cluster

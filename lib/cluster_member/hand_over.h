@@ -1,0 +1,45 @@
+/// Passes the leadership to another member when this one shuts down, or when it differs from a quorum.
+/// threads: the member's.
+#pragma once
+
+#include <optional>
+
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/member_comparison.h"
+#include "raft/node.h"
+
+namespace fulmar::cluster {
+
+class HandOver {
+  public:
+    /// All four outlive this object.
+    HandOver(const MemberOptions& options, raft::Node& node, const ConsensusLinks& links,
+        const MemberComparison& comparison)
+        : options_(options), node_(node), links_(links), comparison_(comparison) {}
+
+    /// A leader that differs from a quorum asks one of that quorum to lead. It asks the next one each time,
+    /// because a member may be silent.
+    void if_apart();
+
+    /// The member shuts down. A successor gets two election timeouts to take over.
+    void begin_leaving(Instant now);
+    [[nodiscard]] bool is_leaving() const { return leave_by_.has_value(); }
+    /// Returns true once: when the member leads no longer, or the time is up.
+    [[nodiscard]] bool leaves_now(Instant now);
+    [[nodiscard]] bool has_left() const { return has_left_; }
+
+  private:
+    [[nodiscard]] bool is_connected_peer(raft::MemberId member) const {
+        return member != options_.id && links_.is_connected(member);
+    }
+
+    const MemberOptions& options_;
+    raft::Node& node_;
+    const ConsensusLinks& links_;
+    const MemberComparison& comparison_;
+    raft::MemberId asked_last_ = raft::kNobody;
+    std::optional<Instant> leave_by_;
+    bool has_left_ = false;
+};
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,98 @@
+#include "cluster_member/log_streams.h"
+
+#include "wire/frame.h"
+
+namespace fulmar::cluster {
+
+LogStreams::LogStreams(const Parts& parts, std::uint64_t seed)
+    : links_(parts.links),
+      node_(parts.node),
+      log_(parts.log),
+      publisher_(parts.options, parts.client),
+      follower_(parts.options, parts.client, parts.links, seed),
+      catchup_(parts.options, parts.client, parts.storage) {}
+
+void LogStreams::obey(const raft::Order& order, Instant now) {
+    using Kind = raft::Order::Kind;
+    const bool has_led = is_leading();
+    order_ = order;
+    switch (order.kind) {
+        case Kind::kStop:
+            is_order_open_ = true;
+            if (has_led) {
+                publisher_.stop();
+                catchup_.stop_all();
+            }
+            follower_.stop();
+            log_.stop();
+            break;
+        case Kind::kTruncate:
+            is_order_open_ = true;
+            log_.truncate(order.position);
+            break;
+        case Kind::kLead:
+            log_.begin();
+            publisher_.start(order.term, order.position, node_.membership());
+            break;
+        case Kind::kFollow:
+            log_.begin();
+            follower_.follow(order.term, order.leader, now);
+            break;
+        case Kind::kInstall: break;  // SnapshotKeeper carries this one out.
+    }
+}
+
+void LogStreams::finish_order() {
+    if (!log_.is_still()) {
+        return;
+    }
+    const bool is_stop = order_.kind == raft::Order::Kind::kStop;
+    if (const auto update = log_.update(); update && is_stop) {
+        node_.on_log(*update);
+    }
+    is_order_open_ = false;
+    if (is_stop) {
+        node_.on_stopped(log_.end());
+    } else {
+        node_.on_truncated();
+    }
+}
+
+int LogStreams::maintain(Instant now) {
+    publisher_.poll(now);
+    const int work = follower_.poll();
+    follower_.discard_abandoned(node_.term(), log_, now);
+    return work;
+}
+
+void LogStreams::watch_disk() {
+    if (!is_order_open_ && order_.kind == raft::Order::Kind::kFollow && log_.is_busy()) {
+        follower_.on_disk_busy();
+    }
+}
+
+void LogStreams::read_older_terms(Instant now) {
+    if (node_.lacks_terms()) [[unlikely]] {
+        if (const OlderTerms* older = catchup_.read_terms(log_, node_.terms().first().base, now)) {
+            node_.on_older_terms(older->begin(), older->terms());
+        }
+    }
+}
+
+void LogStreams::on_catchup(
+    raft::MemberId from, const sbe::Decoder<CatchupRequest>& request, raft::Term term) {
+    if (term != request.get<"term">() || node_.role() != raft::Role::kLeader) {
+        return;
+    }
+    const std::int64_t position = request.get<"position">();
+    if (position < log_.begin_position()) {
+        links_.send<CatchupRefusal>(from, [&](auto& refusal) {
+            refusal.template set<"term">(term).template set<"position">(log_.begin_position());
+        });
+    } else if (position <= log_.written() && position % wire::kFrameAlignment == 0) {
+        catchup_.start(from, request.get<"sessionId">(), position,
+            {log_.shape(), log_.recording_id(), log_.begin_position(), written_});
+    }
+}
+
+}  // namespace fulmar::cluster

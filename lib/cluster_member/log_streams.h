@@ -1,0 +1,100 @@
+/// Moves the log between members, as the consensus orders. A leader publishes it and replays parts of it to
+/// followers that are catching up. Every member, the leader included, records the stream in its LogStore.
+/// threads: the member's.  errors: error(), which stays.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "cluster_log/log_store.h"
+#include "cluster_member/catchup_server.h"
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/log_follower.h"
+#include "cluster_member/log_publisher.h"
+#include "raft/node.h"
+
+namespace fulmar::cluster {
+
+class LogStreams {
+  public:
+    /// All of these outlive this object.
+    struct Parts {
+        const MemberOptions& options;
+        Client& client;
+        archive::StorageHub& storage;
+        ConsensusLinks& links;
+        raft::Node& node;
+        LogStore& log;
+    };
+    LogStreams(const Parts& parts, std::uint64_t seed);
+
+    void obey(const raft::Order& order, Instant now);
+    /// The consensus's last order.
+    [[nodiscard]] const raft::Order& order() const { return order_; }
+    [[nodiscard]] bool is_leading() const { return order_.kind == raft::Order::Kind::kLead; }
+
+    /// Hands what has arrived to the store, and returns the work done.
+    int receive(Instant now) {
+        source_ = nullptr;
+        if (is_order_open_) {
+            finish_order();
+        } else if (is_leading()) {
+            source_ = publisher_.image();
+        } else if (order_.kind == raft::Order::Kind::kFollow) {
+            source_ = follower_.source(log_.end(), now);
+        }
+        return source_ != nullptr ? log_.take(*source_) : 0;
+    }
+    /// The image that the log has arrived by in this turn, or null.
+    [[nodiscard]] Image* source() const { return source_; }
+    /// Reports the store's progress to the consensus and to the replays, and returns it if there was any.
+    [[nodiscard]] std::optional<raft::LogUpdate> report_progress();
+
+    /// Opens and closes streams, and returns the work done.
+    int maintain(Instant now);
+    /// Keeps a follower from taking its own slow disk for a silent stream.
+    void watch_disk();
+    /// Gives the consensus the older terms that it needs for a follower far behind.
+    void read_older_terms(Instant now);
+    /// `term` is the one in which this member serves clients.
+    void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRequest>& request, raft::Term term);
+
+    [[nodiscard]] LogPublisher& publisher() { return publisher_; }
+    [[nodiscard]] LogFollower& follower() { return follower_; }
+    [[nodiscard]] const LogFollower& follower() const { return follower_; }
+    [[nodiscard]] CatchupServer& catchup() { return catchup_; }
+    [[nodiscard]] const std::optional<Error>& error() const {
+        return follower_.error() ? follower_.error() : publisher_.error();
+    }
+
+  private:
+    void finish_order();
+
+    ConsensusLinks& links_;
+    raft::Node& node_;
+    LogStore& log_;
+    raft::Order order_;
+    bool is_order_open_ = false;  // Stopping and truncating take their time.
+    LogPublisher publisher_;
+    LogFollower follower_;
+    CatchupServer catchup_;
+    std::shared_ptr<archive::LivePosition> written_ = std::make_shared<archive::LivePosition>();
+    Image* source_ = nullptr;
+};
+
+inline std::optional<raft::LogUpdate> LogStreams::report_progress() {
+    auto update = log_.update();
+    if (update) {
+        node_.on_log(*update);
+        if (!update->memberships.empty() && is_leading()) {
+            publisher_.set_members(node_.membership());
+        }
+    }
+    // SYNC(recording.position): release; the bytes below are in the files.
+    written_->position.store(log_.written(), std::memory_order_release);
+    return update;
+}
+
+}  // namespace fulmar::cluster

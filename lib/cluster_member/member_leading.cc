@@ -1,0 +1,74 @@
+// How a member begins to lead, serves clients, and stops.
+#include "cluster_member/member.h"
+
+namespace fulmar::cluster {
+
+void Member::obey(const raft::Order& order) {
+    const bool has_led = streams_.is_leading();
+    streams_.obey(order, now_);
+    if (order.kind == raft::Order::Kind::kLead) {
+        has_begun_term_ = false;
+    } else if (order.kind == raft::Order::Kind::kStop) {
+        if (has_led) {
+            appender_.close();
+            clients_.sessions().clear();
+            has_begun_term_ = false;
+        }
+        health_counters_.commit_times().forget();
+        health_counters_.sync_times().forget();
+    }
+}
+
+/// The term begins with its first event, as soon as the log's stream is there.
+void Member::begin_term() {
+    ExclusivePublication* publication = streams_.publisher().publication();
+    if (publication == nullptr || !health_.time().is_known()) {
+        return;
+    }
+    if (!appender_.is_open()) {
+        appender_.open(*publication, streams_.order().term);
+        // Streams to many clients take the driver a while, so they are asked for after the followers' stream.
+        clients_.sessions().prepare(state_.sessions(), now_);
+    }
+    appender_.set_time(health_.time().at(now_));
+    has_begun_term_ = appender_.append_new_term(options_.id, streams_.order().position);
+}
+
+/// A leader serves clients after it has applied the first event of its term, unless it differs from a quorum.
+void Member::update_leadership() {
+    appender_.set_time(health_.time().at(now_));
+    appender_.hold(has_begun_term_ && node_.transfer_target() != raft::kNobody);
+    if (streams_.is_leading() && !has_begun_term_) {
+        begin_term();
+    }
+    const bool serves = node_.role() == raft::Role::kLeader && has_begun_term_ && streams_.is_leading() &&
+                        state_.position() > streams_.order().position && !comparison_.is_apart();
+    if (serves && !is_serving()) {
+        health_counters_.commit_times().forget();
+    }
+    clients_.set_leadership({node_.term(), node_.leader(), serves}, now_);
+}
+
+int Member::attend_leadership() {
+    if (has_begun_term_) {
+        hand_over_.if_apart();
+    }
+    const int work = clients_.do_chores(now_);
+    if (is_serving()) {
+        renew_stream();
+        membership_.poll();
+        ask_for_snapshot();
+    }
+    return work;
+}
+
+/// The stream waits for as many followers as the quorum had when it began. With a smaller quorum it could
+/// stand still, so the leader steps down, and the next one begins another stream.
+void Member::renew_stream() {
+    const bool is_committed = node_.membership_position() <= node_.commit();
+    if (is_committed && streams_.publisher().followers_needed() > node_.membership().majority() - 1) {
+        node_.step_down();
+    }
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,88 @@
+#include "cluster_member/pending_reads.h"
+
+#include <algorithm>
+
+#include "cluster_member/health_watch.h"
+
+namespace fulmar::cluster {
+namespace {
+
+/// A longer reason for a failed query is cut.  units: bytes
+constexpr std::size_t kReasonMax = 1024;
+
+class AnswerBuffer final : public QueryAnswer {
+  public:
+    explicit AnswerBuffer(std::vector<std::byte>& bytes) : bytes_(bytes) {}
+    void write(std::span<const std::byte> bytes) override {
+        bytes_.insert(bytes_.end(), bytes.begin(), bytes.end());
+    }
+
+  private:
+    std::vector<std::byte>& bytes_;
+};
+
+}  // namespace
+
+void PendingReads::add(SessionId session, std::int64_t correlation_id, std::span<const std::byte> question) {
+    reads_.push_back({.id = ++last_id_,
+        .session = session,
+        .correlation_id = correlation_id,
+        .question = {question.begin(), question.end()}});
+}
+
+void PendingReads::ask(raft::Node& node) {
+    if (reads_.empty()) {
+        return;
+    }
+    last_asked_ = std::max(last_asked_, reads_.front().id - 1);  // Earlier ones were cleared.
+    while (last_asked_ < reads_.back().id) {
+        node.read(++last_asked_);
+    }
+}
+
+void PendingReads::on_confirmed(const raft::ReadAnswer& confirmation) {
+    // The id of a cleared read wraps around to a large index.
+    const std::uint64_t index = reads_.empty() ? 0 : confirmation.id - reads_.front().id;
+    if (index < reads_.size()) {
+        reads_[index].position = confirmation.position;
+        reads_[index].is_confirmed = true;
+    }
+}
+
+void PendingReads::answer(
+    const StateMachine& state, raft::Term term, ClientSessions& sessions, HealthWatch& health) {
+    while (!reads_.empty() && reads_.front().is_confirmed && state.position() >= reads_.front().position) {
+        const Pending& read = reads_.front();
+        answer_.clear();
+        const ReplyCode code =
+            read.position >= 0 ? query(state, read.question, health) : ReplyCode::kNotLeader;
+        sessions.post<ReadReply>(
+            read.session,
+            [&](auto& reply) {
+                reply.template set<"leadershipTermId">(term)
+                    .template set<"clusterSessionId">(read.session)
+                    .template set<"correlationId">(read.correlation_id)
+                    .template set<"position">(state.position())
+                    .template set<"code">(code);
+            },
+            answer_);
+        reads_.pop_front();
+    }
+}
+
+/// Leaves the answer in answer_, or the reason why there is none. A query changes no state, so its failure
+/// concerns its client alone.
+ReplyCode PendingReads::query(
+    const StateMachine& state, std::span<const std::byte> question, HealthWatch& health) {
+    AnswerBuffer buffer(answer_);
+    const Status answered = state.query(question, buffer);
+    if (answered) {
+        return ReplyCode::kOk;
+    }
+    health.on_failed_query(answered.error());
+    answer_.clear();
+    buffer.write(std::as_bytes(std::span(std::string_view(answered.error().message).substr(0, kReasonMax))));
+    return ReplyCode::kFailed;
+}
+
+}  // namespace fulmar::cluster

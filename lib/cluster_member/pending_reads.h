@@ -1,0 +1,55 @@
+/// Clients' queries that wait at the leader. The consensus first confirms that this member still leads, and
+/// names a position. The services answer when the state has reached that position.
+/// threads: the member's.  bounds: kReadsMax.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <span>
+#include <vector>
+
+#include "cluster/state_machine.h"
+#include "cluster_member/client_sessions.h"
+#include "raft/node.h"
+
+namespace fulmar::cluster {
+
+class HealthWatch;
+
+class PendingReads {
+  public:
+    static constexpr std::size_t kReadsMax = 4096;
+
+    [[nodiscard]] bool is_empty() const { return reads_.empty(); }
+    [[nodiscard]] bool is_full() const { return reads_.size() >= kReadsMax; }
+    void add(SessionId session, std::int64_t correlation_id, std::span<const std::byte> question);
+    /// This member leads no longer. The clients ask the next leader.
+    void clear() { reads_.clear(); }
+
+    /// Asks the consensus about each read that has come since the last call.
+    void ask(raft::Node& node);
+    void on_confirmed(const raft::ReadAnswer& confirmation);
+    /// Answers the reads for which the state is new enough, in the order of their arrival.
+    void answer(const StateMachine& state, raft::Term term, ClientSessions& sessions, HealthWatch& health);
+
+  private:
+    struct Pending {
+        std::uint64_t id = 0;
+        SessionId session = 0;
+        std::int64_t correlation_id = 0;
+        bool is_confirmed = false;
+        std::int64_t position = -1;  ///< It stays -1 if this member turned out not to lead.
+        std::vector<std::byte> question;
+    };
+
+    [[nodiscard]] ReplyCode query(
+        const StateMachine& state, std::span<const std::byte> question, HealthWatch& health);
+
+    std::deque<Pending> reads_;  // Their ids are consecutive.
+    std::uint64_t last_id_ = 0;
+    std::uint64_t last_asked_ = 0;
+    std::vector<std::byte> answer_;
+};
+
+}  // namespace fulmar::cluster

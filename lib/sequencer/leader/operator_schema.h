@@ -1,0 +1,79 @@
+/// A sequencer's share of what operators' tools and members say to each other (cluster/operator_schema.h).
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster/operator_schema.h"
+#include "sequencer/order/schema.h"
+
+namespace fulmar::sequencer {
+
+/// applied: the last index that the replica has handled; 0: it is catching up, or this member does not lead.
+/// differsAt: where it has computed `own` and the order has `logged`, which are digests; 0: it agrees.
+/// version: of the application, or -1 if it is not known.
+using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::uint64_t>,
+    sbe::Field<"differsAt", 23, std::uint64_t, sbe::Since<4>>,
+    sbe::Field<"own", 24, std::uint64_t, sbe::Since<4>>,
+    sbe::Field<"logged", 25, std::uint64_t, sbe::Since<4>>,
+    sbe::Field<"version", 27, std::int64_t, sbe::Since<5>>, sbe::Data<"name", 19, sbe::VarAscii>>;
+/// sequence, index: of the source's last message that is applied. taken: of the last one in the log, as far
+/// as this member knows. isHeld: what it writes waits until an operator decides about replicas that differ.
+/// Only a leader knows an application's state (an ApplicationState) and the three counts. snapshotAge is in
+/// nanoseconds, or -1 without a snapshot. keptFrom is the position from which members keep the log for it.
+/// logClaim is a LogClaim.
+using SourceGroup =
+    sbe::Group<"sources", 9, sbe::Field<"id", 10, std::uint16_t>, sbe::Field<"kind", 11, SourceKindType>,
+        sbe::Field<"isGone", 12, std::uint8_t>, sbe::Field<"epoch", 13, std::uint32_t>,
+        sbe::Field<"sequence", 14, std::uint64_t>, sbe::Field<"taken", 15, std::uint64_t>,
+        sbe::Field<"index", 16, std::uint64_t>, sbe::Field<"isHeld", 26, std::uint8_t, sbe::Since<4>>,
+        sbe::Field<"isHalted", 28, std::uint8_t, sbe::Since<5>>,
+        sbe::Field<"state", 29, std::uint8_t, sbe::Since<5>>,
+        sbe::Field<"logClaim", 30, std::uint8_t, sbe::Since<5>>,
+        sbe::Field<"live", 31, std::uint32_t, sbe::Since<5>>,
+        sbe::Field<"diverged", 32, std::uint32_t, sbe::Since<5>>,
+        sbe::Field<"standbys", 33, std::uint32_t, sbe::Since<5>>,
+        sbe::Field<"snapshotAge", 34, std::int64_t, sbe::Since<5>>,
+        sbe::Field<"keptFrom", 35, std::int64_t, sbe::Since<5>>, ReplicaGroup,
+        sbe::Data<"name", 20, sbe::VarAscii>>;
+
+/// Whether the leader takes messages of gateways, holds them back or refuses them.
+enum class InputVerdict : std::uint8_t { kTaken = 0, kHeld = 1, kRefused = 2 };
+struct InputStateType
+    : sbe::Enum<"InputState", InputVerdict, sbe::Value<"TAKEN", InputVerdict::kTaken>,
+          sbe::Value<"HELD", InputVerdict::kHeld>, sbe::Value<"REFUSED", InputVerdict::kRefused>> {};
+
+/// A sequencer's order, as this member has applied it. clock: the member's, in nanoseconds since 1970.
+/// nextSource: with which to ask on, as an answer has room for so many; 0: that was the last. awaited: the
+/// application for which gateways wait. refused: the messages that this process has refused while it led.
+struct SequencerAnswer
+    : sbe::Message<cluster::OperatorSchema, "SequencerAnswer", 4,
+          sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"memberId", 2, std::int32_t>,
+          sbe::Field<"leaderId", 3, std::int32_t>, sbe::Field<"index", 4, std::uint64_t>,
+          sbe::Field<"time", 5, std::int64_t>, sbe::Field<"clock", 6, std::int64_t>,
+          sbe::Field<"nextSource", 7, std::uint16_t>, sbe::Field<"isServing", 8, std::uint8_t>,
+          sbe::Field<"inputs", 21, InputStateType>,
+          sbe::Field<"isSuspended", 36, std::uint8_t, sbe::Since<5>>,
+          sbe::Field<"refused", 37, std::uint64_t, sbe::Since<5>>,
+          sbe::Field<"beginPosition", 38, std::int64_t, sbe::Since<5>>,
+          sbe::Field<"endPosition", 39, std::int64_t, sbe::Since<5>>, SourceGroup,
+          sbe::Data<"awaited", 22, sbe::VarAscii>, sbe::Since<3>> {};
+
+/// Halts, promotes or continues a writer of a sequencer, or has replicas take snapshots. The fields are those
+/// of ControlRequest. An OperatorAnswer follows when the log shows the result.
+struct SequencerCommand
+    : sbe::Message<cluster::OperatorSchema, "SequencerCommand", 5,
+          sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"timeout", 2, std::int64_t>,
+          sbe::Field<"verb", 3, ControlVerbType>, sbe::Data<"name", 4, sbe::VarAscii>,
+          sbe::Data<"replica", 5, sbe::VarAscii>, sbe::Since<5>> {};
+
+/// As many standbys as fit. source: the id of its application. applied: 0 while it catches up, and after it
+/// has diverged.
+struct StandbysAnswer
+    : sbe::Message<cluster::OperatorSchema, "StandbysAnswer", 8, sbe::Field<"correlationId", 1, std::int64_t>,
+          sbe::Group<"standbys", 2, sbe::Field<"applied", 3, std::uint64_t>,
+              sbe::Field<"version", 4, std::uint32_t>, sbe::Field<"source", 5, std::uint16_t>,
+              sbe::Data<"name", 6, sbe::VarAscii>>,
+          sbe::Since<5>> {};
+
+}  // namespace fulmar::sequencer

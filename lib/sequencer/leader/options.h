@@ -1,0 +1,31 @@
+/// The settings of a sequencer's members, and how a member gets its sequencer.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster_member/options.h"
+#include "fulmar/time.h"
+
+namespace fulmar::sequencer {
+
+using cluster::OnDivergence;
+
+struct LeaderOptions {
+    /// Members keep at most this much log for applications whose newest snapshots are older.  units: bytes
+    std::int64_t log_max = std::int64_t{16} << 30;
+    /// Gateways wait when the order is this many messages ahead of an application that answers. 0: never.
+    std::int64_t lead_max = 65'536;
+    /// Gateways' messages wait this long for an application without a replica. Then they are refused.
+    Duration away_max = seconds(1);
+    /// It is the same on all members, because any of them may lead.
+    OnDivergence on_divergence = OnDivergence::kContinue;
+};
+
+/// Makes the member part of a sequencer.
+void install(cluster::MemberOptions& member, const LeaderOptions& options);
+/// Lets a member whose sequencer is not enabled still apply a sequencer's log and snapshots. So a wrong
+/// setting loses no state, and operators are told what is missing.
+void install_disabled(cluster::MemberOptions& member, const LeaderOptions& options);
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,47 @@
+/// The order as a part of a member's replicated state. It takes no messages and no commands by itself;
+/// SequencerLayer adds those.
+/// threads: the member's.
+#pragma once
+
+#include "cluster_member/layer.h"
+#include "sequencer/leader/order_records.h"
+#include "sequencer/order/order_state.h"
+
+namespace fulmar::sequencer {
+
+class OrderLayer : public cluster::Layer {
+  public:
+    /// The order as far as this member has applied the log.
+    [[nodiscard]] const OrderState& applied() const { return applied_; }
+
+    [[nodiscard]] std::uint16_t schema_id() const final { return SequencerSchema::kId; }
+    [[nodiscard]] Result<std::int64_t> apply(
+        std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions) final;
+    void on_session_end(cluster::SessionId session) final { applied_.on_session_end(session); }
+    [[nodiscard]] std::int64_t log_needed_from() const final { return applied_.needed_from(); }
+    [[nodiscard]] bool take_snapshot(std::size_t part, SnapshotWriter& writer) const final {
+        return write_order_records(applied_, part, writer);
+    }
+    [[nodiscard]] Status load_snapshot(std::uint16_t template_id, std::span<const std::byte> record) final {
+        return loader_.load(template_id, record);
+    }
+
+    [[nodiscard]] Result<std::span<const std::byte>> answer(
+        const cluster::OperatorQuestion& question, Instant now, std::span<std::byte> buffer) override;
+    void obey(std::span<const std::byte> command, Instant now, CommandDone done) override;
+
+  private:
+    /// An Opened entry that begins at `position` was applied. `source` is null if there was no room for it.
+    virtual void on_opened(
+        const sbe::Decoder<Opened>& /*entry*/, const SourceState* /*source*/, std::int64_t /*position*/) {}
+
+    template <class M>
+    [[nodiscard]] Result<std::int64_t> apply_as(std::span<const std::byte> entry);
+    [[nodiscard]] Result<std::int64_t> apply_opened(
+        std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions);
+
+    OrderState applied_;
+    OrderLoader loader_{applied_};
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,60 @@
+/// The records that hold the order in a member's snapshot. They stand between the cluster's timers and its
+/// services (cluster/snapshot_schema.h), in the order in which they are described here.
+/// threads: values.
+#pragma once
+
+#include "cluster/snapshot_schema.h"
+#include "sequencer/order/dispute.h"
+#include "sequencer/order/schema.h"
+
+namespace fulmar::sequencer::member_snapshot {
+
+using cluster::ClusterTime;
+using cluster::SnapshotSchema;
+using cluster::YesNoType;
+
+/// The last index and its time.
+struct SnapshotOrder : sbe::Message<SnapshotSchema, "SnapshotOrder", 7, sbe::Field<"index", 1, std::uint64_t>,
+                           sbe::Field<"timestamp", 2, ClusterTime>> {};
+
+/// One for each SourceState, in the order of their ids. A SnapshotDispute follows the block if its replicas
+/// have ever differed from the order. Older builds skip that.
+struct SnapshotSource
+    : sbe::Message<SnapshotSchema, "SnapshotSource", 8, sbe::Field<"source", 1, std::uint16_t>,
+          sbe::Field<"kind", 2, SourceKindType>, sbe::Field<"epoch", 3, std::uint32_t>,
+          sbe::Field<"sequence", 4, std::uint64_t>, sbe::Field<"index", 5, std::uint64_t>,
+          sbe::Field<"previous", 6, std::uint64_t>, sbe::Field<"previousIndex", 7, std::uint64_t>,
+          sbe::Field<"isGone", 8, YesNoType>, sbe::Field<"isHalted", 11, YesNoType>,
+          sbe::Data<"name", 9, sbe::VarAscii>, sbe::Data<"fenced", 10, sbe::VarBytes>,
+          sbe::Data<"principal", 12, sbe::VarBytes>> {};
+
+struct DisputeVerdictType
+    : sbe::Enum<"DisputeVerdict", Dispute::Verdict, sbe::Value<"NONE", Dispute::Verdict::kNone>,
+          sbe::Value<"EVEN", Dispute::Verdict::kEven>,
+          sbe::Value<"OUTNUMBERED", Dispute::Verdict::kOutnumbered>> {};
+
+/// It is part of a SnapshotSource record. An operator has decided that the order stands up to index
+/// `settled`.
+struct SnapshotDispute
+    : sbe::Message<SnapshotSchema, "SnapshotDispute", 11, sbe::Field<"settled", 1, std::uint64_t>,
+          sbe::Field<"verdict", 2, DisputeVerdictType>,
+          sbe::Group<"witnesses", 3, sbe::Field<"clusterSessionId", 4, std::int64_t>,
+              sbe::Field<"atIndex", 5, std::uint64_t>, sbe::Field<"own", 6, std::uint64_t>,
+              sbe::Field<"logged", 7, std::uint64_t>>> {};
+
+/// It follows its source, once for each writer.
+struct SnapshotSourceWriter
+    : sbe::Message<SnapshotSchema, "SnapshotSourceWriter", 9, sbe::Field<"clusterSessionId", 1, std::int64_t>,
+          sbe::Field<"openId", 2, std::uint64_t>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
+
+/// It follows its source, once for each replica that has a snapshot.
+struct SnapshotReplica
+    : sbe::Message<SnapshotSchema, "SnapshotReplica", 10, sbe::Field<"logPosition", 1, std::int64_t>,
+          sbe::Data<"replica", 2, sbe::VarAscii>> {};
+
+/// All records of a member's snapshot, in the order of their template ids.
+using Records = sbe::Messages<cluster::SnapshotBegin, cluster::SnapshotSession, cluster::SnapshotReply,
+    cluster::SnapshotTimer, cluster::SnapshotServiceRecord, cluster::SnapshotEnd, SnapshotOrder,
+    SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute>;
+
+}  // namespace fulmar::sequencer::member_snapshot
