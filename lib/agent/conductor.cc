@@ -76,7 +76,7 @@ void Conductor::on_late_poll(Instant now) {
         if (context_.on_notice) {
             context_.on_notice("this machine stood still for " +
                                std::to_string((now - last_poll_).ns / milliseconds(1).ns) +
-                               " ms: nobody counts as silent for that");
+                               " ms: that time does not count towards timeouts");
         }
     }
     ring_progress_ = now;  // A client may be writing a command.
@@ -203,8 +203,7 @@ void Conductor::on_timer(Instant now) {
     check_for_blocked_command(now);
     if (services_.commands.corruptions() != ring_corruptions_) {
         ring_corruptions_ = services_.commands.corruptions();
-        services_.log_error(
-            ErrorCode::kMalformedCommand, "impossible records in the command ring were skipped");
+        services_.log_error(ErrorCode::kMalformedCommand, "invalid records in the command ring were skipped");
     }
 }
 

@@ -11,7 +11,7 @@ namespace fulmar::agent {
 
 void Conductor::advance_add(PendingAdd& add) {
     if (shutting_down_) {
-        finish_add(add, fail(ErrorCode::kResourceTemporarilyUnavailable, "the driver closes"));
+        finish_add(add, fail(ErrorCode::kResourceTemporarilyUnavailable, "the driver is shutting down"));
         return;
     }
     auto step = step_add(add);
@@ -125,7 +125,7 @@ Result<AddStep> Conductor::step_network_publication(PendingAdd& add) {
     FULMAR_TRY_VOID(check_response(add));
     if (add.params.control && !add.params.endpoint && add.params.control_mode == config::ControlMode::kNone) {
         return fail(ErrorCode::kInvalidChannel,
-            "a publication's control address needs an endpoint or a control-mode beside it");
+            "a publication's control address needs an endpoint or a control-mode as well");
     }
     if (add.params.endpoint && add.address.port == 0 && !is_cast) {
         return fail(ErrorCode::kInvalidChannel, "a publication's endpoint needs a port other than 0");

@@ -95,7 +95,8 @@ void Conductor::on_remove_receive_destination(const layout::DestinationCommand& 
             subscriptions_.find_local_destination(command.registration_id, command.channel);
         if (destination == nullptr) {
             services_.refuse(command.correlation_id, ErrorCode::kUnknownSubscription,
-                "remove destination: the subscription has none such: " + std::string(command.channel));
+                "remove destination: the subscription has no such destination: " +
+                    std::string(command.channel));
             return;
         }
         services_.events.operation_success(command.correlation_id);

@@ -114,7 +114,8 @@ Status check_first_use_of_tag(const PendingAdd& add) {
     if (tag && add.has_no_address() && add.params.control_mode == ControlMode::kNone) {
         return fail(ErrorCode::kInvalidChannel,
             "no open channel has the tag " + std::to_string(*tag) +
-                ": whoever comes first gives an endpoint, a control address or control-mode=manual too");
+                ": the first channel with a tag must also give an endpoint, a control address or "
+                "control-mode=manual");
     }
     return Done{};
 }

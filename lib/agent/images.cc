@@ -54,7 +54,7 @@ Status Images::check(const ImageRequest& request, std::int32_t& window) const {
     if (images_.size() >= kImagesMax || pending_.size() >= kPendingImagesMax) {
         return fail(ErrorCode::kGeneric, "the driver holds its maximum of " + std::to_string(kImagesMax) +
                                              " images, or of " + std::to_string(kPendingImagesMax) +
-                                             " in the making");
+                                             " being created");
     }
     const auto& asked = subscription->params.receiver_window_length;
     const std::int32_t buffer = request.transport->binding->rcvbuf_length();

@@ -9,7 +9,8 @@ namespace {
 Status complete_multicast(PendingAdd& add) {
     if (!port::is_data_group(add.address.ip)) {
         return fail(ErrorCode::kInvalidChannel,
-            "a multicast endpoint is odd in its last byte, since receivers answer to the address above it: " +
+            "the last byte of a multicast endpoint must be odd, since receivers answer to the address "
+            "above it: " +
                 port::to_string(add.address));
     }
     if (add.address.port == 0) {

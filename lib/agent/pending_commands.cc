@@ -83,7 +83,7 @@ Status PendingCommands::defer(std::int64_t client_id, std::int32_t type, std::sp
     if (client.waiting_bytes + record.size() > kWaitingMax) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
             "this client has " + std::to_string(kWaitingMax / 1024 / 1024) +
-                " MiB of commands waiting behind one that is not done yet: wait for its answer");
+                " MiB of commands waiting for an earlier one to finish: wait for its answer");
     }
     client.waiting_bytes += record.size();
     client.waiting.push_back({type, {record.begin(), record.end()}});

@@ -58,7 +58,7 @@ void PortCounters::watch_link(Port& entry, bool has_link) const {
     if (is_worth_a_line && on_notice_) {
         on_notice_("port " + std::string(entry.port->name()) +
                    (has_link ? " has its link again"
-                             : " has lost its link; it goes on by itself when that is back"));
+                             : " has lost its link; it resumes by itself when the link is back"));
     }
 }
 
@@ -68,7 +68,7 @@ void PortCounters::tell_reset(Port& entry) const {
     entry.has_lost_link = true;
     if (on_notice_) {
         on_notice_("port " + std::string(entry.port->name()) +
-                   " is reset, since its device has asked for that; it goes on by itself");
+                   " is reset, since its device has asked for that; it resumes by itself");
     }
 }
 
@@ -77,7 +77,7 @@ void PortCounters::tell_trouble(Port& entry) const {
     if (trouble != entry.told_trouble) {
         entry.told_trouble = std::move(trouble);
         if (!entry.told_trouble.empty() && on_notice_) {
-            on_notice_(entry.told_trouble + "; the driver goes on trying");
+            on_notice_(entry.told_trouble + "; the driver keeps trying");
         }
     }
 }

@@ -35,8 +35,8 @@ Result<AddStep> SendDestinations::add(PendingAdd& add, SendChannelEndpoint& endp
     }
     if (add.is_multicast()) {
         return fail(ErrorCode::kInvalidChannel,
-            "a multicast group is no destination, since its receivers answer to the group above it: give "
-            "it a publication of its own");
+            "a multicast group cannot be a destination, since its receivers answer to the group above it: "
+            "give it a publication of its own");
     }
     FULMAR_TRY_VOID(check_another(endpoint));
     Destination destination;

@@ -41,8 +41,8 @@ ArchiveResult<std::int64_t> ArchiveClient::async_start_replay(std::int64_t recor
     if (archive_client::is_response_mode(uri)) {
         if (params.subscription_registration_id == -1) {
             return Unexpected{ArchiveError({ErrorCode::kGeneric,
-                "a replay to a response channel needs subscription_registration_id, that of the subscription "
-                "it shall come to"})};
+                "a replay to a response channel needs subscription_registration_id, the id of the "
+                "subscription that is to receive it"})};
         }
         const std::int64_t id = client().next_correlation_id();
         FULMAR_TRY_VOID(session_->run("start replay over a response channel", id,

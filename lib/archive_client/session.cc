@@ -242,8 +242,7 @@ void Session::on_message(std::span<const std::byte> message) {
     const sbe::Error error = sbe::dispatch<SessionResponse>(message, Receiver{this, message});
     // Later versions may send what we do not know; the rest has to be right.
     if (error && error.fault != sbe::Fault::kWrongTemplate) {
-        report({ArchiveErrorCode::kBadResponse,
-            "the archive sent what is no message of its protocol: " + text_of(error)});
+        report({ArchiveErrorCode::kBadResponse, "the archive sent an invalid message: " + text_of(error)});
     }
 }
 

@@ -95,7 +95,7 @@ ArchiveError error_of(
     } else if (code == ArchiveErrorCode::kUnknownSubscription) {
         text += "subscription " + relevant + " is unknown to the archive";
     } else {
-        text += "the archive refused without a word";
+        text += "the archive refused without giving a reason";
     }
     return {code, text + " (" + std::string(to_string(code)) + ")", response.get<"correlationId">()};
 }

@@ -73,7 +73,7 @@ Result<std::string> convert_to_utf8(std::string_view bytes, std::string_view enc
             ::iconv(converter.handle, &in, &left, &out, &room) != static_cast<std::size_t>(-1);
         text.append(chunk.data(), chunk.size() - room);
         if (!is_done && errno != E2BIG) {
-            return fail(ErrorCode::kGeneric, "is no " + from + " text at byte " +
+            return fail(ErrorCode::kGeneric, "is not valid " + from + " text at byte " +
                                                  std::to_string(bytes.size() - left) + ": save it as UTF-8");
         }
     }

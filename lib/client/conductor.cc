@@ -73,7 +73,7 @@ int Conductor::poll(Instant now) {
     if (!options_.has_inline_driver && silence > link_.client_liveness_timeout()) {
         terminate(
             {ErrorCode::kGeneric, "this client was not polled for " + std::to_string(silence.ns / 1'000'000) +
-                                      " ms, so that the driver has timed it out; connect again"});
+                                      " ms, so the driver has timed it out; connect again"});
         return 1;
     }
     last_poll_ = now;

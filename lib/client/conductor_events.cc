@@ -129,7 +129,7 @@ Result<PublicationInit> Conductor::publication_init(
     PublicationInit init;
     init.limit = link_.counter(event.publisher_limit_counter_id);
     if (init.limit.id() == layout::kNullCounterId) {
-        return fail(ErrorCode::kGeneric, "the driver named a position limit counter that cannot be: " +
+        return fail(ErrorCode::kGeneric, "the driver named an invalid position limit counter: " +
                                              std::to_string(event.publisher_limit_counter_id));
     }
     FULMAR_TRY(log, logs_.open(event.log_file_name));
@@ -187,14 +187,14 @@ Result<std::unique_ptr<Image>> Conductor::make_image(const layout::AvailableImag
     ImageInit init;
     init.position = link_.counter(event.subscriber_position_counter_id);
     if (init.position.id() == layout::kNullCounterId) {
-        return fail(ErrorCode::kGeneric, "the driver named a subscriber position counter that cannot be: " +
+        return fail(ErrorCode::kGeneric, "the driver named an invalid subscriber position counter: " +
                                              std::to_string(event.subscriber_position_counter_id));
     }
     FULMAR_TRY(log, logs_.open(event.log_file_name));
     init.join_position = init.position.get_acquire();
     if (!is_join_position_valid(init.join_position, log.log)) {
         return fail(ErrorCode::kGeneric,
-            "the driver let an image begin where none can: " + std::to_string(init.join_position));
+            "the driver gave an image an invalid start position: " + std::to_string(init.join_position));
     }
     init.conductor = this;
     init.mapping = std::move(log.mapping);
@@ -273,7 +273,7 @@ void Conductor::on_counter_ready(const layout::CounterEvent& event) {
         const auto value = link_.counter(event.counter_id);
         if (value.id() == layout::kNullCounterId) {
             pending->outcome = Error{ErrorCode::kGeneric,
-                "the driver named a counter that cannot be: " + std::to_string(event.counter_id)};
+                "the driver named an invalid counter: " + std::to_string(event.counter_id)};
         } else {
             auto counter = std::make_unique<Counter>(
                 Counter::Init{shared_from_this(), event.correlation_id, value, false});
@@ -296,8 +296,8 @@ void Conductor::on_static_counter(const layout::CounterEvent& event) {
     }
     const auto value = link_.counter(event.counter_id);
     if (value.id() == layout::kNullCounterId) {
-        pending->outcome = Error{ErrorCode::kGeneric,
-            "the driver named a counter that cannot be: " + std::to_string(event.counter_id)};
+        pending->outcome = Error{
+            ErrorCode::kGeneric, "the driver named an invalid counter: " + std::to_string(event.counter_id)};
         return;
     }
     pending->outcome = std::make_unique<Counter>(

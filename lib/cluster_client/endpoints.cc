@@ -36,7 +36,7 @@ Result<std::vector<MemberEndpoint>> parse_endpoints(std::string_view text) {
             [&](const MemberEndpoint& other) { return other.member_id == *id; });
         if (is_double || members.size() == kMembersMax) {
             return fail(ErrorCode::kGeneric, is_double
-                                                 ? "member " + std::to_string(*id) + " is there twice"
+                                                 ? "member " + std::to_string(*id) + " is listed twice"
                                                  : "more than " + std::to_string(kMembersMax) + " members");
         }
         members.push_back({*id, std::string(endpoint)});

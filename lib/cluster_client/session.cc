@@ -221,9 +221,9 @@ void Session::on_message(std::span<const std::byte> message) {
         own ? sbe::dispatch<OwnReceived>(message, receiver) : sbe::dispatch<AeronReceived>(message, receiver);
     // Later versions may send what we do not know; the rest has to be right.
     if (error && error.fault != sbe::Fault::kWrongTemplate) {
-        report({ClusterErrorCode::kRefused,
-            "the cluster sent what is no message of its protocol: " + std::string(error.member) + ": " +
-                std::string(to_string(error.fault))});
+        report(
+            {ClusterErrorCode::kRefused, "the cluster sent an invalid message: " + std::string(error.member) +
+                                             ": " + std::string(to_string(error.fault))});
     }
 }
 
@@ -297,14 +297,14 @@ void Session::on_new_leader(const sbe::Decoder<cluster::NewLeaderEvent>& event) 
     }
     if (const Status learnt = init_.ingress->learn(event.data<"ingressEndpoints">()); !learnt) {
         report({ClusterErrorCode::kRefused,
-            "a new leader told of its members by what is no list: " + learnt.error().message});
+            "a new leader sent an invalid list of members: " + learnt.error().message});
     }
     leader_ = told;
     to_leader_ = init_.ingress->find(told.member_id);
     has_heard_ = true;
     if (to_leader_ == nullptr) {
         return report({ClusterErrorCode::kRefused,
-            "member " + std::to_string(told.member_id) + " leads, and nobody told where it takes requests"});
+            "member " + std::to_string(told.member_id) + " leads, but its ingress address is unknown"});
     }
     // What is open goes there at once, in order.
     is_asking_ = false;

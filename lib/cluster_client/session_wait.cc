@@ -33,7 +33,7 @@ ClusterResult<ClusterAnswer> Session::await(OpenMessages& messages, std::span<co
                     (bytes.empty() ? "the cluster no longer has its reply" : reason()));
         case ClusterOutcome::kUnknown: break;
     }
-    return fail(ClusterErrorCode::kUnknownOutcome, "nobody can say what became of it: " + ended_->message);
+    return fail(ClusterErrorCode::kUnknownOutcome, "its outcome is unknown: " + ended_->message);
 }
 
 ClusterResult<std::uint64_t> Session::say_until(

@@ -136,9 +136,9 @@ Result<CncFile> CncFile::open(std::span<std::byte> mapping) {
             "cnc file: not ready; the driver is still starting, or never finished");
     }
     if (major_version(version) != major_version(kCncVersion)) {
-        return fail(ErrorCode::kGeneric, "cnc file: version " + std::to_string(version) +
-                                             " has another major than ours, " + std::to_string(kCncVersion) +
-                                             "; driver and client do not match");
+        return fail(ErrorCode::kGeneric,
+            "cnc file: version " + std::to_string(version) + " has a different major version from ours, " +
+                std::to_string(kCncVersion) + "; driver and client do not match");
     }
     CncFile file;
     file.params_ = read_header(mapping.data());

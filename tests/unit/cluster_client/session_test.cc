@@ -358,6 +358,6 @@ TEST_CASE("cluster client: what is no message of the protocol is reported, and h
     REQUIRE(at.run_until([&] { return at.replies.size() == 1; }));
     CHECK(at.errors.size() == 3);
     for (const ClusterError& error : at.errors) {
-        CHECK(error.message.find("the cluster sent what is no message of its protocol: ") == 0);
+        CHECK(error.message.find("the cluster sent an invalid message: ") == 0);
     }
 }

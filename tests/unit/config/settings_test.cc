@@ -247,9 +247,9 @@ TEST_CASE("config: files are read as editors save them") {
     REQUIRE(toml.loader.finish().has_value());
     CHECK(toml.options.dir == "/a");
     CHECK(contains(message(toml.loader.apply_properties(std::string("\xFF\xFE") + "a", "p")),
-        "is no UTF-16LE text at byte 0"));
+        "is not valid UTF-16LE text at byte 0"));
     const std::string half("\xFF\xFE\x00\xD8", 4);
-    CHECK(contains(message(toml.loader.apply_properties(half, "p")), "is no UTF-16LE text at byte 0"));
+    CHECK(contains(message(toml.loader.apply_properties(half, "p")), "is not valid UTF-16LE text at byte 0"));
 }
 
 TEST_CASE("config: a TOML file gives our names, tables, lists and maps") {

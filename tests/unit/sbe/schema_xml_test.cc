@@ -83,7 +83,7 @@ TEST_CASE("encodings: a schema is read in the one that its bytes or its declarat
         xml_error(described("klingon", "x")), "x.xml:1: is in an encoding that this system does not know"));
     CHECK(has(xml_error(described("UTF-16//IGNORE", "x\xFF")), "not UTF-8"));
     CHECK(has(xml_error(described("US-ASCII//IGNORE", "x")), "does not know"));
-    CHECK(has(xml_error(described("US-ASCII", "\xF6")), "is no US-ASCII text at byte"));
+    CHECK(has(xml_error(described("US-ASCII", "\xF6")), "is not valid US-ASCII text at byte"));
 }
 
 TEST_CASE("values: read as their primitive's, with text where it matters kept") {
