@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/plant.h"
 #include "cluster/snapshot_search.h"
 
@@ -14,9 +15,8 @@ namespace {
 constexpr std::size_t kStepBytes = 64 * 1024;
 /// How often others hear what is here, and it is looked for what they have.
 constexpr Duration kTellHeldInterval = milliseconds(100);
-constexpr Duration kFetchInterval = milliseconds(300);
-/// It doubles with each that came and was of no use, up to so many times: 77 s.
-constexpr int kFetchDoublingsMax = 8;
+/// The wait between two fetches grows with each fetched snapshot that was unusable.
+constexpr base::Backoff kFetchBackoff(milliseconds(300), milliseconds(76'800));
 
 }  // namespace
 
@@ -232,8 +232,7 @@ void SnapshotKeeper::fetch(Instant now, const raft::Order& order) {
     next = next != held_.end() ? next : std::find_if(held_.begin(), held_.end(), has_it);
     if (next != held_.end()) {
         asked_ = next->first;
-        fetch_at_ =
-            now + kFetchInterval * (std::int64_t{1} << std::min(fetch_.useless(), kFetchDoublingsMax));
+        fetch_at_ = now + kFetchBackoff.wait_after(static_cast<std::size_t>(fetch_.useless()));
         fetch_.start(asked_, now);
     }
 }

@@ -11,11 +11,8 @@ namespace {
 
 /// In one turn, so that a long log holds up no heartbeat.
 constexpr int kFeedMessagesMax = 256;
-/// The driver may still be ending the feed before, and refuses another one of the same session until then. So
-/// a refusal is tried again soon, then ever later, and said when it lasts.
-constexpr Duration kBeginAgain = milliseconds(5);
+/// A refusal is reported once the wait after it is longer than this.
 constexpr Duration kRefusalLasts = milliseconds(100);
-constexpr Duration kRetryMax = seconds(1);
 constexpr Duration kTimeToCatchUp = milliseconds(200);
 
 /// What a message takes in the log, with its headers.
@@ -75,9 +72,9 @@ void FeedPublisher::end(Instant now) {
 
 void FeedPublisher::try_later(Instant now, const Error& why) {
     end(now);
-    retry_ = std::clamp(retry_ * 2, kBeginAgain, kRetryMax);
-    next_begin_ = now + retry_;
-    if (retry_ > kRefusalLasts && options_.on_error) {
+    const Duration wait = retry_.next();
+    next_begin_ = now + wait;
+    if (wait > kRefusalLasts && options_.on_error) {
         options_.on_error({why.code, "this member has no feed for readers now: " + why.message});
     }
 }
@@ -89,7 +86,7 @@ void FeedPublisher::look(Instant now) {
         }
         if (publication_ != nullptr) {
             ++begins_;
-            retry_ = {};
+            retry_.reset();
             hurry_from_ = now + kTimeToCatchUp;
         }
     }

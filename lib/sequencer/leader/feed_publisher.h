@@ -12,6 +12,7 @@
 #include <optional>
 #include <span>
 
+#include "base/backoff.h"
 #include "client/requested.h"
 #include "cluster_log/log_reader.h"
 #include "cluster_member/options.h"
@@ -44,6 +45,9 @@ class FeedPublisher {
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
+    /// The driver refuses a feed while it is still ending the previous one of the same session.
+    static constexpr Duration kBeginAgain = milliseconds(5);
+
     void begin(Instant now, std::int64_t commit);
     void end(Instant now);
     void look(Instant now);
@@ -62,8 +66,8 @@ class FeedPublisher {
     bool is_begun_ = false;
     bool is_off_ = false;  // it stands elsewhere than the log
     Instant next_begin_;
-    Duration retry_;      ///< after a refusal; 0: the last one was taken
-    Instant hurry_from_;  // before, it may be behind, since it has only begun
+    base::Backoff retry_{kBeginAgain, seconds(1)};  ///< after a refusal
+    Instant hurry_from_;                            // before, it may be behind, since it has only begun
     std::uint64_t begins_ = 0;
     std::int64_t leader_mark_ = 0;
     std::optional<Error> error_;
