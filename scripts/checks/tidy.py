@@ -2,9 +2,9 @@
 """Runs clang-tidy on new lines of C++, tests included: new since the commit in scripts/checks/lint_base.
 
 usage: tidy.py [BUILD_DIRECTORY]       a configured one; default: build
-It begins with what was changed last and starts nothing more after TIDY_SECONDS (200), so that a machine that runs it
-for each change looks at every line.
-exit status: 0 nothing found, 1 findings, 77 a tool or the commit is missing
+It begins with what was changed last, and starts nothing more after TIDY_SECONDS (200). If files are left then, the check
+is skipped, not passed. Run it with more time in that case, and then set lint_base to the commit that has passed.
+exit status: 0 nothing found, 1 findings, 77 files were left out, or a tool or the commit is missing
 """
 from __future__ import annotations
 
@@ -90,11 +90,14 @@ def tidy(build: pathlib.Path) -> int:
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         found = [text for text in pool.map(run, files) if text]
     print('\n'.join(found))
-    print(f'{len(changed)} changed files in {len(files)} compilations, {len(late)} of them left for want of time: '
+    print(f'{len(changed)} changed files in {len(files)} compilations, {len(late)} of them left out for lack of time: '
           f'{len(found) or "none"} with findings')
     if found:
         print('.clang-tidy says what is checked; // NOLINTNEXTLINE(check): reason exempts a line')
-    return 1 if found else 0
+        return 1
+    if late:
+        raise Unavailable('skipped, because the time ran out: run it again with TIDY_SECONDS=3600')
+    return 0
 
 
 if __name__ == '__main__':
