@@ -52,7 +52,7 @@ struct Arguments {
 void add_common(CLI::App& app, Arguments& arguments) {
     Options& options = arguments.options;
     auto* dir = app.add_option("--dir", options.dir, "attach to the driver of this directory");
-    app.add_flag("--inline", options.inline_driver, "a driver of our own, polled by the measuring thread")
+    app.add_flag("--inline", options.inline_driver, "an embedded driver, polled by the measuring thread")
         ->excludes(dir);
     app.add_option("--port", options.ports, "device of the inline driver, as fulmard --port");
     app.add_option("--hugepages", options.hugepages, "auto, on or off")
@@ -63,10 +63,10 @@ void add_common(CLI::App& app, Arguments& arguments) {
     app.add_option("--reply-stream", options.reply_stream, "default: stream + 1");
     app.add_option("--size", arguments.size, "body bytes, or a range such as 32-4096")->capture_default_str();
     app.add_option("--rate", arguments.rate, "messages per second, or max")->capture_default_str();
-    app.add_option("--messages", options.messages, "stop after so many");
-    fulmar::drivers::add_time(app, "--duration", options.duration_s, "stop after so many seconds");
+    app.add_option("--messages", options.messages, "stop after this many messages");
+    fulmar::drivers::add_time(app, "--duration", options.duration_s, "stop after this many seconds");
     app.add_option("--warmup", options.warmup, "messages before the measured ones")->capture_default_str();
-    app.add_option("--in-flight", options.in_flight, "requests on the way at once")
+    app.add_option("--in-flight", options.in_flight, "requests in flight at once")
         ->capture_default_str()
         ->check(fulmar::drivers::positive());
     app.add_option("--hdr", options.hdr, "write the histogram as an HdrHistogram log");
@@ -82,12 +82,12 @@ void add_common(CLI::App& app, Arguments& arguments) {
 void add_members(CLI::App& app, fulmar::perf::ClusterOptions& options, std::vector<std::string>& rates) {
     auto* ingress = app.add_option("--ingress", options.ingress, "its members: 0=host:port,1=host:port,...");
     auto* members = app.add_option("--members", options.members,
-                           "so many in this process, polled by the measuring thread, instead")
+                           "instead, run this many members in this process, polled by the measuring thread")
                         ->check(CLI::Range(1, 7))
                         ->excludes(ingress);
-    app.add_flag("--memif", options.has_memif, "those are joined by shared memory")->needs(members);
+    app.add_flag("--memif", options.has_memif, "connect those members through shared memory")->needs(members);
     app.add_option("--logs", options.logs,
-           "folder for their logs, which go at the end; on a disk, writing them takes part of the time")
+           "folder for their logs, deleted at the end; on a disk, writing them takes part of the time")
         ->check(CLI::ExistingDirectory)
         ->needs(members)
         ->capture_default_str();
@@ -95,19 +95,20 @@ void add_members(CLI::App& app, fulmar::perf::ClusterOptions& options, std::vect
     app.add_option("--rates", rates, "messages per second, or max for --in-flight at once [max]")
         ->delimiter(',');
     app.add_option("--durability", options.durability,
-           "quorum, all or memory; of members elsewhere it is told with the figures alone")
+           "quorum, all or memory; for external members this only labels the figures")
         ->check(CLI::IsMember({"quorum", "all", "memory"}));
 }
 
 CLI::App* add_scale(CLI::App& app, fulmar::perf::ScaleOptions& options) {
-    auto* scale = app.add_subcommand(
-        "scale", "processor time and memory of one piece among many, and among ten times as many");
-    scale->add_option("kind", options.kind, "what the pieces are; sessions are those of a cluster's clients")
+    auto* scale = app.add_subcommand("scale",
+        "processor time and memory per item (a stream, a client ...) at two scales, a factor of ten "
+        "apart");
+    scale->add_option("kind", options.kind, "the kind of item; sessions are those of a cluster's clients")
         ->required()
         ->check(CLI::IsMember({"streams", "publications", "clients", "recordings", "sessions"}));
     scale
         ->add_option("--count", options.count,
-            "pieces of the second run; the first has a tenth [1000 clients, 100000 recordings, else 10000]")
+            "items in the second run; the first has a tenth [1000 clients, 100000 recordings, else 10000]")
         ->check(CLI::Range(10, 1'000'000));
     scale->add_flag("--udp", options.is_udp, "streams go over loopback instead of IPC");
     fulmar::drivers::add_time(
@@ -116,7 +117,7 @@ CLI::App* add_scale(CLI::App& app, fulmar::perf::ScaleOptions& options) {
         ->capture_default_str();
     auto* dir = scale->add_option("--dir", options.dir, "attach to the driver of this directory");
     scale->add_option("-D", options.settings, "setting of the inline driver, key=value")->excludes(dir);
-    scale->add_option("--logs", options.logs, "folder for recordings or a member's log, which go at the end")
+    scale->add_option("--logs", options.logs, "folder for recordings or a member's log, deleted at the end")
         ->check(CLI::ExistingDirectory)
         ->capture_default_str();
     scale->add_flag("--json", options.json, "one JSON object on stdout");
@@ -155,7 +156,7 @@ int main(int argc, char** argv) {
     raw->add_flag("--copy", options.copy, "one copy from and to a 48 MiB ring on each side");
     echo->add_option("--role", arguments.role, "ping or pong")->required();
     echo->add_option("--idle", options.idle_streams,
-            "also open so many idle publications and subscriptions; both ends need the same number")
+            "also open this many idle publications and subscriptions; both ends need the same number")
         ->check(CLI::Range(0, 10'000));
     stream->add_option("--role", arguments.role, "pub or sub")->required();
     ipc->add_option("--role", arguments.role, "ping, pong, pub or sub; without it both ends are started");
@@ -167,13 +168,13 @@ int main(int argc, char** argv) {
     fulmar::perf::ArchiveOptions archive_options;
     auto* archive =
         app.add_subcommand("archive", "recording and replaying, beside a plain writer with the same pattern");
-    archive->add_option(
-        "--archive-dir", archive_options.directory, "where; default: below the working directory");
+    archive->add_option("--archive-dir", archive_options.directory,
+        "directory for the recordings; default: below the working directory");
     archive->add_option("--sync", archive_options.sync, "none, batch or both")
         ->check(CLI::IsMember({"none", "batch", "both"}))
         ->capture_default_str();
     archive->add_option("--size", archive_options.size, "message bytes")->capture_default_str();
-    archive->add_option("--bytes", archive_options.bytes, "of each pass at full rate: 1g, 256m")
+    archive->add_option("--bytes", archive_options.bytes, "bytes of each pass at full rate: 1g, 256m")
         ->transform(CLI::AsSizeValue(false))
         ->check(CLI::Range(std::int64_t{1} << 20, std::int64_t{1} << 40))
         ->capture_default_str();
@@ -182,7 +183,7 @@ int main(int argc, char** argv) {
         ->capture_default_str();
     archive
         ->add_option("--live-rate", archive_options.live_rate,
-            "messages per second of the live stream whose latency is looked at")
+            "messages per second of the live stream whose latency is measured")
         ->check(CLI::Range(1.0, 1e7))
         ->capture_default_str();
     archive->add_option("--rounds", archive_options.rounds, "alternations")->capture_default_str();
@@ -198,10 +199,10 @@ int main(int argc, char** argv) {
         add_members(*sub, cluster_options, cluster_rates);
     }
     fulmar::drivers::add_time(*cluster, "--p99-max", cluster_options.p99_max_us,
-        "then find the highest rate with a p99 below, us", fulmar::microseconds(1));
+        "then find the highest rate with a p99 below this many microseconds", fulmar::microseconds(1));
     sequencer
         ->add_option("--followers", cluster_options.followers,
-            "that read the order: the first one answers, the others only follow")
+            "applications that read the order: the first one answers, the others only follow")
         ->check(CLI::Range(1, 64))
         ->capture_default_str();
     sequencer
@@ -212,7 +213,7 @@ int main(int argc, char** argv) {
         "measure a cluster's commands first, and compare: of_commands in the figures");
     sequencer
         ->add_option("--replay", cluster_options.replay,
-            "instead: how long a follower takes to join behind so many messages")
+            "instead: how long a follower takes to catch up with this many messages")
         ->check(fulmar::drivers::positive());
     sequencer->add_flag("--flood", cluster_options.has_flood,
         "instead: how long messages of one gateway take, sent at the first of --rates [5000], while another "
@@ -248,7 +249,7 @@ int main(int argc, char** argv) {
     }
     if (*cluster || *sequencer) {
         if (cluster_options.members == 0 && cluster_options.ingress.empty()) {
-            return usage("a cluster needs --ingress, or --members 3 to have them inside");
+            return usage("a cluster needs --ingress, or --members 3 to run them in this process");
         }
         for (const std::string& rate : cluster_rates) {
             cluster_options.rates.push_back(rate == "max" ? 0 : std::strtod(rate.c_str(), nullptr));
@@ -280,7 +281,7 @@ int main(int argc, char** argv) {
         {"ping", Role::kPing}, {"pong", Role::kPong}, {"pub", Role::kPub}, {"sub", Role::kSub}};
     const auto role = roles.find(arguments.role.empty() ? "ping" : arguments.role);
     if (role == roles.end()) {
-        return usage("role '" + arguments.role + "' is none of ping, pong, pub, sub");
+        return usage("role '" + arguments.role + "' is not ping, pong, pub or sub");
     }
     options.role = role->second;
     if (options.messages == 0 && options.duration_s == 0 &&
