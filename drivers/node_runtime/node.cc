@@ -9,11 +9,13 @@
 #include "archive/catalog.h"
 #include "archive/storage_hub.h"
 #include "archive_server/credentials.h"
+#include "cluster/error_file.h"
 #include "cluster/member_key.h"
 #include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/archive_runtime/directory_watch.h"
+#include "drivers/archive_runtime/error_file.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
-#include "drivers/node_runtime/member_errors.h"
 #include "drivers/node_runtime/services.h"
 #include "drivers/secret_file/secret_file.h"
 #include "drivers/storage_fault/fault_storage.h"
@@ -95,6 +97,7 @@ class RunningNode final : public Node {
     Status check_log_mtu();
     Status open_member();
     Status reopen_member();
+    void end_without_directory();
     void warn(const std::string& text) const;
 
     NodeOptions options_;
@@ -104,14 +107,15 @@ class RunningNode final : public Node {
     std::string storage_description_;
     std::unique_ptr<archive::Credentials> credentials_;
     std::optional<DirectoryLock> lock_;
+    std::optional<DirectoryWatch> watch_;
     std::unique_ptr<port::Storage> storage_;
     std::unique_ptr<archive::StorageHub> hub_;
     std::unique_ptr<MediaDriver> driver_;
-    std::unique_ptr<MemberErrors> errors_;
+    std::unique_ptr<ErrorFile> errors_;
     std::unique_ptr<Client> client_;
     std::unique_ptr<cluster::MemberOpening> opening_;
     std::unique_ptr<cluster::Member> member_;
-    std::optional<Error> error_;  // of opening it once more
+    std::optional<Error> error_;  // of the directory, or of reopening the member
 };
 
 Status RunningNode::start() {
@@ -201,7 +205,7 @@ Status RunningNode::open_directory() {
         return fail(ErrorCode::kGeneric, "cannot make " + options_.dir + ": " + failed.message());
     }
     FULMAR_TRY(lock, DirectoryLock::take(options_.dir));
-    lock_.emplace(std::move(lock));
+    watch_.emplace(lock_.emplace(std::move(lock)));
     FULMAR_TRY_VOID(open_storage());
     description_.push_back("storage: " + storage_description_);
     return Done{};
@@ -251,7 +255,8 @@ Status RunningNode::open_driver() {
 
 /// The member's errors go to its owner and to a file.
 Status RunningNode::open_errors() {
-    FULMAR_TRY(errors, MemberErrors::create(memory_, driver_->dir()));
+    const std::string path = driver_->dir() + "/" + std::string(cluster::kErrorFileName);
+    FULMAR_TRY(errors, ErrorFile::create(memory_, path, cluster::kErrorFileLength));
     errors_ = std::move(errors);
     options_.member.on_error = [this, tell = std::move(options_.member.on_error)](const Error& error) {
         errors_->record(error, clock_.epoch_ms());
@@ -319,6 +324,13 @@ Status RunningNode::reopen_member() {
     return open_member();
 }
 
+void RunningNode::end_without_directory() {
+    error_ = watch_->error(
+        "put the directory back, or start the member with an empty one and run `fulmar cluster replace " +
+        std::to_string(options_.member.id) + "`");
+    errors_->record(*error_, clock_.epoch_ms());
+}
+
 int RunningNode::poll() {
     Instant now = clock_.now();
     int work = driver_->poll(now);
@@ -333,6 +345,9 @@ int RunningNode::poll() {
         if (const Status opened = reopen_member(); !opened) {
             error_ = opened.error();
         }
+    }
+    if (watch_->is_lost() && !error_) [[unlikely]] {
+        end_without_directory();
     }
     return work;
 }

@@ -1,12 +1,15 @@
 """What the status, the readiness probe and `recover` say about members whose disks are lost or were copied."""
 import json
+import os
 import shutil
+import signal
 import socket
+import subprocess
 import urllib.error
 import urllib.request
 
 from advice import follow
-from cluster_nodes import MEMBERS, ClusterTest
+from cluster_nodes import MEMBERS, SEGMENT, ClusterTest
 from harness import FULMAR, await_that, main, run
 
 
@@ -15,11 +18,11 @@ class LostDisks(ClusterTest):
         super().setUp()
         self.http = {}
 
-    def start_member(self, member):
+    def start_member(self, member, **options):
         with socket.socket() as probe:
             probe.bind(('127.0.0.1', 0))
             self.http[member] = probe.getsockname()[1]
-        self.start_node(member, more=f'idle = "sleep"\nhttp = "{self.http[member]}"')
+        self.start_node(member, more=f'idle = "sleep"\nhttp = "{self.http[member]}"', **options)
 
     def start_sound_cluster(self):
         """Returns the leader and the two followers."""
@@ -37,6 +40,81 @@ class LostDisks(ClusterTest):
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as refusal:
             return refusal.code, refusal.read().decode()
+
+    def test_a_member_that_differs_from_a_quorum_is_not_ready(self):
+        for member, service in zip(MEMBERS, ('kv', 'kv', 'echo')):
+            self.start_member(member, services=[service])
+        await_that(lambda: 'differs from a quorum' in self.readiness(2)[1], 'the reason', 30)
+        self.assertEqual(self.readiness(2)[0], 503)
+        await_that(lambda: self.readiness(0)[0] == self.readiness(1)[0] == 200, 'the others are ready', 30)
+
+    def test_a_member_ends_when_its_directory_is_deleted(self):
+        leader, member, _ = self.start_sound_cluster()
+        shutil.rmtree(self.directory(member))
+        self.assertEqual(self.nodes[member].wait(), 1)
+        line = self.nodes[member].stderr.splitlines()[-1]
+        self.assertIn(f'{self.directory(member)} or its archive.lock was deleted', line)
+        self.assertIn('archive.lock was deleted', run([FULMAR, 'errors', '--dir', f'{self.scratch}/driver{member}']).stdout)
+        await_that(lambda: self.status(leader)['failures_bearable'] == 0, 'the leader counts it no longer', 30)
+
+        self.start_member(member)
+        await_that(lambda: self.readiness(member)[0] == 503 and 'has lost its disk' in self.verb(leader, 'status').stdout,
+                   'the leader sees the empty directory', 30)
+        # It gets no vote before it has acknowledged anything, however short the log is.
+        self.nodes[member].child.send_signal(signal.SIGSTOP)
+        replaced = follow(line, 'replace', env={'FULMAR_DIR': f'{self.scratch}/driver{leader}'})
+        self.assertEqual(replaced.returncode, 0, replaced.output())
+        self.put(leader, 'later')
+        self.assertEqual([each['id'] for each in self.status(leader)['members'] if not each['voter']], [member])
+        self.nodes[member].child.send_signal(signal.SIGCONT)
+        await_that(lambda: self.status(leader)['failures_bearable'] == 1, 'three sound voters', 30)
+
+    def mount_small_disk(self, member):
+        os.mkdir(self.directory(member))
+        if subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=2m', 'tmpfs', self.directory(member)], capture_output=True).returncode:
+            self.skipTest('this user may not mount a small disk')
+        self.addCleanup(subprocess.run, ['umount', '--lazy', self.directory(member)], check=False)
+
+    def start_put(self, key, value):
+        members = ','.join(f'{member}=127.0.0.1:{port}' for member, port in enumerate(self.ports))
+        return self.start([FULMAR, 'cluster', 'put', key, value, '--dir', f'{self.scratch}/driver0', '--members', members])
+
+    def fill_disks(self):
+        """Stores values until a member ends. Returns that member's process and the size of the state."""
+        value = 'x' * 30_000
+        for key in range(100):
+            put = self.start_put(key, value)
+            await_that(lambda: any(process.poll() is not None for process in (put, *self.nodes.values())), 'an outcome', 30)
+            if ended := [node for node in self.nodes.values() if node.poll() is not None]:
+                put.kill()
+                return ended[0], (key + 1) * len(value)
+        self.fail('the disks never filled')
+
+    def test_the_advice_for_full_disks_shortens_the_log(self):
+        for member in MEMBERS:
+            self.mount_small_disk(member)
+        self.start_sound_cluster()
+        ended, state_size = self.fill_disks()
+        self.assertEqual(ended.wait(), 1)
+        self.assertIn('make room on that disk', ended.stderr.splitlines()[-1])
+        for node in self.nodes.values():
+            node.stop()
+
+        leader, *_ = self.start_sound_cluster()
+        self.verb(leader, 'snapshot')
+        await_that(lambda: 'the last snapshot' in self.verb(leader, 'status').stdout, 'no snapshot fits', 30)
+        advice = self.verb(leader, 'status').stdout
+        self.assertIn("first make room for two snapshots and a segment on every member's disk", advice)
+        for member in MEMBERS:
+            size = shutil.disk_usage(self.directory(member)).total + 2 * state_size + SEGMENT
+            subprocess.run(['mount', '-o', f'remount,size={size}', self.directory(member)], check=True)
+        for _ in range(2):
+            before = self.status(leader)['snapshot']
+            self.assertEqual(follow(advice, 'snapshot').returncode, 0)
+            await_that(lambda: self.status(leader)['snapshot'] > before, 'the status shows the new snapshot', 30)
+        self.await_cut()
+        self.assertEqual(self.start_put('more', 'x' * 30_000).wait(), 0)
+        self.assertNotIn('the last snapshot', self.verb(leader, 'status').stdout)
 
     def empty(self, member):
         self.assertEqual(self.nodes[member].stop(), 0)
