@@ -27,7 +27,7 @@ namespace {
 
 using namespace sequencer;
 
-struct LogOptions {
+struct OrderLogOptions {
     Common common;
     MemberAddresses addresses;
     std::uint64_t from = 1;
@@ -38,7 +38,7 @@ struct LogOptions {
 /// Prints each event of the order. It applies them as a member does, and so knows each source by its name.
 class Printer {
   public:
-    explicit Printer(const LogOptions& options) : options_(options) {}
+    explicit Printer(const OrderLogOptions& options) : options_(options) {}
 
     [[nodiscard]] bool wants_more() const { return options_.count == 0 || printed_ < options_.count; }
 
@@ -173,12 +173,12 @@ class Printer {
         std::fflush(stdout);
     }
 
-    const LogOptions& options_;
+    const OrderLogOptions& options_;
     OrderState order_;
     std::uint64_t printed_ = 0;
 };
 
-int run_log(const LogOptions& options) {
+int run_log(const OrderLogOptions& options) {
     auto client = connect(options.common, "sequencer");
     if (!client) {
         return report("sequencer log", client.error());
@@ -217,7 +217,7 @@ int run_log(const LogOptions& options) {
 }
 
 Run add_sequencer_log(CLI::App& app) {
-    auto options = std::make_shared<LogOptions>();
+    auto options = std::make_shared<OrderLogOptions>();
     auto* verb = app.add_subcommand("log", "print the order from its beginning, and keep following it");
     add_common(*verb, options->common);
     add_member_addresses(*verb, options->addresses);

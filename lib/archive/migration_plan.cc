@@ -12,28 +12,28 @@ namespace {
 using base::load_le;
 using base::store_le;
 
-constexpr std::array<char, 8> kMagic{'f', 'u', 'l', 'm', 'i', 'g', 'r', '1'};
+constexpr std::array<char, 8> kPlanMagic{'f', 'u', 'l', 'm', 'i', 'g', 'r', '1'};
 constexpr std::size_t kNumbers = 8;
-constexpr std::size_t kCheck = 56;
+constexpr std::size_t kPlanCheck = 56;
 
 }  // namespace
 
 std::array<std::byte, MigrationPlan::kLength> MigrationPlan::write() const {
     std::array<std::byte, kLength> bytes{};
-    store_le(bytes.data(), 0, kMagic);
+    store_le(bytes.data(), 0, kPlanMagic);
     std::size_t at = kNumbers;
     for (const std::int64_t number :
         {source_id, destination_id, source_start, source_stop, destination_start, destination_stop}) {
         store_le(bytes.data(), at, number);
         at += sizeof(number);
     }
-    store_le(bytes.data(), kCheck, crc32c(std::span(bytes).first(kCheck)));
+    store_le(bytes.data(), kPlanCheck, crc32c(std::span(bytes).first(kPlanCheck)));
     return bytes;
 }
 
 std::optional<MigrationPlan> MigrationPlan::read(std::span<const std::byte> bytes) {
-    if (bytes.size() < kLength || load_le<std::array<char, 8>>(bytes.data(), 0) != kMagic ||
-        load_le<std::uint32_t>(bytes.data(), kCheck) != crc32c(bytes.first(kCheck))) {
+    if (bytes.size() < kLength || load_le<std::array<char, 8>>(bytes.data(), 0) != kPlanMagic ||
+        load_le<std::uint32_t>(bytes.data(), kPlanCheck) != crc32c(bytes.first(kPlanCheck))) {
         return std::nullopt;
     }
     const auto number = [&](std::size_t index) {
