@@ -19,7 +19,7 @@ bool is_letter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 
-bool is_printable(std::int64_t code) {
+bool is_printable_ascii(std::int64_t code) {
     return code >= 0x20 && code <= 0x7E;
 }
 
@@ -136,7 +136,7 @@ bool is_xml_text(std::string_view text) {
 std::string quoted(std::string_view text) {
     std::string out = "'";
     for (const char c : text.substr(0, kQuotedMax)) {
-        out += is_printable(c) ? c : '?';
+        out += is_printable_ascii(c) ? c : '?';
     }
     return out + (text.size() > kQuotedMax ? "...'" : "'");
 }
@@ -153,7 +153,7 @@ std::string_view trimmed(std::string_view text) {
 std::optional<Value> value_of(std::string_view text, Primitive primitive) {
     std::optional<Value> value;
     if (primitive == Primitive::kChar) {
-        if (text.size() == 1 && is_printable(text.front())) {
+        if (text.size() == 1 && is_printable_ascii(text.front())) {
             value = {static_cast<std::int64_t>(text.front())};
         }
     } else if (ir::is_floating(primitive)) {
@@ -192,7 +192,7 @@ std::string value_text(const Value& value, Primitive primitive) {
 
 std::string limit_text(const Value& value, Primitive primitive) {
     const auto* code = std::get_if<std::int64_t>(&value.data);
-    if (primitive == Primitive::kChar && code != nullptr && !is_printable(*code)) {
+    if (primitive == Primitive::kChar && code != nullptr && !is_printable_ascii(*code)) {
         return (*code < 10 ? "0" : "") + std::to_string(*code);
     }
     return value_text(value, primitive);
