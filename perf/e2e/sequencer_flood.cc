@@ -40,8 +40,8 @@ struct Phase {
 };
 
 /// A gateway whose bodies are numbered.
-struct Sender {
-    Sender(const Options& options) : writer(options.size_max, options.check), reader(options.check) {}
+struct FloodSender {
+    FloodSender(const Options& options) : writer(options.size_max, options.check), reader(options.check) {}
 
     [[nodiscard]] bool send(Instant due, std::size_t size) {
         const bool was_taken = gateway->send(writer.write(sent, due.ns, size)).is_ok();
@@ -78,7 +78,7 @@ class FloodRun {
     /// All but the application.
     void poll_others();
     void poll();
-    void hear(Sender& sender, const Sequenced& message, Phase* phase);
+    void hear(FloodSender& sender, const Sequenced& message, Phase* phase);
     void send();
     Status run(Phase& phase, Duration length);
     Status finish();
@@ -91,8 +91,8 @@ class FloodRun {
     SpendingApplication application_;
     std::unique_ptr<Node> application_node_;
     std::unique_ptr<Follower> follower_;
-    Sender modest_;
-    Sender flood_;
+    FloodSender modest_;
+    FloodSender flood_;
     std::array<Phase, 4> phases_{
         {{"alone"}, {"flood", true, false}, {"slow application", false, true}, {"both", true, true}}};
     double cost_ns_ = 0;  ///< of a message to the slow application
@@ -122,7 +122,7 @@ Status FloodRun::open() {
             return fail(ErrorCode::kGeneric, "an application does not reach the order's end");
         }
     }
-    for (Sender* sender : {&modest_, &flood_}) {
+    for (FloodSender* sender : {&modest_, &flood_}) {
         FULMAR_TRY(gateway, Gateway::open(node_.client(),
                                 {.sequencer = sequencer_, .name = sender == &flood_ ? "flood" : "modest"}));
         sender->gateway = std::move(gateway);
@@ -130,7 +130,7 @@ Status FloodRun::open() {
     return Done{};
 }
 
-void FloodRun::hear(Sender& sender, const Sequenced& message, Phase* phase) {
+void FloodRun::hear(FloodSender& sender, const Sequenced& message, Phase* phase) {
     if (message.is_refused) {
         ++sender.refused;
         return;
@@ -172,7 +172,7 @@ void FloodRun::poll_others() {
     if (phase_ != nullptr) {
         send();
     }
-    for (Sender* sender : {&modest_, &flood_}) {
+    for (FloodSender* sender : {&modest_, &flood_}) {
         if (sender->gateway != nullptr) {
             (void)sender->gateway->poll(
                 node_.now(), [this, sender](const Sequenced& message) { hear(*sender, message, phase_); });
