@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Finds names that would mean something else when several sources are compiled as one.
 
-A name in an unnamed namespace hides one of the same name from a header in every source that the build puts behind it
+A name in an unnamed namespace hides one of the same name from a header in every source that the build puts after it
 (scripts/build joins the sources of a target). The compiler accepts that in silence, so nobody else would notice.
 
 Meson up to 1.0 looks for one joined source too many in a library that another takes in whole, when the number of its sources is a
