@@ -31,6 +31,9 @@ if get_option('fuzz')
     add_project_link_arguments('-fsanitize=address,undefined', language: 'cpp')
 endif
 
+# For command lines, tools and the scaffolding of tests, which take longer to optimize than to run.
+lightly_optimized = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
+
 bin_dir = meson.project_build_root() / 'bin'
 lib_inc = include_directories('lib')
 root_inc = include_directories('.')

@@ -11,5 +11,5 @@ fulmar_exe = executable('fulmar',
     cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"'],
     include_directories: [lib_inc, root_inc],
     dependencies: [archive_client_dep, archive_runtime_dep, cluster_log_dep, cluster_dep, sequencer_client_dep, storage_file_dep, client_runtime_dep, driver_runtime_dep, client_dep, archive_dep, config_dep, net_dep, ring_dep, sbe_dep, wire_dep, layout_dep, memory_map_dep, metrics_dep, pmd_glue_dep, secret_file_dep, watch_dep, cli11_dep, fmt_dep, json_dep],
-    override_options: ['optimization=1'],
+    override_options: lightly_optimized,
     install: true)

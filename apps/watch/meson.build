@@ -11,5 +11,5 @@ watch_lib = static_library('fulmar_watch',
     link_with: watch_page_lib,
     include_directories: [lib_inc, root_inc],
     dependencies: watch_deps,
-    override_options: ['optimization=1'])
+    override_options: lightly_optimized)
 watch_dep = declare_dependency(link_with: watch_lib, include_directories: [lib_inc, root_inc], dependencies: watch_deps)

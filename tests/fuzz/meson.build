@@ -34,7 +34,8 @@ endif
 replay_lib = static_library('fuzz_replay', 'replay_main.cc')
 foreach name, deps : fuzz_targets
     source = name + '_fuzz.cc'
-    replay = executable(name + '_replay', source, include_directories: root_inc, link_with: replay_lib, dependencies: deps)
+    replay = executable(name + '_replay', source, include_directories: root_inc, link_with: replay_lib,
+        dependencies: [deps, quick_link_dep], override_options: 'optimization=0')
     test('fuzz ' + name, replay,
         args: meson.current_source_dir() / 'corpus' / name,
         suite: 'fuzz-corpus', protocol: 'exitcode', timeout: 60)

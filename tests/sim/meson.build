@@ -1,14 +1,17 @@
 sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_client_dep, sequencer_leader_dep, cluster_client_dep, sequencer_client_dep,
     history_dep, memory_map_dep, storage_memory_dep, storage_fault_dep]
-# Libraries that know of planted bugs (lib/base/plant.h), once more with them. They are linked whole, so that the
-# libraries' own objects are never asked for. Headers know of none: everything else is the same code.
-planted_sources = run_command('sh', '-c',
-    'for folder in $(grep -rl --include="*.cc" "base/plant.h" "$1" | xargs dirname | sort -u); do ls "$folder"/*.cc; done',
-    'sh', meson.project_source_root() / 'lib', check: true)
-sim_planted = static_library('sim_planted', files(planted_sources.stdout().strip().split('\n')),
-    cpp_args: '-DFULMAR_PLANT',
-    include_directories: lib_inc,
-    dependencies: sim_deps)
+# The folders that include lib/base/plant.h are compiled once more, with planted bugs and the simulator's assertions. All other code
+# is the shipped objects. A folder is taken whole, because its shipped object is one unit in which the compiler has inlined the
+# unplanted functions. These libraries are linked whole, so a shipped copy beside one of them is an error of the linker.
+sim_planted = []
+foreach folder : run_command('sh', '-c', 'cd "$1" && grep -rl --include="*.cc" base/plant.h lib | xargs dirname | sort -u',
+        'sh', meson.project_source_root(), check: true).stdout().split()
+    sources = run_command('sh', '-c', 'ls "$1"/*.cc', 'sh', meson.project_source_root() / folder, check: true).stdout()
+    sim_planted += static_library('planted_' + folder.underscorify(), files(sources.strip().split('\n')),
+        cpp_args: '-DFULMAR_PLANT',
+        include_directories: lib_inc,
+        dependencies: sim_deps)
+endforeach
 sim_world = static_library('sim_world',
     'client_app.cc', 'conversation.cc', 'faults.cc', 'ledger.cc', 'node.cc', 'plan.cc', 'plan_groups.cc', 'publisher.cc', 'scheduler.cc', 'sim_net.cc',
     'sim_port.cc', 'subscriber.cc', 'wire_monitor.cc', 'world.cc',
@@ -29,7 +32,7 @@ simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner
     link_whole: sim_planted,
     link_with: sim_profiles,
     dependencies: [sim_world_dep, cluster_services_dep, cli11_dep, json_dep],
-    build_by_default: true)
+    override_options: lightly_optimized)
 test('sim transport', simulate, args: ['--profile', 'transport', '--seed', '1', '--count', '100'],
     suite: 'sim', timeout: 180)
 test('sim archive', simulate, args: ['--profile', 'archive', '--seed', '401', '--count', '200'],
