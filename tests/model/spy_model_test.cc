@@ -26,12 +26,12 @@ using model::Program;
 
 namespace {
 
-constexpr std::int32_t kTermLength = 64 * 1024;
-constexpr std::int32_t kFrameLength = kTermLength / 2;
+constexpr std::int32_t kFeedTermLength = 64 * 1024;
+constexpr std::int32_t kHalfTerm = kFeedTermLength / 2;
 /// The last frame overwrites the first.
 constexpr std::uint64_t kFrames = 2 * layout::kPartitionCount + 1;
 constexpr std::size_t kFirstWord = wire::kDataHeaderLength;
-constexpr std::size_t kLastWord = kFrameLength - sizeof(std::uint64_t);
+constexpr std::size_t kLastWord = kHalfTerm - sizeof(std::uint64_t);
 
 struct Variant {
     bool writer_has_fence = true;
@@ -46,11 +46,14 @@ struct Verdicts {
 /// One mapping serves all executions.
 layout::LogBuffer fresh_log() {
     static std::vector<std::uint64_t> words(
-        static_cast<std::size_t>(layout::log_file_length(kTermLength, layout::kPageSizeMin)) / 8);
+        static_cast<std::size_t>(layout::log_file_length(kFeedTermLength, layout::kPageSizeMin)) / 8);
     const std::span<std::byte> bytes = std::as_writable_bytes(std::span(words));
     std::memset(bytes.data(), 0, bytes.size());
-    layout::LogBuffer log = layout::LogBuffer::create(bytes,
-        {.initial_term_id = 0, .mtu = 65504, .term_length = kTermLength, .session_id = 1, .stream_id = 2});
+    layout::LogBuffer log = layout::LogBuffer::create(bytes, {.initial_term_id = 0,
+                                                                 .mtu = 65504,
+                                                                 .term_length = kFeedTermLength,
+                                                                 .session_id = 1,
+                                                                 .stream_id = 2});
     log.init_tails(0, 0);
     return log;
 }
@@ -64,7 +67,7 @@ struct Feed {
         term::ClaimedFrame claim;
         std::int64_t end = term::kAdminAction;
         while (end == term::kAdminAction) {
-            end = appender.claim(INT64_MAX, kFrameLength - wire::kDataHeaderLength, claim);
+            end = appender.claim(INT64_MAX, kHalfTerm - wire::kDataHeaderLength, claim);
         }
         check(end > 0, "the writer never waits for the spy");
         if (variant.writer_has_fence) {
