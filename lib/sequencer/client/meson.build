@@ -5,6 +5,7 @@ sequencer_client_sources = files(
 sequencer_client_deps = [sequencer_application_dep, cluster_client_dep, client_dep, config_dep]
 sequencer_client_lib = static_library('fulmar_sequencer_client', sequencer_client_sources,
     include_directories: lib_inc,
-    dependencies: sequencer_client_deps)
+    dependencies: sequencer_client_deps,
+    build_by_default: not is_part)
 sequencer_client_dep = declare_dependency(link_with: sequencer_client_lib, include_directories: lib_inc,
     dependencies: sequencer_client_deps)
