@@ -35,5 +35,6 @@ agent_sources = files(
 )
 agent_lib = static_library('fulmar_agent', agent_sources,
     include_directories: lib_inc,
-    dependencies: [transport_dep, net_dep, port_dep, ring_dep, layout_dep, config_dep, observe_dep])
+    dependencies: [transport_dep, net_dep, port_dep, ring_dep, layout_dep, config_dep, observe_dep],
+    build_by_default: not is_part)
 agent_dep = declare_dependency(link_with: agent_lib, include_directories: lib_inc, dependencies: [transport_dep, net_dep, port_dep, ring_dep, layout_dep, config_dep, observe_dep])

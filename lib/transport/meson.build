@@ -16,6 +16,7 @@ transport_sources = files(
 )
 transport_lib = static_library('fulmar_transport', transport_sources,
     include_directories: lib_inc,
-    dependencies: [term_dep, observe_dep, port_dep])
+    dependencies: [term_dep, observe_dep, port_dep],
+    build_by_default: not is_part)
 transport_dep = declare_dependency(link_with: transport_lib, include_directories: lib_inc,
     dependencies: [term_dep, observe_dep, port_dep])
