@@ -114,7 +114,7 @@ int run(
     }
     (*node)->close();
     drivers::print_line(
-        (*node)->member().is_shutdown_asked() ? "ended: an operator's word" : "ended: signal");
+        (*node)->member().is_shutdown_asked() ? "ended: an operator's command" : "ended: signal");
     return 0;
 }
 
@@ -129,7 +129,7 @@ int main_of(int argc, char** argv) {
     config::SettingsLoader loader(table, setting_scope());
     const auto invocation = daemon::read_invocation(
         {"fulmar-node", "One member of a cluster: media driver, log, consensus and services in one process.",
-            "The options are the keys of the configuration, too; there, members and ingress are tables.\n"
+            "Each option is also a key of the configuration file, where members and ingress are tables.\n"
             "Command line > file > environment (FULMAR_NODE_...)."},
         argc, argv, environ, loader);
     if (!invocation) {

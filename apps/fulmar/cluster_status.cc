@@ -74,15 +74,16 @@ void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vect
         status->get<"durability">() == static_cast<std::uint8_t>(raft::Durability::kMemory);
     if (status->get<"needsRecovery">().value_or(0) != 0) {
         lines.push_back(fmt::format(
-            "this member knows too many others by other disks; if {} shows a leader, this member's own directory is "
-            "old or another cluster's: empty it, start the member, and follow the leader's status",
+            "too many members have other disks than this member's log names; if {} shows a leader, this "
+            "member's own directory is old or another cluster's: empty it, start the member, and follow "
+            "the leader's status",
             look_elsewhere(status)));
         lines.emplace_back(
             is_in_memory
-                ? "only if no member leads, too many have restarted under durability `memory`: stop all "
+                ? "only if no member leads: too many have restarted under durability `memory`: stop all "
                   "members, empty their directories, and start them"
-                : "only if no member leads, too many disks are lost: stop a member that still has its disk, "
-                  "and run `fulmar cluster recover DIR` with the `dir` of its configuration");
+                : "only if no member leads: too many disks are lost, so stop a member that still has "
+                  "its disk, and run `fulmar cluster recover DIR` with the `dir` of its configuration");
         return;
     }
     const char* const when = status->get<"leaderId">() < 0 ? "once the voters have a leader, " : "";
@@ -221,7 +222,7 @@ void print_members(const MemberStatus& status) {
 
 void print_health(const MemberStatus& status) {
     if (status->acting_version() < kHealthVersion) {
-        fmt::print("this member is of an older version, and does not tell its health\n");
+        fmt::print("this member is of an older version, and does not report its health\n");
         return;
     }
     const std::int32_t bearable = status->get<"failuresBearable">().value_or(0);
@@ -291,8 +292,9 @@ std::vector<std::int32_t> members_that_are(const MemberStatus& status, Standing 
 }
 
 Run add_cluster_status(CLI::App& cluster, const std::string& name) {
-    auto* verb = cluster.add_subcommand(
-        name, "a member's role, log and state, what it knows of the others, and how many may still fail");
+    auto* verb = cluster.add_subcommand(name,
+        "show a member's role, log and state, its view of the others, and how many members may still "
+        "fail");
     return [options = add_status_options(*verb), name] {
         const auto status = fetch_status(*options);
         if (!status) {

@@ -87,7 +87,7 @@ int list_errors(const Common& common) {
 Run add_errors(CLI::App& app) {
     auto common = std::make_shared<Common>();
     auto* verb = app.add_subcommand(
-        "errors", "distinct errors of a driver and of its archives or its cluster member, with their counts");
+        "errors", "show the distinct errors of a driver and of its archives or member, with their counts");
     add_common(*verb, *common);
     return [common] { return list_errors(*common); };
 }

@@ -59,9 +59,10 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
     const bool is_awaited = status.inputs != InputVerdict::kTaken && source.name == status.awaited;
     const bool is_refusing = is_awaited && status.inputs == InputVerdict::kRefused;
     if (source.is_held) {
-        lines.push_back(
-            fmt::format("{} is held, since its replicas differ: {} lets it go on by the order, {} ends it",
-                name, command_on(advice, "continue", source), command_on(advice, "halt", source)));
+        lines.push_back(fmt::format(
+            "{} is held, since its replicas differ: {} lets it go on from the order as it is, {} ends "
+            "it",
+            name, command_on(advice, "continue", source), command_on(advice, "halt", source)));
         if (is_awaited) {
             lines.push_back(
                 fmt::format("gateways' messages {} meanwhile", is_refusing ? "are refused" : "wait"));
@@ -274,8 +275,9 @@ Status show_order(const StatusOptions& options) {
 }  // namespace
 
 Run add_sequencer_status(CLI::App& sequencer) {
-    auto* verb = sequencer.add_subcommand(
-        "status", "index, rate, who writes, and the state, replicas and snapshots of each application");
+    auto* verb = sequencer.add_subcommand("status",
+        "show the index, the rate, the gateways, and the state, replicas and snapshots of each "
+        "application");
     return [options = add_status_options(*verb)] {
         watch_signals();
         const Status done = show_order(*options);

@@ -96,7 +96,7 @@ Status Catalog::index() {
     }
     const auto length = load_le<std::int32_t>(header, kFileOffset<"length">);
     if (length != static_cast<std::int32_t>(kCatalogHeaderLength)) {
-        return bad(0, "a header of " + std::to_string(length) + " bytes is not one of 32");
+        return bad(0, "a header of " + std::to_string(length) + " bytes is invalid; it must have 32");
     }
     const auto written_alignment = load_le<std::int32_t>(header, kFileOffset<"alignment">);
     if (written_alignment != 0 && (written_alignment < 8 || written_alignment > 64 * 1024 ||
@@ -107,7 +107,7 @@ Status Catalog::index() {
     const std::int64_t next = next_recording_id();
     if (next < 0) {
         return bad(
-            kFileOffset<"nextRecordingId">, "a next recording id of " + std::to_string(next) + " cannot be");
+            kFileOffset<"nextRecordingId">, "a next recording id of " + std::to_string(next) + " is invalid");
     }
     std::size_t at = written_alignment == 0 ? kCatalogOldAlignment : kCatalogHeaderLength;
     while (at + kCatalogEntryHeaderLength <= bytes_.size()) {

@@ -60,8 +60,8 @@ void Recovery::step() {
 
 void Recovery::on_answer(StorageCompletion& completion) {
     if (!completion.ok() && completion.code != Code::kNotFound) {
-        return fail(storage_error(completion, phase_ == Phase::kList ? "cannot list the archive's directory"
-                                                                     : "cannot remove what was left behind"));
+        return fail(storage_error(completion,
+            phase_ == Phase::kList ? "cannot list the archive's directory" : "cannot remove leftover files"));
     }
     if (phase_ == Phase::kList) {
         sort_in(completion.entries);
@@ -97,7 +97,7 @@ void Recovery::sort_in(const std::vector<DirectoryEntry>& entries) {
     }
     if (!leftovers_.empty()) {
         notes_.push_back(
-            "removed " + std::to_string(leftovers_.size()) + " files that were half made or half deleted");
+            "removed " + std::to_string(leftovers_.size()) + " files that were half created or half deleted");
     }
     note_orphans();
 }
@@ -207,8 +207,8 @@ void Recovery::check_stopped(const Recording& recording, const SegmentShape& sha
         }
     }
     if (!cut.bases.empty()) {
-        notes_.push_back(
-            "recording " + std::to_string(recording.id) + ": went on cutting it at " + std::to_string(stop));
+        notes_.push_back("recording " + std::to_string(recording.id) + ": resumed truncating it at " +
+                         std::to_string(stop));
         cut_ = std::make_unique<Truncation>(hub_, std::move(cut));
         phase_ = Phase::kCut;
     }

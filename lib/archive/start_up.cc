@@ -126,7 +126,7 @@ void StartUp::on_opened(const port::StorageCompletion& completion) {
     if (completion.value > kCatalogLengthMax) {
         return fail(
             {ErrorCode::kGeneric, std::string(kCatalogFileName) + " has " + std::to_string(completion.value) +
-                                      " bytes: that is no catalog"});
+                                      " bytes: that is not a catalog"});
     }
     file_ = completion.file;
     bytes_.resize(completion.value);

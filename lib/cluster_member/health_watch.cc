@@ -118,9 +118,10 @@ void HealthWatch::look_at_members(Instant now) {
     count_failures(health_, parts_.options.id, membership, parts_.options.durability);
     if (health_.needs_recovery && !needed_recovery) {
         warn(
-            "this member's log knows too many members by other disks, so it can elect no leader: if `fulmar cluster "
-            "status --members` shows a leader, this directory is of another cluster; if not, stop all members and run "
-            "`fulmar cluster recover` on the directory that has the longest log");
+            "too many members have other disks than this member's log names, so it can elect no leader: "
+            "if `fulmar cluster status --members` shows a leader, this directory is of another cluster; "
+            "if not, stop all members and run `fulmar cluster recover` on the directory that has the "
+            "longest log");
     }
 }
 

@@ -130,7 +130,7 @@ void StreamWatch::judge_receiving(StreamRow& row, Stream& now, const Stream& bef
     } else if (&before != &now && before.at(types::kReceiverHwm) > received && arriving == 0) {
         blame(row, Severity::kCritical, "it waits for lost data", "a retransmission");
     } else if (row.losses_per_s > 0) {
-        blame(row, Severity::kWarning, "data is lost on its way, and comes again");
+        blame(row, Severity::kWarning, "data is lost on its way and is being resent");
     }
 }
 

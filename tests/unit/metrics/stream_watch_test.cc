@@ -129,7 +129,7 @@ TEST_CASE("stream watch: losses are told, and worse when nothing comes behind th
     CHECK(driver.matter(receiving(900, 500, 500, 500, 1), receiving(990, 500, 500, 500, 3)) ==
           "it waits for lost data");
     CHECK(driver.matter(receiving(900, 900, 900, 900, 1), receiving(990, 990, 990, 990, 3)) ==
-          "data is lost on its way, and comes again");
+          "data is lost on its way and is being resent");
 }
 
 TEST_CASE("stream watch: what few streams have comes before what many have") {
