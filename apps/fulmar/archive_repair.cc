@@ -143,7 +143,7 @@ std::string why_not_sound(ArchiveStorage& storage, const Copy& copy, const Repai
             return "the other copy is damaged: " + check.faults().front().why;
         }
         if (!check.has_sidecar() && !options.checksum_frames) {
-            return "nothing vouches for " + name + " of the other copy: it has no checksums";
+            return "cannot verify " + name + " of the other copy: it has no checksums";
         }
     }
     return {};

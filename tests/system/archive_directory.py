@@ -194,7 +194,7 @@ class ArchiveDirectory(SystemTest):
         self.assertEqual(process.returncode, 1, process.output())
         damage, = json_lines(process.stdout)[-1]['remaining']
         self.assertEqual((damage['begin'], damage['end']), (0, 4352))
-        self.assertIn('nothing vouches', damage['why'])
+        self.assertIn('cannot verify', damage['why'])
         self.assertFalse(os.path.exists(os.path.join(self.archive, '0-0.rec')))
 
     def test_du_counts_what_belongs_to_no_recording(self):
