@@ -94,6 +94,14 @@ class Clocks(SystemTest):
     def test_a_cluster_follows_its_members_clocks(self):
         self.follow_the_clocks('command')
 
+    def test_time_is_true_after_the_leader_is_killed(self):
+        leader = self.start_members('gateway')
+        last = self.probe(1)[0][1]
+        leader.kill()
+        self.cluster.leader(besides=leader)
+        self.assert_true_time()
+        self.assertGreater(self.probe(1)[0][1], last)
+
     def test_a_leader_with_a_wrong_clock_writes_the_time_of_the_others(self):
         leader = self.start_members('gateway')
         self.set_clocks(DAY, [leader])
