@@ -240,3 +240,22 @@ TEST_CASE("log store: in memory, single messages share writes, and none is lost 
     REQUIRE(at.start());
     CHECK(at.opening->facts().end == end);
 }
+
+TEST_CASE("log store: a catch-up gets its window back although nothing of it is committed") {
+    const auto kept_in_image = [](std::int32_t session_id) {
+        LogRig at;
+        at.options.term_length = 1 << 20;
+        at.options.segment_length = 1 << 20;
+        at.options.memory_lag = 128 * 1024;
+        REQUIRE(at.start());
+        at.applied = [] { return std::int64_t{0}; };
+        at.source = std::make_unique<LogSource>(at.options, 0, session_id);
+        at.store->begin();
+        REQUIRE(at.source->lead(1, 0));
+        at.offer(1'000, 200);
+        const std::int64_t end = at.sync();
+        return end - at.source->image().position();
+    };
+    CHECK(kept_in_image(1) == 128 * 1024);  // a leader's live log
+    CHECK(kept_in_image(-1) == 32 * 1024);
+}
