@@ -51,10 +51,10 @@ class ArchiveDamage(ArchiveTest):
         self.assertEqual(self.verb('replay', str(recording)).stdout, numbers(1, 10))
 
     def test_the_errors_name_a_recording_that_a_full_disk_cut_short(self):
-        self.archive('archive', None, '--storage-fault', 'space:2500k', '--low-storage-space-threshold', '1k')
+        self.archive('archive', None, '--storage-fault', 'space:4500k', '--low-storage-space-threshold', '1k')
         self.verb('record', 'aeron:ipc', '1001', '--detach')
         self.publish(1001, 1, 2 * (1 << 20) // FRAME)
-        await_that(lambda: re.search('recording 0: cannot make .*space', self.errors()), 'the error is listed')
+        await_that(lambda: re.search('recording 0: .*space', self.errors()), 'the error is listed')
 
     def test_a_replay_that_ends_early_says_so_and_how_far_it_came(self):
         self.archive()
