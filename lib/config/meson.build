@@ -11,6 +11,7 @@ config_dep = declare_dependency(
 if with_drivers
     settings_lib = static_library('fulmar_settings', 'property_lines.cc', 'settings_loader.cc', 'toml_keys.cc',
         include_directories: lib_inc,
-        dependencies: [config_dep, tomlpp_dep.partial_dependency(includes: true)])
+        dependencies: [config_dep, tomlpp_dep.partial_dependency(includes: true)],
+        build_by_default: not is_part)
     settings_dep = declare_dependency(link_with: settings_lib, dependencies: config_dep)
 endif
