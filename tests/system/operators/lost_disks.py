@@ -71,7 +71,8 @@ class LostDisks(ClusterTest):
 
     def mount_small_disk(self, member):
         os.mkdir(self.directory(member))
-        if subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=2m', 'tmpfs', self.directory(member)], capture_output=True).returncode:
+        mount = ['mount', '-t', 'tmpfs', '-o', 'size=2m', 'tmpfs', self.directory(member)]
+        if subprocess.run(mount, capture_output=True, check=False).returncode != 0:
             self.skipTest('this user may not mount a small disk')
         self.addCleanup(subprocess.run, ['umount', '--lazy', self.directory(member)], check=False)
 
