@@ -1,9 +1,17 @@
-# The commands of the manual's pages build, install and run everything, so they need a build that is whole.
+# The commands of the pages build, install and run everything, so they need a complete build.
 if get_option('b_sanitize') == 'none'
-    test('readme', find_program('python3'), args: files('readme.py'),
-        env: {'FULMAR_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1'},
-        depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, fulmar_perf_exe, simulate, exchange_exes],
-        suite: 'system', timeout: 1000, is_parallel: false)
+    readme_options = {
+        'env': {'FULMAR_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1'},
+        'depends': [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, fulmar_perf_exe, simulate, exchange_exes],
+        'suite': 'system',
+        'timeout': 1000,
+    }
+    readme_python = find_program('python3')
+    # This one runs ninja in the build, so nothing may run beside it. The others have their own namespaces.
+    test('readme', readme_python, args: [files('readme.py'), 'Text', 'Checkout'], is_parallel: false, kwargs: readme_options)
+    test('readme programs', readme_python, args: [files('readme.py'), 'Programs'], kwargs: readme_options)
+    test('readme commands', readme_python, args: [files('readme.py'), 'Commands'], kwargs: readme_options)
+    test('readme deployment', readme_python, args: files('deployment.py'), kwargs: readme_options)
     # The README begins with it.
     test('demo', find_program('../../scripts/demo'), args: '--json', suite: 'long', timeout: 600, is_parallel: false)
 endif

@@ -1,34 +1,19 @@
-"""The command blocks of the manual's pages, each page's run in one shell and in their order, as somebody would who pastes them;
-and the errors that the page for operators quotes."""
+"""Runs the pages' command blocks as a reader would paste them: each page in one shell, and in order. Checks the pages' links, and
+the errors that they quote. deployment.py runs the page that needs three hosts."""
 import os
 import pathlib
 import re
-import shutil
-import subprocess
-import sys
-import tempfile
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../system'))
+from pages import BUILD, INSTALL, ROOT, PageTest, all_pages, blocks, fenced, table, text_of
+from harness import main
 
-from harness import SystemTest, main  # noqa: E402
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-BUILD = os.environ['FULMAR_BUILD']
-# A network, processes and shared memory that nobody else has; all end with the shell. What is installed goes to memory.
-ALONE = ['unshare', *([] if os.geteuid() == 0 else ['--user', '--map-root-user']), '--net', '--mount', '--pid',
-         '--fork', '--kill-child']
-PREPARE = '''set -e
-ip link set lo up
-mount -t tmpfs tmpfs /dev/shm
-mount -t proc proc /proc
-mkdir /dev/shm/new /dev/shm/work
-mount -t overlay overlay -o lowerdir=/usr/local,upperdir=/dev/shm/new,workdir=/dev/shm/work /usr/local
-set +e
-'''
-TRAP = '''set -E
-trap 'echo "status $? of: $BASH_COMMAND"; exit 1' ERR
-'''
+PROGRAMS = f'PATH={BUILD}/bin:$PATH\n'
+NOT_COMMANDS = {'cpp', 'ini', 'json', 'mermaid', 'text', 'toml'}
+# The test `demo` runs the first, and the second runs this test.
+RUN_ELSEWHERE = {'scripts/demo', 'scripts/test'}
+# Its commands record how earlier releases wrote the samples, which must never be written again.
+RECORDS = {'tests/golden/README.md'}
 # What the kernel says of a server with eight processors, hugepages and a network card of its own.
 SERVER = {
     'devices/system/node/node0/meminfo': 'Node 0 MemTotal: 16777216 kB',
@@ -39,7 +24,7 @@ SERVER = {
     'bus/pci/devices/0000:03:00.0/class': '0x020000',
     'bus/pci/devices/0000:03:00.0/driver_override': '(null)',
 }
-# By row of the table of errors in scripts/README.md, what brings it about; `driver` is one that runs.
+# The commands that cause the errors of troubleshooting.md. `driver` is a running driver.
 TROUBLES = {
     'no driver in': 'fulmar sub --dir /dev/shm/nobody',
     'a driver is active in': 'fulmard',
@@ -59,31 +44,34 @@ TROUBLES = {
 }
 
 
-def text_of(page):
-    return (ROOT / page).read_text(encoding='utf-8')
-
-
-def blocks(page):
-    """Those without a language: others are no commands, or run in this test's own place (scripts/demo, scripts/test)."""
-    return [text for language, text in re.findall(r'^```(\w*)\n(.*?)^```$', text_of(page), re.M | re.S) if not language]
-
-
 def quoted(page, head):
-    """What stands in backticks in the first column of the table with this head."""
-    rows = re.search(rf'^\| {re.escape(head)} \|.*\n\|.*\n((?:\|.*\n)+)', text_of(page), re.M)[1].splitlines()
-    return [text for row in rows for text in re.findall('`(.*?)`', row.split('|')[1])]
+    """Returns the texts in backticks in the first column of the table with this head."""
+    return [text for row in table(page, head) for text in re.findall('`(.*?)`', row[0])]
+
+
+def prose_of(page):
+    return re.sub('^```.*?^```$', '', text_of(page), flags=re.M | re.S)
 
 
 def anchors(page):
-    return {re.sub(r'[^\w -]', '', head.lower()).replace(' ', '-') for head in re.findall('^#+ (.*)', text_of(page), re.M)}
+    return {re.sub(r'[^\w -]', '', head.lower()).replace(' ', '-') for head in re.findall('^#+ (.*)', prose_of(page), re.M)}
 
 
-class Links(unittest.TestCase):
-    def test_lead_somewhere(self):
-        folders = ('.github', 'apps', 'lib', 'perf', 'scripts', 'tests')
-        pages = ['README.md', *(page.relative_to(ROOT) for folder in folders for page in (ROOT / folder).rglob('*.md'))]
-        found = [(page, link) for page in pages
-                 for link in re.findall(r'\]\(([^)\s]+)\)', re.sub('^```.*?^```$', '', text_of(page), flags=re.M | re.S))]
+def links(page):
+    """Returns those that stay within the repository."""
+    return [link for link in re.findall(r'\]\(([^)\s]+)\)', prose_of(page)) if not link.startswith('https://')]
+
+
+def unexplained_blocks(text):
+    """Returns the blocks that may be commands, are not run, and do not say why."""
+    return [content for language, content in fenced(text)
+            if language and language not in NOT_COMMANDS and not re.match(r'# Not run by the tests: \w', content)
+            and not {line.partition('#')[0].strip() for line in content.splitlines()} <= RUN_ELSEWHERE]
+
+
+class Text(unittest.TestCase):
+    def test_links_lead_somewhere(self):
+        found = [(page, link) for page in all_pages() for link in links(page)]
         self.assertGreater(len(found), 50)
         for page, link in found:
             file, _, anchor = link.partition('#')
@@ -91,55 +79,75 @@ class Links(unittest.TestCase):
             self.assertTrue(target.exists(), f'{page}: {link}')
             self.assertTrue(not anchor or anchor in anchors(target), f'{page}: {link}')
 
+    def test_the_index_has_every_page(self):
+        pages = {page.name for page in (ROOT / 'apps/manual').glob('*.md')} - {'README.md'}
+        self.assertEqual(pages - set(links('apps/manual/README.md')), set())
 
-class Readme(SystemTest):
-    def setUp(self):
-        super().setUp()
-        if subprocess.run([*ALONE, 'sh', '-c', PREPARE], capture_output=True, check=False).returncode != 0:
-            raise unittest.SkipTest('this kernel gives no namespaces of its own')
-        # A checkout that takes the files that the blocks write; they do not see our /dev/shm.
-        self.checkout = tempfile.mkdtemp(prefix='fulmar-readme-')
-        self.addCleanup(shutil.rmtree, self.checkout, ignore_errors=True)
-        for name in os.listdir(ROOT):
-            if not name.startswith('build'):
-                os.symlink(ROOT / name, os.path.join(self.checkout, name))
-        os.symlink(BUILD, os.path.join(self.checkout, 'build'))
+    def test_a_block_that_is_not_run_says_why(self):
+        self.assertEqual(unexplained_blocks('```bash\nls\n```\n```sh\n# Not run by the tests: a reason\nls\n```\n'), ['ls\n'])
+        for page in all_pages():
+            self.assertEqual(unexplained_blocks(text_of(page)), [],
+                             f'{page}: remove the language so that the block is run, or begin it with "# Not run by the tests: REASON"')
 
-    def run_script(self, script):
-        shell = self.start([*ALONE, 'bash', '-c', f'{PREPARE}cd {self.checkout}\n{script}'], env={
-            'HOME': self.checkout, 'CCACHE_DIR': os.environ.get('CCACHE_DIR', os.path.expanduser('~/.cache/ccache'))})
-        self.assertEqual(shell.wait(500), 0, shell.output())
-        return shell
+    def test_every_page_with_commands_has_a_test(self):
+        tests = text_of('tests/readme/readme.py') + text_of('tests/readme/deployment.py')
+        tested = set(re.findall(r"(?:run_page\(|^PAGE = )'(.*?)'", tests, re.M))
+        self.assertEqual({page for page in all_pages() if blocks(page)} - RECORDS, tested)
 
-    def run_page(self, page, printed, prepare=''):
-        """printed: what its blocks print, and how often at least."""
-        shell = self.run_script(f'{prepare}{TRAP}' + ''.join(blocks(page)))
-        for text, count in printed.items():
-            self.assertGreaterEqual(shell.stdout.count(text), count, f'{text!r}: {shell.output()}')
+
+class Checkout(PageTest):
+    """These pages run ninja in the build."""
 
     def test_a_stream_of_ones_own(self):
+        self.link_checkout()
         self.run_page('README.md', {'my first message\n': 1, 'Bytes sent': 1})
 
-    def test_programs(self):
-        self.run_page('apps/README.md', {
-            'hello\n': 4, 'blue\n': 1, 'recording 0': 1, '"message":': 1, 'leads in term': 1, 'p50': 1, 'mtu-length = 8k': 1})
-
-    def test_monitoring(self):
-        self.run_page('apps/manual/monitoring.md', {'No problems': 1, 'fulmar_up 1\n': 1}, prepare='PATH=$PWD/build/bin:$PATH\n')
-
-    def test_an_exchange_and_an_application_of_ones_own(self):
-        self.run_page('apps/examples/exchange/README.md', {
-            'executed: 100 at 10.15, 0 left': 2, '"pass": true': 1, 'all replicas computed the same': 1,
-            'executed: 10 at ': 1})
-
-    def test_what_is_promised(self):
-        self.run_page('tests/README.md', {'"seeds":5': 1})
-
     def test_contributing(self):
+        self.link_checkout()
         self.run_page('.github/CONTRIBUTING.md', {'stale-read': 2, 'layers: ok': 1, 'sync: ok': 1})
 
+
+class Programs(PageTest):
+    """These pages compile programs against an installation."""
+
+    def test_a_gateway_and_an_application_of_ones_own(self):
+        page = 'apps/manual/writing.md'
+        self.run_page('apps/manual/writing.md', {
+            'alice has 75\n': 1, 'alice has 80\n': 1, 'all replicas computed the same': 1,
+            **dict.fromkeys(blocks(page, 'text')[0].splitlines(keepends=True), 1)}, prepare=INSTALL)
+
+    def test_building(self):
+        self.link_checkout()
+        self.run_page('apps/manual/building.md', {'hello\n': 1, '"message":': 1}, prepare=INSTALL)
+
+
+class Commands(PageTest):
+    def test_streams(self):
+        self.run_page('apps/manual/streams.md', {'hello\n': 3, 'recording 0': 1, 'p50': 1}, prepare=PROGRAMS)
+
+    def test_services(self):
+        self.run_page('apps/manual/services.md', {'blue\n': 1, 'leader is member': 1}, prepare=PROGRAMS)
+
+    def test_monitoring(self):
+        self.run_page('apps/manual/monitoring.md', {'No problems': 1, 'fulmar_up 1\n': 1}, prepare=PROGRAMS)
+
+    def test_settings(self):
+        self.run_page('apps/manual/settings.md', {'mtu-length = 8k': 1}, prepare=PROGRAMS)
+
+    def test_moving_from_aeron(self):
+        self.run_page('apps/manual/from-aeron.md', {'mtu-length = 8k': 1}, prepare=PROGRAMS)
+
+    def test_an_exchange(self):
+        self.link_checkout()
+        self.run_page('apps/examples/exchange/README.md', {'executed: 100 at 10.15, 0 left': 2, '"pass": true': 1})
+
+    def test_what_is_promised(self):
+        self.link_checkout()
+        self.run_page('tests/README.md', {'"seeds":5': 1})
+
     def test_a_server(self):
-        machine = os.path.join(self.checkout, 'machine')
+        self.link_checkout()
+        machine = os.path.join(self.folder, 'machine')
         for path, text in SERVER.items():
             file = pathlib.Path(machine, path)
             file.parent.mkdir(parents=True, exist_ok=True)
@@ -149,8 +157,8 @@ class Readme(SystemTest):
 
     def test_troubles(self):
         """The page quotes what programs really say."""
-        page = 'scripts/README.md'
-        shell = self.run_script('PATH=$PWD/build/bin:$PATH\nexport FULMAR_DIR=/dev/shm/one\nfulmard & driver=$!\n'
+        page = 'apps/manual/troubleshooting.md'
+        shell = self.run_script(f'{PROGRAMS}export FULMAR_DIR=/dev/shm/one\nfulmard & driver=$!\n'
                                 'until fulmar stat >/dev/null 2>&1; do sleep 0.1; done\n' +
                                 ''.join(f'{command}\n' for command in TROUBLES.values()) + 'true')
         for text in TROUBLES:
