@@ -98,6 +98,9 @@ class Deployment(PageTest):
             "exec 3<> /dev/tcp/10.0.0.10/9464\nprintf 'GET /metrics HTTP/1.0\\r\\n\\r\\n' >&3\ngrep ^fulmar_up <&3\n"))
         self.assertIn('status 1', hosts[0].run(
             'FULMAR_DIR=/dev/shm/fulmard-main TELLER_LOGIN=teller:wrong ./teller $members "alice 1" || echo status $?\n'))
+        hosts[1].run('fulmar sequencer halt bank\n')
+        for host in hosts:
+            host.shell.await_line('bank ended with status 3')
         with self.subTest('the table has all ports'):
             if not has_firewall:
                 raise unittest.SkipTest('nft is missing; install the package nftables')

@@ -87,7 +87,7 @@ class Text(unittest.TestCase):
         self.assertEqual(unexplained_blocks('```bash\nls\n```\n```sh\n# Not run by the tests: a reason\nls\n```\n'), ['ls\n'])
         for page in all_pages():
             self.assertEqual(unexplained_blocks(text_of(page)), [],
-                             f'{page}: remove the language so that the block is run, or begin it with "# Not run by the tests: REASON"')
+                             f'{page}: remove the block\'s language, or begin it with "# Not run by the tests: REASON"')
 
     def test_every_page_with_commands_has_a_test(self):
         tests = text_of('tests/readme/readme.py') + text_of('tests/readme/deployment.py')

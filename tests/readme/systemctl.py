@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Stands in for systemctl on a host of deployment.py. It runs services as their unit files say.
 
-It obeys ExecStart, Type=notify, User, UMask, Environment, StateDirectory, WorkingDirectory, Restart and RestartSec.
-`scripts/lab install` tries the packaged units under the real systemd."""
+It obeys ExecStart, Type=notify, User, UMask, Environment, StateDirectory, WorkingDirectory, Restart, RestartSec and
+RestartPreventExitStatus. `scripts/lab install` tries the packaged units under the real systemd."""
 import configparser
 import fcntl
 import os
@@ -34,13 +34,13 @@ def supervise(name, service, notify_path):
         fcntl.flock(pid_file, fcntl.LOCK_EX)
         while True:
             child = subprocess.Popen(
-                shlex.split(service['ExecStart']), user=service['User'], group=service.get('Group', service['User']), extra_groups=[],
-                umask=int(service.get('UMask', '0022'), 8), cwd=service.get('WorkingDirectory', '/'),
+                shlex.split(service['ExecStart']), user=service['User'], group=service.get('Group', service['User']),
+                extra_groups=[], umask=int(service.get('UMask', '0022'), 8), cwd=service.get('WorkingDirectory', '/'),
                 env={**environment, 'NOTIFY_SOCKET': notify_path})
             (RUNNING / name).write_text(str(child.pid))
             status = child.wait()
             print(f'{name} ended with status {status}', flush=True)
-            if status == 0 or service.get('Restart') != 'on-failure':
+            if str(status) in ('0', service.get('RestartPreventExitStatus')) or service.get('Restart') != 'on-failure':
                 return
             time.sleep(float(service.get('RestartSec', '0.1')))
 
