@@ -73,7 +73,7 @@ class Deployment(PageTest):
                             'peer', 'name', 'eth0', 'netns', str(host.shell.pid)], check=True)
             switch.run(f'ip link set host{number} master switch up\n')
             host.run(f'ip address add 10.0.0.1{number}/24 dev eth0\nip link set eth0 up\n{PACKAGE}'
-                     f'cd {self.folder}/site\nid={number}\n')
+                     f'cd {self.folder}/site\nid={number} address=10.0.0.1{number}\n')
         return hosts
 
     def test_three_hosts(self):
