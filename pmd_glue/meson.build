@@ -5,7 +5,8 @@ pmd_glue_lib = static_library('fulmar_pmd_glue',
     'interrupt_thread.cc', 'isolation.cc', 'kernel_frames.cc', 'log_capture.cc', 'pci_check.cc', 'placement.cc', 'probe_failure.cc',
     'region_guard.cc', 'runtime_dir.cc', 'steering.cc', 'telemetry.cc', 'xdp_queue.cc', 'xdp_sockets.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: [base_dep, dpdk_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep])
+    dependencies: [base_dep, dpdk_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep],
+    build_by_default: not is_part)
 pmd_glue_dep = declare_dependency(
     link_with: pmd_glue_lib,
     include_directories: [lib_inc, root_inc],

@@ -7,7 +7,6 @@ driver_version = vcs_tag(input: 'version.cc.in', output: 'driver_version.cc',
     command: ['git', 'rev-parse', '--short=10', 'HEAD'], fallback: 'unknown')
 driver_runtime_deps = [agent_dep, settings_dep, port_dep, memory_map_dep, packet_udp_dep, packet_fault_dep,
     packet_dpdk_dep, pmd_glue_dep, client_runtime_dep, workers_dep, threads_dep]
-# Meson 1.0 loses a unity file of a library that others take whole when its sources are just a multiple of 12.
 driver_runtime_lib = static_library('fulmar_driver_runtime',
     'agent_runner.cc', 'bypass_port.cc', 'driver_setting_table.cc', 'driver_settings.cc', 'driver_telemetry.cc', 'inline_directory.cc', 'loss_interceptors.cc', 'media_driver.cc',
     'port_factory.cc', 'privileges.cc', 'signals.cc', 'small_memory.cc', 'system_resolver.cc', 'table_resolver.cc', 'threading.cc',
@@ -15,5 +14,6 @@ driver_runtime_lib = static_library('fulmar_driver_runtime',
     cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"',
         '-DFULMAR_VERSION_NUMBER=' + driver_version_number.to_string()],
     include_directories: [lib_inc, root_inc],
-    dependencies: driver_runtime_deps)
+    dependencies: driver_runtime_deps,
+    build_by_default: not is_part)
 driver_runtime_dep = declare_dependency(link_with: driver_runtime_lib, include_directories: [lib_inc, root_inc], dependencies: driver_runtime_deps)
