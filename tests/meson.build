@@ -2,6 +2,14 @@
 known_leaks = environment({'LSAN_OPTIONS': 'suppressions=' + meson.current_source_dir() / 'dpdk' / 'leaks' + ':print_suppressions=0'})
 # mold links the many test programs several times faster. What is shipped or measured keeps the system's linker.
 quick_link_dep = declare_dependency(link_args: cxx.get_supported_link_arguments('-fuse-ld=mold'))
+# Runs a Python test in namespaces of its own.
+isolated = find_program('system/isolated')
+# How a system test shares the machine. One that spins, pins threads, or needs members to answer within their usual timeouts runs
+# alone. One that mostly waits runs beside others: always if it is patient, otherwise where there are namespaces.
+alone = {'suite': 'system', 'is_parallel': false}
+patient = {'suite': ['system', 'patient'], 'is_parallel': true}
+has_namespaces = run_command(isolated, '--possible', check: false).returncode() == 0
+side_by_side = has_namespaces ? patient : alone
 subdir('unit')
 subdir('model')
 subdir('conformance')

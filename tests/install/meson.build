@@ -1,16 +1,16 @@
 # Programs outside the checkout, built with what others use of it. A sanitizer's libraries need a program built like them.
 if get_option('b_sanitize') == 'none'
     install_env = {'FULMARD': fulmard_exe.full_path(), 'FULMAR_BUILD': meson.project_build_root(), 'PYTHONDONTWRITEBYTECODE': '1'}
-    test('system installed', find_program('python3'), args: files('installed.py'), env: install_env,
+    test('system installed', isolated, args: files('installed.py'), env: install_env,
         depends: [fulmard_exe, public_headers, fulmar_lib, fulmar_sequencer_lib, fulmar_driver_lib],
-        suite: 'system', timeout: 300, is_parallel: false)
-    test('system unpacked', find_program('python3'), args: files('unpacked.py'),
+        timeout: 300, kwargs: side_by_side)
+    test('system unpacked', isolated, args: files('unpacked.py'),
         env: install_env + {'FULMAR': fulmar_exe.full_path(), 'FULMAR_NODE': fulmar_node_exe.full_path()},
-        depends: [fulmard_exe, fulmar_exe, fulmar_node_exe], suite: 'system', timeout: 180, is_parallel: false)
+        depends: [fulmard_exe, fulmar_exe, fulmar_node_exe], timeout: 180, kwargs: side_by_side)
     test('system subproject', find_program('python3'), args: files('subproject.py'), env: install_env, depends: fulmard_exe,
         suite: 'long', timeout: 1800, is_parallel: false)
 endif
-test('system services', find_program('python3'), args: files('services.py'),
+test('system services', isolated, args: files('services.py'),
     env: {'FULMARD': fulmard_exe.full_path(), 'FULMAR_ARCHIVE': fulmar_archive_exe.full_path(), 'FULMAR_NODE': fulmar_node_exe.full_path(),
         'FULMAR_TEST_SLOW': get_option('b_sanitize') == 'none' ? '1' : '5', 'PYTHONDONTWRITEBYTECODE': '1'},
-    depends: [fulmard_exe, fulmar_archive_exe, fulmar_node_exe], suite: 'system', timeout: 120, is_parallel: false)
+    depends: [fulmard_exe, fulmar_archive_exe, fulmar_node_exe], timeout: 120, kwargs: side_by_side)

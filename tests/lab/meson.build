@@ -25,12 +25,12 @@ cluster_env = environment({
     'FULMAR_TEST_SLOW': get_option('b_sanitize') == 'none' ? '5' : '10',
 })
 foreach name, more : {'failover': ['--rounds', '3'], 'powercut': ['--rounds', '3'], 'removal': [], 'misfits': [], 'end': ['--rounds', '10']}
-    test('system cluster ' + name, find_program('python3'),
+    test('system cluster ' + name, isolated,
         args: [files('cluster_' + name + '.py'), '--json', more], env: cluster_env,
         depends: [fulmar_exe, fulmar_node_exe, fulmar_perf_exe, cluster_load_exe],
         suite: 'system', timeout: 300, is_parallel: false)
 endforeach
-test('system cluster pauses', find_program('python3'), args: files('cluster_pauses.py'), env: cluster_env,
+test('system cluster pauses', isolated, args: files('cluster_pauses.py'), env: cluster_env,
     depends: [fulmar_exe, fulmar_node_exe, cluster_load_exe], suite: 'system', timeout: 300, is_parallel: false)
 # What members say of each other where they differ.
 step_service = shared_module('step_service', '../system/step_service.cc', include_directories: lib_inc)
@@ -38,7 +38,7 @@ members_env = cluster_env
 members_env.set('FULMARD', fulmard_exe.full_path())
 members_env.set('COUNTER_CLIENT', counter_client_exe.full_path())
 members_env.set('STEP_SERVICE', step_service.full_path())
-test('system cluster members', find_program('python3'),
+test('system cluster members', isolated,
     args: files('../system/cluster_members.py'), env: members_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, counter_client_exe, step_service],
-    suite: 'system', timeout: 300, is_parallel: false)
+    timeout: 300, kwargs: side_by_side)

@@ -29,8 +29,10 @@ release_env = environment({
     'FULMAR_TEST_SLOW': get_option('b_sanitize') == 'none' ? '3' : '10',
 })
 foreach name : ['names', 'programs', 'settings', 'stored', 'stored_sequencer']
-    test('release ' + name.replace('_', ' '), find_program('python3'), args: files(name + '.py'), env: release_env,
+    # The test of the names runs fulmar-perf, which spins.
+    is_shared = has_namespaces and name != 'names'
+    test('release ' + name.replace('_', ' '), isolated, args: files(name + '.py'), env: release_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, fulmar_perf_exe, simulate, release_programs_exe, release_service, release_service_object,
             second_service_object, sequencer_peer],
-        suite: 'release', timeout: 300, is_parallel: false)
+        suite: is_shared ? ['release', 'patient'] : ['release'], timeout: 300, is_parallel: is_shared)
 endforeach

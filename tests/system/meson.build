@@ -9,15 +9,24 @@ system_env = environment({
     # A sanitizer's processes are several times slower.
     'FULMAR_TEST_SLOW': get_option('b_sanitize') == 'none' ? '1' : '5',
 })
-system_python = find_program('python3')
-# These mostly wait for time-outs, and so may run beside each other.
-patient_tests = ['names', 'bad_clients', 'archive', 'archive_client', 'clock_steps', 'restarts', 'sequencer_operators']
+system_python = isolated
+# The tests that do not run alone.
+sharing = {}
+foreach name : ['archive', 'archive_client', 'clock_steps', 'names', 'restarts', 'sequencer_operators']
+    sharing += {name: patient}
+endforeach
+# The longest starts first.
+sharing += {'bad_clients': patient + {'priority': 1}}
+foreach name : ['addresses', 'archive_damage', 'archive_directory', 'archive_positions', 'destinations', 'history', 'lifecycle', 'multicast',
+        'privileges', 'sbe', 'small_memory', 'streams']
+    sharing += {name: side_by_side}
+endforeach
 # Seconds are far above what a free machine needs: two busy cores stretch a second to ten.
 foreach name, seconds : {'lifecycle': 120, 'history': 120, 'command_line': 120, 'limits': 120, 'addresses': 120, 'names': 120, 'privileges': 120, 'streams': 300, 'destinations': 120, 'multicast': 120,
     'bad_clients': 300, 'bad_network': 300, 'faults': 300, 'af_packet': 300, 'dpdk_multicast': 300, 'memif': 120, 'telemetry': 120, 'sbe': 120, 'archive_directory': 120}
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_perf_exe],
-        suite: name in patient_tests ? ['system', 'patient'] : ['system'], timeout: seconds, is_parallel: name in patient_tests)
+        timeout: seconds, kwargs: sharing.get(name, alone))
 endforeach
 # Sender and receiver on threads of their own. Devices that few have, and that take long, come with the long tests.
 foreach name, kinds : {'queues': ['MemifPairs', 'MemifOnePair', 'AfPacketPairs'], 'queues of af_xdp and vhost': ['AfXdpPairs', 'VhostPairs']}
@@ -30,7 +39,7 @@ test('system reset', system_python, args: files('reset.py'), env: system_env, de
     suite: 'system', timeout: 120, is_parallel: false)
 system_env.set('FULMAR_NODE', fulmar_node_exe.full_path())
 test('system node config', system_python, args: files('node_config.py'), env: system_env, depends: [fulmar_node_exe],
-    suite: 'system', timeout: 120, is_parallel: false)
+    timeout: 120, kwargs: side_by_side)
 # The archive: as a process, and by its own client in the library and in the tool.
 system_env.set('FULMAR_ARCHIVE', fulmar_archive_exe.full_path())
 system_env.set('ARCHIVE_PEER', archive_peer_exe.full_path())
@@ -38,7 +47,7 @@ foreach name : ['archive', 'archive_client', 'archive_positions', 'archive_damag
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
         depends: [fulmar_archive_exe, fulmar_exe, archive_peer_exe],
-        suite: name in patient_tests ? ['system', 'patient'] : ['system'], timeout: 300, is_parallel: name in patient_tests)
+        timeout: 300, kwargs: sharing.get(name, alone))
 endforeach
 # Clocks that are set, programs that are killed, and memory that runs out.
 clock_shift = shared_module('clock_shift', 'clock_shift.cc', name_prefix: '', build_by_default: false)
@@ -47,7 +56,7 @@ foreach name : ['clock_steps', 'metrics', 'restarts', 'small_memory']
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, clock_shift],
-        suite: name in patient_tests ? ['system', 'patient'] : ['system'], timeout: 300, is_parallel: name in patient_tests)
+        timeout: 300, kwargs: sharing.get(name, alone))
 endforeach
 # Members of a cluster.
 system_env.set('CLUSTER_LOAD', cluster_load_exe.full_path())
@@ -63,7 +72,7 @@ system_env.set('SEQUENCER_PEER', sequencer_peer.full_path())
 foreach name : ['sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_operators', 'sequencer_stored']
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
-        suite: name in patient_tests ? ['system', 'patient'] : ['system'], timeout: 600, is_parallel: name in patient_tests)
+        timeout: 600, kwargs: sharing.get(name, alone))
 endforeach
 # What operators see: fulmar top, and the live page in a browser.
 many_streams = executable('many_streams', 'many_streams.cc', dependencies: example_deps, build_by_default: false)
