@@ -19,25 +19,24 @@ test('conformance packet_loop separate queues',
     suite: 'conformance', protocol: 'exitcode', timeout: 120)
 # Poll-mode devices without hardware: a memif between two ports, and a port that reaches itself; with a queue for sender
 # and receiver together, with a queue pair for each, and with one that the receiver uses for both.
-foreach name, args : {'memif': [], 'ring': ['-DREACH_ITSELF'],
-        'memif two pairs': ['-DQUEUE_PAIRS=2'], 'ring two pairs': ['-DREACH_ITSELF', '-DQUEUE_PAIRS=2'],
-        'memif two threads': ['-DTWO_THREADS=true'], 'ring two threads': ['-DREACH_ITSELF', '-DTWO_THREADS=true']}
-    test('conformance packet_dpdk ' + name,
-        executable('conformance_packet_dpdk_' + name.replace(' ', '_'), 'packet_dpdk_test.cc',
-            cpp_args: args,
-            include_directories: [lib_inc, root_inc],
-            dependencies: [unit_dep, packet_dpdk_dep, pmd_glue_dep, fmt_dep]),
-        suite: ['conformance', 'dpdk'], protocol: 'exitcode', timeout: 120, is_parallel: false)
+packet_dpdk_test = executable('conformance_packet_dpdk', 'packet_dpdk_test.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: [unit_dep, packet_dpdk_dep, pmd_glue_dep, fmt_dep])
+foreach queues : ['one pair', 'two pairs', 'two threads']
+    foreach link : ['memif', 'ring']
+        test('conformance packet_dpdk ' + link + (queues == 'one pair' ? '' : ' ' + queues), packet_dpdk_test,
+            env: {'FULMAR_TEST_LINK': link, 'FULMAR_TEST_QUEUES': queues},
+            suite: ['conformance', 'dpdk'], protocol: 'exitcode', timeout: 120, is_parallel: false)
+    endforeach
 endforeach
-foreach name : ['af_packet', 'af_xdp', 'vhost']
-    program = executable('conformance_packet_dpdk_' + name, 'packet_dpdk_test.cc',
-        cpp_args: ['-DLINK=' + name + '_link', '-DQUEUE_PAIRS=2'],
-        include_directories: [lib_inc, root_inc],
-        dependencies: [unit_dep, packet_dpdk_dep, pmd_glue_dep, fmt_dep])
-    command = name == 'vhost' ? [program, []] : [find_program('../dpdk/with_veth.sh'), program]
-    test('conformance packet_dpdk ' + name + ' two pairs', command[0], args: command[1], env: known_leaks,
+foreach link : ['af_packet', 'af_xdp', 'vhost']
+    command = link == 'vhost' ? [packet_dpdk_test, []] : [find_program('../dpdk/with_veth.sh'), packet_dpdk_test]
+    link_env = known_leaks
+    link_env.set('FULMAR_TEST_LINK', link)
+    link_env.set('FULMAR_TEST_QUEUES', 'two pairs')
+    test('conformance packet_dpdk ' + link + ' two pairs', command[0], args: command[1], env: link_env,
         # A vhost takes a second to find its peer, for each test of the suite.
-        suite: ['conformance', 'dpdk', name == 'vhost' ? 'long' : []], protocol: 'exitcode', timeout: 120, is_parallel: false)
+        suite: ['conformance', 'dpdk', link == 'vhost' ? 'long' : []], protocol: 'exitcode', timeout: 120, is_parallel: false)
 endforeach
 # One suite over every Storage, and one more over those that can lose their power.
 storages = {

@@ -1,8 +1,11 @@
 // The suite over poll-mode ports, without hardware: the two ends of a link in one process, where each
-// datagram is a frame that a driver moved; or, with REACH_ITSELF, a ring device whose bindings reach each
-// other. LINK says what joins the ends, QUEUE_PAIRS and TWO_THREADS how many queues the ports have.
+// datagram is a frame that a driver moved; or a ring device whose bindings reach each other.
+// FULMAR_TEST_LINK names the device. FULMAR_TEST_QUEUES is "one pair", "two pairs" or "two threads".
 #include <algorithm>
+#include <cstdlib>
 #include <fmt/core.h>
+#include <string>
+#include <string_view>
 #include <unistd.h>
 
 #include "drivers/packet_dpdk/dpdk_port.h"
@@ -15,15 +18,15 @@ namespace {
 using drivers::DpdkPort;
 using Kind = pmd_glue::DeviceSpec::Kind;
 
-#ifndef LINK
-#define LINK memif_link
-#endif
-#ifndef QUEUE_PAIRS
-#define QUEUE_PAIRS 1
-#endif
-#ifndef TWO_THREADS
-#define TWO_THREADS false
-#endif
+std::string_view variable(const char* name) {
+    const char* value = std::getenv(name);
+    REQUIRE_MESSAGE(value != nullptr, std::string(name), " is not set; meson test sets it");
+    return value;
+}
+
+std::uint16_t queue_pairs() {
+    return variable("FULMAR_TEST_QUEUES") == "two pairs" ? 2 : 1;
+}
 
 void need_eal() {
     pmd_glue::EalOptions eal;
@@ -36,8 +39,8 @@ std::unique_ptr<DpdkPort> open_port(pmd_glue::DeviceSpec device, port::IpAddress
     drivers::DpdkPortOptions options;
     options.device = std::move(device);
     options.ip = ip;
-    options.queue_pairs = QUEUE_PAIRS;
-    options.two_threads = TWO_THREADS;
+    options.queue_pairs = queue_pairs();
+    options.two_threads = variable("FULMAR_TEST_QUEUES") == "two threads";
     auto opened = DpdkPort::open(options);
     REQUIRE_MESSAGE(opened.has_value(), (opened ? "" : opened.error().message));
     return std::move(opened).value();
@@ -67,7 +70,7 @@ void await_links(std::span<DpdkPort* const> ports) {
     }
 }
 
-[[maybe_unused]] PortRig open_ring() {
+PortRig open_ring() {
     const auto ip = port::IpAddress::v4(10, 77, 0, 9);
     const std::shared_ptr<DpdkPort> port = open_port({Kind::kRing, ""}, ip);
     await_links(std::array{port.get()});
@@ -109,29 +112,31 @@ struct Link {
     bool is_of_kernel = false;  ///< which drops what it has no room for
 };
 
-[[maybe_unused]] Link memif_link(const std::string& path) {
-    return {{Kind::kMemifServer, path}, {Kind::kMemifClient, path}};
-}
-
 /// A host's end and a guest's. Each device has a name of its own.
-[[maybe_unused]] Link vhost_link(const std::string& path) {
+Link vhost_link(const std::string& path) {
     static int count = 0;
     ++count;
-    return {{Kind::kVdev, fmt::format("net_vhost{},iface={},queues={}", count, path, QUEUE_PAIRS)},
-        {Kind::kVdev, fmt::format("net_virtio_user{},path={},queues={}", count, path, QUEUE_PAIRS)}};
+    return {{Kind::kVdev, fmt::format("net_vhost{},iface={},queues={}", count, path, queue_pairs())},
+        {Kind::kVdev, fmt::format("net_virtio_user{},path={},queues={}", count, path, queue_pairs())}};
 }
 
-// tests/dpdk/with_veth.sh makes the interfaces.
-[[maybe_unused]] Link af_packet_link(const std::string& /*path*/) {
-    return {{Kind::kAfPacket, "left"}, {Kind::kAfPacket, "right"}, true};
-}
-[[maybe_unused]] Link af_xdp_link(const std::string& /*path*/) {
-    return {{Kind::kAfXdp, "left"}, {Kind::kAfXdp, "right"}, true};
+Link chosen_link(const std::string& path) {
+    const std::string_view name = variable("FULMAR_TEST_LINK");
+    if (name == "memif") {
+        return {{Kind::kMemifServer, path}, {Kind::kMemifClient, path}};
+    }
+    if (name == "vhost") {
+        return vhost_link(path);
+    }
+    REQUIRE((name == "af_packet" || name == "af_xdp"));
+    // tests/dpdk/with_veth.sh makes the interfaces.
+    const Kind kind = name == "af_packet" ? Kind::kAfPacket : Kind::kAfXdp;
+    return {{kind, "left"}, {kind, "right"}, true};
 }
 
-[[maybe_unused]] PortRig open_link() {
+PortRig open_link() {
     static int count = 0;
-    const Link link = LINK(fmt::format("/tmp/fulmar-conformance-{}-{}.sock", ::getpid(), count++));
+    const Link link = chosen_link(fmt::format("/tmp/fulmar-conformance-{}-{}.sock", ::getpid(), count++));
     auto ends = std::make_shared<Ends>();
     ends->server = open_port(link.first, port::IpAddress::v4(10, 77, 0, 2));
     ends->client = open_port(link.second, port::IpAddress::v4(10, 77, 0, 1));
@@ -152,11 +157,7 @@ struct Link {
 
 PortRig open_ports() {
     need_eal();
-#ifdef REACH_ITSELF
-    return open_ring();
-#else
-    return open_link();
-#endif
+    return variable("FULMAR_TEST_LINK") == "ring" ? open_ring() : open_link();
 }
 
 }  // namespace fulmar::test
