@@ -3,9 +3,10 @@ sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_cl
 # The folders that include lib/base/plant.h are compiled once more, with planted bugs and the simulator's assertions. All other code
 # is the shipped objects. A folder is taken whole, because its shipped object is one unit in which the compiler has inlined the
 # unplanted functions. These libraries are linked whole, so a shipped copy beside one of them is an error of the linker.
+planted_folders = run_command('sh', '-c', 'cd "$1" && grep -rl --include="*.cc" base/plant.h lib | xargs dirname | sort -u',
+    'sh', meson.project_source_root(), check: true).stdout().split()
 sim_planted = []
-foreach folder : run_command('sh', '-c', 'cd "$1" && grep -rl --include="*.cc" base/plant.h lib | xargs dirname | sort -u',
-        'sh', meson.project_source_root(), check: true).stdout().split()
+foreach folder : planted_folders
     sources = run_command('sh', '-c', 'ls "$1"/*.cc', 'sh', meson.project_source_root() / folder, check: true).stdout()
     sim_planted += static_library('planted_' + folder.underscorify(), files(sources.strip().split('\n')),
         cpp_args: '-DFULMAR_PLANT',
@@ -33,6 +34,10 @@ simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner
     link_with: sim_profiles,
     dependencies: [sim_world_dep, cluster_services_dep, cli11_dep, json_dep],
     override_options: lightly_optimized)
+test('sim planted objects', find_program('python3'),
+    args: [files('planted_objects.py'), '--simulator', simulate, '--folders', planted_folders,
+        '--shipped', fulmard_exe, fulmar_archive_exe, fulmar_node_exe, fulmar_exe, fulmar_lib, fulmar_sequencer_lib, fulmar_driver_lib],
+    suite: 'sim', timeout: 120)
 test('sim transport', simulate, args: ['--profile', 'transport', '--seed', '1', '--count', '100'],
     suite: 'sim', timeout: 180)
 test('sim archive', simulate, args: ['--profile', 'archive', '--seed', '401', '--count', '200'],
