@@ -83,9 +83,11 @@ class Deployment(PageTest):
         self.run_script(f'{TRAP}{INSTALL}{"".join(programs)}{first}')
 
         hosts = self.make_hosts()
-        has_firewall = shutil.which('nft') is not None
-        for host in hosts if has_firewall else []:
-            host.run(firewall())
+        if shutil.which('nft'):
+            for host in hosts:
+                host.run(firewall())
+        else:
+            print('nft is missing, so the table of ports is not checked; install the package nftables')
         for block in others:
             for host in {'# On every host': hosts, '# On host 0': hosts[:1]}[block.partition('\n')[0]]:
                 host.run(block)
@@ -101,9 +103,6 @@ class Deployment(PageTest):
         hosts[1].run('fulmar sequencer halt bank\n')
         for host in hosts:
             host.shell.await_line('bank ended with status 3')
-        with self.subTest('the table has all ports'):
-            if not has_firewall:
-                raise unittest.SkipTest('nft is missing; install the package nftables')
 
 
 if __name__ == '__main__':
