@@ -34,12 +34,6 @@ struct MemberAddress {
     bool operator==(const MemberAddress&) const = default;
 };
 
-/// What becomes of an application of which as many replicas differ from a sequencer's order as agree with it.
-enum class OnDivergence : std::uint8_t {
-    kContinue = 0,  ///< it goes on by the order
-    kHold = 1,      ///< it waits for an operator
-};
-
 enum class TimeUnit : std::uint8_t { kNanoseconds, kMicroseconds, kMilliseconds };
 /// As users write them, in the order of the values.
 inline constexpr std::array<std::string_view, 3> kTimeUnitNames{"ns", "us", "ms"};
@@ -75,12 +69,6 @@ struct MemberOptions {
     std::string services;
 
     LayerOptions layer;
-    /// Gateways wait when the order is so many messages ahead of an application that answers. 0: they do not.
-    std::int64_t sequencer_lead_max = 65'536;
-    /// Their messages wait so long for an application without any replica, and are refused then.
-    Duration sequencer_away_max = seconds(1);
-    /// The same on all members, as any may lead.
-    OnDivergence sequencer_on_divergence = OnDivergence::kContinue;
 
     raft::Durability durability = raft::Durability::kQuorum;
     Duration election_timeout = milliseconds(75);

@@ -6,14 +6,14 @@
 
 namespace fulmar::sequencer {
 
-ApplicationHealth health_of(const SourceState& application, const OrderState& applied, const Leader& desk) {
+ApplicationHealth health_of(const SourceState& application, const OrderState& applied, const Leader& leader) {
     ApplicationHealth health;
     const auto note_version = [&health](std::uint32_t version) {
         health.version_lowest = std::min(health.version_lowest.value_or(version), version);
         health.version_highest = std::max(health.version_highest.value_or(version), version);
     };
     for (const Writer& replica : application.writers) {
-        const ReplicaReport* report = desk.reports().find(replica.session);
+        const ReplicaReport* report = leader.reports().find(replica.session);
         if (application.dispute.find(replica.session) != nullptr) {
             ++health.diverged;
         } else if (report != nullptr && report->applied > 0) {
@@ -21,11 +21,11 @@ ApplicationHealth health_of(const SourceState& application, const OrderState& ap
             const std::uint64_t lag = applied.index() - std::min(applied.index(), report->applied);
             health.lag = std::min(health.lag.value_or(lag), lag);
         }
-        if (const auto version = desk.roster().version(replica.session)) {
+        if (const auto version = leader.roster().version(replica.session)) {
             note_version(*version);
         }
     }
-    for (const StandbyReport& standby : desk.roster().standbys()) {
+    for (const StandbyReport& standby : leader.roster().standbys()) {
         if (is_standby_of(application, standby)) {
             health.standbys += standby.applied > 0 ? 1 : 0;
             note_version(standby.version);
@@ -34,7 +34,7 @@ ApplicationHealth health_of(const SourceState& application, const OrderState& ap
     if (const ReplicaSnapshot* snapshot = application.newest_snapshot()) {
         health.snapshot_age = nanoseconds(applied.time_ns() - snapshot->time_ns);
     }
-    health.state = desk.guard().state_of(application, applied.index(), desk.reports());
+    health.state = leader.admission().state_of(application, leader.reports());
     health.is_awaited = application.answers() && health.state != ApplicationState::kRunning;
     return health;
 }
@@ -44,14 +44,14 @@ bool is_standby_of(const SourceState& application, const StandbyReport& report) 
            std::ranges::find(application.writers, report.name, &Writer::replica) == application.writers.end();
 }
 
-InputState input_state(const Leader& desk, bool is_suspended) {
+InputState input_state(const Leader& leader, bool is_suspended) {
     if (is_suspended) {
         return InputState::kSuspended;
     }
-    switch (desk.guard().verdict()) {
-        case InputGuard::Verdict::kTake: break;
-        case InputGuard::Verdict::kHold: return InputState::kHeld;
-        case InputGuard::Verdict::kRefuse: return InputState::kRefused;
+    switch (leader.admission().verdict()) {
+        case AdmissionControl::Verdict::kTake: break;
+        case AdmissionControl::Verdict::kHold: return InputState::kHeld;
+        case AdmissionControl::Verdict::kRefuse: return InputState::kRefused;
     }
     return InputState::kTaken;
 }

@@ -18,10 +18,10 @@ class Leader;
 
 struct ApplicationHealth {
     ApplicationState state = ApplicationState::kRunning;
-    bool is_awaited = false;  ///< Inputs are held or refused for its sake.
+    bool is_awaited = false;  ///< Inputs are held or refused because of it.
     std::size_t live = 0;     ///< replicas that write and have caught up
     std::size_t diverged = 0;
-    std::size_t standbys = 0;  ///< those that have caught up
+    std::size_t standbys = 0;  ///< standbys that have caught up
     std::optional<std::uint32_t> version_lowest;
     std::optional<std::uint32_t> version_highest;
     std::optional<Duration> snapshot_age;
@@ -36,12 +36,12 @@ struct LogExtent {
     bool has_snapshot = false;  ///< Until the member has a snapshot of its own, it removes no log anyway.
 };
 
-/// The member leads.
+/// Complete only on the leader, because replicas report to no other member.
 [[nodiscard]] ApplicationHealth health_of(
-    const SourceState& application, const OrderState& applied, const Leader& desk);
-/// Whether the report is of a standby of this application that has not been promoted since.
+    const SourceState& application, const OrderState& applied, const Leader& leader);
+/// Whether the report comes from a standby of this application that has not been promoted since.
 [[nodiscard]] bool is_standby_of(const SourceState& application, const StandbyReport& report);
-[[nodiscard]] InputState input_state(const Leader& desk, bool is_suspended);
+[[nodiscard]] InputState input_state(const Leader& leader, bool is_suspended);
 
 /// The position from which the application needs the log in order to start. It is empty for a gateway and
 /// for a halted application.

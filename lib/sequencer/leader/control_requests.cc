@@ -7,7 +7,7 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// Why a request is not even tried; empty: it is.
+/// Returns why the request is rejected outright, or an empty text.
 std::string_view find_fault(
     const sbe::Decoder<ControlRequest>& request, bool is_admin, const cluster::MemberOptions& options) {
     if (!is_admin) {
@@ -40,7 +40,7 @@ ControlledAction obey(std::span<const std::byte> message, const ControlContext& 
     const cluster::SessionId id = request ? request->get<"clusterSessionId">() : -1;
     cluster::ClientSessions::Session* session = context.sessions.find(id);
     if (session == nullptr || session->is_ending) {
-        return ControlledAction::kContinue;  // it asks again whoever leads
+        return ControlledAction::kContinue;  // The operator's tool asks the current leader again.
     }
     session->heard = context.now;
     const auto correlation_id = request->get<"correlationId">();

@@ -1,4 +1,5 @@
-/// Operators' commands to a sequencer that go into its log. They come by a session, which says who asks.
+/// Operators' commands that go into a sequencer's log. They arrive on a session, which identifies the
+/// operator.
 /// threads: the member's.
 #pragma once
 
@@ -21,9 +22,9 @@ struct ControlContext {
     Instant now;
 };
 
-/// A ControlRequest, which is answered. kAbort: the log takes nothing now; it comes again.
+/// Carries out a ControlRequest and answers it. kAbort means that it must be tried again later.
 [[nodiscard]] ControlledAction obey(std::span<const std::byte> message, const ControlContext& context);
-/// refusal: why it is not done; empty: it is.
+/// refusal: why the command failed. It is empty if the command succeeded.
 void answer_operator(cluster::ClientSessions& sessions, cluster::SessionId session,
     std::int64_t correlation_id, std::string_view refusal);
 

@@ -1,8 +1,8 @@
 /// Counters that show whether a sequencer serves its users: its inputs, its applications and its gateways.
 ///
 /// A key has the cluster's id and then this member's id, as in member_counters.h. The key of a counter about
-/// an application or a gateway goes on with that name. Only the leader knows most of the values. They are -1
-/// on every other member, so a member that has lost the leadership shows nothing stale.
+/// an application or a gateway continues with that name. Only the leader knows most of the values. They are
+/// -1 on every other member, so a member that has lost the leadership shows nothing stale.
 /// threads: the member's.  bounds: kApplicationsShownMax and kGatewaysShownMax.
 #pragma once
 
@@ -26,20 +26,20 @@ inline constexpr std::int32_t kGatewaysGone = 7265;
 inline constexpr std::int32_t kSourcesNotShown = 7266;
 /// The bytes of log that the application with the oldest snapshot, or with none, needs in order to start.
 inline constexpr std::int32_t kLogNeeded = 7267;
-/// This member keeps at most so many bytes of log for applications: `log-max`, or less on a full disk.
+/// This member keeps at most this many bytes of log for applications: `log-max`, or less on a full disk.
 inline constexpr std::int32_t kLogAllowed = 7268;
 
 // A member that leads, or has led, has these counters for each application. They are -1 unless it leads.
-// Every member has the first two, and sets them while the log says that it is away, held or halted.
+// Every member has the first two, and sets them while the log shows the application as away, held or halted.
 inline constexpr std::int32_t kApplicationState = 7270;    ///< an ApplicationState
-inline constexpr std::int32_t kApplicationAwaited = 7271;  ///< 1 if inputs are held or refused for its sake
-inline constexpr std::int32_t kReplicasLive = 7272;        ///< They write and have caught up.
+inline constexpr std::int32_t kApplicationAwaited = 7271;  ///< 1 if inputs are held or refused because of it
+inline constexpr std::int32_t kReplicasLive = 7272;        ///< replicas that write and have caught up
 inline constexpr std::int32_t kReplicasDiverged = 7273;
-inline constexpr std::int32_t kStandbys = 7274;  ///< They have caught up, and can be promoted.
-/// The lowest and the highest version among its replicas and standbys. They are -1 if none has told one.
+inline constexpr std::int32_t kStandbys = 7274;  ///< standbys that have caught up and can be promoted
+/// The lowest and the highest version among its replicas and standbys. They are -1 if none has sent one.
 inline constexpr std::int32_t kVersionLowest = 7275;
 inline constexpr std::int32_t kVersionHighest = 7276;
-/// Milliseconds since the log was told of its newest snapshot. It is -1 if there is none.
+/// Milliseconds since its newest snapshot was reported to the log. It is -1 if there is none.
 inline constexpr std::int32_t kApplicationSnapshotAgeMs = 7277;
 inline constexpr std::int32_t kApplicationLog = 7278;  ///< a LogClaim
 inline constexpr std::int32_t kApplicationLag = 7279;  ///< messages that its fastest replica has not handled
@@ -48,8 +48,8 @@ inline constexpr std::int32_t kApplicationLag = 7279;  ///< messages that its fa
 inline constexpr std::int32_t kGatewayState = 7280;
 }  // namespace counter_type
 
-/// A key has the length of the name here, as 32 bits, and then its characters. A longer name is cut, and
-/// `?` stands for a character that is not printable ASCII.
+/// The offsets of a name in a key: its length as 32 bits, and then its characters. A longer name is cut, and
+/// `?` replaces each character that is not printable ASCII.
 inline constexpr std::size_t kNameLengthInKey = 8;
 inline constexpr std::size_t kNameInKey = 12;
 inline constexpr std::size_t kNameInKeyMax = 100;
@@ -83,7 +83,7 @@ enum class LogClaim : std::uint8_t {
 
 enum class GatewayState : std::uint8_t {
     kOpen = 0,
-    kGone = 1,  ///< It has closed or died. The log does not tell these apart.
+    kGone = 1,  ///< It has closed or died. The log does not distinguish these.
     kHalted = 2,
 };
 

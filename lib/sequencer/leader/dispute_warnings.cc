@@ -6,7 +6,7 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// A line names so many replicas that differ, and so many that agree.
+/// A warning names at most this many replicas that differ, and this many that agree.
 constexpr std::size_t kNamedMax = 8;
 
 std::string hex(std::uint64_t value) {
@@ -15,7 +15,7 @@ std::string hex(std::uint64_t value) {
     return digits.data();
 }
 
-void add(std::string& list, const std::string& item, std::size_t number) {
+void add_to_list(std::string& list, const std::string& item, std::size_t number) {
     if (number <= kNamedMax) {
         list += (list.empty() ? "" : ", ") + item;
     } else if (number == kNamedMax + 1) {
@@ -33,12 +33,12 @@ std::string describe_dispute(const SourceState& application, bool is_held) {
     for (const Writer& writer : application.writers) {
         const std::string name = "'" + writer.replica + "'";
         if (const Witness* witness = application.dispute.find(writer.session)) {
-            add(differing,
+            add_to_list(differing,
                 name + " has " + hex(witness->own_digest) + " at index " + std::to_string(witness->at_index) +
                     ", and the order " + hex(witness->logged_digest),
                 ++against);
         } else {
-            add(agreeing, name, ++others);
+            add_to_list(agreeing, name, ++others);
         }
     }
     const std::string outcome =
@@ -53,19 +53,19 @@ std::string describe_dispute(const SourceState& application, bool is_held) {
            " with the order; " + outcome;
 }
 
-void DisputeWarnings::look(const OrderState& applied, const InputGuard& guard) {
+void DisputeWarnings::check(const OrderState& applied, const AdmissionControl& admission) {
     for (const SourceState& source : applied.sources()) {
         const auto witnesses = source.dispute.witnesses();
         if (witnesses.empty() || witnesses.back().at_index <= source.dispute.settled()) [[likely]] {
             continue;
         }
-        if (source.id >= told_.size()) {
-            told_.resize(source.id + std::size_t{1}, Writer::kNoSession);
+        if (source.id >= reported_.size()) {
+            reported_.resize(source.id + std::size_t{1}, Writer::kNoSession);
         }
-        if (told_[source.id] != witnesses.back().session) {
-            told_[source.id] = witnesses.back().session;
+        if (reported_[source.id] != witnesses.back().session) {
+            reported_[source.id] = witnesses.back().session;
             if (options_.on_error) {
-                options_.on_error({ErrorCode::kGeneric, describe_dispute(source, guard.holds(source))});
+                options_.on_error({ErrorCode::kGeneric, describe_dispute(source, admission.holds(source))});
             }
         }
     }

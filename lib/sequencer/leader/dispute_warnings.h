@@ -1,4 +1,4 @@
-/// What a leader says of an application whose replicas differ from the order: one line when another one does.
+/// Warns in one line each time another replica of an application differs from the order.
 /// threads: the member's.
 #pragma once
 
@@ -7,25 +7,26 @@
 #include <vector>
 
 #include "cluster_member/options.h"
-#include "sequencer/leader/input_guard.h"
+#include "sequencer/leader/admission_control.h"
 #include "sequencer/order/order_state.h"
 
 namespace fulmar::sequencer {
 
-/// Who differs, who agrees, and what becomes of the application. In one line.
+/// One line that names the replicas that differ and those that agree, and says what happens to the
+/// application.
 [[nodiscard]] std::string describe_dispute(const SourceState& application, bool is_held);
 
 class DisputeWarnings {
   public:
     explicit DisputeWarnings(const cluster::MemberOptions& options) : options_(options) {}
 
-    /// This member leads from now on, and says all that is not settled.
-    void begin() { told_.clear(); }
-    void look(const OrderState& applied, const InputGuard& guard);
+    /// A new leader reports every unsettled dispute again.
+    void on_elected() { reported_.clear(); }
+    void check(const OrderState& applied, const AdmissionControl& admission);
 
   private:
     const cluster::MemberOptions& options_;
-    std::vector<cluster::SessionId> told_;  // by source: whose difference was told last
+    std::vector<cluster::SessionId> reported_;  // by source: the last replica that was reported
 };
 
 }  // namespace fulmar::sequencer

@@ -1,13 +1,16 @@
-/// How much of what applications have not handled yet may be one gateway's, so that the messages of others do
-/// not wait behind a flood.
+/// Limits each gateway's share of the applications' backlog, so that one gateway's flood does not delay the
+/// messages of the others. It is a part of AdmissionControl.
 ///
-/// A gateway writes in rounds, in each as much as its share. A round is over when applications have handled
-/// what the gateway had written before it. So while it waits they still have the last share to do, and never
-/// more than two. Now and then a round is a trial: the gateway writes little, when applications have nothing
-/// else of it to do. A share grows while its messages take hardly longer than a trial's.
-/// That keeps it as small as the way to applications and back allows, be it that they are slow, that disks
-/// sync, or that a busy machine lets one process run at a time.
-/// threads: one owner. Takes memory for a gateway's first message alone.
+/// A gateway writes in rounds, and at most its share in each round. A round ends when the applications have
+/// handled everything that the gateway wrote before the round. So while the gateway waits, the applications
+/// still have its last share to work on, and they never have more than two.
+///
+/// Now and then a round is a probe: the gateway waits until none of its messages is pending, and then writes
+/// only a few. That measures the round trip without a queue. A share grows as long as its messages take
+/// hardly longer than a probe's, and otherwise shrinks. So it stays as small as the round trip allows,
+/// whether the delay comes from slow applications, from disk syncs, or from a busy machine that runs one
+/// process at a time.
+/// threads: one owner. Allocates only for a gateway's first message.
 #pragma once
 
 #include <cstdint>
@@ -21,14 +24,15 @@ namespace fulmar::sequencer {
 
 class GatewayShares {
   public:
-    /// Of a gateway that comes, and the bounds.  units: messages
+    /// A new gateway's share, and the bounds of any share.  units: messages
     static constexpr std::uint64_t kFirst = 1'024;
     static constexpr std::uint64_t kMin = 32;
     static constexpr std::uint64_t kMax = 65'536;
 
-    /// Whether a gateway may write another batch. It is asked again for one that has to wait.
-    /// gateway: as far as the log is committed.  taken: its last message that the log has.
-    /// handled: applications have done the order up to this index.
+    /// Whether a gateway may write another batch. Ask again for a batch that had to wait.
+    /// gateway: its state as far as the log is applied.
+    /// taken: its last message in the log, committed or not.
+    /// handled: the index up to which all applications have handled the order.
     [[nodiscard]] bool has_room(
         Instant now, const SourceState& gateway, std::uint64_t taken, std::uint64_t handled) {
         if (gateway.id < shares_.size()) [[likely]] {
@@ -39,9 +43,9 @@ class GatewayShares {
         }
         return next_round(now, gateway, taken, handled);
     }
-    /// Another member led meanwhile.
+    /// Forgets all shares, for a new term.
     void clear() { shares_.clear(); }
-    /// 0: it has written nothing.
+    /// The gateway's share, or 0 if neither it nor a later source has asked for one.
     [[nodiscard]] std::uint64_t size(SourceId gateway) const {
         return gateway < shares_.size() ? shares_[gateway].size : 0;
     }
@@ -49,21 +53,21 @@ class GatewayShares {
   private:
     struct Share {
         std::uint32_t epoch = 0;
-        std::uint32_t rounds = 0;  ///< since the last trial
-        bool is_trial = false;
+        std::uint32_t rounds = 0;  ///< since the last probe
+        bool is_probe = false;
         bool has_waited = false;  ///< in this round
         std::uint64_t size = kFirst;
         std::uint64_t before = 0;        ///< the gateway's last message before this round
-        std::uint64_t before_index = 0;  ///< where that is; 0: it was not committed yet
-        std::uint64_t until = 0;         ///< the last one that it may write in this round
+        std::uint64_t before_index = 0;  ///< that message's index, or 0 until it is applied
+        std::uint64_t until = 0;         ///< the last message that it may write in this round
         Instant began;
-        Instant began_before;  ///< the round before this one
-        Duration trial;        ///< what a trial usually takes; 0: there was none
+        Instant previous_began;  ///< when the previous round began
+        Duration probe_time;     ///< how long a probe usually takes, or 0 before the first one
     };
     [[nodiscard]] bool next_round(
         Instant now, const SourceState& gateway, std::uint64_t taken, std::uint64_t handled);
     static void begin_round(Share& share, Instant now, std::uint64_t taken);
-    static void on_trial(Share& share, Duration took);
+    static void on_probe(Share& share, Duration took);
     static void on_round(Share& share, Duration took);
 
     std::vector<Share> shares_;  // by source

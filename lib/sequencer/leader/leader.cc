@@ -9,23 +9,23 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// What every event begins with, and a leader fills in: the message's header, term, index and time.
+/// Every event begins with the message header, followed by the three fields that the leader stamps.
 constexpr std::size_t kBlockAt = sbe::header_length<Batch>;
 constexpr std::size_t kTermAt = kBlockAt + sbe::offset_of<Batch, "leadershipTerm">;
 constexpr std::size_t kIndexAt = kBlockAt + sbe::offset_of<Batch, "index">;
 constexpr std::size_t kTimeAt = kBlockAt + sbe::offset_of<Batch, "time">;
-constexpr std::size_t kHead = kTimeAt + sizeof(std::int64_t);
+constexpr std::size_t kStampEnd = kTimeAt + sizeof(std::int64_t);
 
-/// A writer that sends much hears no more often how far it is.
-constexpr Duration kTellInterval = milliseconds(1);
-constexpr Duration kSilentInterval = milliseconds(5);
-constexpr Duration kGuardInterval = milliseconds(1);
-/// In a log where nothing happens time passes so often.
-constexpr std::int64_t kQuietNs = 1'000'000'000;
+/// A busy writer gets at most one Progress in this time.
+constexpr Duration kProgressInterval = milliseconds(1);
+constexpr Duration kRemovalInterval = milliseconds(5);
+constexpr Duration kDisputeInterval = milliseconds(1);
+/// An idle log gets a Tick this often.
+constexpr std::int64_t kIdleTickNs = 1'000'000'000;
 
-/// The session that a writer's message names, or -1.
+/// Returns the session that a writer's message names, or -1.
 cluster::SessionId sender_of(std::span<const std::byte> message) {
-    std::size_t at = kHead;
+    std::size_t at = kStampEnd;
     switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
         case BatchRequest::kId: at = kBlockAt + sbe::offset_of<BatchRequest, "clusterSessionId">; break;
         case Report::kId:
@@ -51,13 +51,14 @@ cluster::ClientSessions::Session* Leader::open_session(cluster::SessionId id) {
 }
 
 ControlledAction Leader::on_message(std::span<const std::byte> message, Instant now) {
-    if (!order_) {
-        return refuse();
-    }
-    if (dispatch(message, now) == ControlledAction::kAbort) {
+    return order_ ? finish(dispatch(message, now), message, now) : refuse();
+}
+
+ControlledAction Leader::finish(ControlledAction action, std::span<const std::byte> message, Instant now) {
+    if (action == ControlledAction::kAbort) {
         return leave(message, now);
     }
-    // A writer that keeps its stream full finds no room there for a keep-alive.
+    // Any message counts as a keep-alive, because a writer whose stream is full has no room for one.
     if (cluster::ClientSessions::Session* session = sessions_.find(sender_of(message))) {
         session->heard = now;
     }
@@ -70,7 +71,7 @@ ControlledAction Leader::leave(std::span<const std::byte> message, Instant now) 
         const auto batch = sbe::Decoder<BatchRequest>::decode(message);
         const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
         if (source != nullptr && source->has_session(session->id)) {
-            tell_writer(session->id, *source);
+            send_progress(session->id, *source);
         }
     }
     return ControlledAction::kAbort;
@@ -78,11 +79,10 @@ ControlledAction Leader::leave(std::span<const std::byte> message, Instant now) 
 
 ControlledAction Leader::dispatch(std::span<const std::byte> message, Instant now) {
     switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
-        case BatchRequest::kId: return on_batch(message);
         case Opened::kId: return on_opening(message);
-        case StateHash::kId: return on_word<StateHash>(message);
-        case Diverged::kId: return on_word<Diverged>(message);
-        case Snapshot::kId: return on_word<Snapshot>(message);
+        case StateHash::kId: return on_replica_event<StateHash>(message);
+        case Diverged::kId: return on_replica_event<Diverged>(message);
+        case Snapshot::kId: return on_replica_event<Snapshot>(message);
         case Report::kId: return on_report(message);
         case ReplicaVersion::kId: return on_version(message);
         case Standby::kId: return on_standby(message, now);
@@ -91,10 +91,14 @@ ControlledAction Leader::dispatch(std::span<const std::byte> message, Instant no
 }
 
 bool Leader::append(std::span<std::byte> head, std::span<const std::byte> rest, std::uint16_t count) {
+    FULMAR_SIM_ASSERT(
+        head.size() >= kStampEnd && count > 0, "an event has room for its stamp, and uses an index");
     Stamp stamp = order_->stamp(log_.time_ns());
     if (FULMAR_PLANTED(kTimeGivenTwice) && stamp.time_ns == order_->time_ns() + 1) {
         --stamp.time_ns;
     }
+    FULMAR_SIM_ASSERT(stamp.index > applied_.index() && stamp.time_ns > applied_.time_ns(),
+        "an event follows everything that is applied");
     const bool is_tick = base::load_le<std::uint16_t>(head.data(), cluster::kTemplateIdAt) == Tick::kId;
     const bool is_of_old_term = FULMAR_PLANTED(kTickOfOldTerm) && is_tick;
     base::store_le(head.data(), kTermAt, is_of_old_term ? log_.term() - 1 : log_.term());
@@ -119,17 +123,18 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
         return refuse();
     }
     const SourceState* source = applied_.find(name);
-    const bool is_going = source != nullptr && !source->is_gone && !order_->is_open(source->id);
-    if (order_->is_opening(name) || is_going) {
-        return ControlledAction::kAbort;  // what the log has about this name decides, once it is applied
+    const bool is_closing = source != nullptr && !source->is_gone && !order_->is_open(source->id);
+    if (order_->is_opening(name) || is_closing) {
+        // The log has an event about this name that must be applied first.
+        return ControlledAction::kAbort;
     }
     if (const auto denial = source ? openings_.judge(*opening, *source, session->principal) : std::nullopt) {
         deny(session->id, opening->get<"openId">(), *denial);
         return refuse();
     }
-    std::array<std::byte, kHead> head;
+    std::array<std::byte, kStampEnd> head;
     std::copy_n(message.begin(), head.size(), head.begin());
-    if (!append(head, message.subspan(kHead, opening->encoded_length() - kHead), 1)) {
+    if (!append(head, message.subspan(kStampEnd, opening->encoded_length() - kStampEnd), 1)) {
         return ControlledAction::kAbort;
     }
     order_->on_opening(name, source);
@@ -140,15 +145,15 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
 }
 
 template <class M>
-ControlledAction Leader::on_word(std::span<const std::byte> message) {
-    const auto word = sbe::Decoder<M>::decode(message);
-    if (!word || open_session(word->template get<"clusterSessionId">()) == nullptr ||
-        word->template data<"replica">().size() > kNameMax || !writes(*word)) {
+ControlledAction Leader::on_replica_event(std::span<const std::byte> message) {
+    const auto event = sbe::Decoder<M>::decode(message);
+    if (!event || open_session(event->template get<"clusterSessionId">()) == nullptr ||
+        event->template data<"replica">().size() > kNameMax || !is_from_writer(*event)) {
         return refuse();
     }
-    std::array<std::byte, kHead> head;
+    std::array<std::byte, kStampEnd> head;
     std::copy_n(message.begin(), head.size(), head.begin());
-    return append(head, message.subspan(kHead, word->encoded_length() - kHead), 1)
+    return append(head, message.subspan(kStampEnd, event->encoded_length() - kStampEnd), 1)
                ? ControlledAction::kContinue
                : ControlledAction::kAbort;
 }
@@ -159,11 +164,12 @@ ControlledAction Leader::on_report(std::span<const std::byte> message) {
     if (!report || session == nullptr) {
         return refuse();
     }
-    if (writes(*report)) {
+    if (is_from_writer(*report)) {
         reports_.take({session->id, report->get<"applied">(), report->get<"deadline">()});
         return ControlledAction::kContinue;
     }
-    // A replica has missed that another one took its name. It opens again, and one of the two is denied.
+    // The replica has missed that another one took its name. It will open again, and one of the two is
+    // denied.
     if (const SourceState* source = applied_.find(report->get<"source">()); source && !source->is_gone) {
         sessions_.end(*session, cluster::CloseReason::kServiceAction,
             "it is no replica of '" + source->name + "' any more");
@@ -172,11 +178,11 @@ ControlledAction Leader::on_report(std::span<const std::byte> message) {
 }
 
 ControlledAction Leader::on_version(std::span<const std::byte> message) {
-    const auto told = sbe::Decoder<ReplicaVersion>::decode(message);
-    if (!told || !writes(*told)) {
+    const auto version = sbe::Decoder<ReplicaVersion>::decode(message);
+    if (!version || !is_from_writer(*version)) {
         return refuse();
     }
-    roster_.set_version(told->get<"clusterSessionId">(), told->get<"version">());
+    roster_.set_version(version->get<"clusterSessionId">(), version->get<"version">());
     return ControlledAction::kContinue;
 }
 
@@ -185,7 +191,7 @@ ControlledAction Leader::on_standby(std::span<const std::byte> message, Instant 
     if (!standby || standby->data<"replica">().size() > kNameMax) {
         return refuse();
     }
-    // The order knows no application of which only standbys have run.
+    // An application that has only ever had standbys is not in the order.
     const SourceState* source = applied_.find(standby->data<"application">());
     if (source != nullptr && source->kind == SourceKind::kGroup) {
         roster_.take({.application = source->id,
@@ -201,7 +207,7 @@ void Leader::on_source(
     cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position) {
     if (order_ && source != nullptr) {
         order_->on_opened(*source);
-        guard_.on_opened(source->id, now_);
+        admission_.on_opened(source->id, now_);
         if (source->has_writer(open_id)) {
             answer_opening(session, open_id, *source, position);
         }
@@ -210,6 +216,7 @@ void Leader::on_source(
 
 int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     now_ = now;
+    admission_.set_term(leadership.term);
     if (!leadership.is_ours) {
         if (!FULMAR_PLANTED(kOrderNotRebuilt)) {
             order_.reset();
@@ -220,23 +227,24 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
         return 0;
     }
     if (!order_) {
-        order_.emplace(applied_);
-        moved_.clear();
-        told_.clear();
-        reports_.clear();
-        guard_.begin(now);
-        notices_.begin();
-        // Writers go on from where they are.
-        for (const SourceState& source : applied_.sources()) {
-            tell(source);
-        }
+        begin_leading(now);
     }
-    if (!moved_.empty() && now >= tell_at_) {
-        tell_at_ = now + kTellInterval;
-        tell_moved();
+    FULMAR_SIM_ASSERT(order_->index() >= applied_.index() && order_->time_ns() >= applied_.time_ns(),
+        "the leader has appended everything that is applied in its term");
+    if (!scheduled_.empty() && now >= progress_due_) {
+        progress_due_ = now + kProgressInterval;
+        send_scheduled_progress();
     }
-    look_around(now);
-    if (instructions_.is_any_open()) [[unlikely]] {
+    if (now >= removal_due_) {
+        removal_due_ = now + kRemovalInterval;
+        remove_disconnected();
+    }
+    admission_.poll(now);
+    if (now >= warnings_due_) {
+        warnings_due_ = now + kDisputeInterval;
+        dispute_warnings_.check(applied_, admission_);
+    }
+    if (instructions_.has_pending()) [[unlikely]] {
         instructions_.poll(now, [this](const ReplicaInstructions::Instructed& wanted) {
             return append_own<Instruction>([&wanted](auto& instruction) {
                 instruction.template set<"verb">(wanted.verb);
@@ -249,28 +257,30 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     return 0;
 }
 
-void Leader::look_around(Instant now) {
-    if (now >= look_at_) {
-        look_at_ = now + kSilentInterval;
-        end_silent();
-    }
-    if (now >= guard_at_) {
-        guard_at_ = now + kGuardInterval;
-        guard_.look(now, applied_, reports_);
-        notices_.look(applied_, guard_);
+void Leader::begin_leading(Instant now) {
+    order_.emplace(applied_);
+    scheduled_.clear();
+    is_scheduled_.clear();
+    reports_.clear();
+    admission_.on_elected(now);
+    dispute_warnings_.on_elected();
+    // Writers resend from the point that the applied order has reached.
+    for (const SourceState& source : applied_.sources()) {
+        broadcast_progress(source);
     }
 }
 
-bool Leader::give_up(const SourceState& source, GoneReason reason) {
-    const bool was_logged = append_own<Gone>([&](auto& gone) {
+bool Leader::append_gone(const SourceState& source, GoneReason reason) {
+    FULMAR_SIM_ASSERT(!order_->is_opening(source.id), "no pending opening can change the epoch that ends");
+    const bool is_appended = append_own<Gone>([&](auto& gone) {
         gone.template set<"source">(source.id)
             .template set<"epoch">(source.epoch)
             .template set<"reason">(reason);
     });
-    if (was_logged) {
+    if (is_appended) {
         order_->on_gone(source.id);
     }
-    return was_logged;
+    return is_appended;
 }
 
 std::optional<Status> Leader::halt(std::string_view name) {
@@ -282,22 +292,22 @@ std::optional<Status> Leader::halt(std::string_view name) {
         return fail(ErrorCode::kGeneric,
             "nobody has written as '" + std::string(name) + "': `fulmar sequencer status` has the names");
     }
-    // One that is gone by itself is halted, too: nobody is to wait for it, and its name is free. What is
-    // appended about it decides first.
+    // A source that is already gone can be halted too, so that nobody waits for it and its name is free. A
+    // Gone event that is appended but not applied must be applied first.
     const bool is_settled = order_->is_open(source->id) || source->is_gone;
-    const bool is_done = source->is_halted || (is_settled && give_up(*source, GoneReason::kHalted));
+    const bool is_done = source->is_halted || (is_settled && append_gone(*source, GoneReason::kHalted));
     return is_done ? std::optional<Status>(Done{}) : std::nullopt;
 }
 
-/// Sources whose writers have all left the cluster.
-void Leader::end_silent() {
+void Leader::remove_disconnected() {
     for (const SourceState& source : applied_.sources()) {
-        const bool is_silent = !source.is_connected() && !source.is_gone && order_->is_open(source.id) &&
-                               !order_->is_opening(source.id);
-        if (!is_silent) {
+        FULMAR_SIM_ASSERT(order_->next(source.id) > source.sequence, "only appended messages are applied");
+        const bool is_abandoned = !source.is_connected() && !source.is_gone && order_->is_open(source.id) &&
+                                  !order_->is_opening(source.id);
+        if (!is_abandoned) {
             continue;
         }
-        if (!give_up(source, GoneReason::kSilent)) {
+        if (!append_gone(source, GoneReason::kSilent)) {
             return;
         }
     }
@@ -306,14 +316,13 @@ void Leader::end_silent() {
     roster_.keep(now_, is_open);
 }
 
-/// A message carries time; where none comes, a tick does.
 void Leader::tick() {
     const std::int64_t last = order_->time_ns();
     const std::int64_t clock = log_.time_ns();
     if (order_->index() == 0 || clock <= last) {
         return;
     }
-    if (clock - last >= kQuietNs || reports_.is_timer_due(last, clock)) {
+    if (clock - last >= kIdleTickNs || reports_.is_timer_due(last, clock)) {
         (void)append_own<Tick>([](auto&) {});
     }
 }

@@ -1,8 +1,8 @@
-/// A leader's side of a sequencer: it judges what writers send, puts it into the log with index and time, and
-/// tells writers how far they are.
+/// The leader's side of a sequencer. It checks what writers send, appends it to the log with an index and a
+/// time, and acknowledges it.
 ///
-/// A batch costs one check of its lengths, one look-up and one copy. Writers follow the log themselves, and
-/// learn from it what became of their messages; what is told here lets them go on sending at the right place.
+/// A batch costs one check of its lengths, one look-up and one copy. Writers learn from the log what became
+/// of their messages. The acknowledgements only say where to continue sending.
 /// threads: the member's. Nothing is allocated per batch.
 #pragma once
 
@@ -17,9 +17,10 @@
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/log_appender.h"
 #include "fulmar/controlled_action.h"
+#include "sequencer/leader/admission_control.h"
 #include "sequencer/leader/dispute_warnings.h"
-#include "sequencer/leader/input_guard.h"
 #include "sequencer/leader/openings.h"
+#include "sequencer/leader/options.h"
 #include "sequencer/leader/replica_instructions.h"
 #include "sequencer/leader/replica_reports.h"
 #include "sequencer/leader/replica_roster.h"
@@ -29,87 +30,108 @@ namespace fulmar::sequencer {
 
 class Leader {
   public:
-    /// Longest name of a source or a replica.
+    /// The longest name of a source or a replica.
     static constexpr std::size_t kNameMax = 255;
 
     struct Counts {
-        std::uint64_t batches = 0;         ///< put into the log
-        std::uint64_t repeated = 0;        ///< that it had already
-        std::uint64_t refused = 0;         ///< of nobody who may write, or that cannot be read
-        std::uint64_t refused_in_log = 0;  ///< messages in whose place the log has a refusal
+        std::uint64_t batches = 0;   ///< batches that were appended
+        std::uint64_t repeated = 0;  ///< batches that the log already had
+        std::uint64_t refused = 0;   ///< requests that were malformed, not allowed, or refused in the log
+        std::uint64_t refused_in_log = 0;  ///< messages for which the log has a Refused event
     };
 
-    /// applied: the replicated order of this member.
-    Leader(cluster::ClientSessions& sessions, cluster::LogAppender& log, const OrderState& applied)
+    /// All four outlive it. applied: the order as far as this member has applied the log.
+    Leader(const LeaderOptions& options, cluster::ClientSessions& sessions, cluster::LogAppender& log,
+        const OrderState& applied)
         : sessions_(sessions),
           log_(log),
           applied_(applied),
-          guard_(sessions.options()),
-          notices_(sessions.options()),
+          admission_(options, applied, reports_),
+          dispute_warnings_(sessions.options()),
           openings_(sessions.options()),
-          instructions_(sessions, log, applied, guard_) {}
+          instructions_(sessions, log, applied, admission_) {}
 
-    /// One of sequencer/order/schema.h's messages of writers. kAbort: not now; it comes again.
+    /// Call it on every member, before each round of messages.
+    int poll(Instant now, const cluster::Leadership& leadership);
+
+    // ---- messages from writers (order/schema.h). kAbort leaves a message in its stream, to be tried again.
+
+    /// Handles a BatchRequest. It waits while the cluster is suspended. A suspension stops nothing else, so
+    /// writers can still open and replicas can still report.
+    [[nodiscard]] ControlledAction on_batch(
+        std::span<const std::byte> message, bool is_suspended, Instant now);
+    /// Handles any other message from a writer.
     [[nodiscard]] ControlledAction on_message(std::span<const std::byte> message, Instant now);
-    /// Leaves a writer's message in its stream. The writer is not silent meanwhile, and hears that the leader
-    /// lives. Returns kAbort.
-    [[nodiscard]] ControlledAction leave(std::span<const std::byte> message, Instant now);
-    /// An operator ends the writers of a source. Nothing: not now, ask again.
+
+    /// This member has applied an opening. source: null if there was no room for another one.
+    void on_source(
+        cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position);
+
+    // ---- operators' commands
+
+    /// Ends the writers of a source. Returns nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> halt(std::string_view name);
-    /// An operator wants something of replicas, and is answered when they have done it.
+    /// Instructs replicas. The operator gets the answer when they have obeyed.
     void instruct(const sbe::Decoder<ControlRequest>& request, Instant now) {
         instructions_.take(request, now);
     }
     [[nodiscard]] ReplicaInstructions& instructions() { return instructions_; }
-    /// The log has come to an opening.
-    void on_source(
-        cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position);
-    int poll(Instant now, const cluster::Leadership& leadership);
+
+    // ---- for status, counters and warnings
+
     [[nodiscard]] const Counts& counts() const { return counts_; }
-    /// While this member leads; else there are none.
+    /// The reports and the roster are empty unless this member leads.
     [[nodiscard]] const ReplicaReports& reports() const { return reports_; }
     [[nodiscard]] const ReplicaRoster& roster() const { return roster_; }
-    /// Whether gateways wait for an application.
-    [[nodiscard]] const InputGuard& guard() const { return guard_; }
-    /// The last message of a source that the log has, be it committed or not; who does not lead knows of
-    /// those that it has applied.
+    [[nodiscard]] const AdmissionControl& admission() const { return admission_; }
+    /// The source's last message in the log, committed or not. A follower knows only what it has applied.
     [[nodiscard]] std::uint64_t last_taken(const SourceState& source) const {
         return order_ ? order_->next(source.id) - 1 : source.sequence;
     }
-    /// The last message that an application's batch answers, of the one that was taken last.
-    [[nodiscard]] std::uint64_t answered() const { return answered_; }
 
   private:
+    using Request = sbe::Decoder<BatchRequest>;
+
+    // ---- leader.cc: chores, and all messages but batches
+
+    void begin_leading(Instant now);
+    /// Appends a Gone event for each source whose writers have all lost their sessions, and forgets what
+    /// closed sessions have reported.
+    void remove_disconnected();
+    /// Appends a Tick if a replica's timer is due, or if the log has been idle for long.
+    void tick();
     [[nodiscard]] ControlledAction dispatch(std::span<const std::byte> message, Instant now);
-    [[nodiscard]] ControlledAction on_batch(std::span<const std::byte> message);
-    /// The writers of a source hear at once from where on its messages are taken.
-    [[nodiscard]] ControlledAction send_back(SourceId source);
-    /// A batch that the guard does not let pass.
-    [[nodiscard]] ControlledAction hold(const sbe::Decoder<BatchRequest>& batch, bool is_gateway);
-    void look_around(Instant now);
     [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_report(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_version(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_standby(std::span<const std::byte> message, Instant now);
-    /// What a replica says of itself.
+    /// Appends an event in which a replica describes itself.
     template <class M>
-    [[nodiscard]] ControlledAction on_word(std::span<const std::byte> message);
-    [[nodiscard]] ControlledAction refuse_version(cluster::SessionId session);
-    /// Refuses a batch whose sender may not write for the source that it names, or no longer.
-    [[nodiscard]] ControlledAction refuse_stranger(
-        const sbe::Decoder<BatchRequest>& batch, const SourceState* source);
-    [[nodiscard]] ControlledAction refuse_batch(
-        const sbe::Decoder<BatchRequest>& batch, RefusalReason reason);
+    [[nodiscard]] ControlledAction on_replica_event(std::span<const std::byte> message);
+    /// Whether the message's session writes for the source that the message names.
+    template <class M>
+    [[nodiscard]] bool is_from_writer(const sbe::Decoder<M>& message) const {
+        const SourceState* source = applied_.find(message.template get<"source">());
+        return source != nullptr && source->has_session(message.template get<"clusterSessionId">());
+    }
+    /// Keeps the sender's session alive, whether its message was consumed or not. Returns `action`.
+    [[nodiscard]] ControlledAction finish(
+        ControlledAction action, std::span<const std::byte> message, Instant now);
+    /// Returns kAbort. The writer's session does not time out while its message waits, and the writer hears
+    /// that the leader is alive.
+    [[nodiscard]] ControlledAction leave(std::span<const std::byte> message, Instant now);
+    /// Counts a message as refused, and consumes it.
     [[nodiscard]] ControlledAction refuse();
-    /// Nobody writes for a source any more. False: the log takes nothing now.
-    [[nodiscard]] bool give_up(const SourceState& source, GoneReason reason);
-    /// Null: there is no such session, or it is ending.
+    /// Returns null if there is no such session, or if it is ending.
     [[nodiscard]] cluster::ClientSessions::Session* open_session(cluster::SessionId id);
 
-    /// Puts an event into the log, with term, index and time in place of what is there. `head`: with the
-    /// message's header and its first three fields.
+    // The next three return false if the log cannot take the event now.
+
+    /// Stamps an event with term, index and time, and appends it.
+    /// head: at least the message header and those three fields.  count: how many indexes the event uses.
     [[nodiscard]] bool append(
         std::span<std::byte> head, std::span<const std::byte> rest, std::uint16_t count);
+    /// Appends an event that the leader itself creates.
     template <class M, class Fill>
     [[nodiscard]] bool append_own(Fill&& fill) {
         std::array<std::byte, sbe::encoded_length<M> + 2 * kNameMax> buffer;
@@ -117,44 +139,55 @@ class Leader {
         fill(event);
         return append(*event.finish(), {}, 1);
     }
+    [[nodiscard]] bool append_gone(const SourceState& source, GoneReason reason);
 
-    /// Whoever says something of a source is one of its writers.
-    template <class M>
-    [[nodiscard]] bool writes(const sbe::Decoder<M>& word) const {
-        const SourceState* source = applied_.find(word.template get<"source">());
-        return source != nullptr && source->has_session(word.template get<"clusterSessionId">());
-    }
+    // ---- leader_batches.cc
 
-    // sequencer_answers.cc
+    /// Checks the batch's sender and numbers, and asks the admission control.
+    /// source: the one that the batch names, or null.
+    [[nodiscard]] ControlledAction check_batch(
+        const Request& batch, std::span<const std::byte> message, const SourceState* source);
+    /// Checks the batch's messages, and appends all but the first `known`, which the log already has.
+    [[nodiscard]] ControlledAction append_batch(const Request& batch, std::span<const std::byte> message,
+        const SourceState& source, std::uint16_t known);
+    /// Drops a batch. The source's writers hear with the next poll which message the leader expects.
+    [[nodiscard]] ControlledAction ask_to_resend(SourceId source);
+    /// Ends a session whose batches have another header than this build's.
+    [[nodiscard]] ControlledAction refuse_version(cluster::SessionId id);
+    /// Refuses a batch whose sender does not write for that source, or no longer does.
+    [[nodiscard]] ControlledAction refuse_non_writer(const Request& batch, const SourceState* source);
+    /// Appends a Refused event in place of the batch's new messages.
+    [[nodiscard]] ControlledAction refuse_in_log(
+        const Request& batch, const SourceState& source, RefusalReason reason);
+
+    // ---- leader_replies.cc
+
     void answer_opening(
         cluster::SessionId session, std::uint64_t open_id, const SourceState& source, std::int64_t position);
     void deny(cluster::SessionId session, std::uint64_t open_id, const WriterDenial& denial);
-    /// The writers of a source hear how far it is, now or with the next poll that tells.
-    void tell_soon(SourceId source);
-    void tell(const SourceState& source);
-    void tell_writer(cluster::SessionId session, const SourceState& source);
-    void tell_moved();
-    void end_silent();
-    void tick();
+    /// The source's writers get a Progress at each interval, until all its messages are applied.
+    void schedule_progress(SourceId source);
+    void send_scheduled_progress();
+    /// Sends a Progress to each of the source's writers.
+    void broadcast_progress(const SourceState& source);
+    void send_progress(cluster::SessionId session, const SourceState& source);
 
     cluster::ClientSessions& sessions_;
     cluster::LogAppender& log_;
     const OrderState& applied_;
-    /// While this member leads.
-    std::optional<LeaderOrder> order_;
-    std::vector<SourceId> moved_;
-    std::vector<std::uint64_t> told_;  // by source; kMoved: it is in moved_
+    std::optional<LeaderOrder> order_;        ///< only while this member leads
+    std::vector<SourceId> scheduled_;         ///< the sources whose writers are owed a Progress
+    std::vector<std::uint8_t> is_scheduled_;  ///< by source
     ReplicaReports reports_;
     ReplicaRoster roster_;
-    InputGuard guard_;
-    DisputeWarnings notices_;
+    AdmissionControl admission_;
+    DisputeWarnings dispute_warnings_;
     Openings openings_;
     ReplicaInstructions instructions_;
-    std::uint64_t answered_ = 0;
-    Instant guard_at_;
-    Instant now_;  // of the last poll
-    Instant tell_at_;
-    Instant look_at_;
+    Instant now_;  ///< of the last poll
+    Instant progress_due_;
+    Instant removal_due_;
+    Instant warnings_due_;
     Counts counts_;
 };
 

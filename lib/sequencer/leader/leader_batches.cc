@@ -1,3 +1,4 @@
+// How a sequencer's leader turns a writer's batch into an event of the log.
 #include <algorithm>
 #include <array>
 #include <string>
@@ -10,117 +11,150 @@
 namespace fulmar::sequencer {
 namespace {
 
-constexpr std::size_t kBatchBlockAt = sbe::header_length<Batch>;
+constexpr std::size_t kSequenceAt = sbe::header_length<Batch> + sbe::offset_of<Batch, "sequence">;
+constexpr std::size_t kCountAt = sbe::header_length<Batch> + sbe::offset_of<Batch, "count">;
+
+/// Moves the reader past the first `count` messages of a batch. Returns their checksum if `needs_sum` is set.
+std::uint32_t skip_known(
+    BatchReader& reader, const sbe::Decoder<BatchRequest>& batch, std::uint16_t count, bool needs_sum) {
+    std::uint32_t sum = 0;
+    for (std::uint16_t i = 0; i < count; ++i) {
+        const auto copy = reader.next();
+        if (copy && needs_sum) {
+            const std::uint64_t cause = batch.get<"cause">();
+            sum += output_sum(
+                batch.get<"sequence">() + i, copy->bytes, copy->to, cause == 0 ? 0 : cause + copy->cause);
+        }
+    }
+    return sum;
+}
 
 }  // namespace
 
-ControlledAction Leader::on_batch(std::span<const std::byte> message) {
-    const auto batch = sbe::Decoder<BatchRequest>::decode(message);
-    const std::uint16_t count = batch ? batch->get<"count">() : 0;
+ControlledAction Leader::on_batch(std::span<const std::byte> message, bool is_suspended, Instant now) {
+    const auto batch = Request::decode(message);
+    const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
+    if (is_suspended ||
+        (source != nullptr && !admission_.is_within_share(*source, last_taken(*source), now))) {
+        return leave(message, now);
+    }
+    if (!order_) {
+        return refuse();
+    }
+    return finish(batch ? check_batch(*batch, message, source) : refuse(), message, now);
+}
+
+inline ControlledAction Leader::check_batch(
+    const Request& batch, std::span<const std::byte> message, const SourceState* source) {
+    using Numbers = LeaderOrder::Verdict;
+    using Admission = AdmissionControl::Verdict;
+    const std::uint16_t count = batch.get<"count">();
+    const cluster::SessionId session = batch.get<"clusterSessionId">();
     if (count == 0) {
         return refuse();
     }
-    if (batch->encoded_length() != kBatchHeader) [[unlikely]] {
-        return refuse_version(batch->get<"clusterSessionId">());
+    if (batch.encoded_length() != kBatchHeader) [[unlikely]] {
+        return refuse_version(session);
     }
-    const SourceId source = batch->get<"source">();
-    const std::uint64_t sequence = batch->get<"sequence">();
-    LeaderOrder::Judged judged = order_->judge(source, batch->get<"epoch">(), sequence, count);
-    if (FULMAR_PLANTED(kOverlapNotCut) && judged.verdict == LeaderOrder::Verdict::kTake) {
-        judged.known = 0;
-    }
-    if (judged.verdict == LeaderOrder::Verdict::kWait) {
+    const LeaderOrder::Judged judged =
+        order_->judge(batch.get<"source">(), batch.get<"epoch">(), batch.get<"sequence">(), count);
+    if (judged.verdict == Numbers::kWait) {
         return ControlledAction::kAbort;
     }
-    const SourceState* from = applied_.find(source);
-    if (judged.verdict == LeaderOrder::Verdict::kClosed || from == nullptr ||
-        !from->has_session(batch->get<"clusterSessionId">())) [[unlikely]] {
-        return refuse_stranger(*batch, from);
+    if (judged.verdict == Numbers::kClosed || source == nullptr || !source->has_session(session))
+        [[unlikely]] {
+        return refuse_non_writer(batch, source);
     }
-    switch (judged.verdict) {
-        case LeaderOrder::Verdict::kTake:
-        case LeaderOrder::Verdict::kWait:
-        case LeaderOrder::Verdict::kClosed: break;
-        case LeaderOrder::Verdict::kKnown: ++counts_.repeated; [[fallthrough]];
-        case LeaderOrder::Verdict::kAhead: return send_back(source);
+    FULMAR_SIM_ASSERT(batch.get<"epoch">() == source->epoch, "a fenced writer's batch is never taken");
+    if (judged.verdict != Numbers::kTake) {
+        counts_.repeated += judged.verdict == Numbers::kKnown ? 1 : 0;
+        return ask_to_resend(source->id);
     }
-    const bool is_gateway = from->kind == SourceKind::kGateway;
-    if (is_gateway ? guard_.verdict() != InputGuard::Verdict::kTake
-                   : guard_.holds(*from) && !FULMAR_PLANTED(kHeldWrites)) [[unlikely]] {
-        return hold(*batch, is_gateway);
+    const Admission admission = admission_.judge(*source);
+    if (admission != Admission::kTake && !(FULMAR_PLANTED(kHeldWrites) && source->kind == SourceKind::kGroup))
+        [[unlikely]] {
+        return admission == Admission::kRefuse ? refuse_in_log(batch, *source, RefusalReason::kAway)
+                                               : ControlledAction::kAbort;
     }
-    const auto messages = message.subspan(batch->encoded_length());
-    const std::optional<std::uint16_t> last_cause = sequencer::last_cause(messages, count);
-    const std::uint64_t answered = batch->get<"cause">() + last_cause.value_or(0);
-    if (!is_gateway && answered > applied_.index() && answered <= order_->index() &&
+    return append_batch(batch, message, *source, FULMAR_PLANTED(kOverlapNotCut) ? 0 : judged.known);
+}
+
+inline ControlledAction Leader::append_batch(const Request& batch, std::span<const std::byte> message,
+    const SourceState& source, std::uint16_t known) {
+    const bool is_replica = source.kind != SourceKind::kGateway;
+    const std::uint64_t sequence = batch.get<"sequence">();
+    const std::uint16_t count = batch.get<"count">();
+    FULMAR_SIM_ASSERT(known < count, "a batch that is taken has a new message");
+
+    const auto messages = message.subspan(kBatchHeader);
+    const std::optional<std::uint16_t> last_offset = last_cause(messages, count);
+    const std::uint64_t answered = batch.get<"cause">() + last_offset.value_or(0);
+    if (is_replica && answered > applied_.index() && answered <= order_->index() &&
         !FULMAR_PLANTED(kHeldWrites)) {
-        // Its replica has read more than this member has applied, which may say that replicas differ.
-        return hold(*batch, is_gateway);
+        // The replica has read events that this member has not applied yet. One of them may hold the
+        // application.
+        return ControlledAction::kAbort;
     }
-    const bool is_sound = last_cause && (is_gateway || answered <= order_->index());
-    if (!is_sound && !FULMAR_PLANTED(kMalformedTaken)) {
+    const bool is_well_formed = last_offset && (!is_replica || answered <= order_->index());
+    if (!is_well_formed && !FULMAR_PLANTED(kMalformedTaken)) {
         const bool is_too_long = log_.is_open() && announced_length(messages) > log_.message_max();
-        return refuse_batch(*batch, is_too_long ? RefusalReason::kTooLong : RefusalReason::kMalformed);
+        return refuse_in_log(
+            batch, source, is_too_long ? RefusalReason::kTooLong : RefusalReason::kMalformed);
     }
     if (log_.is_open() && message.size() > log_.message_max()) {
-        return refuse_batch(*batch, RefusalReason::kTooLong);
+        return refuse_in_log(batch, source, RefusalReason::kTooLong);
     }
+
     BatchReader reader(messages);
-    std::uint32_t known = 0;
-    for (std::uint16_t i = 0; i < judged.known; ++i) {
-        const auto copy = reader.next();
-        if (copy && !is_gateway) {
-            const std::uint64_t cause = batch->get<"cause">();
-            known += output_sum(sequence + i, copy->bytes, copy->to, cause == 0 ? 0 : cause + copy->cause);
-        }
-    }
-    const auto said = CopySums::read(*batch);
-    if (!is_gateway && !order_->copies(source).continues(said, known) && !FULMAR_PLANTED(kCopiesMixed))
+    const std::uint32_t known_sum = skip_known(reader, batch, known, is_replica);
+    const CopySums sums = CopySums::read(batch);
+    if (is_replica && !order_->copies(source.id).continues(sums, known_sum) && !FULMAR_PLANTED(kCopiesMixed))
         [[unlikely]] {
-        return send_back(source);
+        return ask_to_resend(source.id);
     }
-    const auto taken = static_cast<std::uint16_t>(count - judged.known);
+
+    const auto taken = static_cast<std::uint16_t>(count - known);
     std::array<std::byte, kBatchHeader> head;
     std::copy_n(message.begin(), head.size(), head.begin());
-    base::store_le(head.data(), kBatchBlockAt + sbe::offset_of<Batch, "sequence">, sequence + judged.known);
-    base::store_le(head.data(), kBatchBlockAt + sbe::offset_of<Batch, "count">, taken);
+    base::store_le(head.data(), kSequenceAt, sequence + known);
+    base::store_le(head.data(), kCountAt, taken);
     if (!append(head, reader.rest(), taken)) {
         return ControlledAction::kAbort;
     }
-    order_->on_taken(source, taken);
-    if (!is_gateway) {
-        order_->copies(source).take(said, known, sequence + count - 1);
-        answered_ = answered;
+    order_->on_taken(source.id, taken);
+    FULMAR_SIM_ASSERT(order_->next(source.id) == sequence + count, "the log has each number exactly once");
+    if (is_replica) {
+        order_->copies(source.id).take(sums, known_sum, sequence + count - 1);
+        admission_.on_output(source.id, answered);
     }
-    tell_soon(source);
+    schedule_progress(source.id);
     ++counts_.batches;
     return ControlledAction::kContinue;
 }
 
-ControlledAction Leader::send_back(SourceId source) {
-    tell_soon(source);
-    tell_at_ = {};
+ControlledAction Leader::ask_to_resend(SourceId source) {
+    schedule_progress(source);
+    progress_due_ = {};
     return ControlledAction::kContinue;
 }
 
-/// Its batch would stand in the log with another head than it says.
+/// The log would get this build's header under the other build's block length.
 ControlledAction Leader::refuse_version(cluster::SessionId id) {
-    if (cluster::ClientSessions::Session* session = sessions_.find(id);
-        session != nullptr && !session->is_ending) {
+    if (cluster::ClientSessions::Session* session = open_session(id)) {
         sessions_.end(*session, cluster::CloseReason::kServiceAction,
             "its batches are of another version: use the cluster's version of the library");
     }
     return refuse();
 }
 
-ControlledAction Leader::refuse_stranger(const sbe::Decoder<BatchRequest>& batch, const SourceState* source) {
+ControlledAction Leader::refuse_non_writer(const Request& batch, const SourceState* source) {
     const cluster::SessionId id = batch.get<"clusterSessionId">();
-    cluster::ClientSessions::Session* session = sessions_.find(id);
-    if (session == nullptr || session->is_ending) {
+    cluster::ClientSessions::Session* session = open_session(id);
+    if (session == nullptr) {
         return refuse();
     }
     if (source != nullptr && source->has_session(id)) {
-        return refuse();  // it was halted, and reads so in the log
+        return refuse();  // The writer was halted, and will read that in the log.
     }
     if (source == nullptr || (batch.get<"epoch">() == source->epoch && !source->is_gone)) {
         sessions_.end(*session, cluster::CloseReason::kServiceAction,
@@ -128,41 +162,36 @@ ControlledAction Leader::refuse_stranger(const sbe::Decoder<BatchRequest>& batch
                 (source == nullptr ? "a source that nobody has opened" : "'" + source->name + "'") +
                 ", which this session has not opened");
     } else if (session->egress->is_clear()) {
-        // One that was fenced learns the present epoch, and ends by itself.
-        tell_writer(id, *source);
+        // A fenced writer learns the current epoch from this, and stops by itself.
+        send_progress(id, *source);
     }
     return refuse();
 }
 
-ControlledAction Leader::hold(const sbe::Decoder<BatchRequest>& batch, bool is_gateway) {
-    if (is_gateway && guard_.verdict() == InputGuard::Verdict::kRefuse) {
-        return refuse_batch(batch, RefusalReason::kAway);
-    }
-    return ControlledAction::kAbort;
-}
-
-ControlledAction Leader::refuse_batch(const sbe::Decoder<BatchRequest>& batch, RefusalReason reason) {
-    const SourceId source = batch.get<"source">();
-    const std::uint64_t sequence = order_->next(source);
-    const auto count = static_cast<std::uint16_t>(batch.get<"sequence">() + batch.get<"count">() - sequence);
-    const bool was_logged = append_own<Refused>([&](auto& refused) {
-        refused.template set<"sequence">(sequence)
-            .template set<"source">(source)
+ControlledAction Leader::refuse_in_log(
+    const Request& batch, const SourceState& source, RefusalReason reason) {
+    const std::uint64_t first = order_->next(source.id);
+    const auto count = static_cast<std::uint16_t>(batch.get<"sequence">() + batch.get<"count">() - first);
+    FULMAR_ASSERT(count > 0 && count <= batch.get<"count">(), "the batch contains the source's next number");
+    const bool is_appended = append_own<Refused>([&](auto& refused) {
+        refused.template set<"sequence">(first)
+            .template set<"source">(source.id)
             .template set<"count">(count)
             .template set<"epoch">(batch.get<"epoch">())
             .template set<"reason">(reason);
         refused.template data<"awaited">(
-            reason == RefusalReason::kAway ? std::string_view(guard_.awaited()) : std::string_view());
+            reason == RefusalReason::kAway ? std::string_view(admission_.awaited()) : std::string_view());
     });
-    if (!was_logged) {
+    if (!is_appended) {
         return ControlledAction::kAbort;
     }
-    order_->on_taken(source, count);
+    order_->on_taken(source.id, count);
     counts_.refused_in_log += count;
-    if (const SourceState* from = applied_.find(source); from->kind == SourceKind::kGroup) {
-        order_->copies(source).begin(order_->next(source) - 1);
+    if (source.kind == SourceKind::kGroup) {
+        order_->copies(source.id).begin(order_->next(source.id) - 1);
+        admission_.on_output_refused(source.id);
     }
-    tell_soon(source);
+    schedule_progress(source.id);
     return refuse();
 }
 

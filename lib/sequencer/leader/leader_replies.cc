@@ -1,18 +1,14 @@
 // The answers that a sequencer's leader sends to writers.
+#include <algorithm>
+
 #include "base/plant.h"
 #include "sequencer/leader/leader.h"
 
 namespace fulmar::sequencer {
 
-namespace {
-
-/// In told_: the source is in the list of those that have moved.
-constexpr std::uint64_t kMoved = UINT64_MAX;
-
-}  // namespace
-
 void Leader::answer_opening(
     cluster::SessionId session, std::uint64_t open_id, const SourceState& source, std::int64_t position) {
+    FULMAR_SIM_ASSERT(source.epoch > 0 && !source.is_gone, "a source with a writer is open");
     sessions_.post<OpenAnswer>(session, [&](auto& answer) {
         answer.template set<"clusterSessionId">(session)
             .template set<"openId">(open_id)
@@ -38,41 +34,40 @@ void Leader::deny(cluster::SessionId session, std::uint64_t open_id, const Write
     });
 }
 
-void Leader::tell_soon(SourceId source) {
-    if (source >= told_.size()) {
-        told_.resize(source + std::size_t{1});
+void Leader::schedule_progress(SourceId source) {
+    if (source >= is_scheduled_.size()) {
+        is_scheduled_.resize(source + std::size_t{1});
     }
-    if (told_[source] != kMoved) {
-        told_[source] = kMoved;
-        moved_.push_back(source);
+    if (is_scheduled_[source] == 0) {
+        is_scheduled_[source] = 1;
+        scheduled_.push_back(source);
     }
 }
 
-/// Those whose last message is not applied yet stay in the list.
-void Leader::tell_moved() {
-    std::erase_if(moved_, [this](SourceId id) {
+void Leader::send_scheduled_progress() {
+    FULMAR_SIM_ASSERT(std::ranges::count(is_scheduled_, 1) == std::ssize(scheduled_),
+        "each flagged source is in the list once");
+    std::erase_if(scheduled_, [this](SourceId id) {
         const SourceState* source = applied_.find(id);
-        if (source == nullptr) {
-            return true;
-        }
-        tell(*source);
+        FULMAR_ASSERT(source != nullptr, "a source never leaves the order");
+        broadcast_progress(*source);
         const bool is_applied = source->sequence + 1 >= order_->next(id);
-        told_[id] = is_applied ? source->sequence : kMoved;
+        is_scheduled_[id] = is_applied ? 0 : 1;
         return is_applied;
     });
 }
 
-void Leader::tell(const SourceState& source) {
+void Leader::broadcast_progress(const SourceState& source) {
     for (const Writer& writer : source.writers) {
+        // A writer with a backlog of replies is skipped, because a later Progress replaces this one.
         const cluster::ClientSessions::Session* session = sessions_.find(writer.session);
-        if (session != nullptr &&
-            session->egress->is_clear()) {  // else the next word says all that this would
-            tell_writer(writer.session, source);
+        if (session != nullptr && session->egress->is_clear()) {
+            send_progress(writer.session, source);
         }
     }
 }
 
-void Leader::tell_writer(cluster::SessionId session, const SourceState& source) {
+void Leader::send_progress(cluster::SessionId session, const SourceState& source) {
     sessions_.post<Progress>(session, [&](auto& progress) {
         progress.template set<"leadershipTerm">(log_.term())
             .template set<"clusterSessionId">(session)

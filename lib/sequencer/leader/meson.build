@@ -1,6 +1,6 @@
 sequencer_leader_sources = files(
-    'application_health.cc', 'batch_intake.cc', 'control_requests.cc', 'dispute_warnings.cc', 'feed_publisher.cc',
-    'feed_replays.cc', 'gateway_shares.cc', 'input_guard.cc', 'leader.cc', 'leader_batches.cc', 'leader_replies.cc',
+    'admission_control.cc', 'application_health.cc', 'control_requests.cc', 'dispute_warnings.cc', 'feed_publisher.cc',
+    'feed_replays.cc', 'gateway_shares.cc', 'leader.cc', 'leader_batches.cc', 'leader_replies.cc',
     'monitor.cc', 'openings.cc', 'operator_commands.cc', 'order_layer.cc', 'order_records.cc', 'replica_instructions.cc',
     'sequencer_layer.cc', 'service_warnings.cc', 'status.cc')
 sequencer_leader_deps = [sequencer_order_dep, cluster_member_dep]

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <optional>
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "cluster_member/member_counters.h"
 #include "sequencer/leader/leader.h"
@@ -19,7 +20,7 @@ std::int64_t counter_value(const std::optional<T>& value) {
     return value ? static_cast<std::int64_t>(*value) : kNotKnownHere;
 }
 
-std::int64_t whole_milliseconds(Duration duration) {
+std::int64_t in_milliseconds(Duration duration) {
     return duration.ns / milliseconds(1).ns;
 }
 
@@ -36,6 +37,7 @@ std::string name_in_counter(std::string_view name) {
 void Monitor::set(Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value) {
     client::PendingCounter& counter = subject.counters[type_id];
     if (!counter.is_asked()) {
+        FULMAR_ASSERT(subject.name.size() <= kNameInKeyMax, "the name was cut to fit into a key");
         std::array<std::byte, kNameInKey + kNameInKeyMax> key{};
         base::store_le<std::int32_t>(key.data(), 0, options_.cluster_id);
         base::store_le<std::int32_t>(key.data(), cluster::kMemberIdInKey, options_.id);
@@ -52,38 +54,40 @@ void Monitor::set(Subject& subject, std::int32_t type_id, std::string_view label
 }
 
 void Monitor::renew(Instant now, const Facts& facts) {
-    renew_at_ = now + kRenewInterval;
+    update_due_ = now + kUpdateInterval;
     leads_ = facts.leads;
     std::int64_t from = facts.log.end;
     for (const SourceState& source : applied_.sources()) {
         from = std::min(from, needed_from(source).value_or(from));
     }
-    set(whole_, counter_type::kSequencerIndex, "index", static_cast<std::int64_t>(applied_.index()));
-    set(whole_, counter_type::kMessagesRefused, "messages refused",
-        static_cast<std::int64_t>(desk_.counts().refused_in_log));
-    set(whole_, counter_type::kLogNeeded, "log needed", facts.log.end - from);
-    set(whole_, counter_type::kLogAllowed, "log allowed", facts.log.allowed);
-    renew_inputs(now, facts);
+    set(totals_, counter_type::kSequencerIndex, "index", static_cast<std::int64_t>(applied_.index()));
+    set(totals_, counter_type::kMessagesRefused, "messages refused",
+        static_cast<std::int64_t>(leader_.counts().refused_in_log));
+    set(totals_, counter_type::kLogNeeded, "log needed", facts.log.end - from);
+    set(totals_, counter_type::kLogAllowed, "log allowed", facts.log.allowed);
+    update_inputs(now, facts);
     if (leads_) {
-        renew_sources(facts.log);
+        update_sources(facts.log);
     } else {
-        renew_as_follower();
+        update_as_follower();
     }
 }
 
-void Monitor::renew_inputs(Instant now, const Facts& facts) {
-    const InputState inputs = leads_ ? input_state(desk_, facts.is_suspended) : InputState::kTaken;
-    // The guard looks more often than this does, so it also sees the pauses between two short holds.
+void Monitor::update_inputs(Instant now, const Facts& facts) {
+    const InputState inputs = leads_ ? input_state(leader_, facts.is_suspended) : InputState::kTaken;
+    // The admission control runs more often than the monitor, so it also sees the pause between two short
+    // holds.
     running_at_ = facts.is_suspended && leads_ ? running_at_ : now;
-    const Duration stopped =
-        inputs == InputState::kTaken ? Duration{} : now - std::min(running_at_, desk_.guard().taken_at());
-    set(whole_, counter_type::kInputs, "inputs", leads_ ? static_cast<std::int64_t>(inputs) : kNotKnownHere);
-    set(whole_, counter_type::kInputsStoppedMs, "inputs stopped ms",
-        leads_ ? whole_milliseconds(stopped) : kNotKnownHere);
-    notices_.look_at_inputs(now, inputs, stopped);
+    const Duration stopped = inputs == InputState::kTaken
+                                 ? Duration{}
+                                 : now - std::min(running_at_, leader_.admission().taken_at());
+    set(totals_, counter_type::kInputs, "inputs", leads_ ? static_cast<std::int64_t>(inputs) : kNotKnownHere);
+    set(totals_, counter_type::kInputsStoppedMs, "inputs stopped ms",
+        leads_ ? in_milliseconds(stopped) : kNotKnownHere);
+    warnings_.check_inputs(now, inputs, stopped);
 }
 
-void Monitor::renew_sources(const LogExtent& log) {
+void Monitor::update_sources(const LogExtent& log) {
     std::size_t applications = 0;
     std::size_t gateways = 0;
     std::int64_t gone = 0;
@@ -93,7 +97,7 @@ void Monitor::renew_sources(const LogExtent& log) {
         if (is_gateway) {
             gone += source.is_gone ? 1 : 0;
         } else {
-            notices_.look_at_log(source, log);
+            warnings_.check_log(source, log);
         }
         if (is_gateway ? ++gateways > kGatewaysShownMax : ++applications > kApplicationsShownMax) {
             ++not_shown;
@@ -106,13 +110,13 @@ void Monitor::renew_sources(const LogExtent& log) {
                                                         : GatewayState::kOpen;
             set(subject, counter_type::kGatewayState, "gateway state", static_cast<std::int64_t>(state));
         } else {
-            renew_application(subject, source, log);
+            update_application(subject, source, log);
         }
     }
     set_totals(static_cast<std::int64_t>(gateways) - gone, gone, not_shown);
 }
 
-void Monitor::renew_as_follower() {
+void Monitor::update_as_follower() {
     for (auto& [id, subject] : sources_) {
         for (auto& [type_id, counter] : subject.counters) {
             const bool is_set_below =
@@ -129,7 +133,7 @@ void Monitor::renew_as_follower() {
             continue;
         }
         // Without reports, an application that has a replica seems to be starting.
-        const ApplicationState state = desk_.guard().state_of(source, applied_.index(), {});
+        const ApplicationState state = leader_.admission().state_of(source, {});
         if (state == ApplicationState::kStarting) {
             set_state(subject_of(source), kNotKnownHere, kNotKnownHere);
         } else {
@@ -152,13 +156,13 @@ void Monitor::set_state(Subject& subject, std::int64_t state, std::int64_t is_aw
 }
 
 void Monitor::set_totals(std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown) {
-    set(whole_, counter_type::kGatewaysOpen, "gateways open", gateways_open);
-    set(whole_, counter_type::kGatewaysGone, "gateways gone", gateways_gone);
-    set(whole_, counter_type::kSourcesNotShown, "sources not shown", not_shown);
+    set(totals_, counter_type::kGatewaysOpen, "gateways open", gateways_open);
+    set(totals_, counter_type::kGatewaysGone, "gateways gone", gateways_gone);
+    set(totals_, counter_type::kSourcesNotShown, "sources not shown", not_shown);
 }
 
-void Monitor::renew_application(Subject& subject, const SourceState& application, const LogExtent& log) {
-    const ApplicationHealth health = health_of(application, applied_, desk_);
+void Monitor::update_application(Subject& subject, const SourceState& application, const LogExtent& log) {
+    const ApplicationHealth health = health_of(application, applied_, leader_);
     const auto show = [&](std::int32_t type_id, std::string_view label, auto value) {
         set(subject, type_id, label, static_cast<std::int64_t>(value));
     };
@@ -169,7 +173,7 @@ void Monitor::renew_application(Subject& subject, const SourceState& application
     show(counter_type::kVersionLowest, "lowest version", counter_value(health.version_lowest));
     show(counter_type::kVersionHighest, "highest version", counter_value(health.version_highest));
     show(counter_type::kApplicationSnapshotAgeMs, "snapshot age ms",
-        health.snapshot_age ? whole_milliseconds(*health.snapshot_age) : kNotKnownHere);
+        health.snapshot_age ? in_milliseconds(*health.snapshot_age) : kNotKnownHere);
     show(counter_type::kApplicationLog, "log claim", log_claim(application, log));
     show(counter_type::kApplicationLag, "application lag", counter_value(health.lag));
 }

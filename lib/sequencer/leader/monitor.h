@@ -1,4 +1,4 @@
-/// Keeps the counters of sequencer_counters.h up to date, and has the leader warn of what they show.
+/// Keeps the counters of counters.h up to date. On the leader it also warns of the problems that they show.
 /// threads: the member's.  errors: a counter that the driver refuses is left out.
 #pragma once
 
@@ -16,7 +16,7 @@ namespace fulmar::sequencer {
 
 class Monitor {
   public:
-    /// What the member knows besides its order and its desk.
+    /// The facts that neither the order nor the Leader has.
     struct Facts {
         bool leads = false;
         bool is_suspended = false;
@@ -24,46 +24,46 @@ class Monitor {
     };
 
     /// All four outlive it.
-    Monitor(
-        const cluster::MemberOptions& options, Client& client, const OrderState& applied, const Leader& desk)
+    Monitor(const cluster::MemberOptions& options, Client& client, const OrderState& applied,
+        const Leader& leader)
         : options_(options),
           client_(client),
           applied_(applied),
-          desk_(desk),
-          notices_(options, applied, desk) {}
+          leader_(leader),
+          warnings_(options, applied, leader) {}
 
-    /// A change of the leadership is due at once.
-    [[nodiscard]] bool is_due(Instant now, bool leads) const { return now >= renew_at_ || leads != leads_; }
+    /// An update is due at each interval, and at once after a change of leadership.
+    [[nodiscard]] bool is_due(Instant now, bool leads) const { return now >= update_due_ || leads != leads_; }
     void renew(Instant now, const Facts& facts);
 
   private:
-    static constexpr Duration kRenewInterval = milliseconds(50);
+    static constexpr Duration kUpdateInterval = milliseconds(50);
     /// The counters about one source, or about the whole sequencer, by their type ids.
     struct Subject {
         std::string name;
         std::map<std::int32_t, client::PendingCounter> counters;
     };
 
-    void renew_inputs(Instant now, const Facts& facts);
-    void renew_sources(const LogExtent& log);
-    /// Replaces what only a leader knows by -1, and shows the troubles that the log tells of.
-    void renew_as_follower();
+    void update_inputs(Instant now, const Facts& facts);
+    void update_sources(const LogExtent& log);
+    /// Sets the values that only a leader knows to -1, and shows the problems that the log reveals.
+    void update_as_follower();
     [[nodiscard]] Subject& subject_of(const SourceState& source);
     void set_state(Subject& subject, std::int64_t state, std::int64_t is_awaited);
     void set_totals(std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown);
-    void renew_application(Subject& subject, const SourceState& application, const LogExtent& log);
+    void update_application(Subject& subject, const SourceState& application, const LogExtent& log);
     /// Asks the driver for the counter when it is set for the first time.
     void set(Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value);
 
     const cluster::MemberOptions& options_;
     Client& client_;
     const OrderState& applied_;
-    const Leader& desk_;
-    ServiceWarnings notices_;
-    Subject whole_;
+    const Leader& leader_;
+    ServiceWarnings warnings_;
+    Subject totals_;
     std::map<SourceId, Subject> sources_;
-    Instant renew_at_;
-    Instant running_at_;  ///< when it was last seen not suspended
+    Instant update_due_;
+    Instant running_at_;  ///< when the cluster was last seen not suspended
     bool leads_ = false;
 };
 

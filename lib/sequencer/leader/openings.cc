@@ -2,13 +2,16 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
+
 namespace fulmar::sequencer {
 
 std::optional<WriterDenial> Openings::judge(const sbe::Decoder<Opened>& opening, const SourceState& source,
     std::span<const std::byte> principal) const {
+    FULMAR_ASSERT(opening.data<"name">() == source.name, "the opening is for this source");
     const std::uint64_t open_id = opening.get<"openId">();
     const std::string_view replica = opening.data<"replica">();
-    // A gateway that has had no answer yet reads no feed either, which would tell it the next two.
+    // A gateway that still waits for its answer does not read the feed, so it learns these two facts here.
     if (source.is_fenced(open_id) && source.is_halted) {
         return WriterDenial{
             DenialCause::kHalted, "an operator has halted it; open it again when it may write"};

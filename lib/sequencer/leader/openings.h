@@ -1,7 +1,7 @@
-/// Decides whether a sequencer's leader puts a writer's opening into the log.
+/// Decides whether a sequencer's leader appends a writer's opening to the log.
 ///
-/// The newest writer of a name wins, so a process that is restarted never waits for its dead predecessor. The
-/// writer that it replaces may still run. That one is denied, or the two would replace each other for ever.
+/// The newest writer of a name wins, so a restarted process never waits for its dead predecessor. The
+/// replaced writer may still be running. It is denied, or else the two would replace each other for ever.
 /// threads: the member's.
 #pragma once
 
@@ -19,7 +19,7 @@
 
 namespace fulmar::sequencer {
 
-/// Why a writer may not write, for its program and for its user.
+/// Why a writer may not write: a cause for its program, and a line for its user.
 struct WriterDenial {
     DenialCause cause = DenialCause::kNameTaken;
     std::string reason;
@@ -29,7 +29,9 @@ class Openings {
   public:
     explicit Openings(const cluster::MemberOptions& options) : options_(options) {}
 
-    /// source: the one that has the opening's name. principal: who has logged in on the opening's session.
+    /// Returns nothing if the opening may be appended.
+    /// source: the source with the opening's name.
+    /// principal: the identity that the opening's session has logged in with.
     [[nodiscard]] std::optional<WriterDenial> judge(const sbe::Decoder<Opened>& opening,
         const SourceState& source, std::span<const std::byte> principal) const;
     /// The opening was appended. Returns the replica that loses its name by it, or null.
@@ -40,7 +42,8 @@ class Openings {
     static constexpr std::size_t kReplacedMax = 256;
 
     const cluster::MemberOptions& options_;
-    /// The open ids of replaced replicas. If the next leader lets one of them in, it ends the other one.
+    /// The open ids of replaced replicas. Only this member knows them. If another leader admits one of these
+    /// replicas, it ends the newer one.
     std::deque<std::uint64_t> replaced_;
 };
 

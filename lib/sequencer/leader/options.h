@@ -9,7 +9,11 @@
 
 namespace fulmar::sequencer {
 
-using cluster::OnDivergence;
+/// What happens to an application if as many of its replicas differ from the order as agree with it.
+enum class OnDivergence : std::uint8_t {
+    kContinue = 0,  ///< The replicas that agree with the order continue.
+    kHold = 1,      ///< It waits for an operator.
+};
 
 struct LeaderOptions {
     /// Members keep at most this much log for applications whose newest snapshots are older.  units: bytes

@@ -3,16 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
 #include "sequencer/leader/control_requests.h"
 
 namespace fulmar::sequencer {
 namespace {
 
-/// A standby that is still reading what was there before it came heeds only a later instruction.
+/// A promotion is repeated, because a standby ignores instructions that it reads while it catches up.
 constexpr Duration kRepeatInterval = seconds(1);
-/// An answer names no further replicas after so many bytes.
+/// An answer stops listing replicas after this many bytes.
 constexpr std::size_t kWaitingNamesMax = 400;
-/// Nobody waits longer.
+/// A longer timeout is cut to this.
 constexpr Duration kTimeoutMax = seconds(24 * 3600);
 
 const ReplicaSnapshot* newest_snapshot(const SourceState& source, std::string_view replica) {
@@ -29,15 +30,16 @@ Unexpected<Error> refuse(const std::string& why) {
     return fail(ErrorCode::kGeneric, why);
 }
 
-/// Names the replicas that wait behind the one whose turn it is, which is the last of `left`.
-std::string name_waiting(const std::vector<ReplicaInstructions::Instructed>& left) {
+/// Lists the replicas that have not been asked yet. The last element of `steps` is the current step.
+std::string name_waiting(const std::vector<ReplicaInstructions::Instructed>& steps) {
+    FULMAR_ASSERT(!steps.empty(), "a command that has timed out has a current step");
     std::string names;
-    for (std::size_t i = left.size() - 1; i > 0; --i) {
+    for (std::size_t i = steps.size() - 1; i > 0; --i) {
         if (names.size() > kWaitingNamesMax) {
             return names + " and " + std::to_string(i) + " more";
         }
         names += names.empty() ? "; not asked yet, so give each its own command: '" : ", '";
-        names += left[i - 1].replica + "' of '" + left[i - 1].application + "'";
+        names += steps[i - 1].replica + "' of '" + steps[i - 1].application + "'";
     }
     return names;
 }
@@ -53,23 +55,24 @@ void ReplicaInstructions::take(const sbe::Decoder<ControlRequest>& request, Inst
     begin(wanted, {answer, session}, nanoseconds(request.get<"timeout">()), now);
 }
 
-void ReplicaInstructions::begin(const Instructed& wanted, Asker asker, Duration timeout, Instant now) {
-    auto steps = open_.size() < kOpenMax
+void ReplicaInstructions::begin(
+    const Instructed& wanted, Requester requester, Duration timeout, Instant now) {
+    auto steps = pending_.size() < kPendingMax
                      ? plan(wanted)
                      : Result<std::vector<Instructed>>(
                            refuse("too many operators wait for replicas: try again when they are done"));
     if (!steps) {
-        return asker.answer(steps.error().message);
+        return requester.answer(steps.error().message);
     }
-    Open open{.asker = std::move(asker),
+    Command command{.requester = std::move(requester),
         .deadline = now + std::clamp(timeout, Duration{}, kTimeoutMax),
-        .left = *std::move(steps)};
+        .steps = *std::move(steps)};
     if (const SourceState* source = applied_.find(wanted.application)) {
         for (const Writer& writer : source->writers) {
-            open.writers.push_back(writer.open_id);
+            command.writers.push_back(writer.open_id);
         }
     }
-    open_.push_back(std::move(open));
+    pending_.push_back(std::move(command));
 }
 
 Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
@@ -87,7 +90,7 @@ Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
             "nobody has written as '" + wanted.application + "': `fulmar sequencer status` has the names");
     }
     if (wanted.verb == ControlVerb::kContinue) {
-        return named != nullptr && guard_.holds(*named)
+        return named != nullptr && admission_.holds(*named)
                    ? Result<std::vector<Instructed>>(std::vector{wanted})
                    : refuse(
                          "'" + wanted.application + "' is not held: `fulmar sequencer status` says what is");
@@ -99,10 +102,10 @@ Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
     std::vector<Instructed> steps;
     for (const SourceState& source : applied_.sources()) {
         for (const Writer& writer : source.writers) {
-            const bool is_meant = (named == nullptr || named == &source) &&
-                                  (wanted.replica.empty() || wanted.replica == writer.replica);
-            // Who has a folder for them has told of one when it came.
-            if (is_meant && newest_snapshot(source, writer.replica) != nullptr) {
+            const bool is_selected = (named == nullptr || named == &source) &&
+                                     (wanted.replica.empty() || wanted.replica == writer.replica);
+            // A replica that has a folder for snapshots has logged a Snapshot event when it opened.
+            if (is_selected && newest_snapshot(source, writer.replica) != nullptr) {
                 steps.push_back({wanted.verb, source.name, writer.replica});
             }
         }
@@ -115,30 +118,30 @@ Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
 }
 
 void ReplicaInstructions::poll(Instant now, const Append& append) {
-    std::erase_if(open_, [&](Open& open) {
-        if (open.asker.session && sessions_.find(*open.asker.session) == nullptr) {
-            return true;  // nobody waits for the answer
+    std::erase_if(pending_, [&](Command& command) {
+        if (command.requester.session && sessions_.find(*command.requester.session) == nullptr) {
+            return true;  // The operator has left.
         }
-        const bool is_done = advance(open, now, append);
-        if (!is_done && now < open.deadline) {
+        const bool is_done = advance(command, now, append);
+        if (!is_done && now < command.deadline) {
             return false;
         }
-        open.asker.answer(
-            is_done ? std::string() : explain_delay(open.left.back()) + name_waiting(open.left));
+        command.requester.answer(
+            is_done ? std::string() : explain_delay(command.steps.back()) + name_waiting(command.steps));
         return true;
     });
 }
 
-bool ReplicaInstructions::advance(Open& open, Instant now, const Append& append) const {
-    while (!open.left.empty()) {
-        if (open.logged && is_done(open)) {
-            open.left.pop_back();
-            open.logged.reset();
+bool ReplicaInstructions::advance(Command& command, Instant now, const Append& append) const {
+    while (!command.steps.empty()) {
+        if (command.logged && is_done(command)) {
+            command.steps.pop_back();
+            command.logged.reset();
             continue;
         }
-        const Instructed& next = open.left.back();
-        const bool is_due =
-            !open.logged || (next.verb == ControlVerb::kPromote && now >= open.logged_at + kRepeatInterval);
+        const Instructed& next = command.steps.back();
+        const bool is_due = !command.logged || (next.verb == ControlVerb::kPromote &&
+                                                   now >= command.logged_at + kRepeatInterval);
         if (!is_due || !log_.is_open()) {
             return false;
         }
@@ -146,28 +149,30 @@ bool ReplicaInstructions::advance(Open& open, Instant now, const Append& append)
         if (!append(next)) {
             return false;
         }
-        open.logged = end;
-        open.logged_at = now;
+        command.logged = end;
+        command.logged_at = now;
     }
     return true;
 }
 
-bool ReplicaInstructions::is_done(const Open& open) const {
-    const Instructed& wanted = open.left.back();
+bool ReplicaInstructions::is_done(const Command& command) const {
+    FULMAR_ASSERT(!command.steps.empty() && command.logged, "the current step is in the log");
+    const Instructed& wanted = command.steps.back();
     const SourceState* source = applied_.find(wanted.application);
     if (source == nullptr) {
         return false;
     }
     if (wanted.verb == ControlVerb::kContinue) {
-        return !guard_.holds(*source);
+        return !admission_.holds(*source);
     }
     if (wanted.verb == ControlVerb::kSnapshot) {
         const ReplicaSnapshot* snapshot = newest_snapshot(*source, wanted.replica);
-        return snapshot != nullptr && snapshot->position > *open.logged;
+        return snapshot != nullptr && snapshot->position > *command.logged;
     }
     return std::ranges::any_of(source->writers, [&](const Writer& writer) {
-        return wanted.replica.empty() ? std::ranges::find(open.writers, writer.open_id) == open.writers.end()
-                                      : writer.replica == wanted.replica;
+        return wanted.replica.empty()
+                   ? std::ranges::find(command.writers, writer.open_id) == command.writers.end()
+                   : writer.replica == wanted.replica;
     });
 }
 

@@ -1,8 +1,9 @@
-/// What operators want of applications: that a standby writes, that snapshots are taken, or that one that is
-/// held goes on. The leader puts it into the log, where replicas and members read it, and answers the
-/// operator when the log shows that it is done.
+/// Carries out operators' commands to applications: promote a standby, take snapshots, or release a held
+/// application. The leader appends an Instruction, which replicas and members read from the log. It answers
+/// the operator when the log shows the result.
 ///
-/// Replicas take their snapshots one after another, as each is told nothing meanwhile and the others go on.
+/// Replicas take their snapshots one after another. A replica handles no messages during its snapshot, so the
+/// others keep the application running.
 /// threads: the member's.
 #pragma once
 
@@ -19,7 +20,7 @@
 #include "cluster_member/log_appender.h"
 #include "fulmar/result.h"
 #include "fulmar/time.h"
-#include "sequencer/leader/input_guard.h"
+#include "sequencer/leader/admission_control.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/schema.h"
 
@@ -30,57 +31,57 @@ class ReplicaInstructions {
     struct Instructed {
         ControlVerb verb = ControlVerb::kPromote;
         std::string application;
-        std::string replica;  ///< empty: each standby
+        std::string replica;  ///< Empty means every standby.
     };
-    /// Puts an instruction into the log. False: the log takes nothing now.
+    /// Appends an instruction. Returns false if the log cannot take it now.
     using Append = std::function<bool(const Instructed&)>;
     /// Tells the operator why the command was not carried out. An empty text means that it was.
     using Answer = std::function<void(std::string_view refusal)>;
 
     ReplicaInstructions(cluster::ClientSessions& sessions, const cluster::LogAppender& log,
-        const OrderState& applied, const InputGuard& guard)
-        : sessions_(sessions), log_(log), applied_(applied), guard_(guard) {}
+        const OrderState& applied, const AdmissionControl& admission)
+        : sessions_(sessions), log_(log), applied_(applied), admission_(admission) {}
 
-    /// The request is answered at once where it cannot be done, else by a later poll.
+    /// A request that cannot be carried out is answered at once, and any other by a later poll.
     void take(const sbe::Decoder<ControlRequest>& request, Instant now);
     /// Does the same for an operator who has no session, and waits at most for `timeout`.
     void take(const Instructed& wanted, Duration timeout, Answer answer, Instant now) {
         begin(wanted, {.answer = std::move(answer)}, timeout, now);
     }
-    [[nodiscard]] bool is_any_open() const { return !open_.empty(); }
+    [[nodiscard]] bool has_pending() const { return !pending_.empty(); }
     void poll(Instant now, const Append& append);
     /// This member does not lead any more. The operator asks the next leader.
-    void clear() { open_.clear(); }
+    void clear() { pending_.clear(); }
 
   private:
-    static constexpr std::size_t kOpenMax = 64;
+    static constexpr std::size_t kPendingMax = 64;
 
-    struct Asker {
+    struct Requester {
         Answer answer;
-        std::optional<cluster::SessionId> session{};  ///< The command ends with it.
+        std::optional<cluster::SessionId> session{};  ///< The command is dropped when this session ends.
     };
-    struct Open {
-        Asker asker;
+    struct Command {
+        Requester requester;
         Instant deadline;
-        std::vector<Instructed> left;        ///< the last one is under way, or comes next
-        std::optional<std::int64_t> logged;  ///< where the log ended before the instruction
-        Instant logged_at;                   ///< when that was
-        std::vector<std::uint64_t> writers;  ///< openings of the application that were there before
+        std::vector<Instructed> steps;       ///< in reverse order: the last one is the current step
+        std::optional<std::int64_t> logged;  ///< the log's end before the current step was appended
+        Instant logged_at;                   ///< when it was appended
+        std::vector<std::uint64_t> writers;  ///< the open ids of the replicas that wrote before the command
     };
 
-    void begin(const Instructed& wanted, Asker asker, Duration timeout, Instant now);
-    /// What has to be done, or why it cannot be.
+    void begin(const Instructed& wanted, Requester requester, Duration timeout, Instant now);
+    /// Returns the command's steps in reverse order, or why it cannot be carried out.
     [[nodiscard]] Result<std::vector<Instructed>> plan(const Instructed& wanted) const;
-    /// Returns whether nothing is left to do.
-    [[nodiscard]] bool advance(Open& open, Instant now, const Append& append) const;
-    [[nodiscard]] bool is_done(const Open& open) const;
+    /// Returns true when all steps are done.
+    [[nodiscard]] bool advance(Command& command, Instant now, const Append& append) const;
+    [[nodiscard]] bool is_done(const Command& command) const;
     [[nodiscard]] std::string explain_delay(const Instructed& wanted) const;
 
     cluster::ClientSessions& sessions_;
     const cluster::LogAppender& log_;
     const OrderState& applied_;
-    const InputGuard& guard_;
-    std::vector<Open> open_;
+    const AdmissionControl& admission_;
+    std::vector<Command> pending_;
 };
 
 }  // namespace fulmar::sequencer

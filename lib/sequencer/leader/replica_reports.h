@@ -1,6 +1,5 @@
-/// What the replicas of a sequencer's applications tell the leader besides their messages: how far each has
-/// handled the order, and when its earliest timer is due. Nothing of it is in the log, so that each leader
-/// begins without any.
+/// The progress that replicas report to the leader: how far each one has handled the order, and when its
+/// earliest timer is due. Reports are not in the log, so a new leader begins with none.
 /// threads: the member's.
 #pragma once
 
@@ -13,9 +12,9 @@
 namespace fulmar::sequencer {
 
 struct ReplicaReport {
-    cluster::SessionId session = -1;  ///< of the replica with the cluster
+    cluster::SessionId session = -1;  ///< the replica's session with the cluster
     std::uint64_t applied = 0;        ///< the last index that it has handled
-    std::int64_t deadline_ns = 0;     ///< of its earliest timer; 0: it has none
+    std::int64_t deadline_ns = 0;     ///< when its earliest timer is due, or 0 if it has none
 };
 
 class ReplicaReports {
@@ -28,12 +27,12 @@ class ReplicaReports {
             reports_.push_back(report);
         }
     }
-    /// Null: it has told nothing, because it is still catching up.
+    /// Returns null if the replica has not reported yet, because it is still catching up.
     [[nodiscard]] const ReplicaReport* find(cluster::SessionId session) const {
         const auto known = std::ranges::find(reports_, session, &ReplicaReport::session);
         return known == reports_.end() ? nullptr : &*known;
     }
-    /// A timer is due after `from_ns` and not after `to_ns`.
+    /// Whether a timer is due after `from_ns` and no later than `to_ns`.
     [[nodiscard]] bool is_timer_due(std::int64_t from_ns, std::int64_t to_ns) const {
         return std::ranges::any_of(reports_, [&](const ReplicaReport& each) {
             return each.deadline_ns > from_ns && each.deadline_ns <= to_ns;

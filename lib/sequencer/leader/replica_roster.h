@@ -1,5 +1,6 @@
-/// The standbys and the versions that replicas have told a sequencer's leader of. Operators see this, and
-/// nothing is decided by it. It is not in the log, so each leader begins with an empty roster.
+/// The standbys and the replicas' versions that a sequencer's leader has heard of. They are only shown to
+/// operators, and no decision depends on them. They are not in the log, so a new leader begins with an empty
+/// roster.
 /// threads: the member's.  bounds: kStandbysMax, because a standby needs no session to announce itself.
 #pragma once
 
@@ -58,7 +59,7 @@ class ReplicaRoster {
 
     /// The standbys of all applications. One that was just promoted stays here until it times out.
     [[nodiscard]] std::span<const StandbyReport> standbys() const { return standbys_; }
-    /// It is empty for a replica that catches up, and for one of an earlier build.
+    /// It is empty for a replica that is catching up, and for a replica of an earlier build.
     [[nodiscard]] std::optional<std::uint32_t> version(cluster::SessionId replica) const {
         const auto found = versions_.find(replica);
         return found == versions_.end() ? std::nullopt : std::optional(found->second);

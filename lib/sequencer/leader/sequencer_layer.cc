@@ -8,7 +8,6 @@
 #include "cluster_member/health_watch.h"
 #include "cluster_member/operator_handler.h"
 #include "cluster_member/snapshot_keeper.h"
-#include "sequencer/leader/batch_intake.h"
 #include "sequencer/leader/control_requests.h"
 #include "sequencer/leader/feed_publisher.h"
 #include "sequencer/leader/feed_replays.h"
@@ -30,8 +29,7 @@ class SequencerLayer final : public OrderLayer {
     SequencerLayer(const LeaderOptions& options, const cluster::LayerPorts& member)
         : options_(options),
           member_(member),
-          leader_(member.sessions, member.appender, applied()),
-          batches_(leader_, applied()),
+          leader_(options_, member.sessions, member.appender, applied()),
           feed_(member.options, member.client, member.storage, member.log),
           replays_(member.options, member.client, member.storage, member.log),
           commands_(member_, leader_),
@@ -43,18 +41,12 @@ class SequencerLayer final : public OrderLayer {
     }
     [[nodiscard]] std::int64_t read_until() const override { return feed_.read_until(); }
 
-    int poll(Instant now) override {
-        const int work = leader_.poll(now, member_.leadership);
-        batches_.poll(now, member_.leadership);
-        return work;
-    }
+    int poll(Instant now) override { return leader_.poll(now, member_.leadership); }
 
     std::optional<ControlledAction> on_ingress(std::span<const std::byte> message, Instant now) override {
         switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
-            case Batch::kId:
-                // A suspension stops only messages. Writers still open, and replicas still report.
-                return member_.state.is_suspended() && leads() ? leader_.leave(message, now)
-                                                               : batches_.on_batch(message, now);
+            case BatchRequest::kId:
+                return leader_.on_batch(message, member_.state.is_suspended() && leads(), now);
             case ReplayRequest::kId:
             case ReplayStop::kId: return on_replay(message, now);
             case ControlRequest::kId:
@@ -125,7 +117,6 @@ class SequencerLayer final : public OrderLayer {
     const LeaderOptions options_;
     const cluster::LayerPorts member_;
     Leader leader_;
-    BatchIntake batches_;
     FeedPublisher feed_;
     FeedReplays replays_;
     OperatorCommands commands_;
@@ -140,9 +131,6 @@ void install(cluster::MemberOptions& member, const LeaderOptions& options) {
     };
     member.layer = {.make = make, .reads_log = true, .log_max = options.log_max};
     member.ingress_turn_max = kBatchesInTurnMax;
-    member.sequencer_lead_max = options.lead_max;
-    member.sequencer_away_max = options.away_max;
-    member.sequencer_on_divergence = options.on_divergence;
 }
 
 }  // namespace fulmar::sequencer

@@ -9,9 +9,9 @@ namespace fulmar::sequencer {
 namespace {
 
 /// Shorter holds are normal under load, and after a change of leader.
-constexpr Duration kHoldWorthTelling = seconds(2);
-/// An application that keeps failing does not flood the output.
-constexpr Duration kBetweenInputNotices = seconds(5);
+constexpr Duration kHoldWarningAfter = seconds(2);
+/// An application that keeps failing must not flood the output.
+constexpr Duration kInputWarningInterval = seconds(5);
 constexpr std::int64_t kNearLimitPercent = 80;
 
 std::string quoted_name(std::string_view name) {
@@ -24,27 +24,27 @@ std::string in_mebibytes(std::int64_t bytes) {
 
 }  // namespace
 
-void ServiceWarnings::look_at_inputs(Instant now, InputState inputs, Duration stopped) {
+void ServiceWarnings::check_inputs(Instant now, InputState inputs, Duration stopped) {
     if (inputs == InputState::kTaken || inputs == InputState::kSuspended) {
-        told_inputs_ = inputs;
+        reported_inputs_ = inputs;
         return;
     }
-    const bool is_brief = inputs == InputState::kHeld && stopped < kHoldWorthTelling;
-    if (inputs == told_inputs_ || is_brief || now < quiet_until_) {
+    const bool is_brief = inputs == InputState::kHeld && stopped < kHoldWarningAfter;
+    if (inputs == reported_inputs_ || is_brief || now < quiet_until_) {
         return;
     }
-    told_inputs_ = inputs;
-    quiet_until_ = now + kBetweenInputNotices;
+    reported_inputs_ = inputs;
+    quiet_until_ = now + kInputWarningInterval;
     warn(std::string("gateways' messages are ") + (inputs == InputState::kHeld ? "held" : "refused") +
          " at index " + std::to_string(applied_.index()) + ": " + why_stopped());
 }
 
 std::string ServiceWarnings::why_stopped() const {
-    const std::string& name = desk_.guard().awaited();
+    const std::string& name = leader_.admission().awaited();
     const SourceState* application = applied_.find(name);
     const std::string subject = quoted_name(name);
     switch (
-        application == nullptr ? ApplicationState::kAway : health_of(*application, applied_, desk_).state) {
+        application == nullptr ? ApplicationState::kAway : health_of(*application, applied_, leader_).state) {
         case ApplicationState::kStarting: return subject + " has no replica that has caught up yet";
         case ApplicationState::kBehind:
             return subject +
@@ -58,7 +58,7 @@ std::string ServiceWarnings::why_stopped() const {
            "`fulmar sequencer halt " + subject + "`";
 }
 
-void ServiceWarnings::look_at_log(const SourceState& application, const LogExtent& log) {
+void ServiceWarnings::check_log(const SourceState& application, const LogExtent& log) {
     const LogClaim claim = log_claim(application, log);
     const std::int64_t needed = log.end - needed_from(application).value_or(log.end);
     const bool is_near_limit = log.has_snapshot && needed > log.allowed / 100 * kNearLimitPercent;
@@ -66,12 +66,12 @@ void ServiceWarnings::look_at_log(const SourceState& application, const LogExten
                          : is_near_limit                ? LogRisk::kNearLimit
                          : claim == LogClaim::kWholeLog ? LogRisk::kWholeLog
                                                         : LogRisk::kNone;
-    // The room on the disk varies, so a risk is told again only after it was over.
-    LogRisk& told = told_risks_[application.id];
-    if (risk != LogRisk::kNone && risk <= told) {
+    // The free space on the disk varies, so a risk is reported again only after it has ended.
+    LogRisk& reported = reported_risks_[application.id];
+    if (risk != LogRisk::kNone && risk <= reported) {
         return;
     }
-    told = risk;
+    reported = risk;
     if (risk == LogRisk::kNone) {
         return;
     }

@@ -13,12 +13,12 @@ namespace fulmar::sequencer {
 
 class ServiceWarnings {
   public:
-    ServiceWarnings(const cluster::MemberOptions& options, const OrderState& applied, const Leader& desk)
-        : options_(options), applied_(applied), desk_(desk) {}
+    ServiceWarnings(const cluster::MemberOptions& options, const OrderState& applied, const Leader& leader)
+        : options_(options), applied_(applied), leader_(leader) {}
 
-    /// stopped: how long no input has been taken.
-    void look_at_inputs(Instant now, InputState inputs, Duration stopped);
-    void look_at_log(const SourceState& application, const LogExtent& log);
+    /// stopped: the time since an input was last taken.
+    void check_inputs(Instant now, InputState inputs, Duration stopped);
+    void check_log(const SourceState& application, const LogExtent& log);
 
   private:
     enum class LogRisk : std::uint8_t { kNone, kWholeLog, kNearLimit, kLost };
@@ -28,10 +28,10 @@ class ServiceWarnings {
 
     const cluster::MemberOptions& options_;
     const OrderState& applied_;
-    const Leader& desk_;
-    InputState told_inputs_ = InputState::kTaken;
+    const Leader& leader_;
+    InputState reported_inputs_ = InputState::kTaken;
     Instant quiet_until_;
-    std::map<SourceId, LogRisk> told_risks_;
+    std::map<SourceId, LogRisk> reported_risks_;
 };
 
 }  // namespace fulmar::sequencer

@@ -66,7 +66,7 @@ void add_sources(
             .set<"sequence">(source.sequence)
             .set<"taken">(leader.last_taken(source))
             .set<"index">(source.index)
-            .set<"isHeld">(leader.guard().holds(source) ? 1 : 0)
+            .set<"isHeld">(leader.admission().holds(source) ? 1 : 0)
             .set<"isHalted">(source.is_halted ? 1 : 0);
         if (source.kind == SourceKind::kGroup) {
             describe_application(entry, source, view);
@@ -116,8 +116,8 @@ Result<std::span<const std::byte>> encode_status(
         .set<"isServing">(view.leads ? 1 : 0);
     std::string_view awaited;
     if (view.leads) {
-        answer.set<"inputs">(static_cast<InputVerdict>(view.leader.guard().verdict()));
-        awaited = view.leader.guard().awaited();
+        answer.set<"inputs">(static_cast<InputVerdict>(view.leader.admission().verdict()));
+        awaited = view.leader.admission().awaited();
     }
     add_sources(answer, view, static_cast<SourceId>(question.first),
         buffer.size() - sbe::encoded_length<SequencerAnswer> - awaited.size());

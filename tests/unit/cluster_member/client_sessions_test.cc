@@ -83,7 +83,7 @@ TEST_CASE("client sessions: a suspension ends only the gateways that are dead") 
 
 TEST_CASE("client sessions: a dead gateway is noticed while an application holds it back") {
     DeskScene at(impatient());
-    at.options.sequencer_away_max = seconds(60);
+    at.leader_options.away_max = seconds(60);
     const DeskWriter replica = at.open("engine", sequencer::SourceKind::kGroup, "a");
     at.write(replica, 1, {"first"});
     const DeskWriter gateway = at.open("gate");

@@ -18,7 +18,6 @@
 #include "cluster_member/ingress.h"
 #include "cluster_member/log_appender.h"
 #include "fulmar/fragment_assembler.h"
-#include "sequencer/leader/batch_intake.h"
 #include "sequencer/leader/control_requests.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/leader/order_layer.h"
@@ -70,6 +69,7 @@ class DeskScene {
     }
 
     MemberOptions options;
+    sequencer::LeaderOptions leader_options;
     sequencer::OrderState applied;
     std::vector<Bytes> log;
     std::int64_t log_end = 0;  ///< of the log, as far as it is applied
@@ -120,7 +120,7 @@ class DeskScene {
         switch (sbe::read_header<sequencer::SequencerSchema>(message)->template_id) {
             case sequencer::ControlRequest::kId:
                 return sequencer::obey(message, {options, sessions_, desk, now()});
-            case sequencer::BatchRequest::kId: return intake_.on_batch(message, now());
+            case sequencer::BatchRequest::kId: return desk.on_batch(message, is_suspended, now());
             default: return desk.on_message(message, now());
         }
     }
@@ -270,7 +270,6 @@ class DeskScene {
         while (log_in_->poll(take, 100) > 0) {
         }
         desk.poll(now(), leadership_);
-        intake_.poll(now(), leadership_);
         (void)ingress_.poll(now(), leadership_, is_suspended);
         (void)sessions_.poll(now());
         for (auto& [id, egress] : egress_) {
@@ -297,10 +296,9 @@ class DeskScene {
     Bytes last_;
 
   public:
-    sequencer::Leader desk{sessions_, appender_, applied};
+    sequencer::Leader desk{leader_options, sessions_, appender_, applied};
 
   private:
-    sequencer::BatchIntake intake_{desk, applied};
     ClientConnects connects_{options, *client_, appender_};
     PendingReads reads_;
     Ingress ingress_{options, *client_, connects_, sessions_, appender_, reads_};
@@ -308,10 +306,8 @@ class DeskScene {
     /// Takes what writers offer to the leader, as a member's SequencerLayer does.
     struct Writers final : sequencer::OrderLayer {
         explicit Writers(DeskScene& of) : scene(of) {}
-        std::optional<ControlledAction> on_ingress(std::span<const std::byte> message, Instant now) override {
-            const bool is_batch =
-                sbe::read_header<sequencer::SequencerSchema>(message)->template_id == sequencer::Batch::kId;
-            return is_batch && scene.is_suspended ? scene.desk.leave(message, now) : scene.say(message);
+        std::optional<ControlledAction> on_ingress(std::span<const std::byte> message, Instant) override {
+            return scene.say(message);
         }
         DeskScene& scene;
     } writers_{*this};

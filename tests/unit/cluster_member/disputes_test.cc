@@ -9,6 +9,7 @@ using sequencer::ControlAnswer;
 using sequencer::ControlRequest;
 using sequencer::ControlVerb;
 using sequencer::Diverged;
+using sequencer::OnDivergence;
 using sequencer::SourceKind;
 using Texts = std::vector<std::string>;
 
@@ -16,7 +17,8 @@ using Texts = std::vector<std::string>;
 class Disputes : public DeskScene {
   public:
     explicit Disputes(std::size_t count, OnDivergence on_divergence = OnDivergence::kContinue)
-        : DeskScene(make_options(on_divergence)) {
+        : DeskScene(make_options()) {
+        leader_options.on_divergence = on_divergence;
         options.on_error = [this](const Error& error) { said.push_back(error.message); };
         for (std::size_t i = 0; i < count; ++i) {
             replicas.push_back(
@@ -80,10 +82,9 @@ class Disputes : public DeskScene {
     }
 
   private:
-    static MemberOptions make_options(OnDivergence on_divergence) {
+    static MemberOptions make_options() {
         MemberOptions options;
         options.admins = {"operator"};
-        options.sequencer_on_divergence = on_divergence;
         return options;
     }
 };
@@ -97,8 +98,8 @@ TEST_CASE("disputes: an application is held of which most replicas differ, until
     at.differ(at.replicas[2], 0x98);
     CHECK(at.write(at.replicas[0], 3, {"held"}) == ControlledAction::kAbort);
     CHECK(at.write(at.gateway, 1, {"held"}) == ControlledAction::kAbort);
-    CHECK(at.desk.guard().awaited() == "engine");
-    at.run(at.options.sequencer_away_max);
+    CHECK(at.desk.admission().awaited() == "engine");
+    at.run(at.leader_options.away_max);
     CHECK(at.write(at.gateway, 1, {"refused"}) == ControlledAction::kContinue);
     // One that comes anew does not decide it.
     at.report(at.open("engine", SourceKind::kGroup, "d"), at.applied.index());

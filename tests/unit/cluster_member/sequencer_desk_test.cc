@@ -299,9 +299,8 @@ TEST_CASE("sequencer desk: others than admins halt nobody") {
 }
 
 TEST_CASE("sequencer desk: gateways wait for an application that is far behind") {
-    MemberOptions options;
-    options.sequencer_lead_max = 10;
-    DeskScene at(options);
+    DeskScene at;
+    at.leader_options.lead_max = 10;
     const DeskWriter gateway = at.open("gate");
     const DeskWriter engine = at.open("engine", SourceKind::kGroup, "a");
     at.report(engine, at.applied.index());
@@ -311,7 +310,7 @@ TEST_CASE("sequencer desk: gateways wait for an application that is far behind")
     at.run(milliseconds(5));
     CHECK(at.write(gateway, 21, {"held"}) == ControlledAction::kAbort);
     CHECK(at.write(engine, 2, {"passes"}) == ControlledAction::kContinue);
-    CHECK(at.desk.guard().awaited() == "engine");
+    CHECK(at.desk.admission().awaited() == "engine");
     at.report(engine, at.applied.index());
     at.run(milliseconds(5));
     CHECK(at.write(gateway, 21, {"taken"}) == ControlledAction::kContinue);
@@ -328,12 +327,12 @@ TEST_CASE(
     at.disconnect(engine.session);
     at.run(milliseconds(20));
     CHECK(at.write(gateway, 1, {"held"}) == ControlledAction::kAbort);
-    at.run(at.options.sequencer_away_max);
+    at.run(at.leader_options.away_max);
     CHECK(at.write(gateway, 1, {"refused"}) == ControlledAction::kContinue);
     at.run(milliseconds(5));
     CHECK(at.texts() == Texts{"engine: answer", "gate refused 1: engine is away"});
     const DeskWriter back = at.open("engine", SourceKind::kGroup, "a");
-    at.run(at.options.sequencer_away_max * 2);
+    at.run(at.leader_options.away_max * 2);
     CHECK(at.write(gateway, 2, {"held"}) == ControlledAction::kAbort);  // it catches up
     at.report(back, at.applied.index());
     at.run(milliseconds(5));
@@ -350,9 +349,9 @@ TEST_CASE("sequencer desk: nobody waits for an application that was halted when 
     at.write(engine, 1, {"answer"});
     at.run(milliseconds(5));
     at.disconnect(engine.session);
-    at.run(at.options.sequencer_away_max * 2);
+    at.run(at.leader_options.away_max * 2);
     CHECK(at.applied.find("engine")->is_gone);
-    CHECK(at.desk.guard().awaited() == "engine");
+    CHECK(at.desk.admission().awaited() == "engine");
     CHECK(ask_to_halt(at, at.connect("operator"), "engine") == ControlledAction::kContinue);
     at.run(milliseconds(20));
     CHECK(at.write(gateway, 1, {"taken"}) == ControlledAction::kContinue);
@@ -366,7 +365,7 @@ TEST_CASE("sequencer desk: a replica that writes no more is none") {
     const DeskWriter engine = at.open("engine", SourceKind::kGroup, "a");
     at.write(engine, 1, {"answer"});
     at.report(engine, 0);
-    at.run(at.options.sequencer_away_max * 2);
+    at.run(at.leader_options.away_max * 2);
     CHECK(at.write(gateway, 1, {"refused"}) == ControlledAction::kContinue);
     at.run(milliseconds(5));
     CHECK(at.texts() == Texts{"engine: answer", "gate refused 1: engine is away"});

@@ -10,7 +10,7 @@ namespace {
 class Monitored : public DeskScene {
   public:
     Monitored() {
-        options.sequencer_away_max = milliseconds(100);
+        leader_options.away_max = milliseconds(100);
         options.on_error = [this](const Error& error) { said.push_back(error.message); };
         write(replica, 1, {"first"});
         run(milliseconds(5));
@@ -103,7 +103,7 @@ TEST_CASE("sequencer monitor: an application that goes away shows, and so does e
 
 TEST_CASE("sequencer monitor: the leader tells of a hold only when it lasts") {
     Monitored at;
-    at.options.sequencer_lead_max = 1;
+    at.leader_options.lead_max = 1;
     at.write(at.gateway, 1, {"one", "two", "three"});
     at.watch(seconds(1));
     CHECK(at.shows(kInputs, sequencer::InputState::kHeld));

@@ -1,0 +1,146 @@
+#include "sequencer/leader/admission_control.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "base/plant.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+constexpr Duration kAdmissionInterval = milliseconds(1);
+
+}  // namespace
+
+// ---- applications that are behind, away or held
+
+void AdmissionControl::on_elected(Instant now) {
+    elected_at_ = taken_at_ = now;
+    last_present_.clear();
+    verdict_ = Verdict::kTake;
+    awaited_.clear();
+}
+
+Instant& AdmissionControl::last_present(SourceId application) {
+    if (application >= last_present_.size()) {
+        last_present_.resize(application + std::size_t{1}, elected_at_);
+    }
+    return last_present_[application];
+}
+
+ApplicationState AdmissionControl::state_of(
+    const SourceState& application, const ReplicaReports& reports) const {
+    if (application.is_halted) {
+        return ApplicationState::kHalted;
+    }
+    if (holds(application)) {
+        return ApplicationState::kHeld;
+    }
+    std::uint64_t fastest = 0;
+    bool is_any_starting = false;
+    for (const Writer& replica : application.writers) {
+        const ReplicaReport* report = reports.find(replica.session);
+        is_any_starting = is_any_starting || report == nullptr;
+        fastest = std::max(fastest, report == nullptr ? 0 : report->applied);
+    }
+    if (fastest == 0) {
+        return is_any_starting ? ApplicationState::kStarting : ApplicationState::kAway;
+    }
+    const bool is_far_behind =
+        options_.lead_max > 0 && applied_.index() > fastest + static_cast<std::uint64_t>(options_.lead_max);
+    return is_far_behind ? ApplicationState::kBehind : ApplicationState::kRunning;
+}
+
+AdmissionControl::Verdict AdmissionControl::evaluate(const SourceState& application, Instant now) {
+    const ApplicationState state = state_of(application, reports_);
+    FULMAR_ASSERT(state != ApplicationState::kHalted, "no gateway waits for a halted application");
+    Instant& present_at = last_present(application.id);
+    FULMAR_SIM_ASSERT(present_at <= now, "the member's time does not go back");
+    if (state == ApplicationState::kHeld || state == ApplicationState::kAway) {
+        return now - present_at < options_.away_max ? Verdict::kHold : Verdict::kRefuse;
+    }
+    // An application that is connected but slow never causes a refusal.
+    present_at = now;
+    return state == ApplicationState::kRunning ? Verdict::kTake : Verdict::kHold;
+}
+
+void AdmissionControl::update_verdict(Instant now) {
+    verdict_due_ = now + kAdmissionInterval;
+    verdict_ = Verdict::kTake;
+    const SourceState* awaited = nullptr;
+    for (const SourceState& source : applied_.sources()) {
+        if (!source.answers()) {
+            continue;
+        }
+        if (const Verdict verdict = evaluate(source, now); verdict > verdict_) {
+            verdict_ = verdict;
+            awaited = &source;
+        }
+    }
+    if (awaited == nullptr) {
+        taken_at_ = now;
+        awaited_.clear();
+    } else if (awaited_ != awaited->name) {
+        awaited_ = awaited->name;
+    }
+    FULMAR_SIM_ASSERT(
+        awaited_.empty() == (verdict_ == Verdict::kTake), "a hold or a refusal names its cause");
+}
+
+// ---- the gateways' shares
+
+void AdmissionControl::begin_term(raft::Term term) {
+    term_ = term;
+    progress_.clear();
+    shares_.clear();
+    has_shares_ = false;
+    progress_due_ = {};
+}
+
+void AdmissionControl::update_progress(Instant now) {
+    progress_due_ = now + kAdmissionInterval;
+    std::size_t gateways = 0;
+    std::size_t applications = 0;
+    for (const SourceState& source : applied_.sources()) {
+        if (source.is_halted || source.writers.empty()) {
+            continue;
+        }
+        if (source.kind == SourceKind::kGateway) {
+            gateways += source.is_connected() ? 1 : 0;
+        } else if (source.answers()) {
+            if (applications == progress_.size() || progress_[applications].id != source.id) {
+                progress_.insert(progress_.begin() + static_cast<std::ptrdiff_t>(applications), {source.id});
+            }
+            std::uint64_t& handled = progress_[applications].handled;
+            for (const Writer& replica : source.writers) {
+                const ReplicaReport* report = reports_.find(replica.session);
+                handled = std::max(handled, report != nullptr ? report->applied : 0);
+            }
+            ++applications;
+        }
+    }
+    progress_.resize(applications);
+    FULMAR_SIM_ASSERT(std::ranges::is_sorted(progress_, {}, &ApplicationProgress::id),
+        "the applications are in the order of the sources");
+    has_shares_ = applications > 0 && gateways > 1;
+    handled_by_all_ = slowest_progress();
+}
+
+void AdmissionControl::advance(SourceId application, std::uint64_t handled) {
+    FULMAR_SIM_ASSERT(!progress_.empty(), "there are shares only while an application answers");
+    const auto found = std::ranges::find(progress_, application, &ApplicationProgress::id);
+    if (found != progress_.end()) {
+        found->handled = std::max(found->handled, std::min(handled, applied_.index()));
+        handled_by_all_ = slowest_progress();
+    }
+}
+
+std::uint64_t AdmissionControl::slowest_progress() const {
+    std::uint64_t slowest = UINT64_MAX;
+    for (const ApplicationProgress& application : progress_) {
+        slowest = std::min(slowest, application.handled);
+    }
+    return slowest;
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,149 @@
+/// Decides whether the leader takes a batch now, leaves it in its writer's stream, or refuses it. A batch
+/// that stays in its stream delays no other writer. There are three rules:
+///
+/// 1. All gateways wait while an application that answers them is far behind or away. Their batches are
+///    refused once it has been away for `away_max`. An application answers if it has ever written into the
+///    order and no operator has halted it. Its fastest replica counts.
+/// 2. An application is held if more of its replicas differ from the order than agree with it. Its batches
+///    wait, and it counts as away, until an operator decides.
+/// 3. If there are several gateways, each one waits when it has used up its share of the applications'
+///    backlog (gateway_shares.h).
+///
+/// Rule 1 is evaluated once a millisecond, so a batch only reads the result.
+/// threads: the member's. Nothing is allocated per batch.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "fulmar/application.h"
+#include "fulmar/time.h"
+#include "raft/types.h"
+#include "sequencer/leader/counters.h"
+#include "sequencer/leader/gateway_shares.h"
+#include "sequencer/leader/options.h"
+#include "sequencer/leader/replica_reports.h"
+#include "sequencer/order/order_state.h"
+
+namespace fulmar::sequencer {
+
+class AdmissionControl {
+  public:
+    /// From the mildest to the strictest.
+    enum class Verdict : std::uint8_t {
+        kTake,
+        kHold,    ///< The batch waits for an application.
+        kRefuse,  ///< An application has been away for too long.
+    };
+
+    /// All three outlive it.
+    AdmissionControl(const LeaderOptions& options, const OrderState& applied, const ReplicaReports& reports)
+        : options_(options), applied_(applied), reports_(reports) {}
+
+    // ---- questions about a batch
+
+    /// Rule 3. Ask this first, and ask again for a batch that had to wait, because it starts the gateway's
+    /// next round when that is due. It is true whenever another rule stops the gateways, so that judge()
+    /// decides. last_taken: the source's last message in the log, committed or not.
+    [[nodiscard]] bool is_within_share(const SourceState& source, std::uint64_t last_taken, Instant now) {
+        return !has_shares_ || source.kind != SourceKind::kGateway || verdict_ != Verdict::kTake ||
+               shares_.has_room(now, source, last_taken, handled_by_all_);
+    }
+    /// Rules 1 and 2.
+    [[nodiscard]] Verdict judge(const SourceState& source) const {
+        if (source.kind == SourceKind::kGateway) {
+            return verdict_;
+        }
+        return holds(source) ? Verdict::kHold : Verdict::kTake;
+    }
+
+    // ---- what the leader observes
+
+    /// The gateways' shares last for one term.
+    void set_term(raft::Term term) {
+        if (term != term_) [[unlikely]] {
+            begin_term(term);
+        }
+    }
+    /// This member has become the leader. Every application gets the full `away_max` to show up.
+    void on_elected(Instant now);
+    /// A replica of this application has connected, and gets time to catch up.
+    void on_opened(SourceId application, Instant now) { last_present(application) = now; }
+    /// An application's batch was appended. It answers the order up to the index `answered`, so the
+    /// application has handled that much.
+    void on_output(SourceId application, std::uint64_t answered) {
+        last_answered_ = answered;
+        if (has_shares_) {
+            advance(application, answered);
+        }
+    }
+    /// An application's batch was refused in the log.
+    void on_output_refused(SourceId application) { on_output(application, last_answered_); }
+    /// Only while this member leads.
+    void poll(Instant now) {
+        if (now >= verdict_due_) {
+            update_verdict(now);
+        }
+        if (now >= progress_due_) {
+            update_progress(now);
+        }
+    }
+
+    // ---- for status, counters and warnings
+
+    /// The result of rule 1, which is the same for all gateways.
+    [[nodiscard]] Verdict verdict() const { return verdict_; }
+    /// When the verdict was last kTake.
+    [[nodiscard]] Instant taken_at() const { return taken_at_; }
+    /// The application that the gateways wait for. It is empty while the verdict is kTake.
+    [[nodiscard]] const std::string& awaited() const { return awaited_; }
+    /// Whether rule 2 holds this application.
+    [[nodiscard]] bool holds(const SourceState& application) const {
+        const Dispute::Verdict dispute = application.dispute.verdict();
+        return dispute == Dispute::Verdict::kOutnumbered ||
+               (dispute == Dispute::Verdict::kEven && options_.on_divergence == OnDivergence::kHold);
+    }
+    [[nodiscard]] ApplicationState state_of(
+        const SourceState& application, const ReplicaReports& reports) const;
+
+  private:
+    /// How far an application has handled the order, according to its batches and its replicas' reports.
+    struct ApplicationProgress {
+        SourceId id = 0;
+        std::uint64_t handled = 0;  ///< an index
+    };
+
+    void update_verdict(Instant now);
+    /// The verdict that this one application calls for.
+    [[nodiscard]] Verdict evaluate(const SourceState& application, Instant now);
+    [[nodiscard]] Instant& last_present(SourceId application);
+
+    void begin_term(raft::Term term);
+    void update_progress(Instant now);
+    void advance(SourceId application, std::uint64_t handled);
+    [[nodiscard]] std::uint64_t slowest_progress() const;
+
+    const LeaderOptions& options_;
+    const OrderState& applied_;
+    const ReplicaReports& reports_;
+
+    // Rule 1
+    Verdict verdict_ = Verdict::kTake;
+    std::string awaited_;
+    Instant verdict_due_;
+    Instant elected_at_;
+    Instant taken_at_;
+    std::vector<Instant> last_present_;  ///< by source: when it was last neither away nor held
+
+    // Rule 3
+    bool has_shares_ = false;  ///< There are several gateways, and an application that answers.
+    raft::Term term_ = 0;
+    Instant progress_due_;
+    std::vector<ApplicationProgress> progress_;  ///< of the connected applications that answer, by id
+    std::uint64_t handled_by_all_ = 0;
+    std::uint64_t last_answered_ = 0;
+    GatewayShares shares_;
+};
+
+}  // namespace fulmar::sequencer
