@@ -1,7 +1,7 @@
 // A leader times out the sessions that are silent, and no others.
 #include <set>
 
-#include "tests/unit/cluster_member/desk_scene.h"
+#include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::cluster::test {
 namespace {

@@ -1,6 +1,6 @@
 // What a leader does with an application whose replicas differ from the order.
 #include "sequencer/order/group_copies.h"
-#include "tests/unit/cluster_member/desk_scene.h"
+#include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::cluster::test {
 namespace {

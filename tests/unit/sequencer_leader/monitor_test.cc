@@ -1,7 +1,7 @@
 // What a sequencer's counters show and what its leader warns of.
 #include "base/bytes.h"
 #include "sequencer/leader/monitor.h"
-#include "tests/unit/cluster_member/desk_scene.h"
+#include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::cluster::test {
 namespace {

@@ -8,7 +8,7 @@
 
 #include <doctest/doctest.h>
 
-#include "tests/unit/cluster_member/desk_scene.h"
+#include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::cluster::test {
 namespace {

@@ -1,4 +1,4 @@
-#include "tests/unit/cluster_member/desk_scene.h"
+#include "tests/unit/sequencer_leader/leader_scene.h"
 
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/order/refusal.h"

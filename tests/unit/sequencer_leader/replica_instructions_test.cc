@@ -1,5 +1,5 @@
 // What becomes of an operator's wish that replicas write or take snapshots.
-#include "tests/unit/cluster_member/desk_scene.h"
+#include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::cluster::test {
 namespace {
