@@ -1,7 +1,7 @@
 // A leader times out the sessions that are silent, and no others.
 #include <set>
 
-#include "tests/unit/sequencer_leader/leader_scene.h"
+#include "tests/unit/cluster_member/session_scene.h"
 
 namespace fulmar::cluster::test {
 namespace {
@@ -23,7 +23,7 @@ Bytes first_command(SessionId session) {
 TEST_CASE("client sessions: each of many is told who leads, and times out once") {
     MemberOptions options;
     options.session_timeout = seconds(1);
-    DeskScene scene(options);
+    SessionScene scene(options);
     std::multiset<SessionId> open;
     for (int i = 0; i < 140; ++i) {
         const SessionId id = scene.connect();
@@ -48,56 +48,8 @@ TEST_CASE("client sessions: each of many is told who leads, and times out once")
     }
 }
 
-TEST_CASE("client sessions: a gateway that sends only messages is not silent") {
-    DeskScene at(impatient());
-    const DeskWriter gateway = at.open("gate");
-    for (std::uint64_t sequence = 1; sequence <= 10; ++sequence) {
-        at.offer(gateway, sequence, "order");
-        at.run(milliseconds(100));
-    }
-    CHECK(at.is_open(gateway.session));
-    at.run(milliseconds(400));
-    CHECK_FALSE(at.is_open(gateway.session));
-}
-
-TEST_CASE("client sessions: a suspension ends only the gateways that are dead") {
-    DeskScene at(impatient());
-    const DeskWriter living = at.open("living");
-    const DeskWriter dying = at.open("dying");
-    at.is_suspended = true;
-    at.offer(living, 1, "waits");
-    at.offer(dying, 1, "waits");
-    at.run(seconds(1));
-    CHECK(at.is_open(dying.session));
-    at.stop_listening(dying.session);
-    at.run(milliseconds(200));
-    CHECK_FALSE(at.is_open(dying.session));
-    CHECK(at.is_open(living.session));
-    CHECK(at.heard<sequencer::Progress>(living.session) >= 10);
-    CHECK(at.texts().empty());
-    at.disconnect(dying.session);
-    at.is_suspended = false;
-    at.run(milliseconds(10));
-    CHECK(at.texts() == std::vector<std::string>{"living: waits"});
-}
-
-TEST_CASE("client sessions: a dead gateway is noticed while an application holds it back") {
-    DeskScene at(impatient());
-    at.leader_options.away_max = seconds(60);
-    const DeskWriter replica = at.open("engine", sequencer::SourceKind::kGroup, "a");
-    at.write(replica, 1, {"first"});
-    const DeskWriter gateway = at.open("gate");
-    at.offer(gateway, 1, "waits");
-    at.run(seconds(1));
-    REQUIRE(at.texts().size() == 1);
-    CHECK(at.is_open(gateway.session));
-    at.stop_listening(gateway.session);
-    at.run(milliseconds(200));
-    CHECK_FALSE(at.is_open(gateway.session));
-}
-
 TEST_CASE("client sessions: a client whose command waits hears that the leader lives, until it dies") {
-    DeskScene at(impatient());
+    SessionScene at(impatient());
     const SessionId ours = at.connect();
     const SessionId stock = at.connect();
     at.is_suspended = true;
@@ -117,7 +69,7 @@ TEST_CASE("client sessions: a client whose command waits hears that the leader l
 }
 
 TEST_CASE("client sessions: time in which the leader stood still is no silence") {
-    DeskScene at(impatient());
+    SessionScene at(impatient());
     const SessionId session = at.connect();
     at.freeze(seconds(1));
     at.run(milliseconds(200));
@@ -127,7 +79,7 @@ TEST_CASE("client sessions: time in which the leader stood still is no silence")
 }
 
 TEST_CASE("client sessions: a reply that is too long fails its request and keeps the session") {
-    DeskScene at;
+    SessionScene at;
     const SessionId session = at.connect();
     CHECK(at.last<SessionEvent>(session).data<"detail">().starts_with("command-max="));
     const Bytes too_long(Egress::kHeldMax / 2 + 1);

@@ -3,8 +3,7 @@ unit_groups += {
         'files': files(
             'backup_refusals_test.cc', 'client_sessions_test.cc', 'member_addresses_test.cc', 'quorum_clock_test.cc',
             'standings_test.cc', 'state_hashes_test.cc'),
-        'with': files('../sequencer_leader/leader_scene.cc'),
-        'deps': [sequencer_leader_dep, agent_dep, memory_map_dep, packet_loop_dep],
+        'deps': [cluster_member_dep, agent_dep, memory_map_dep, packet_loop_dep],
     },
     'cluster_member images': {'files': files('busy_images_test.cc'), 'deps': [cluster_member_dep] + client_test_deps},
 }

@@ -2,22 +2,16 @@
 #include "sequencer/order/group_copies.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
-namespace fulmar::cluster::test {
+namespace fulmar::sequencer::test {
 namespace {
 
-using sequencer::ControlAnswer;
-using sequencer::ControlRequest;
-using sequencer::ControlVerb;
-using sequencer::Diverged;
-using sequencer::OnDivergence;
-using sequencer::SourceKind;
 using Texts = std::vector<std::string>;
 
 /// A gateway, and replicas of an application that has answered.
-class Disputes : public DeskScene {
+class Disputes : public LeaderScene {
   public:
     explicit Disputes(std::size_t count, OnDivergence on_divergence = OnDivergence::kContinue)
-        : DeskScene(make_options()) {
+        : LeaderScene(make_options()) {
         leader_options.on_divergence = on_divergence;
         options.on_error = [this](const Error& error) { said.push_back(error.message); };
         for (std::size_t i = 0; i < count; ++i) {
@@ -29,12 +23,12 @@ class Disputes : public DeskScene {
         run(milliseconds(5));
     }
 
-    std::vector<DeskWriter> replicas;
+    std::vector<TestWriter> replicas;
     Texts said;
-    const DeskWriter gateway = open("gate");
+    const TestWriter gateway = open("gate");
     const SessionId admin = connect("operator");
 
-    ControlledAction say_different(const DeskWriter& replica, std::uint64_t own) {
+    ControlledAction say_different(const TestWriter& replica, std::uint64_t own) {
         return say(encode<Diverged>([&](auto& diverged) {
             diverged.template set<"clusterSessionId">(replica.session)
                 .template set<"source">(replica.source)
@@ -43,20 +37,20 @@ class Disputes : public DeskScene {
                 .template set<"logged">(0xaaU);
         }));
     }
-    void differ(const DeskWriter& replica, std::uint64_t own) {
+    void differ(const TestWriter& replica, std::uint64_t own) {
         CHECK(say_different(replica, own) == ControlledAction::kContinue);
         report(replica, 0);
         run(milliseconds(5));
     }
     /// Messages of a replica that says what it has compared, as the library does.
-    ControlledAction race(const DeskWriter& replica, const sequencer::Outbox& outbox, std::uint64_t first,
-        std::uint16_t count) {
-        sequencer::BatchBuilder builder(60'000);
+    ControlledAction race(
+        const TestWriter& replica, const Outbox& outbox, std::uint64_t first, std::uint16_t count) {
+        BatchBuilder builder(60'000);
         for (std::uint64_t number = first; number < first + count; ++number) {
             REQUIRE(builder.add(outbox.at(number).bytes, 0, 0));
         }
-        const auto compared = sequencer::CopySums::of(outbox, first, count);
-        return say(encode<sequencer::BatchRequest>(
+        const auto compared = CopySums::of(outbox, first, count);
+        return say(encode<BatchRequest>(
             [&](auto& batch) {
                 compared.write(batch);
                 batch.template set<"clusterSessionId">(replica.session)
@@ -98,7 +92,7 @@ TEST_CASE("disputes: an application is held of which most replicas differ, until
     at.differ(at.replicas[2], 0x98);
     CHECK(at.write(at.replicas[0], 3, {"held"}) == ControlledAction::kAbort);
     CHECK(at.write(at.gateway, 1, {"held"}) == ControlledAction::kAbort);
-    CHECK(at.desk.admission().awaited() == "engine");
+    CHECK(at.leader.admission().awaited() == "engine");
     at.run(at.leader_options.away_max);
     CHECK(at.write(at.gateway, 1, {"refused"}) == ControlledAction::kContinue);
     // One that comes anew does not decide it.
@@ -181,8 +175,8 @@ TEST_CASE("disputes: of two replicas the configuration decides") {
 
 TEST_CASE("disputes: the order has no message of one replica behind what another one wrote otherwise") {
     Disputes at(2);
-    std::array<sequencer::Outbox, 2> outboxes;
-    for (sequencer::Outbox& outbox : outboxes) {
+    std::array<Outbox, 2> outboxes;
+    for (Outbox& outbox : outboxes) {
         outbox.restart(1);  // both have read the first
         for (const char* text : {"2", "3", &outbox == outboxes.data() ? "4" : "four", "5", "6"}) {
             outbox.add(std::as_bytes(std::span(std::string_view(text))), 0, 0);
@@ -205,12 +199,12 @@ TEST_CASE("disputes: replicas that are held hear that the leader lives") {
     at.differ(at.replicas[1], 0x99);
     at.differ(at.replicas[2], 0x99);
     at.run(seconds(2));
-    (void)at.heard<sequencer::Progress>(at.replicas[0].session);
+    (void)at.heard<Progress>(at.replicas[0].session);
     for (int turn = 0; turn < 50; ++turn) {
         REQUIRE(at.write(at.replicas[0], 2, {"waits"}) == ControlledAction::kAbort);
         at.run(milliseconds(10));
     }
-    CHECK(at.heard<sequencer::Progress>(at.replicas[0].session) >= 4);
+    CHECK(at.heard<Progress>(at.replicas[0].session) >= 4);
 }
 
-}  // namespace fulmar::cluster::test
+}  // namespace fulmar::sequencer::test

@@ -10,7 +10,7 @@
 
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
-namespace fulmar::cluster::test {
+namespace fulmar::sequencer::test {
 namespace {
 
 constexpr std::uint64_t kFrame = 18;  // messages of 64 bytes
@@ -126,8 +126,8 @@ class Way {
     const double rate_;  ///< of the application, messages a microsecond
     const bool is_flooded_;
     const std::optional<std::uint64_t> fixed_;  ///< instead of a share
-    sequencer::GatewayShares shares_;
-    sequencer::SourceState gateway_;
+    GatewayShares shares_;
+    SourceState gateway_;
     std::int64_t now_ = 0;
     std::int64_t next_due_ = 0;
     std::int64_t busy_until_ = 0;
@@ -155,8 +155,7 @@ TEST_CASE("gateway shares: a flood costs others microseconds, and most of it goe
         const Found flooded = Way({}, rate, true).run(kLength);
         const Found without = Way({}, rate, true, kNoShares).run(kLength);
         // Two of the smallest shares and a batch, at the application's pace.
-        const auto queue =
-            static_cast<std::int64_t>((2 * sequencer::GatewayShares::kMin + 2 * kFrame) / rate);
+        const auto queue = static_cast<std::int64_t>((2 * GatewayShares::kMin + 2 * kFrame) / rate);
         CHECK(flooded.p99 <= alone.p99 + queue);
         CHECK(flooded.flood > 0.4 * without.flood);
         CHECK(without.p99 > 100 * alone.p99);
@@ -190,10 +189,10 @@ TEST_CASE("gateway shares: where one process runs at a time a flood at most doub
 }
 
 TEST_CASE("gateway shares: a gateway that floods waits for an application, and others pass") {
-    DeskScene at;
-    const DeskWriter flood = at.open("flood");
-    const DeskWriter other = at.open("other");
-    const DeskWriter engine = at.open("engine", sequencer::SourceKind::kGroup, "a");
+    LeaderScene at;
+    const TestWriter flood = at.open("flood");
+    const TestWriter other = at.open("other");
+    const TestWriter engine = at.open("engine", SourceKind::kGroup, "a");
     at.report(engine, at.applied.index());
     at.write(engine, 1, {"answer"});
     at.run(milliseconds(5));
@@ -208,7 +207,7 @@ TEST_CASE("gateway shares: a gateway that floods waits for an application, and o
         return next - first;
     };
     constexpr std::uint64_t kMuch = 10'000;
-    CHECK(write_until_held(kMuch) < 3 * sequencer::GatewayShares::kFirst);
+    CHECK(write_until_held(kMuch) < 3 * GatewayShares::kFirst);
     at.run(milliseconds(50));
     CHECK(write_until_held(kMuch) == 0);
     CHECK(at.write(other, 1, {"passes"}) == ControlledAction::kContinue);
@@ -228,4 +227,4 @@ TEST_CASE("gateway shares: a gateway that floods waits for an application, and o
     }
 }
 
-}  // namespace fulmar::cluster::test
+}  // namespace fulmar::sequencer::test

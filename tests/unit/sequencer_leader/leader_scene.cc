@@ -1,23 +1,29 @@
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
 #include "fulmar/sbe/dispatch.h"
+#include "sequencer/leader/control_requests.h"
 #include "sequencer/order/refusal.h"
 
-namespace fulmar::cluster::test {
+namespace fulmar::sequencer::test {
 
-void DeskScene::apply(std::span<const std::byte> message, std::int64_t position) {
-    using namespace sequencer;
-    log.emplace_back(message.begin(), message.end());
-    log_end = position;
-    (void)sbe::dispatch<LogEvents>(message, [&]<class M>(const sbe::Decoder<M>& event) {
+ControlledAction LeaderScene::say(std::span<const std::byte> message) {
+    switch (sbe::read_header<SequencerSchema>(message)->template_id) {
+        case ControlRequest::kId: return obey(message, {options, sessions(), leader, now()});
+        case BatchRequest::kId: return leader.on_batch(message, is_suspended, now());
+        default: return leader.on_message(message, now());
+    }
+}
+
+void LeaderScene::on_logged(std::span<const std::byte> entry, std::int64_t position) {
+    (void)sbe::dispatch<LogEvents>(entry, [&]<class M>(const sbe::Decoder<M>& event) {
         Status done = Done{};
-        if constexpr (std::is_same_v<M, sequencer::Opened>) {
+        if constexpr (std::is_same_v<M, Opened>) {
             const SourceState* source = nullptr;
             const SessionId id = event.template get<"clusterSessionId">();
-            const ClientSessions::Session* session = sessions_.find(id);
+            const cluster::ClientSessions::Session* session = sessions().find(id);
             done = applied.apply(event, source,
                 session == nullptr ? std::span<const std::byte>() : std::span(session->principal));
-            desk.on_source(id, event.template get<"openId">(), source, position);
+            leader.on_source(id, event.template get<"openId">(), source, position);
         } else {
             done = applied.apply(event);
         }
@@ -25,8 +31,7 @@ void DeskScene::apply(std::span<const std::byte> message, std::int64_t position)
     });
 }
 
-std::vector<std::string> DeskScene::texts() const {
-    using namespace sequencer;
+std::vector<std::string> LeaderScene::texts() const {
     std::vector<std::string> texts;
     for (const Bytes& event : log) {
         if (const auto refused = sbe::Decoder<Refused>::decode(event)) {
@@ -45,4 +50,4 @@ std::vector<std::string> DeskScene::texts() const {
     return texts;
 }
 
-}  // namespace fulmar::cluster::test
+}  // namespace fulmar::sequencer::test

@@ -5,21 +5,16 @@
 #include "base/bytes.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
-namespace fulmar::cluster::test {
+namespace fulmar::sequencer::test {
 namespace {
 
-using sequencer::ControlAnswer;
-using sequencer::ControlRequest;
-using sequencer::OpenAnswer;
-using sequencer::Progress;
-using sequencer::SourceKind;
 using Texts = std::vector<std::string>;
 
-ControlledAction ask_to_halt(DeskScene& at, SessionId session, std::string_view name) {
+ControlledAction ask_to_halt(LeaderScene& at, SessionId session, std::string_view name) {
     return at.say(encode<ControlRequest>([&](auto& request) {
         request.template set<"clusterSessionId">(session)
             .template set<"correlationId">(7)
-            .template set<"verb">(sequencer::ControlVerb::kHalt);
+            .template set<"verb">(ControlVerb::kHalt);
         request.template data<"name">(name);
     }));
 }
@@ -32,8 +27,8 @@ struct AnyAuthenticator final : archive::Authenticator {
 
 }  // namespace
 
-TEST_CASE("sequencer desk: an opening that is repeated is answered again, and changes nothing") {
-    DeskScene at;
+TEST_CASE("leader: an opening that is repeated is answered again, and changes nothing") {
+    LeaderScene at;
     const SessionId session = at.connect();
     for (int i = 0; i < 2; ++i) {
         CHECK(at.say_open(session, "gate", 7) == ControlledAction::kContinue);
@@ -44,11 +39,11 @@ TEST_CASE("sequencer desk: an opening that is repeated is answered again, and ch
     }
 }
 
-TEST_CASE("sequencer desk: a gateway whose name another one has opened learns it, and writes nothing") {
-    DeskScene at;
-    const DeskWriter old = at.open("gate");
+TEST_CASE("leader: a gateway whose name another one has opened learns it, and writes nothing") {
+    LeaderScene at;
+    const TestWriter old = at.open("gate");
     at.write(old, 1, {"one"});
-    const DeskWriter next = at.open("gate");
+    const TestWriter next = at.open("gate");
     CHECK(next.source == old.source);
     CHECK(next.epoch == 2);
     (void)at.heard<Progress>(old.session);
@@ -60,15 +55,14 @@ TEST_CASE("sequencer desk: a gateway whose name another one has opened learns it
     CHECK(at.end_of(next.session).empty());
 }
 
-TEST_CASE("sequencer desk: of two replicas with one name the newer writes and the older is denied") {
-    using sequencer::Denial;
-    DeskScene at;
-    const DeskWriter old = at.open("engine", SourceKind::kGroup, "main");
+TEST_CASE("leader: of two replicas with one name the newer writes and the older is denied") {
+    LeaderScene at;
+    const TestWriter old = at.open("engine", SourceKind::kGroup, "main");
     const std::uint64_t old_id = at.applied.find("engine")->writers.front().open_id;
-    const DeskWriter other = at.open("engine", SourceKind::kGroup, "other");
-    const DeskWriter next = at.open("engine", SourceKind::kGroup, "main");
-    CHECK(at.last<sequencer::OpenRefusal>(old.session).data<"reason">().find("'main'") != std::string::npos);
-    CHECK((at.last<Denial>(old.session).get<"cause">() == sequencer::DenialCause::kNameTaken));
+    const TestWriter other = at.open("engine", SourceKind::kGroup, "other");
+    const TestWriter next = at.open("engine", SourceKind::kGroup, "main");
+    CHECK(at.last<OpenRefusal>(old.session).data<"reason">().find("'main'") != std::string::npos);
+    CHECK((at.last<Denial>(old.session).get<"cause">() == DenialCause::kNameTaken));
     CHECK(at.heard<Denial>(other.session) == 0);
     // If it has missed that, its next report makes it open again, and it is told again.
     at.report(old, 1);
@@ -81,36 +75,35 @@ TEST_CASE("sequencer desk: of two replicas with one name the newer writes and th
     CHECK(at.applied.find("engine")->has_session(next.session));
 }
 
-TEST_CASE("sequencer desk: a gateway that is gone does not fence its successor by coming back") {
-    DeskScene at;
-    const DeskWriter old = at.open("gate");
+TEST_CASE("leader: a gateway that is gone does not fence its successor by coming back") {
+    LeaderScene at;
+    const TestWriter old = at.open("gate");
     const std::uint64_t old_id = at.applied.find("gate")->writers.front().open_id;
     at.disconnect(old.session);
     at.run(milliseconds(10));
-    const DeskWriter next = at.open("gate");
+    const TestWriter next = at.open("gate");
     const SessionId again = at.connect();
-    at.say_open(again, "gate", old_id, SourceKind::kGateway, sequencer::gateway_step::kReturn);
+    at.say_open(again, "gate", old_id, SourceKind::kGateway, gateway_step::kReturn);
     at.run(milliseconds(5));
-    CHECK((at.last<sequencer::Denial>(again).get<"cause">() == sequencer::DenialCause::kGone));
+    CHECK((at.last<Denial>(again).get<"cause">() == DenialCause::kGone));
     CHECK(at.applied.find("gate")->epoch == next.epoch);
 }
 
-TEST_CASE("sequencer desk: a gateway cannot open an application's name") {
-    DeskScene at;
+TEST_CASE("leader: a gateway cannot open an application's name") {
+    LeaderScene at;
     (void)at.open("engine", SourceKind::kGroup, "a");
     const SessionId session = at.connect();
     at.say_open(session, "engine", 77);
     at.run(milliseconds(5));
-    CHECK(at.last<sequencer::OpenRefusal>(session).data<"reason">().starts_with(
-        "the name belongs to an application"));
+    CHECK(at.last<OpenRefusal>(session).data<"reason">().starts_with("the name belongs to an application"));
     CHECK(at.applied.find("engine")->writers.size() == 1);
 }
 
-TEST_CASE("sequencer desk: a malformed batch is refused in the log, and its writer goes on behind it") {
-    DeskScene at;
-    const DeskWriter writer = at.open("gate");
-    const DeskWriter other = at.open("other");
-    sequencer::BatchBuilder builder(1000);
+TEST_CASE("leader: a malformed batch is refused in the log, and its writer goes on behind it") {
+    LeaderScene at;
+    const TestWriter writer = at.open("gate");
+    const TestWriter other = at.open("other");
+    BatchBuilder builder(1000);
     REQUIRE(builder.add(bytes_of("some text"), 0, 0));
     Bytes messages(builder.messages().begin(), builder.messages().end());
     std::uint16_t count = 1;
@@ -138,32 +131,31 @@ TEST_CASE("sequencer desk: a malformed batch is refused in the log, and its writ
     CHECK(at.applied.find("gate")->sequence == 1U + count);
 }
 
-TEST_CASE("sequencer desk: a batch without messages is nobody's") {
-    DeskScene at;
-    const DeskWriter writer = at.open("gate");
+TEST_CASE("leader: a batch without messages is nobody's") {
+    LeaderScene at;
+    const TestWriter writer = at.open("gate");
     CHECK(at.write_raw(writer, 1, 0, {}) == ControlledAction::kContinue);
     at.run(milliseconds(5));
     CHECK(at.texts().empty());
-    CHECK(at.desk.counts().refused == 1);
+    CHECK(at.leader.counts().refused == 1);
 }
 
-TEST_CASE("sequencer desk: a batch of another version does not enter the log, and its writer is told so") {
-    DeskScene at;
-    const DeskWriter writer = at.open("gate");
-    const DeskWriter other = at.open("other");
+TEST_CASE("leader: a batch of another version does not enter the log, and its writer is told so") {
+    LeaderScene at;
+    const TestWriter writer = at.open("gate");
+    const TestWriter other = at.open("other");
     // With one more field behind those that this version has.
-    Bytes batch = encode<sequencer::BatchRequest>([&](auto& to) {
+    Bytes batch = encode<BatchRequest>([&](auto& to) {
         to.template set<"clusterSessionId">(writer.session)
             .template set<"sequence">(1)
             .template set<"source">(writer.source)
             .template set<"count">(1)
             .template set<"epoch">(writer.epoch);
     });
-    sequencer::BatchBuilder builder(1000);
+    BatchBuilder builder(1000);
     REQUIRE(builder.add(bytes_of("text"), 0, 0));
     batch.resize(batch.size() + 8);
-    base::store_le(
-        batch.data(), 0, static_cast<std::uint16_t>(sbe::block_length<sequencer::BatchRequest> + 8));
+    base::store_le(batch.data(), 0, static_cast<std::uint16_t>(sbe::block_length<BatchRequest> + 8));
     batch.insert(batch.end(), builder.messages().begin(), builder.messages().end());
     CHECK(at.say(batch) == ControlledAction::kContinue);
     CHECK(at.end_of(writer.session).find("version") != std::string::npos);
@@ -172,30 +164,30 @@ TEST_CASE("sequencer desk: a batch of another version does not enter the log, an
     CHECK(at.texts() == Texts{"other: not disturbed"});
 }
 
-TEST_CASE("sequencer desk: a message that is longer than the log takes is refused there") {
-    DeskScene at;
-    const DeskWriter writer = at.open("gate");
+TEST_CASE("leader: a message that is longer than the log takes is refused there") {
+    LeaderScene at;
+    const TestWriter writer = at.open("gate");
     at.write(writer, 1, {std::string(9'000, 'x')});
     at.write(writer, 2, {"short"});
     at.run(milliseconds(5));
     CHECK(at.texts() == Texts{"gate refused 1: it is longer than the log takes", "gate: short"});
 }
 
-TEST_CASE("sequencer desk: of old numbers only what is new enters the log") {
-    DeskScene at;
-    const DeskWriter writer = at.open("gate");
+TEST_CASE("leader: of old numbers only what is new enters the log") {
+    LeaderScene at;
+    const TestWriter writer = at.open("gate");
     at.write(writer, 1, {"1", "2"});
     at.write(writer, 1, {"1", "2"});
     at.write(writer, 2, {"2", "3"});
     at.run(milliseconds(5));
     CHECK(at.texts() == Texts{"gate: 1", "gate: 2", "gate: 3"});
-    CHECK(at.desk.counts().repeated == 1);
+    CHECK(at.leader.counts().repeated == 1);
     CHECK(at.last<Progress>(writer.session).get<"next">() == 4);
 }
 
-TEST_CASE("sequencer desk: who skips numbers is told where to go on") {
-    DeskScene at;
-    const DeskWriter writer = at.open("gate");
+TEST_CASE("leader: who skips numbers is told where to go on") {
+    LeaderScene at;
+    const TestWriter writer = at.open("gate");
     at.write(writer, 1, {"1"});
     at.write(writer, 3, {"3"});
     at.run(milliseconds(5));
@@ -203,10 +195,10 @@ TEST_CASE("sequencer desk: who skips numbers is told where to go on") {
     CHECK(at.last<Progress>(writer.session).get<"next">() == 2);
 }
 
-TEST_CASE("sequencer desk: who writes under another's name is ended, and its owner goes on") {
-    DeskScene at;
-    const DeskWriter owner = at.open("gate");
-    const DeskWriter other = at.open("other");
+TEST_CASE("leader: who writes under another's name is ended, and its owner goes on") {
+    LeaderScene at;
+    const TestWriter owner = at.open("gate");
+    const TestWriter other = at.open("other");
     at.write({other.session, owner.source, owner.epoch}, 1, {"forged"});
     at.write(owner, 1, {"mine"});
     at.run(milliseconds(1));
@@ -215,11 +207,11 @@ TEST_CASE("sequencer desk: who writes under another's name is ended, and its own
     CHECK(at.end_of(owner.session).empty());
 }
 
-TEST_CASE("sequencer desk: an admin halts a gateway, whose name can be opened again") {
+TEST_CASE("leader: an admin halts a gateway, whose name can be opened again") {
     MemberOptions options;
     options.admins = {"operator"};
-    DeskScene at(options);
-    const DeskWriter writer = at.open("gate");
+    LeaderScene at(options);
+    const TestWriter writer = at.open("gate");
     const SessionId admin = at.connect("operator");
     at.write(writer, 1, {"before"});
     CHECK(ask_to_halt(at, admin, "gate") == ControlledAction::kContinue);
@@ -235,8 +227,8 @@ TEST_CASE("sequencer desk: an admin halts a gateway, whose name can be opened ag
     CHECK(at.open("gate").epoch == 2);
 }
 
-TEST_CASE("sequencer desk: a gateway that had no answer before another one took its place is told so") {
-    DeskScene at;
+TEST_CASE("leader: a gateway that had no answer before another one took its place is told so") {
+    LeaderScene at;
     const SessionId old = at.connect();
     CHECK(at.say_open(old, "gate", 7) == ControlledAction::kContinue);
     at.run(milliseconds(2));
@@ -244,24 +236,24 @@ TEST_CASE("sequencer desk: a gateway that had no answer before another one took 
     // The first answer was lost.
     CHECK(at.say_open(old, "gate", 7) == ControlledAction::kContinue);
     at.run(milliseconds(2));
-    const auto refusal = at.last<sequencer::OpenRefusal>(old);
+    const auto refusal = at.last<OpenRefusal>(old);
     CHECK(refusal.get<"openId">() == 7);
     CHECK(refusal.data<"reason">().find("another gateway has opened it") != std::string_view::npos);
     CHECK(at.applied.find("gate")->epoch == 2);
 }
 
-TEST_CASE("sequencer desk: a name is of the principal that opened it first, until an admin halts it") {
+TEST_CASE("leader: a name is of the principal that opened it first, until an admin halts it") {
     AnyAuthenticator authenticator;
     MemberOptions options;
     options.admins = {"operator"};
     options.authenticator = &authenticator;
-    DeskScene at(options);
-    const DeskWriter owner = at.open("gate", SourceKind::kGateway, "", "ann");
+    LeaderScene at(options);
+    const TestWriter owner = at.open("gate", SourceKind::kGateway, "", "ann");
     at.write(owner, 1, {"mine"});
     const SessionId other = at.connect("bob");
     CHECK(at.say_open(other, "gate", 99) == ControlledAction::kContinue);
     at.run(milliseconds(5));
-    const auto refusal = at.last<sequencer::OpenRefusal>(other);
+    const auto refusal = at.last<OpenRefusal>(other);
     CHECK(refusal.get<"openId">() == 99);
     CHECK(refusal.data<"reason">().find("belongs to another principal") != std::string_view::npos);
     at.write(owner, 2, {"still mine"});
@@ -276,20 +268,20 @@ TEST_CASE("sequencer desk: a name is of the principal that opened it first, unti
     CHECK(at.applied.find("gate")->epoch == 3);
 }
 
-TEST_CASE("sequencer desk: without authentication everybody may open a name") {
-    DeskScene at;
+TEST_CASE("leader: without authentication everybody may open a name") {
+    LeaderScene at;
     (void)at.open("gate", SourceKind::kGateway, "", "ann");
     CHECK(at.open("gate", SourceKind::kGateway, "", "").epoch == 2);
 }
 
-TEST_CASE("sequencer desk: others than admins halt nobody") {
+TEST_CASE("leader: others than admins halt nobody") {
     MemberOptions options;
     SUBCASE("there are none") {}
     SUBCASE("it is another one") {
         options.admins = {"operator"};
     }
-    DeskScene at(options);
-    const DeskWriter writer = at.open("gate");
+    LeaderScene at(options);
+    const TestWriter writer = at.open("gate");
     const SessionId trader = at.connect("trader");
     CHECK(ask_to_halt(at, trader, "gate") == ControlledAction::kContinue);
     at.write(writer, 1, {"still here"});
@@ -298,11 +290,11 @@ TEST_CASE("sequencer desk: others than admins halt nobody") {
     CHECK(at.texts() == Texts{"gate: still here"});
 }
 
-TEST_CASE("sequencer desk: gateways wait for an application that is far behind") {
-    DeskScene at;
+TEST_CASE("leader: gateways wait for an application that is far behind") {
+    LeaderScene at;
     at.leader_options.lead_max = 10;
-    const DeskWriter gateway = at.open("gate");
-    const DeskWriter engine = at.open("engine", SourceKind::kGroup, "a");
+    const TestWriter gateway = at.open("gate");
+    const TestWriter engine = at.open("engine", SourceKind::kGroup, "a");
     at.report(engine, at.applied.index());
     at.write(engine, 1, {"answer"});
     at.run(milliseconds(5));
@@ -310,17 +302,16 @@ TEST_CASE("sequencer desk: gateways wait for an application that is far behind")
     at.run(milliseconds(5));
     CHECK(at.write(gateway, 21, {"held"}) == ControlledAction::kAbort);
     CHECK(at.write(engine, 2, {"passes"}) == ControlledAction::kContinue);
-    CHECK(at.desk.admission().awaited() == "engine");
+    CHECK(at.leader.admission().awaited() == "engine");
     at.report(engine, at.applied.index());
     at.run(milliseconds(5));
     CHECK(at.write(gateway, 21, {"taken"}) == ControlledAction::kContinue);
 }
 
-TEST_CASE(
-    "sequencer desk: messages for an application that is away are held, then refused until it is back") {
-    DeskScene at;
-    const DeskWriter gateway = at.open("gate");
-    const DeskWriter engine = at.open("engine", SourceKind::kGroup, "a");
+TEST_CASE("leader: messages for an application that is away are held, then refused until it is back") {
+    LeaderScene at;
+    const TestWriter gateway = at.open("gate");
+    const TestWriter engine = at.open("engine", SourceKind::kGroup, "a");
     at.report(engine, at.applied.index());
     at.write(engine, 1, {"answer"});
     at.run(milliseconds(5));
@@ -331,7 +322,7 @@ TEST_CASE(
     CHECK(at.write(gateway, 1, {"refused"}) == ControlledAction::kContinue);
     at.run(milliseconds(5));
     CHECK(at.texts() == Texts{"engine: answer", "gate refused 1: engine is away"});
-    const DeskWriter back = at.open("engine", SourceKind::kGroup, "a");
+    const TestWriter back = at.open("engine", SourceKind::kGroup, "a");
     at.run(at.leader_options.away_max * 2);
     CHECK(at.write(gateway, 2, {"held"}) == ControlledAction::kAbort);  // it catches up
     at.report(back, at.applied.index());
@@ -339,19 +330,19 @@ TEST_CASE(
     CHECK(at.write(gateway, 2, {"taken"}) == ControlledAction::kContinue);
 }
 
-TEST_CASE("sequencer desk: nobody waits for an application that was halted when it was gone already") {
+TEST_CASE("leader: nobody waits for an application that was halted when it was gone already") {
     MemberOptions options;
     options.admins = {"operator"};
-    DeskScene at(options);
-    const DeskWriter gateway = at.open("gate");
-    const DeskWriter engine = at.open("engine", SourceKind::kGroup, "a");
+    LeaderScene at(options);
+    const TestWriter gateway = at.open("gate");
+    const TestWriter engine = at.open("engine", SourceKind::kGroup, "a");
     at.report(engine, at.applied.index());
     at.write(engine, 1, {"answer"});
     at.run(milliseconds(5));
     at.disconnect(engine.session);
     at.run(at.leader_options.away_max * 2);
     CHECK(at.applied.find("engine")->is_gone);
-    CHECK(at.desk.admission().awaited() == "engine");
+    CHECK(at.leader.admission().awaited() == "engine");
     CHECK(ask_to_halt(at, at.connect("operator"), "engine") == ControlledAction::kContinue);
     at.run(milliseconds(20));
     CHECK(at.write(gateway, 1, {"taken"}) == ControlledAction::kContinue);
@@ -359,10 +350,10 @@ TEST_CASE("sequencer desk: nobody waits for an application that was halted when 
     CHECK(at.texts() == Texts{"engine: answer", "gate: taken"});
 }
 
-TEST_CASE("sequencer desk: a replica that writes no more is none") {
-    DeskScene at;
-    const DeskWriter gateway = at.open("gate");
-    const DeskWriter engine = at.open("engine", SourceKind::kGroup, "a");
+TEST_CASE("leader: a replica that writes no more is none") {
+    LeaderScene at;
+    const TestWriter gateway = at.open("gate");
+    const TestWriter engine = at.open("engine", SourceKind::kGroup, "a");
     at.write(engine, 1, {"answer"});
     at.report(engine, 0);
     at.run(at.leader_options.away_max * 2);
@@ -371,12 +362,12 @@ TEST_CASE("sequencer desk: a replica that writes no more is none") {
     CHECK(at.texts() == Texts{"engine: answer", "gate refused 1: engine is away"});
 }
 
-TEST_CASE("sequencer desk: nobody waits for an application that was halted") {
+TEST_CASE("leader: nobody waits for an application that was halted") {
     MemberOptions options;
     options.admins = {"operator"};
-    DeskScene at(options);
-    const DeskWriter gateway = at.open("gate");
-    const DeskWriter engine = at.open("engine", SourceKind::kGroup, "a");
+    LeaderScene at(options);
+    const TestWriter gateway = at.open("gate");
+    const TestWriter engine = at.open("engine", SourceKind::kGroup, "a");
     at.report(engine, at.applied.index());
     at.write(engine, 1, {"answer"});
     CHECK(ask_to_halt(at, at.connect("operator"), "engine") == ControlledAction::kContinue);
@@ -384,4 +375,4 @@ TEST_CASE("sequencer desk: nobody waits for an application that was halted") {
     CHECK(at.write(gateway, 1, {"taken"}) == ControlledAction::kContinue);
 }
 
-}  // namespace fulmar::cluster::test
+}  // namespace fulmar::sequencer::test

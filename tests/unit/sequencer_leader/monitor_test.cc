@@ -1,13 +1,14 @@
 // What a sequencer's counters show and what its leader warns of.
-#include "base/bytes.h"
 #include "sequencer/leader/monitor.h"
+
+#include "base/bytes.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
-namespace fulmar::cluster::test {
+namespace fulmar::sequencer::test {
 namespace {
 
 /// A gateway and one replica of an application that has answered.
-class Monitored : public DeskScene {
+class Monitored : public LeaderScene {
   public:
     Monitored() {
         leader_options.away_max = milliseconds(100);
@@ -18,9 +19,9 @@ class Monitored : public DeskScene {
         watch(milliseconds(120));
     }
 
-    const DeskWriter gateway = open("gate");
-    const DeskWriter replica = open("engine", sequencer::SourceKind::kGroup, "a");
-    sequencer::Monitor::Facts facts{.leads = true, .log = {.end = 1 << 20, .allowed = 100 << 20}};
+    const TestWriter gateway = open("gate");
+    const TestWriter replica = open("engine", SourceKind::kGroup, "a");
+    Monitor::Facts facts{.leads = true, .log = {.end = 1 << 20, .allowed = 100 << 20}};
     std::vector<std::string> said;
 
     void watch(Duration duration = milliseconds(60)) {
@@ -47,14 +48,14 @@ class Monitored : public DeskScene {
         return value(type_id, name) == static_cast<std::int64_t>(state);
     }
     void announce_standby(std::string_view name, std::uint32_t version, std::uint64_t handled) {
-        say(encode<sequencer::Standby>([&](auto& standby) {
+        say(encode<Standby>([&](auto& standby) {
             standby.template set<"applied">(handled).template set<"version">(version);
             standby.template data<"application">("engine");
             standby.template data<"replica">(name);
         }));
     }
     void tell_snapshot(std::int64_t position) {
-        say(encode<sequencer::Snapshot>([&](auto& snapshot) {
+        say(encode<Snapshot>([&](auto& snapshot) {
             snapshot.template set<"clusterSessionId">(replica.session)
                 .template set<"source">(replica.source)
                 .template set<"position">(position);
@@ -64,20 +65,20 @@ class Monitored : public DeskScene {
 
   private:
     static std::string_view name_in(std::span<const std::byte> key) {
-        return {reinterpret_cast<const char*>(key.data()) + sequencer::kNameInKey,
-            base::load_le<std::uint32_t>(key.data(), sequencer::kNameLengthInKey)};
+        return {reinterpret_cast<const char*>(key.data()) + kNameInKey,
+            base::load_le<std::uint32_t>(key.data(), kNameLengthInKey)};
     }
 
-    sequencer::Monitor monitor_{options, client(), applied, desk};
+    Monitor monitor_{options, client(), applied, leader};
 };
 
 }  // namespace
 
-using namespace sequencer::counter_type;
+using namespace counter_type;
 
-TEST_CASE("sequencer monitor: an application that goes away shows, and so does each refused message") {
+TEST_CASE("monitor: an application that goes away shows, and so does each refused message") {
     Monitored at;
-    CHECK(at.shows(kInputs, sequencer::InputState::kTaken));
+    CHECK(at.shows(kInputs, InputState::kTaken));
     CHECK(at.value(kReplicasLive, "engine") == 1);
     CHECK(at.value(kGatewaysOpen) == 1);
     CHECK(at.said.empty());
@@ -85,10 +86,10 @@ TEST_CASE("sequencer monitor: an application that goes away shows, and so does e
     at.watch(milliseconds(300));
     at.write(at.gateway, 1, {"one", "two"});
     at.watch();
-    CHECK(at.shows(kInputs, sequencer::InputState::kRefused));
+    CHECK(at.shows(kInputs, InputState::kRefused));
     CHECK(at.value(kInputsStoppedMs) >= 250);
     CHECK(at.value(kMessagesRefused) == 2);
-    CHECK(at.shows(kApplicationState, sequencer::ApplicationState::kAway, "engine"));
+    CHECK(at.shows(kApplicationState, ApplicationState::kAway, "engine"));
     CHECK(at.value(kApplicationAwaited, "engine") == 1);
     CHECK(at.value(kReplicasLive, "engine") == 0);
     CHECK(at.shows(kSequencerIndex, at.applied.index()));
@@ -97,17 +98,17 @@ TEST_CASE("sequencer monitor: an application that goes away shows, and so does e
     CHECK(at.said[0].ends_with("`fulmar sequencer halt 'engine'`"));
     at.disconnect(at.gateway.session);
     at.watch();
-    CHECK(at.shows(kGatewayState, sequencer::GatewayState::kGone, "gate"));
+    CHECK(at.shows(kGatewayState, GatewayState::kGone, "gate"));
     CHECK(at.value(kGatewaysGone) == 1);
 }
 
-TEST_CASE("sequencer monitor: the leader tells of a hold only when it lasts") {
+TEST_CASE("monitor: the leader tells of a hold only when it lasts") {
     Monitored at;
     at.leader_options.lead_max = 1;
     at.write(at.gateway, 1, {"one", "two", "three"});
     at.watch(seconds(1));
-    CHECK(at.shows(kInputs, sequencer::InputState::kHeld));
-    CHECK(at.shows(kApplicationState, sequencer::ApplicationState::kBehind, "engine"));
+    CHECK(at.shows(kInputs, InputState::kHeld));
+    CHECK(at.shows(kApplicationState, ApplicationState::kBehind, "engine"));
     CHECK(at.value(kApplicationLag, "engine") >= 3);
     CHECK(at.said.empty());
     at.watch(milliseconds(1200));
@@ -115,10 +116,10 @@ TEST_CASE("sequencer monitor: the leader tells of a hold only when it lasts") {
     CHECK(at.said[0].find("lead-max") != std::string::npos);
 }
 
-TEST_CASE("sequencer monitor: standbys and versions show for as long as they are announced") {
+TEST_CASE("monitor: standbys and versions show for as long as they are announced") {
     Monitored at;
     CHECK(at.value(kVersionLowest, "engine") == -1);
-    at.say(encode<sequencer::ReplicaVersion>([&](auto& told) {
+    at.say(encode<ReplicaVersion>([&](auto& told) {
         told.template set<"clusterSessionId">(at.replica.session)
             .template set<"source">(at.replica.source)
             .template set<"version">(3U);
@@ -130,37 +131,37 @@ TEST_CASE("sequencer monitor: standbys and versions show for as long as they are
     CHECK(at.value(kStandbys, "engine") == 1);
     CHECK(at.value(kVersionLowest, "engine") == 3);
     CHECK(at.value(kVersionHighest, "engine") == 4);
-    at.watch(sequencer::ReplicaRoster::kStandbyTimeout + milliseconds(60));
+    at.watch(ReplicaRoster::kStandbyTimeout + milliseconds(60));
     CHECK(at.value(kStandbys, "engine") == 0);
     CHECK(at.value(kVersionHighest, "engine") == 3);
 }
 
-TEST_CASE("sequencer monitor: it warns once at each step towards an application that cannot start") {
+TEST_CASE("monitor: it warns once at each step towards an application that cannot start") {
     Monitored at;
-    CHECK(at.shows(kApplicationLog, sequencer::LogClaim::kNone, "engine"));
+    CHECK(at.shows(kApplicationLog, LogClaim::kNone, "engine"));
     CHECK(at.value(kApplicationSnapshotAgeMs, "engine") == -1);
     at.facts.log.has_snapshot = true;
     at.watch(milliseconds(200));
-    CHECK(at.shows(kApplicationLog, sequencer::LogClaim::kWholeLog, "engine"));
+    CHECK(at.shows(kApplicationLog, LogClaim::kWholeLog, "engine"));
     at.facts.log.end = 90 << 20;
     at.watch(milliseconds(200));
     CHECK(at.value(kLogNeeded) == 90 << 20);
     at.facts.log.begin = 1 << 20;
     at.watch(milliseconds(200));
-    CHECK(at.shows(kApplicationLog, sequencer::LogClaim::kLost, "engine"));
+    CHECK(at.shows(kApplicationLog, LogClaim::kLost, "engine"));
     REQUIRE(at.said.size() == 3);
     CHECK(at.said[0].starts_with("'engine' has no snapshot, so the members keep the whole log"));
     CHECK(at.said[1].starts_with("'engine' has no snapshot and needs 90 MiB"));
     CHECK(at.said[2].find("cannot start again") != std::string::npos);
     at.tell_snapshot(89 << 20);
     at.watch(milliseconds(1200));
-    CHECK(at.shows(kApplicationLog, sequencer::LogClaim::kNone, "engine"));
+    CHECK(at.shows(kApplicationLog, LogClaim::kNone, "engine"));
     CHECK(at.value(kLogNeeded) == 1 << 20);
     CHECK(at.value(kApplicationSnapshotAgeMs, "engine") >= 1000);
     CHECK(at.said.size() == 3);
 }
 
-TEST_CASE("sequencer monitor: a member that loses the leadership shows only what the log says") {
+TEST_CASE("monitor: a member that loses the leadership shows only what the log says") {
     Monitored at;
     at.follow();
     at.facts.leads = false;
@@ -174,16 +175,16 @@ TEST_CASE("sequencer monitor: a member that loses the leadership shows only what
     CHECK(at.value(kGatewayState, "gate") == -1);
     at.disconnect(at.replica.session);
     at.watch();
-    CHECK(at.shows(kApplicationState, sequencer::ApplicationState::kAway, "engine"));
+    CHECK(at.shows(kApplicationState, ApplicationState::kAway, "engine"));
 }
 
-TEST_CASE("sequencer monitor: the number of counters is bounded") {
+TEST_CASE("monitor: the number of counters is bounded") {
     Monitored at;
-    for (std::size_t i = 0; i < sequencer::kApplicationsShownMax + 1; ++i) {
-        (void)at.open("application " + std::to_string(i), sequencer::SourceKind::kGroup, "a");
+    for (std::size_t i = 0; i < kApplicationsShownMax + 1; ++i) {
+        (void)at.open("application " + std::to_string(i), SourceKind::kGroup, "a");
     }
     at.watch();
     CHECK(at.value(kSourcesNotShown) == 2);
 }
 
-}  // namespace fulmar::cluster::test
+}  // namespace fulmar::sequencer::test

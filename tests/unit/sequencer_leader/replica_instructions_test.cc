@@ -1,19 +1,13 @@
 // What becomes of an operator's wish that replicas write or take snapshots.
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
-namespace fulmar::cluster::test {
+namespace fulmar::sequencer::test {
 namespace {
 
-using sequencer::ControlAnswer;
-using sequencer::ControlRequest;
-using sequencer::ControlVerb;
-using sequencer::Instruction;
-using sequencer::SourceKind;
-
 /// A leader with an operator, and what the log says to replicas.
-class Operators : public DeskScene {
+class Operators : public LeaderScene {
   public:
-    Operators() : DeskScene(with_admin()) {}
+    Operators() : LeaderScene(with_admin()) {}
 
     void ask(ControlVerb verb, std::string_view application, std::string_view replica = "",
         Duration timeout = seconds(1)) {
@@ -45,8 +39,8 @@ class Operators : public DeskScene {
         return replicas;
     }
     /// A replica has stored a snapshot of its state behind what the log has now.
-    void tell_snapshot(const DeskWriter& replica, std::string_view name) {
-        CHECK(say(encode<sequencer::Snapshot>([&](auto& snapshot) {
+    void tell_snapshot(const TestWriter& replica, std::string_view name) {
+        CHECK(say(encode<Snapshot>([&](auto& snapshot) {
             snapshot.template set<"clusterSessionId">(replica.session)
                 .template set<"source">(replica.source)
                 .template set<"atIndex">(applied.index())
@@ -119,8 +113,8 @@ TEST_CASE("replica instructions: an operator hears which standby does not write 
 
 TEST_CASE("replica instructions: replicas take their snapshots one after another") {
     Operators at;
-    const DeskWriter a = at.open("engine", SourceKind::kGroup, "a");
-    const DeskWriter b = at.open("engine", SourceKind::kGroup, "b");
+    const TestWriter a = at.open("engine", SourceKind::kGroup, "a");
+    const TestWriter b = at.open("engine", SourceKind::kGroup, "b");
     (void)at.open("risk", SourceKind::kGroup, "keeps none");
     at.tell_snapshot(a, "a");
     at.tell_snapshot(b, "b");
@@ -137,7 +131,7 @@ TEST_CASE("replica instructions: replicas take their snapshots one after another
 
 TEST_CASE("replica instructions: an operator hears which replica stores no snapshot in time") {
     Operators at;
-    const DeskWriter a = at.open("engine", SourceKind::kGroup, "a");
+    const TestWriter a = at.open("engine", SourceKind::kGroup, "a");
     at.tell_snapshot(a, "a");
     at.ask(ControlVerb::kSnapshot, "engine");
     at.run(seconds(1));
@@ -183,4 +177,4 @@ TEST_CASE("replica instructions: two operators do not disturb each other") {
     CHECK(at.instructed() == Names{"engine/a", "engine/b"});
 }
 
-}  // namespace fulmar::cluster::test
+}  // namespace fulmar::sequencer::test
