@@ -50,7 +50,7 @@ std::optional<bool> parse_bool(std::string_view text) {
     return std::nullopt;
 }
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
     std::string out = "'";
     for (const char c : text.substr(0, kQuotedLengthMax)) {
         const auto byte = static_cast<unsigned char>(c);

@@ -19,7 +19,9 @@ namespace fulmar::config {
 [[nodiscard]] std::optional<bool> parse_bool(std::string_view text);
 
 /// `'text'` fit for one line: cut to a readable length, control characters shown as `?`.
-[[nodiscard]] std::string quoted(std::string_view text);
+[[nodiscard]] std::string in_quotes(std::string_view text);
+/// A call of a reference does not find std::quoted, which would be the better match for a std::string.
+inline constexpr auto& quoted = in_quotes;
 
 [[nodiscard]] std::string_view trimmed(std::string_view text);
 [[nodiscard]] std::string to_lower(std::string_view text);

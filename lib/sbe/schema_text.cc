@@ -133,7 +133,7 @@ bool is_xml_text(std::string_view text) {
     return true;
 }
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
     std::string out = "'";
     for (const char c : text.substr(0, kQuotedMax)) {
         out += is_printable_ascii(c) ? c : '?';

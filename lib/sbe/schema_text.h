@@ -28,7 +28,9 @@ inline constexpr std::size_t kNameLengthMax = 64;
 [[nodiscard]] bool is_xml_text(std::string_view text);
 
 /// `'text'` fit for one line: cut to a readable length, what is not printable shown as `?`.
-[[nodiscard]] std::string quoted(std::string_view text);
+[[nodiscard]] std::string in_quotes(std::string_view text);
+/// A call of a reference does not find std::quoted, which would be the better match for a std::string.
+inline constexpr auto& quoted = in_quotes;
 
 [[nodiscard]] std::string_view trimmed(std::string_view text);
 
