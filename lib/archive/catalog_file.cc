@@ -115,7 +115,7 @@ void CatalogFile::close_replaced() {
 
 void CatalogFile::fail(ErrorCode code, const std::string& why) {
     error_ = Error{code, std::string(kCatalogFileName) + ": " + why +
-                             ": the archive takes no more changes; mend the disk and start it again"};
+                             ": the archive takes no more changes; fix the disk and restart the archive"};
 }
 
 void CatalogFile::on_storage(port::StorageCompletion& completion) {

@@ -16,7 +16,7 @@ void Migration::PlanFile::step() {
 
 void Migration::PlanFile::on_answer(port::StorageCompletion& completion) {
     if (!completion.ok()) {
-        return fail(storage_error(completion, std::string("cannot get rid of ") + kMigrationFileName));
+        return fail(storage_error(completion, std::string("cannot remove ") + kMigrationFileName));
     }
     if (completion.op == Op::kRemove) {
         is_removed_ = true;

@@ -29,7 +29,7 @@ void MigrationResume::on_answer(port::StorageCompletion& completion) {
         return finish();
     }
     if (!completion.ok() && !(state_ == State::kTidy && is_gone)) {
-        return fail(storage_error(completion, std::string("cannot go on with ") + kMigrationFileName));
+        return fail(storage_error(completion, std::string("cannot resume ") + kMigrationFileName));
     }
     switch (state_) {
         case State::kTidy: state_ = State::kOpen; return;
@@ -54,11 +54,11 @@ void MigrationResume::judge() {
         // It was synced before it got its name, and is removed before anything else happens to its
         // recordings.
         note_ = std::string("removed ") + kMigrationFileName + ", which " +
-                (plan ? "is not of these recordings" : "is no plan of a migration");
+                (plan ? "belongs to other recordings" : "is not a migration plan");
         state_ = State::kRemove;
         return;
     }
-    note_ = "went on moving segments of recording " + std::to_string(plan->source_id) + " to recording " +
+    note_ = "resumed moving segments of recording " + std::to_string(plan->source_id) + " to recording " +
             std::to_string(plan->destination_id);
     catalog_file_ = std::make_unique<CatalogFile>(hub(), catalog_handle_, std::move(catalog_), true);
     migration_ = std::make_unique<Migration>(hub(), *catalog_file_, *plan, Migration::Begin::kPlanned);

@@ -40,7 +40,7 @@ void ReplayReader::fail_damaged(std::int64_t begin, std::int64_t end, const std:
     const std::string id = std::to_string(subject_.recording_id);
     fail("positions " + std::to_string(begin) + " to " + std::to_string(end) +
          " are not what was recorded: " + segment_name(subject_.recording_id, segment_base_) + ": " + why +
-         "; mend them from a copy with `fulmar archive repair " + id + " --copy DIR`");
+         "; repair them from a copy with `fulmar archive repair " + id + " --copy DIR`");
     failure_->damage = Damage{
         subject_.recording_id, begin, end, segment_name(subject_.recording_id, segment_base_) + ": " + why};
 }

@@ -43,7 +43,7 @@ std::optional<SegmentName> parse_segment_name(std::string_view name) {
 Result<SegmentShape> SegmentShape::of(const Recording& recording) {
     const auto bad = [&](const char* what, std::int64_t value) {
         return fail(ErrorCode::kGeneric, "recording " + std::to_string(recording.id) + ": " + what + " of " +
-                                             std::to_string(value) + " cannot be");
+                                             std::to_string(value) + " is invalid");
     };
     if (recording.term_buffer_length < wire::kTermLengthMin ||
         recording.term_buffer_length > wire::kTermLengthMax ||
@@ -71,9 +71,9 @@ std::string_view to_string(FrameFault fault) {
     switch (fault) {
         case FrameFault::kNone: return "none";
         case FrameFault::kType: return "a frame of a type that is not recorded";
-        case FrameFault::kLength: return "a frame of a length that cannot be";
+        case FrameFault::kLength: return "a frame with an invalid length";
         case FrameFault::kTermId: return "a frame of another term";
-        case FrameFault::kTermOffset: return "a frame of another place in its term";
+        case FrameFault::kTermOffset: return "a frame with the wrong term offset";
         case FrameFault::kStreamId: return "a frame of another stream";
         case FrameFault::kPastTerm: return "a frame that reaches past its term";
     }

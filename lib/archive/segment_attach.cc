@@ -87,8 +87,8 @@ void SegmentAttach::look(std::size_t length) {
                                       static_cast<std::uint32_t>(position / shape_.term_length));
         if (header.frame_length < wire::kDataHeaderLength || header.stream_id != shape_.stream_id ||
             header.term_id != term_id || header.term_offset != position % shape_.term_length) {
-            fail({ErrorCode::kGeneric, segment_name(recording_id_, base_) + ": what stands at position " +
-                                           std::to_string(position) + " is no frame of this recording"});
+            fail({ErrorCode::kGeneric, segment_name(recording_id_, base_) + ": the data at position " +
+                                           std::to_string(position) + " is not a frame of this recording"});
             return;
         }
         is_last_ = position != base_;

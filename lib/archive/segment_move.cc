@@ -73,7 +73,7 @@ void SegmentMove::check(const std::vector<port::DirectoryEntry>& entries) {
         if (present.contains(new_name)) {
             return fail({ErrorCode::kGeneric,
                 "recording " + std::to_string(to_) + " has " + new_name +
-                    " already, from an earlier life; delete its detached segments first"});
+                    " already, left over from earlier; delete its detached segments first"});
         }
     }
 }

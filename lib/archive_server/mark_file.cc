@@ -70,7 +70,7 @@ Result<std::unique_ptr<MarkFile>> MarkFile::create(const std::string& directory,
     head.data<"eventsChannel">(std::string_view(options.events_channel).substr(0, kTextMax));
     head.data<"aeronDirectory">(std::string_view(owner.aeron_directory).substr(0, kTextMax));
     if (const auto encoded = head.finish(); !encoded) {
-        return fail(ErrorCode::kGeneric, path + ": channels are too long for its head");
+        return fail(ErrorCode::kGeneric, path + ": channels are too long for its header");
     }
     // Release: readers, which are other programs, take the rest for whole once they see it.
     base::store_release<std::int32_t>(bytes.data(), kVersionAt, kMarkFileVersion);

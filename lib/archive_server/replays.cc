@@ -118,7 +118,7 @@ bool Replays::set_range(
         length = limit - init.position;
         if (length == 0) {
             return refuse(ArchiveErrorCode::kEmptyRecording,
-                "a replay of all there is needs something: recording " + id + " has nothing at " + at);
+                "there is nothing to replay: recording " + id + " has nothing at " + at);
         }
     } else if (request.length != kFollow) {
         length = std::min(request.length, available);

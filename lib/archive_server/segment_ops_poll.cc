@@ -188,7 +188,7 @@ int SegmentOps::poll_migration(Job& job) {
         if (job.is_stuck) {
             error.message += "; segments of recording " + std::to_string(job.recording_id) +
                              " are half moved to recording " + std::to_string(job.other_id) +
-                             ": start the archive again, and it goes on";
+                             ": restart the archive to finish the move";
         }
         fail(job, error);
         return 1;

@@ -91,8 +91,8 @@ int ReplaySession::poll(Instant now) {
                 shown_until_ = now + kShownEmpty;
                 work += 1;
             } else if (now > deadline_) {
-                fail(ArchiveErrorCode::kGeneric,
-                    "no subscriber came to the replay within the connect timeout");
+                fail(
+                    ArchiveErrorCode::kGeneric, "no subscriber joined the replay within the connect timeout");
             }
             break;
         case State::kReplaying:

@@ -241,12 +241,12 @@ Decoded take_any(std::type_identity<std::variant<Bodies...>> /*of*/, std::uint16
 
 std::string_view to_string(ConsensusFault fault) {
     switch (fault) {
-        case ConsensusFault::kBytes: return "no message of the consensus, or of another version";
-        case ConsensusFault::kDirection: return "between others than those it came by";
+        case ConsensusFault::kBytes: return "not a consensus message, or one of another version";
+        case ConsensusFault::kDirection: return "its sender or receiver does not match its stream";
         case ConsensusFault::kDisk: return "names no disk";
-        case ConsensusFault::kTerm: return "a term that cannot be";
-        case ConsensusFault::kPosition: return "a position that cannot be";
-        case ConsensusFault::kValue: return "a value that cannot be";
+        case ConsensusFault::kTerm: return "an invalid term";
+        case ConsensusFault::kPosition: return "an invalid position";
+        case ConsensusFault::kValue: return "an invalid value";
     }
     return "?";
 }

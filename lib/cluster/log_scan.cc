@@ -58,7 +58,7 @@ Status LogScan::take(std::span<const std::byte> block) {
                                                                          wire::field::kFrameLength);
         const std::int64_t aligned = length <= 0 ? 0 : wire::align_frame(static_cast<std::int32_t>(length));
         if (length < wire::kDataHeaderLength || aligned > room) {
-            return no_log(next.position_, "no whole frame");
+            return no_log(next.position_, "an incomplete frame");
         }
         FULMAR_TRY_VOID(next.take_frame(block.first(static_cast<std::size_t>(length)), aligned));
         block = block.subspan(static_cast<std::size_t>(aligned));
@@ -102,15 +102,15 @@ Status LogScan::take_message(std::span<const std::byte> message) {
         const raft::Term term = event->get<"leadershipTermId">();
         if (term <= last_term_ || event->get<"termBaseLogPosition">() != end_ ||
             event->get<"logPosition">() != position_) {
-            return no_log(end_, "leadership term " + std::to_string(term) + " behind term " +
-                                    std::to_string(last_term_) + " or for another place");
+            return no_log(end_, "leadership term " + std::to_string(term) + " after term " +
+                                    std::to_string(last_term_) + " or for another position");
         }
         last_term_ = term;
         terms_.push_back({term, end_});
     } else if (is<MembershipMessage>(message.data())) {
         auto membership = decode_membership(message);
         if (!membership) {
-            return no_log(end_, "a membership that cannot be");
+            return no_log(end_, "an invalid membership");
         }
         memberships_.push_back({position_, *std::move(membership)});
     }

@@ -27,7 +27,7 @@ Result<Secret> parse_member_key(std::string_view text) {
         const std::size_t lower = kDigits.find(c);
         const std::size_t value = lower != std::string_view::npos ? lower : kUpperDigits.find(c);
         if (value == std::string_view::npos) {
-            return refuse("there is something else behind digit " + std::to_string(digits));
+            return refuse("there is something else after digit " + std::to_string(digits));
         }
         if (digits == 2 * kSecretBytes) {
             return refuse("there are more");

@@ -92,7 +92,7 @@ Result<std::size_t> decode_head(std::span<const std::byte> bytes, SnapshotHead& 
     head.position = base::load_le<std::int64_t>(bytes.data(), kPositionAt);
     head.term = base::load_le<std::int64_t>(bytes.data(), kSnapshotTermAt);
     if (members == 0 || members > kSnapshotMembersMax || head.position <= 0 || head.term <= 0) {
-        return no_head("its first numbers cannot be");
+        return no_head("its header is invalid");
     }
     return members;
 }

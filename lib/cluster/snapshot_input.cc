@@ -85,7 +85,7 @@ Status SnapshotInput::take(std::span<const std::byte> part) {
         case Part::kMembers: {
             auto membership = decode_membership(part);
             if (!membership) {
-                return refuse("its members cannot be");
+                return refuse("its membership is invalid");
             }
             head_.membership = *std::move(membership);
             return expect(Part::kLength, sizeof(std::uint32_t));

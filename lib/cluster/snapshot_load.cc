@@ -47,7 +47,7 @@ bool may_follow(std::uint16_t last, std::uint16_t next) {
 Status SnapshotLoad::take(std::span<const std::byte> record) {
     const auto header = sbe::read_header<SnapshotSchema>(record);
     if (!header) {
-        return refuse("it is none of a snapshot");
+        return refuse("it is not a snapshot record");
     }
     if (!may_follow(last_, header->template_id)) {
         return refuse("it comes at the wrong place");
@@ -105,7 +105,7 @@ Status SnapshotLoad::on(const sbe::Decoder<SnapshotBegin>& begin, std::span<cons
     state_.is_suspended = begin.get<"isSuspended">() == YesNo::kYes;
     const std::int64_t next_timer = begin.get<"nextTimer">();
     if (state_.term < 0 || state_.position < 0 || state_.next_session_id < 1 || next_timer < 1) {
-        return refuse("its numbers are below what they begin with");
+        return refuse("its numbers are below their initial values");
     }
     state_.timers.restore_next_number(next_timer);
     if (!payload.empty()) {
@@ -146,7 +146,7 @@ Status SnapshotLoad::on(const sbe::Decoder<SnapshotReply>& reply, std::span<cons
     } else if (sequence == last + 1 && last < session_->applied) {
         session_->replies.push(payload);
     } else {
-        return refuse("its reply is to no command of its session");
+        return refuse("its reply matches no command of its session");
     }
     return Done{};
 }
@@ -157,7 +157,7 @@ Status SnapshotLoad::on(const sbe::Decoder<SnapshotTimer>& timer, std::span<cons
         .id = timer.get<"correlationId">(),
         .deadline_ns = timer.get<"deadline">()};
     if (restored.service >= services_.size() || !state_.timers.restore(restored)) {
-        return refuse("its timer cannot be");
+        return refuse("its timer is invalid");
     }
     return Done{};
 }
@@ -166,7 +166,7 @@ Status SnapshotLoad::on(
     const sbe::Decoder<SnapshotServiceRecord>& record, std::span<const std::byte> payload) {
     const std::size_t service = record.get<"service">();
     if (service < service_ || service >= services_.size() || payload.empty()) {
-        return refuse("it is of no service whose turn it is");
+        return refuse("it does not belong to the service that is being loaded");
     }
     service_ = service;
     const Status loaded = services_[service]->load_snapshot(payload);
@@ -175,7 +175,7 @@ Status SnapshotLoad::on(
 
 Status SnapshotLoad::on(const sbe::Decoder<SnapshotEnd>& end, std::span<const std::byte>) {
     if (end.get<"records">() != records_ || end.get<"checksum">() != checksum_) {
-        return refuse("what came before it is not what was written: take the snapshot of another member");
+        return refuse("the records before it are not what was written: use the snapshot of another member");
     }
     return Done{};
 }
@@ -186,7 +186,7 @@ Status SnapshotLoad::end_session() {
         return Done{};
     }
     return state_.sessions.restore(std::move(session)) ? Status(Done{})
-                                                       : refuse("the session before it cannot be");
+                                                       : refuse("the session before it is invalid");
 }
 
 Unexpected<Error> SnapshotLoad::refuse(std::string_view why) const {

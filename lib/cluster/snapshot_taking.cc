@@ -180,7 +180,7 @@ bool SnapshotTaking::ask_service(std::size_t bytes_wanted) {
         fail_service(std::string("threw: ") + exception.what());
     } catch (...) {
         ++throws_;
-        fail_service("threw something that is no std::exception");
+        fail_service("threw something that is not a std::exception");
     }
     service_ += is_service_done_ ? 1 : 0;
     return is_service_done_;

@@ -34,7 +34,7 @@ Status guarded(const std::size_t& service, std::int64_t position, Call&& call) {
     } catch (const std::exception& exception) {
         return threw(exception.what());
     } catch (...) {
-        return threw("it threw something that is no std::exception");
+        return threw("it threw something that is not a std::exception");
     }
 }
 

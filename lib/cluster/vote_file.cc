@@ -107,9 +107,9 @@ void VoteFileOpening::conclude() {
         bytes.size() > kVoteSlotSpacing ? decode_promise(bytes.subspan(kVoteSlotSpacing)) : std::nullopt;
     if (!first && !second) {
         return fail({ErrorCode::kGeneric, std::string(kVoteFileName) +
-                                              " is damaged: this member has forgotten what it promised; "
-                                              "empty its directory and take it in again "
-                                              "with `fulmar cluster replace`"});
+                                              " is damaged: this member has lost its record of votes; "
+                                              "empty its directory and take it in again with `fulmar "
+                                              "cluster replace`"});
     }
     const bool takes_second = !first || (second && second->sequence > first->sequence);
     promise_ = takes_second ? *second : *first;
@@ -154,7 +154,7 @@ void VoteFile::begin() {
 void VoteFile::on_storage(port::StorageCompletion& completion) {
     is_asked_ = false;
     if (!completion.ok()) {
-        error_ = archive::storage_error(completion, "cannot keep a vote in " + std::string(kVoteFileName));
+        error_ = archive::storage_error(completion, "cannot store a vote in " + std::string(kVoteFileName));
         return;
     }
     switch (step_) {

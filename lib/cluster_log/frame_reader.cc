@@ -49,7 +49,7 @@ FrameReader::Frame FrameReader::frame_in(const Piece& piece, std::int64_t limit)
         header.frame_length > subject_.shape.term_length - offset ||
         header.stream_id != subject_.shape.stream_id ||
         (!is_padding && header.type != wire::FrameType::kData)) {
-        fail_damaged("no frame of it stands there");
+        fail_damaged("there is no frame at that position");
         return {};
     }
     const std::int64_t length = wire::align_frame(header.frame_length);

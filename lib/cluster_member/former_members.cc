@@ -76,9 +76,8 @@ void FormerMembers::on(raft::MemberId from, const sbe::Decoder<DiskGivenUp>& giv
                 "take it in with `fulmar cluster replace`"};
     } else if (options_.on_error) {
         options_.on_error({ErrorCode::kGeneric,
-            who +
-                "and this member has a leader all the same: two clusters run; end one of them, and empty its "
-                "members' directories"});
+            who + "and this member still has a leader: two clusters are running; stop one of them, and "
+                  "empty its members' directories"});
     }
 }
 

@@ -62,7 +62,7 @@ Status check_ports(const std::vector<MemberAddress>& members) {
                     "members " + std::to_string(by->second->id) + " (" + address_text(*by->second) +
                         ") and " + std::to_string(member.id) + " (" + address_text(member) +
                         ") would share " + *address + ": each member takes its port and the " +
-                        (member.feed.empty() ? "three" : "four") + " behind it");
+                        (member.feed.empty() ? "three" : "four") + " after it");
             }
         }
     }

@@ -263,7 +263,7 @@ void MemberComparison::describe_states(std::vector<std::string>& lines) const {
         if (const auto differs = hashes_.differs_since(member.id)) {
             lines.push_back("the state of " + name(member.id) +
                             " differs from this member's since log position " + std::to_string(*differs) +
-                            ": its services do not do the same with the same log");
+                            ": its services compute different results from the same log");
         }
     }
 }

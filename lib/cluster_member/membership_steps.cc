@@ -121,8 +121,8 @@ void MembershipSteps::watch_disk() {
         options_.on_error({ErrorCode::kGeneric,
             "this member's disk has lost what it had acknowledged, up to position " +
                 std::to_string(missing_told_) +
-                ": it was put back to an older state, or its syncs do nothing; the member has no vote until "
-                "its leader has sent that again"});
+                ": it was restored to an older state, or its syncs do nothing; the member has no vote "
+                "until its leader has sent that again"});
     }
 }
 
@@ -140,12 +140,12 @@ void MembershipSteps::watch_admission(Instant now) {
     }
     is_told_ = true;
     if (options_.on_error) {
-        const std::string what = "no leader takes this member in, and the log knows it by another disk: ";
+        const std::string what = "no leader takes this member in, and the log names another disk for it: ";
         options_.on_error({ErrorCode::kGeneric,
             what +
                 (options_.durability == raft::Durability::kMemory
-                        ? "after a stop of all members under durability `memory` nobody is left who may vote; "
-                          "empty all their directories to begin anew"
+                        ? "after a stop of all members under durability `memory` nobody is left who may "
+                          "vote; empty all their directories to start a new cluster"
                         : "start the others, and run `fulmar cluster replace " + std::to_string(options_.id) +
                               " --dir DIR` with the `driver-dir` of one of them")});
     }
@@ -184,7 +184,7 @@ Status MembershipSteps::remove(raft::MemberId member) {
     FULMAR_TRY_VOID(node_.may_propose(next));
     return propose(next) ? Status(Done{})
                          : Status(fail(ErrorCode::kResourceTemporarilyUnavailable,
-                               "another change is on its way: try again"));
+                               "another change is in progress: try again"));
 }
 
 }  // namespace fulmar::cluster

@@ -113,7 +113,7 @@ Status KeyValue::load_snapshot(std::span<const std::byte> record) {
     const auto request = kv::decode_request(record);
     if (!is_sound(request) || request->operation != Operation::kPut ||
         (!values_.empty() && request->key <= values_.rbegin()->first)) {
-        return fail(ErrorCode::kGeneric, "it is no next key with its value");
+        return fail(ErrorCode::kGeneric, "it is not the next key with its value");
     }
     values_.emplace_hint(values_.end(), request->key, request->value);
     return Done{};
