@@ -312,7 +312,7 @@ ArchiveResult<int> PersistentSubscription::await_live() {
     }
     if (position_ != kFromLive && image->position() < position_) {
         return failure(ArchiveErrorCode::kInvalidPosition,
-            "does not go with the live stream, which joined at " + std::to_string(image->position()));
+            "does not match the live stream, which joined at " + std::to_string(image->position()));
     }
     live_image_ = image;
     live_image_id_ = image->correlation_id();

@@ -268,7 +268,7 @@ ClusterError Handshake::timeout_error(std::string text) const {
                         ? ", a loopback address, which a member on another machine cannot reach; "
                           "set egress_channel to an address of this machine, or check that the cluster "
                           "has a leader"
-                        : "; has the cluster a leader, and can it reach that address?");
+                        : "; does the cluster have a leader, and can it reach that address?");
     }
     return {ClusterErrorCode::kTimeout, std::move(text)};
 }

@@ -251,7 +251,7 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
         return;
     }
     if (head.position <= node_.commit() && !is_of_this_log(head)) {
-        fetch_.refuse("it is of another history than this member's log");
+        fetch_.refuse("it belongs to a different history than this member's log");
     } else if (head.position <= node_.commit()) {
         shelf_.put(fetch_.file_name(), head.position);
         fetch_.take();
