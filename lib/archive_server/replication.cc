@@ -130,10 +130,7 @@ int Replication::poll() {
         state_ != State::kDone) {
         fail(ArchiveErrorCode::kGeneric, "the session with the source archive ended");
     }
-    const bool has_lost_recording = subscription_ != -1 && state_ > State::kSubscribing &&
-                                    state_ < State::kCopying &&
-                                    recordings_.find_subscriber(subscription_) == nullptr;
-    if (has_lost_recording) {
+    if (state_ == State::kResolving && recordings_.find_subscriber(subscription_) == nullptr) {
         end();  // somebody stopped the recording
     }
     switch (state_) {
@@ -190,7 +187,21 @@ Image* Replication::image() {
                : nullptr;
 }
 
+std::int64_t Replication::copied_position() const {
+    if (const auto progress = recordings_.progress(request_.destination_id)) {
+        return progress->position.load(std::memory_order_acquire);
+    }
+    const Catalog& catalog = context_.catalog.catalog();
+    const std::size_t index = catalog.find(request_.destination_id);
+    return index != catalog.size() ? catalog.at(index).stop_position : position_;
+}
+
 int Replication::await_image() {
+    if (recordings_.find_subscriber(subscription_) == nullptr) {
+        // A short replay can be over before the source's answer arrives. Otherwise somebody stopped it.
+        !is_merging() && copied_position() > position_ ? enter(State::kCopying) : end();
+        return 1;
+    }
     if (image() == nullptr || !recordings_.is_active(request_.destination_id)) {
         return 0;
     }
@@ -199,17 +210,10 @@ int Replication::await_image() {
 }
 
 int Replication::copy() {
-    const auto progress = recordings_.progress(request_.destination_id);
-    if (progress != nullptr) {
-        position_ = progress->position.load(std::memory_order_acquire);
-    } else {
-        const Catalog& catalog = context_.catalog.catalog();
-        const std::size_t index = catalog.find(request_.destination_id);
-        position_ = index != catalog.size() ? catalog.at(index).stop_position : position_;
-    }
+    position_ = copied_position();
     const bool has_all = source_stop_ != kNullValue && position_ >= source_stop_;
     const bool has_enough = request_.stop_position != kNullValue && position_ >= request_.stop_position;
-    if (!has_all && !has_enough && progress != nullptr) {
+    if (!has_all && !has_enough && recordings_.is_active(request_.destination_id)) {
         return 0;
     }
     source_replay_ = -1;  // it ends by itself

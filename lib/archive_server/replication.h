@@ -109,6 +109,8 @@ class Replication {
     }
     [[nodiscard]] std::optional<std::string> replay_channel();
     [[nodiscard]] Image* image();
+    /// Returns how far the destination is recorded.
+    [[nodiscard]] std::int64_t copied_position() const;
     void signal(RecordingSignal what, std::int64_t position);
 
     Request request_;

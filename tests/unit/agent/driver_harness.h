@@ -89,13 +89,17 @@ struct World {
     explicit World(const drivers::LoopNetwork::Options& options = {}) : network(options) {}
 
     std::unique_ptr<DriverCore> make_driver(int port, DriverOptions options) {
+        return make_driver(network.port(port), std::move(options), static_cast<std::uint64_t>(port) + 1);
+    }
+    std::unique_ptr<DriverCore> make_driver(
+        port::PacketPort& port, DriverOptions options, std::uint64_t seed) {
         DriverParts parts;
         parts.options = std::move(options);
-        parts.ports = {&network.port(port)};
+        parts.ports = {&port};
         parts.memory = &memory;
         parts.clock = &clock;
         parts.resolver = &resolver;
-        parts.seed = static_cast<std::uint64_t>(port) + 1;
+        parts.seed = seed;
         auto created = DriverCore::create(std::move(parts));
         REQUIRE_MESSAGE(created, (created ? "" : created.error().message));
         return std::move(created).value();

@@ -102,6 +102,22 @@ TEST_CASE("archive replication: signals come in Aeron's order") {
     CHECK(std::ranges::equal(at.signals, expected, {}, &fulmar::RecordingSignalEvent::signal));
 }
 
+TEST_CASE("archive replication: a copy that is complete before the source has answered signals SYNC") {
+    using enum RecordingSignal;
+    RecordedRig at;
+    REQUIRE(at.session->replicate(at.record(0, RecordedRig::kFrame), kControlChannel, 10, {}));
+    const std::int64_t copy = at.await(kReplicate).recording_id;
+    at.network().lost_stream = ArchiveClientOptions().control_response_stream_id;
+    REQUIRE(at.run_until([&] { return at.session->stop_position(copy).value() == RecordedRig::kFrame; }));
+    at.run(milliseconds(100));
+    CHECK_FALSE(at.has_signal(kSync));  // The answer is really missing.
+    at.network().lost_stream.reset();
+    REQUIRE(at.run_until([&] { return at.has_signal(kStop); }));
+    const std::vector expected{kExtend, kSync, kReplicateEnd, kStop};
+    CHECK(std::ranges::equal(at.signals, expected, {}, &fulmar::RecordingSignalEvent::signal));
+    CHECK(at.errors.empty());
+}
+
 TEST_CASE("archive replication: a copy has stopped when the request to stop it is answered") {
     RecordedRig at;
     const auto publication = at.publish(0);

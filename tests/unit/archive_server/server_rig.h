@@ -19,6 +19,7 @@
 #include "drivers/storage_memory/memory_disk.h"
 #include "drivers/storage_memory/memory_storage.h"
 #include "fulmar/archive_client.h"
+#include "lossy_port.h"
 #include "tests/unit/agent/driver_harness.h"
 
 namespace fulmar::archive_server::test {
@@ -39,6 +40,9 @@ class WatchedStorage final : public port::Storage {
         if (request.op == held_back) {
             return false;
         }
+        if (request.op == failing) {
+            request.name.clear();  // no storage accepts that
+        }
         listings += request.op == port::StorageRequest::Op::kList ? 1 : 0;
         return storage_.submit(request);
     }
@@ -51,6 +55,7 @@ class WatchedStorage final : public port::Storage {
     int listings = 0;
     bool is_stalled = false;                            ///< nothing completes
     std::optional<port::StorageRequest::Op> held_back;  ///< such requests are not taken
+    std::optional<port::StorageRequest::Op> failing;    ///< such requests fail if they name a file
 
   private:
     port::Storage& storage_;
@@ -60,7 +65,9 @@ class WatchedStorage final : public port::Storage {
 class Rig {
   public:
     explicit Rig(std::uint64_t seed = 1, std::uint64_t space = std::uint64_t{64} << 20)
-        : driver_(world_.make_driver(0)), disk(space), storage_(disk, {.seed = seed}) {
+        : driver_(world_.make_driver(port_, agent::small_options("/driver0"), 1)),
+          disk(space),
+          storage_(disk, {.seed = seed}) {
         options.control_channel = kControlChannel;
         options.segment_file_length = 64 * 1024;
         options.low_storage_space_threshold = 1 << 20;
@@ -160,6 +167,7 @@ class Rig {
     [[nodiscard]] port::Clock& clock() { return world_.clock; }
     [[nodiscard]] int listings() const { return watched_.listings; }
     [[nodiscard]] WatchedStorage& storage() { return watched_; }
+    [[nodiscard]] LossyPort& network() { return port_; }
 
     std::unique_ptr<Client> connect(const std::string& name) {
         ClientOptions made;
@@ -174,6 +182,7 @@ class Rig {
 
   private:
     agent::World world_;
+    LossyPort port_{world_.network.port(0)};
     std::unique_ptr<agent::DriverCore> driver_;
 
   public:
