@@ -169,6 +169,18 @@ TEST_CASE("archive migration: what is in the way is found before anything happen
     CHECK_FALSE(at.check(disk, process.file->catalog()));
 }
 
+TEST_CASE("archive migration: a plan is not resumed for a source whose entry has an impossible shape") {
+    const MigrationPlan plan = Case{}.plan();
+    for (const std::int32_t segment_length : {static_cast<std::int32_t>(kSegment), 0}) {
+        Recording source = sample(plan.source_start, plan.source_stop);
+        source.segment_file_length = segment_length;
+        Catalog catalog = Catalog::create();
+        REQUIRE(catalog.add(source));
+        REQUIRE(catalog.add(sample(plan.destination_start, plan.destination_stop)));
+        CHECK(plan.is_of(catalog) == (segment_length != 0));
+    }
+}
+
 TEST_CASE("archive migration: a plan of other recordings is removed, and nothing is moved") {
     const Case at{};
     for (const bool is_garbled : {false, true}) {

@@ -1,5 +1,6 @@
 // A slow disk, a client that does not poll and a handler that blocks end nothing.
 #include "fulmar/archive/persistent_subscription.h"
+#include "fulmar/archive/replay_merge.h"
 #include "recorded_rig.h"
 
 using namespace fulmar;
@@ -84,4 +85,29 @@ TEST_CASE("archive patience: a persistent subscription survives a pause in which
     stream->poll(ignore, 1);
     CHECK_FALSE(stream->is_live());
     CHECK_FALSE(stream->has_failed());
+}
+
+// As above, only the address sanitizer is sure to notice the use of the freed image.
+TEST_CASE("archive patience: a replay merge fails with a reason after a pause in which its image is freed") {
+    RecordedRig at;
+    const auto publication = at.publish(0);
+    const std::int64_t id = at.begin(*publication);
+    at.send(*publication, id, 1);
+    const auto subscription =
+        at.client->add_subscription("aeron:udp?control-mode=manual|session-id=77", kStream + 1).value();
+    const auto merge = ReplayMerge::create(*at.session, *subscription,
+        {.recording_id = id,
+            .replay_channel = "aeron:udp?session-id=77",
+            .replay_destination = "aeron:udp?endpoint=10.77.0.1:5001",
+            .live_destination = "aeron:udp?endpoint=10.77.0.1:5002"})
+                           .value();
+    REQUIRE(at.run_until([&] { return merge->do_work(), merge->image() != nullptr; }));
+    REQUIRE(at.session->stop_all_replays(id));
+    const auto ignore = [](std::span<const std::byte>, const Header&) {};
+    REQUIRE(at.run_until(
+        [&] { return subscription->poll(ignore, 1), subscription->images().empty(); }, seconds(30)));
+    at.run(ClientOptions().resource_linger + seconds(2));
+    merge->poll(ignore, 1);
+    REQUIRE(merge->has_failed());
+    CHECK(merge->error()->archive_code == ArchiveErrorCode::kNotConnected);
 }

@@ -63,6 +63,36 @@ TEST_CASE("archive refusals: the source's detached segments are no reason to ref
     at.check_replay(destination, 2 * kSegment);
 }
 
+TEST_CASE("archive refusals: nothing is migrated to the end of a recording whose extension is beginning") {
+    constexpr std::int64_t kSegment = RecordedRig::kSegment;
+    RecordedRig at;
+    const std::int64_t destination = at.record(0, kSegment);
+    const std::int64_t source = at.record(kSegment, 2 * kSegment);
+    REQUIRE(at.session->extend_recording(
+        destination, "aeron:ipc?session-id=99", kStream, SourceLocation::kLocal));
+    at.storage().is_stalled = true;  // The catalog keeps its stop position meanwhile.
+    const auto publication =
+        at.client->add_exclusive_publication(RecordedRig::channel_at(kSegment) + "|session-id=99", kStream)
+            .value();
+    REQUIRE(at.run_until([&] { return at.counter(counter_type::kRecordingSessions)->value == 1; }));
+    const auto refused = at.session->migrate_segments(source, destination);
+    REQUIRE_FALSE(refused);
+    CHECK(refused.error().message.find("not contiguous") != std::string::npos);
+    at.storage().is_stalled = false;
+    (void)at.await(RecordingSignal::kExtend);
+    at.check_replay(source, kSegment);
+}
+
+TEST_CASE("archive refusals: a deletion that fails after its answer gives an error and the DELETE signal") {
+    RecordedRig at;
+    const std::int64_t id = at.record(0, RecordedRig::kFrame);
+    at.storage().failing = port::StorageRequest::Op::kRemove;
+    REQUIRE(at.session->purge_recording(id));
+    CHECK(at.await(RecordingSignal::kDelete).recording_id == id);
+    CHECK(at.errors.size() == 1);
+    CHECK(at.server_errors.size() == 1);
+}
+
 TEST_CASE("archive refusals: another client's long channel fails a listing, not the session") {
     RecordedRig at;
     const std::int64_t id = at.record(0, RecordedRig::kFrame);
