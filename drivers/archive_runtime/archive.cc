@@ -303,6 +303,13 @@ Status RunningArchive::start_server() {
     for (const archive::DamagedRecording& damaged : start_up.damaged()) {
         on_error({ErrorCode::kGeneric, damaged.why});
     }
+    if (const auto& unlisted = start_up.unlisted(); !unlisted.empty()) {
+        on_error({ErrorCode::kGeneric,
+            "the catalog lacks " + std::to_string(unlisted.size()) +
+                " of the recordings whose segments are in " + options_.archive_dir + ", such as recording " +
+                std::to_string(unlisted.front()) +
+                ": stop the archive, and move their .rec and .crc files elsewhere or restore a catalog that has them"});
+    }
     mark_->set_archive_id(server_->archive_id());
     const Instant deadline = clock_.now() + kReadyTimeout;
     while (!server_->is_ready()) {

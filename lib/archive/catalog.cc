@@ -198,6 +198,20 @@ std::size_t Catalog::find(std::int64_t recording_id) const {
                : entries_.size();
 }
 
+bool Catalog::has_entry(std::int64_t recording_id) const {
+    return std::ranges::binary_search(entries_, recording_id, {}, &Entry::id);
+}
+
+void Catalog::reserve_id(std::int64_t recording_id) {
+    // The id comes from a file's name. An absurd one is never reached, and must not use up all ids.
+    constexpr std::int64_t kReachableMax = std::numeric_limits<std::int64_t>::max() / 2;
+    if (recording_id >= next_recording_id() && recording_id < kReachableMax) {
+        store_le<std::int64_t>(bytes_.data(), kFileOffset<"nextRecordingId">, recording_id + 1);
+        seal_header();
+        changed(0, kCatalogHeaderLength);
+    }
+}
+
 std::uint32_t Catalog::descriptor_checksum(std::size_t index) const {
     return crc32c(descriptor(index));
 }

@@ -79,6 +79,8 @@ class Catalog {
     [[nodiscard]] std::int64_t id_at(std::size_t index) const { return entries_[index].id; }
     /// The index of a recording whose state is valid; size() where there is none.
     [[nodiscard]] std::size_t find(std::int64_t recording_id) const;
+    /// Whether there is an entry of this id, in whatever state.
+    [[nodiscard]] bool has_entry(std::int64_t recording_id) const;
     [[nodiscard]] std::int64_t next_recording_id() const;
     /// The descriptor as it lies in the file, padding included: what a listing sends.
     [[nodiscard]] std::span<const std::byte> descriptor(std::size_t index) const;
@@ -98,6 +100,8 @@ class Catalog {
     /// errors: kStorageSpace where the catalog would pass its greatest length; kGeneric for texts beyond
     /// kCatalogTextMax.
     [[nodiscard]] Result<std::int64_t> add(const Recording& recording);
+    /// Makes sure that no new recording gets this id or a lower one.
+    void reserve_id(std::int64_t recording_id);
     void set_stop(std::size_t index, std::int64_t position, std::int64_t timestamp);
     void set_start_position(std::size_t index, std::int64_t position);
     void set_state(std::size_t index, RecordingState state);

@@ -128,6 +128,9 @@ void Recovery::note_orphans() {
         if (first_of_it && catalog_.find(id) == catalog_.size()) {
             notes_.push_back("recording " + std::to_string(id) + ": the catalog does not have it, and " +
                              std::to_string(files_of(id).size()) + " segments of it are there");
+            if (!catalog_.has_entry(id)) {
+                unlisted_.push_back(id);
+            }
         }
     }
 }

@@ -40,6 +40,8 @@ class Recovery final : private StorageTask {
     [[nodiscard]] const std::vector<Damage>& damages() const { return damages_; }
     /// What was done or seen, a line each, for the log.
     [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }
+    /// The ids of recordings that have segments but no entry in the catalog, ascending.
+    [[nodiscard]] const std::vector<std::int64_t>& unlisted() const { return unlisted_; }
     [[nodiscard]] bool is_extendable(std::int64_t recording_id) const;
     /// Of a recording whose entry still says that it is active, since it is damaged; kNullValue of others.
     [[nodiscard]] std::int64_t stop_position(std::int64_t recording_id) const;
@@ -83,6 +85,7 @@ class Recovery final : private StorageTask {
     std::unique_ptr<Truncation> cut_;
     std::vector<Damage> damages_;
     std::vector<DamagedStop> damaged_stops_;
+    std::vector<std::int64_t> unlisted_;
     std::vector<std::string> notes_;
 };
 

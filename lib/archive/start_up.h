@@ -46,6 +46,9 @@ class StartUp final : public StorageTask {
     [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }
     /// Recordings that are not what was recorded.
     [[nodiscard]] const std::vector<DamagedRecording>& damaged() const { return damaged_; }
+    /// The ids of recordings that have segments but no entry, as after an old catalog was restored.
+    /// Ascending.
+    [[nodiscard]] const std::vector<std::int64_t>& unlisted() const { return recovery_->unlisted(); }
 
   private:
     enum class State : std::uint8_t { kTidying, kOpening, kCreating, kReading, kMigrating, kRecovering };

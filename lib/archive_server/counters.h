@@ -34,6 +34,10 @@ inline constexpr std::int32_t kControlSession = 113;
 inline constexpr std::int32_t kRecordingWritten = 7200;
 /// Ours: the bytes that are free for the archive's directory, or -1 if the file system does not say.
 inline constexpr std::int32_t kFreeSpace = 7201;
+/// Ours: the recordings in which the start or a replay has found damage.
+inline constexpr std::int32_t kDamagedRecordings = 7202;
+/// Ours: the recordings that had segments but no entry in the catalog when the archive started.
+inline constexpr std::int32_t kUnlistedRecordings = 7203;
 }  // namespace counter_type
 
 [[nodiscard]] PendingCounter recording_position_counter(

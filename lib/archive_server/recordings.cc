@@ -53,7 +53,7 @@ ArchiveStatus Recordings::may_extend(std::int64_t recording_id) const {
     };
     if (const auto damaged = context_.damaged.find(recording_id);
         damaged != context_.damaged.end() && !damaged->second.may_be_extended) {
-        return refuse(damaged->second.why + "; mend it with `fulmar archive repair`");
+        return refuse(damaged->second.why + "; repair it with `fulmar archive repair`");
     }
     if (context_.obstacle(recording_id, RecordingUse::kExtend) != Obstacle::kNone) {
         return refuse(kFilesAreChanging);
@@ -300,7 +300,7 @@ std::string Recordings::why_not_extended(const Subscriber& subscriber) {
     const std::string what = "cannot extend recording " + std::to_string(subscriber.extends) + ": ";
     return subscriber.search->error()
                ? what + subscriber.search->error()->message
-               : what + "it does not end behind a whole frame: " + subscriber.search->why_not() +
+               : what + "it does not end on a frame boundary: " + subscriber.search->why_not() +
                      "; truncate it there first";
 }
 

@@ -50,7 +50,12 @@ Server::Server(ServerOptions options, const ServerPorts& ports, StartUp& start_u
       replications_(context_, recordings_),
       waiting_(context_, recordings_, segments_),
       requests_(context_, recordings_, replays_, segments_, replications_, waiting_),
-      counters_(*ports.client, options_, context_.archive_id) {
+      counters_(*ports.client, options_, context_.archive_id),
+      unlisted_recordings_(std::ssize(start_up.unlisted())) {
+    // A new recording of such an id would overwrite those segments, or take them for its own after a crash.
+    for (const std::int64_t id : start_up.unlisted()) {
+        catalog_.catalog().reserve_id(id);
+    }
     (void)catalog_.commit();  // what recovery changed
     for (const DamagedRecording& damaged : start_up.damaged()) {
         context_.damaged.emplace(damaged.id, damaged);
@@ -105,6 +110,7 @@ int Server::poll_conductor(Instant now) {
     work += events_.poll();
     if (!space_.is_asked && now >= space_.next_time) {
         ask_for_space();
+        count_damaged();
     }
     count(now);
     error_ = error_ ? error_ : events_.error();
@@ -125,6 +131,14 @@ void Server::count(Instant now) {
     counters_.recording_sessions.set(static_cast<std::int64_t>(recordings_.active_count()));
     counters_.replay_sessions.set(static_cast<std::int64_t>(replays_.size()));
     counters_.free_space.set(space_.bytes);
+    counters_.damaged_recordings.set(damaged_recordings_);
+    counters_.unlisted_recordings.set(unlisted_recordings_);
+}
+
+/// A recording that was purged since counts no longer.
+void Server::count_damaged() {
+    damaged_recordings_ = std::ranges::count_if(context_.damaged,
+        [this](const auto& damaged) { return catalog().find(damaged.first) != catalog().size(); });
 }
 
 int Server::poll_streams() {

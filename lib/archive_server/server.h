@@ -82,6 +82,7 @@ class Server {
     void on_message(std::span<const std::byte> message, const Header& header);
     void ask_for_space();
     void count(Instant now);
+    void count_damaged();
 
     /// Asks how much space is left, from time to time.
     class Space final : public StorageUser {
@@ -121,6 +122,8 @@ class Server {
     bool is_closing_ = false;
     bool has_counters_ = false;
     ServerCounters counters_;
+    std::int64_t damaged_recordings_ = 0;
+    const std::int64_t unlisted_recordings_;
     std::optional<Error> error_;
 };
 

@@ -49,6 +49,8 @@ ServerCounters::ServerCounters(Client& client, const ServerOptions& options, std
     recording_sessions = counter(counter_type::kRecordingSessions, "Archive Recording Sessions");
     replay_sessions = counter(counter_type::kReplaySessions, "Archive Replay Sessions");
     free_space = free_space_counter(client, archive_id, options.low_storage_space_threshold);
+    damaged_recordings = counter(counter_type::kDamagedRecordings, "archive damaged recordings");
+    unlisted_recordings = counter(counter_type::kUnlistedRecordings, "archive recordings not in the catalog");
     conductor = cycle_counters(client, options, archive_id, "conductor");
     if (options.is_dedicated()) {
         recorder = cycle_counters(client, options, archive_id, "recorder");
@@ -64,10 +66,11 @@ ServerCounters::ServerCounters(Client& client, const ServerOptions& options, std
 
 bool ServerCounters::poll() {
     bool all_there = true;
-    for (PendingCounter* counter : {&errors, &control_sessions, &recording_sessions, &replay_sessions,
-             &free_space, &conductor.max, &conductor.exceeded, &recorder.max, &recorder.exceeded,
-             &replayer.max, &replayer.exceeded, &writes.max_time, &writes.total_bytes, &writes.total_time,
-             &reads.max_time, &reads.total_bytes, &reads.total_time}) {
+    for (PendingCounter* counter :
+        {&errors, &control_sessions, &recording_sessions, &replay_sessions, &free_space, &damaged_recordings,
+            &unlisted_recordings, &conductor.max, &conductor.exceeded, &recorder.max, &recorder.exceeded,
+            &replayer.max, &replayer.exceeded, &writes.max_time, &writes.total_bytes, &writes.total_time,
+            &reads.max_time, &reads.total_bytes, &reads.total_time}) {
         all_there = (!counter->is_asked() || counter->poll()) && all_there;
     }
     return all_there;

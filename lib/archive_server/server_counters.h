@@ -45,6 +45,8 @@ struct ServerCounters {
     PendingCounter recording_sessions;
     PendingCounter replay_sessions;
     PendingCounter free_space;
+    PendingCounter damaged_recordings;
+    PendingCounter unlisted_recordings;
     CycleCounters conductor;
     CycleCounters recorder;  ///< there where it has a thread of its own
     CycleCounters replayer;  ///< the same

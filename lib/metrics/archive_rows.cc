@@ -7,6 +7,21 @@
 #include "metrics/counter_fields.h"
 
 namespace fulmar::metrics {
+namespace {
+
+void judge_archive(ArchiveRow& row) {
+    if (row.is_disk_low) {
+        add_matter(row, Severity::kCritical, "its disk is nearly full, so it refuses new recordings");
+    }
+    if (row.damaged > 0) {
+        add_matter(row, Severity::kWarning, "a recording is damaged; `fulmar archive list` names it");
+    }
+    if (row.unlisted > 0) {
+        add_matter(row, Severity::kWarning, "its catalog lacks recordings; `fulmar errors` says what to do");
+    }
+}
+
+}  // namespace
 
 std::vector<ArchiveRow> archive_rows(const Look& look) {
     namespace of_archive = archive::counter_type;
@@ -23,6 +38,8 @@ std::vector<ArchiveRow> archive_rows(const Look& look) {
             case of_archive::kRecordingSessions: row().recordings = counter.value; break;
             case of_archive::kReplaySessions: row().replays = counter.value; break;
             case of_archive::kErrors: row().errors = counter.value; break;
+            case of_archive::kDamagedRecordings: row().damaged = counter.value; break;
+            case of_archive::kUnlistedRecordings: row().unlisted = counter.value; break;
             case of_archive::kFreeSpace:
                 if (counter.value >= 0) {
                     row().disk_free = counter.value;
@@ -38,8 +55,8 @@ std::vector<ArchiveRow> archive_rows(const Look& look) {
         row.is_silent = !silence.empty();
         if (row.is_silent) {
             add_matter(row, Severity::kCritical, silence);
-        } else if (row.is_disk_low) {
-            add_matter(row, Severity::kCritical, "its disk is nearly full, so it refuses new recordings");
+        } else {
+            judge_archive(row);
         }
         rows.push_back(std::move(row));
     }

@@ -18,6 +18,8 @@ struct ArchiveRow {
     std::int64_t recordings = 0;  ///< that are active
     std::int64_t replays = 0;
     std::int64_t errors = 0;                ///< since its start
+    std::int64_t damaged = 0;               ///< recordings
+    std::int64_t unlisted = 0;              ///< recordings that have segments but no entry in the catalog
     std::optional<std::int64_t> disk_free;  ///< units: bytes
     bool is_disk_low = false;               ///< It refuses new recordings.
     bool is_silent = false;                 ///< Its figures are old.

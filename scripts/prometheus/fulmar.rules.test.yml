@@ -47,7 +47,7 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
               summary: The driver watched by a does not run.
-              description: Its clients end by themselves. Start it again; `fulmar errors` has what it said last.
+              description: Its clients end by themselves. Start it again; `fulmar errors` shows its last errors.
   - interval: 5s
     input_series:
       - {series: 'fulmar_errors_total{instance="a"}', values: '3x12 4x24'}
@@ -168,7 +168,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, port: p}
             exp_annotations:
-              summary: p loses packets, as nobody takes them in time.
+              summary: p loses packets, because they are not read in time.
               description: Give the receiver a processor of its own with `scripts/cpus`, or a queue of its own with `--threading dedicated`.
   # The members b and e have no leader, while another cluster with their id has one. Aeron's members have only a role.
   - interval: 5s
@@ -414,7 +414,7 @@ tests:
           - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1", name: engine}
             exp_annotations:
               summary: A replica of engine has computed something other than the order has.
-              description: It writes nothing any more. `fulmar sequencer status` names it and has both values.
+              description: It has stopped writing. `fulmar sequencer status` names it and has both values.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_failed_snapshots{name="engine/a"}', values: '0x12 1x24'}
@@ -426,7 +426,7 @@ tests:
           - exp_labels: {severity: warning, name: engine/a}
             exp_annotations:
               summary: The snapshots of engine/a fail.
-              description: The replica prints the reason. It needs ever more log to start until a snapshot succeeds.
+              description: The replica prints the reason. It needs more and more log to start until a snapshot succeeds.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_log_needed_bytes{instance="a",cluster="0",member="1"}', values: '0+30x36'}
@@ -494,6 +494,30 @@ tests:
             exp_annotations:
               summary: Archive 5 has logged errors.
               description: Its output names the recording. `fulmar archive verify` finds what is damaged.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_archive_recordings_damaged{archive="5"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarRecordingDamaged}
+      - eval_time: 3m
+        alertname: FulmarRecordingDamaged
+        exp_alerts:
+          - exp_labels: {severity: warning, archive: "5"}
+            exp_annotations:
+              summary: Archive 5 has a damaged recording.
+              description: "`fulmar archive list` names it. Stop the archive and run `fulmar archive repair`, or purge the recording."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_archive_recordings_unlisted{archive="5"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarRecordingUnlisted}
+      - eval_time: 3m
+        alertname: FulmarRecordingUnlisted
+        exp_alerts:
+          - exp_labels: {severity: warning, archive: "5"}
+            exp_annotations:
+              summary: The catalog of archive 5 lacks recordings whose segments are there.
+              description: "Stop the archive, and move those segments elsewhere or restore a catalog that has them."
   - interval: 5s
     input_series:
       - {series: 'fulmar_archive_disk_low{archive="5"}', values: '0x12 1x24'}

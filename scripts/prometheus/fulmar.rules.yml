@@ -25,7 +25,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The driver watched by {{ $labels.instance }} does not run.
-          description: Its clients end by themselves. Start it again; `fulmar errors` has what it said last.
+          description: Its clients end by themselves. Start it again; `fulmar errors` shows its last errors.
       - alert: FulmarDriverErrors
         expr: increase(fulmar_errors_total[5m]) > 0
         labels: {severity: warning}
@@ -96,7 +96,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.port }} loses packets, as nobody takes them in time."
+          summary: "{{ $labels.port }} loses packets, because they are not read in time."
           description: Give the receiver a processor of its own with `scripts/cpus`, or a queue of its own with `--threading dedicated`.
 
   - name: fulmar-cluster
@@ -233,13 +233,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A replica of {{ $labels.name }} has computed something other than the order has.
-          description: It writes nothing any more. `fulmar sequencer status` names it and has both values.
+          description: It has stopped writing. `fulmar sequencer status` names it and has both values.
       - alert: FulmarReplicaSnapshotFailing
         expr: fulmar_sequencer_failed_snapshots > 0
         labels: {severity: warning}
         annotations:
           summary: The snapshots of {{ $labels.name }} fail.
-          description: The replica prints the reason. It needs ever more log to start until a snapshot succeeds.
+          description: The replica prints the reason. It needs more and more log to start until a snapshot succeeds.
       - alert: FulmarApplicationNeedsSnapshot
         expr: >-
           max without (instance, member) (fulmar_sequencer_log_needed_bytes / fulmar_sequencer_log_allowed_bytes) > 0.5
@@ -278,6 +278,18 @@ groups:
         annotations:
           summary: Archive {{ $labels.archive }} has logged errors.
           description: Its output names the recording. `fulmar archive verify` finds what is damaged.
+      - alert: FulmarRecordingDamaged
+        expr: fulmar_archive_recordings_damaged > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Archive {{ $labels.archive }} has a damaged recording.
+          description: "`fulmar archive list` names it. Stop the archive and run `fulmar archive repair`, or purge the recording."
+      - alert: FulmarRecordingUnlisted
+        expr: fulmar_archive_recordings_unlisted > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The catalog of archive {{ $labels.archive }} lacks recordings whose segments are there.
+          description: "Stop the archive, and move those segments elsewhere or restore a catalog that has them."
       - alert: FulmarArchiveDiskLow
         expr: fulmar_archive_disk_low == 1
         for: 5s

@@ -47,9 +47,18 @@ class ArchiveDamage(ArchiveTest):
         self.assert_refused(self.start([ARCHIVE, '--dir', self.dir, '--archive-dir', directory]), 1,
                             f'{recording}-0.rec but no archive.catalog', 'restore the catalog')
         self.assertNotIn('archive.catalog', os.listdir(directory))
-        os.rename(f'{self.scratch}/backup', f'{directory}/archive.catalog')
-        self.archive()
+        shutil.copy(f'{self.scratch}/backup', f'{directory}/archive.catalog')
+        archive = self.archive()
         self.assertEqual(self.verb('replay', str(recording)).stdout, numbers(1, 10))
+
+        # The backup is older than this recording.
+        later = self.recorded(1002, 10)
+        self.assertEqual(archive.stop(), 0)
+        shutil.copy(f'{self.scratch}/backup', f'{directory}/archive.catalog')
+        self.archive()
+        self.assertIn(f'such as recording {later}', self.errors())
+        self.assertIn('its catalog lacks recordings', run([FULMAR, 'top', '--once', '--dir', self.dir]).stdout)
+        self.assertGreater(self.recorded(1003, 10), later)
 
     def test_the_errors_name_a_recording_that_a_full_disk_cut_short(self):
         self.archive('archive', None, '--storage-fault', 'space:4500k', '--low-storage-space-threshold', '1k')

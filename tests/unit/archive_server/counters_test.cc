@@ -1,7 +1,7 @@
 // What tools see of an archive.
 #include "archive_server/counters.h"
 
-#include "server_rig.h"
+#include "recorded_rig.h"
 
 using namespace fulmar;
 using namespace fulmar::archive_server::test;
@@ -127,4 +127,33 @@ TEST_CASE("archive counters: the free space follows the disk") {
     at.disk.close(at.disk.create("other", 1 << 20).file);
     at.run(milliseconds(1100));
     CHECK(value(at, counter_type::kFreeSpace) == before - (1 << 20));
+}
+
+TEST_CASE("archive counters: segments that the catalog lacks are counted, and their id is not used again") {
+    Rig at;
+    at.disk.close(at.disk.create(segment_name(4, 0), 64 * 1024).file);
+    at.disk.close(at.disk.create(segment_name(4, 64 * 1024), 64 * 1024).file);
+    at.start();
+    CHECK(value(at, counter_type::kUnlistedRecordings) == 1);
+    const auto publication = at.connected().add_recorded_exclusive_publication("aeron:ipc", kStream).value();
+    REQUIRE(at.run_until([&] { return at.has_signal(RecordingSignal::kStart); }));
+    CHECK(at.signals.front().recording_id == 5);
+}
+
+TEST_CASE("archive counters: a damaged recording is counted until it is purged") {
+    RecordedRig at;
+    const std::int64_t id = at.record(0, 4 * RecordedRig::kFrame);
+    CHECK(value(at, counter_type::kDamagedRecordings) == 0);
+    const auto opened = at.disk.open(segment_name(id, 0));
+    const std::byte wrong{1};
+    REQUIRE(at.disk.write(opened.file, 100, {&wrong, 1}) == drivers::MemoryDisk::Code::kOk);
+    at.disk.close(opened.file);
+    const auto subscription = at.client->add_subscription("aeron:ipc", kStream + 1).value();
+    (void)at.session->start_replay(id, "aeron:ipc", kStream + 1, {});
+    REQUIRE(at.run_until([&] {
+        return value(at, counter_type::kDamagedRecordings) == 1 &&
+               value(at, counter_type::kReplaySessions) == 0;
+    }));
+    REQUIRE(at.session->purge_recording(id));
+    CHECK(at.run_until([&] { return value(at, counter_type::kDamagedRecordings) == 0; }));
 }

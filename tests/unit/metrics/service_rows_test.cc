@@ -86,6 +86,15 @@ TEST_CASE("archive rows: a disk is nearly full at the threshold in the counter's
     CHECK(with_free(-1).matter.empty());
 }
 
+TEST_CASE("archive rows: damaged recordings and those that the catalog lacks are warned of") {
+    Looks<Calling<archive_rows>> looks;
+    for (const std::int32_t type :
+        {archive::counter_type::kDamagedRecordings, archive::counter_type::kUnlistedRecordings}) {
+        CHECK(looks.next({{type, 0, "", {5, 0}}}).at(0).severity == Severity::kNone);
+        CHECK(looks.next({{type, 1, "", {5, 0}}}).at(0).severity == Severity::kWarning);
+    }
+}
+
 TEST_CASE(
     "port rows: a device without a link or with refused groups is in trouble, and sockets have no row") {
     using namespace layout::counter_type;
