@@ -19,6 +19,9 @@ namespace fulmar::sim {
 namespace {
 
 constexpr int kIngressPort = 9001;
+/// From its start, a world waits at most this long for a departed gateway to be declared gone. The world has
+/// time to settle after that.
+constexpr Duration kGoneAwaitedFor = milliseconds(2'150);
 
 /// Whoever says a name has it.
 class NamesAuthenticator final : public archive::Authenticator {
@@ -39,14 +42,18 @@ archive::Authenticator& names_authenticator() {
 class SequencerGuests final : public ClusterGuests {
   public:
     SequencerGuests(std::uint64_t seed, std::array<std::uint64_t, kSequencerCounts>& counts)
-        : draws_(seed, 43), more_draws_(seed, 53), clock_draws_(seed, 59), counts_(counts) {}
+        : draws_(seed, 43),
+          more_draws_(seed, 53),
+          clock_draws_(seed, 59),
+          gone_draws_(seed, 61),
+          counts_(counts) {}
 
     void configure(cluster::MemberOptions& member) override;
     void enter(const ClusterStage& stage) override;
     void look(bool is_quiet) override;
     void stop() override;
     [[nodiscard]] bool is_done() const override {
-        return oracle_->unanswered() == 0 &&
+        return oracle_->unanswered() == 0 && !awaits_gone() &&
                std::ranges::all_of(guests_, [this](const auto& guest) { return missing(*guest).empty(); });
     }
     void check_end() override;
@@ -72,6 +79,11 @@ class SequencerGuests final : public ClusterGuests {
     void add_observer(const std::string& name);
     void add_careless(const std::string& name);
     void disturb();
+    /// Most worlds would end before the session of a departed gateway times out. Half of them wait for it.
+    [[nodiscard]] bool awaits_gone() const {
+        return stage_->time.now < gone_awaited_until_ && oracle_->counts().gone == 0 &&
+               std::ranges::any_of(guests_, [](const auto& guest) { return guest->has_left; });
+    }
     /// For who looks at a failed run.
     void describe() const;
     /// What one has not come to yet; empty: it has all.
@@ -80,6 +92,7 @@ class SequencerGuests final : public ClusterGuests {
     base::Prng draws_;
     base::Prng more_draws_;  // for what operators do, and which replicas differ
     base::Prng clock_draws_;
+    base::Prng gone_draws_;
     std::array<std::uint64_t, kSequencerCounts>& counts_;
     std::string members_;
     const ClusterStage* stage_ = nullptr;
@@ -88,6 +101,7 @@ class SequencerGuests final : public ClusterGuests {
     std::unique_ptr<SequencerOracle> oracle_;
     std::vector<std::string> replicas_;
     std::vector<std::unique_ptr<Guest>> guests_;
+    Instant gone_awaited_until_;
     bool has_trouble_ = false;  // of their own
     bool is_stopping_ = false;  // who comes back now begins nothing new
 };
@@ -129,6 +143,7 @@ void SequencerGuests::enter(const ClusterStage& stage) {
         options_.true_time_ns = [&time = stage.time] { return SimClock::true_epoch_ns(time); };
     }
     oracle_ = std::make_unique<SequencerOracle>(stage.verdict, options_, [this] { return committed(); });
+    gone_awaited_until_ = stage.time.now + (gone_draws_.chance(0.5) ? kGoneAwaitedFor : Duration{});
     has_trouble_ = draws_.chance(0.8);
     for (std::uint64_t i = 0, observers = 1 + draws_.below(2); i < observers; ++i) {
         add_observer("observer " + std::to_string(i));
