@@ -93,7 +93,7 @@ class FeedMember final : public sim::Actor {
         log_.turn();
         const std::int64_t commit = std::min(log_.store->end(), commit_max);
         feed->set_leader(leader);
-        work += feed->poll(now, commit, &log_.source->image());
+        work += publishes ? feed->poll(now, commit, &log_.source->image()) : 0;
         if (feed->position() > commit) {
             errors.push_back("the feed is ahead of what is committed");
         }
@@ -107,6 +107,7 @@ class FeedMember final : public sim::Actor {
     /// Messages of the script that are to be in the log.
     std::uint64_t wanted = 0;
     int written_at_once = 1;
+    bool publishes = true;  ///< false: it has no live feed, and only replays
     std::int64_t commit_max = INT64_MAX;
     raft::MemberId leader = raft::kNobody;
     std::vector<std::string> errors;
@@ -149,15 +150,15 @@ class FeedMember final : public sim::Actor {
 /// Compares what it reads with the script. The log's first message is its leader's.
 class FeedAudience final : public sim::Actor {
   public:
-    FeedAudience(sim::Node& node, sequencer::FeedReader::Options options)
-        : node_(node), options_(std::move(options)) {}
+    FeedAudience(sim::Node& node, sequencer::FeedReader::Options options, std::uint64_t seed)
+        : node_(node), options_(std::move(options)), seed_(seed) {}
     ~FeedAudience() override { reader.reset(); }
 
     int poll() override {
         if (client_ == nullptr) {
             client_ = connect_to(node_);
             if (client_ != nullptr) {
-                reader = std::make_unique<sequencer::FeedReader>(*client_, options_, 7);
+                reader = std::make_unique<sequencer::FeedReader>(*client_, options_, seed_);
             }
             return 1;
         }
@@ -200,6 +201,7 @@ class FeedAudience final : public sim::Actor {
 
     sim::Node& node_;
     sequencer::FeedReader::Options options_;
+    const std::uint64_t seed_;
     std::unique_ptr<Client> client_;
     std::int64_t position_ = 0;
     Instant read_at_;
@@ -249,11 +251,12 @@ class FeedStage {
     }
     /// One more reader that has the media driver of this machine.
     FeedAudience& listen_at(std::size_t node, std::int64_t position = 0, bool spares_leader = false) {
-        audiences_.push_back(std::make_unique<FeedAudience>(
-            *nodes_[node], sequencer::FeedReader::Options{.members = endpoints_,
-                               .channel = "aeron:udp?endpoint=" + endpoint_of(static_cast<int>(node), 0),
-                               .position = position,
-                               .spares_leader = spares_leader}));
+        audiences_.push_back(std::make_unique<FeedAudience>(*nodes_[node],
+            sequencer::FeedReader::Options{.members = endpoints_,
+                .channel = "aeron:udp?endpoint=" + endpoint_of(static_cast<int>(node), 0),
+                .position = position,
+                .spares_leader = spares_leader},
+            reader_seed));
         audience_ids_.push_back(scheduler_.add(*audiences_.back(), kPace));
         return *audiences_.back();
     }
@@ -310,6 +313,7 @@ class FeedStage {
 
   public:
     sim::Counts counts;
+    std::uint64_t reader_seed = 7;  ///< for the next reader; it selects the session ids of its replays
 
   private:
     sim::Verdict verdict_;

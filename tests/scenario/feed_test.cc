@@ -369,3 +369,63 @@ TEST_CASE("feed: a replay begins although the stream takes long to set up") {
     FeedAudience& audience = stage.listen();
     require_all_read(stage, audience, 1'000);
 }
+
+TEST_CASE("feed: readers that start together open one replay each, although streams are slow to set up") {
+    constexpr std::size_t kReaders = 9;
+    FeedStage stage(3, kShortTerm, seconds(5));
+    for (int member = 0; member < 3; ++member) {
+        stage.net().set_faults(member, 3, {.distance = milliseconds(100)});
+        stage.net().set_faults(3, member, {.distance = milliseconds(100)});
+    }
+    stage.member(0).publishes = stage.member(1).publishes = stage.member(2).publishes = false;
+    stage.write(4);
+    stage.run_for(milliseconds(50));
+    // The feeds start after these messages, so every reader needs a replay.
+    stage.member(0).publishes = stage.member(1).publishes = stage.member(2).publishes = true;
+    stage.run_for(milliseconds(50));
+    std::vector<FeedAudience*> audiences;
+    for (; audiences.size() < kReaders; ++stage.reader_seed) {
+        audiences.push_back(&stage.listen());
+        stage.run_for(milliseconds(1));
+    }
+    std::size_t replays_max = 0;
+    const auto are_live = [&] {
+        std::size_t replays = 0;
+        for (const auto& member : stage.member_list) {
+            replays += member->replays->size();
+        }
+        replays_max = std::max(replays_max, replays);
+        return std::ranges::all_of(
+            audiences, [](const FeedAudience* each) { return each->read == 4 && each->reader->is_live(); });
+    };
+    REQUIRE(stage.run_until(are_live, seconds(10)));
+    CHECK(replays_max == kReaders);
+    for (const FeedAudience* audience : audiences) {
+        CHECK(audience->reader->counts().replays == 1);
+        CHECK(audience->wrong == 0);
+    }
+}
+
+TEST_CASE("feed: a request that cannot be sent yet does not time out") {
+    FeedStage stage(3, kShortTerm, seconds(5));
+    stage.write(4);
+    for (std::size_t member = 0; member < 3; ++member) {
+        stage.member(member).publishes = false;
+        stage.pause_member(member, milliseconds(1'500));  // it does not listen until then
+    }
+    FeedAudience& audience = stage.listen();
+    require_all_read(stage, audience, 4);
+    CHECK(audience.reader->counts().replays == 1);
+}
+
+TEST_CASE("feed: a replay at the end of a quiet log is kept while no live feed arrives") {
+    FeedStage stage(1, kShortTerm, seconds(5));
+    stage.member(0).publishes = false;
+    FeedAudience& audience = stage.listen();
+    for (std::uint64_t ticks = 1; ticks <= 4; ++ticks) {
+        stage.write(1);
+        require_all_read(stage, audience, ticks);
+        stage.run_for(sequencer::FeedTiming::kTick);
+    }
+    CHECK(audience.reader->counts().replays == 1);
+}

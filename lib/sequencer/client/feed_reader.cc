@@ -12,31 +12,6 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// The time allowed for repairing a gap, which normally takes far less. On overloaded machines, giving up
-/// early would only add load. So the time doubles after each failure, until a live feed has lasted for a
-/// while.
-constexpr Duration kRepairPatience = milliseconds(30);
-constexpr Duration kRepairPatienceMax = milliseconds(960);
-constexpr Duration kLastingFeed = seconds(5);
-/// After this much silence a member is asked whether there is more, if the driver has dropped packets. Most
-/// leader changes take less.
-constexpr Duration kDoubtAfter = milliseconds(150);
-/// The time that a running replay may stall. It waits for a member's disk.
-constexpr Duration kReplayPatience = milliseconds(500);
-/// It doubles this often while no member delivers.
-constexpr std::size_t kDoublingsMax = 4;
-/// The time allowed for a replay to start. A dead member never answers, but looks connected for several
-/// seconds. Busy machines are slow to set up a stream, and each abandoned one adds to their load.
-constexpr Duration kAnswerPatience = milliseconds(30);
-constexpr std::size_t kAnswerDoublingsMax = 7;
-/// The time that a replay may stall when the live feed shows that there is more.
-constexpr Duration kMorePatience = milliseconds(100);
-/// The log has a tick every second.
-constexpr Duration kTickPatience = milliseconds(2'500);
-/// The time allowed for a live image to arrive, which may make a replay unnecessary.
-constexpr Duration kFirstPatience = milliseconds(200);
-/// While the live feed is in use, the replay streams and the timeouts are checked this often.
-constexpr Duration kWatchInterval = milliseconds(1);
 constexpr std::size_t kFrameLengthMax = std::size_t{64} * 1024;
 constexpr std::int32_t kSkippedAtOnce = 1 << 20;
 constexpr std::int32_t kRequestTermLength = 64 * 1024;
@@ -54,10 +29,7 @@ std::string feed_endpoint(const std::string& ingress) {
 }  // namespace
 
 FeedReader::FeedReader(Client& client, const Options& options, std::uint64_t seed)
-    : spares_leader_(options.spares_leader),
-      position_(options.position),
-      next_frame_(options.position),
-      repair_patience_(kRepairPatience) {
+    : spares_leader_(options.spares_leader), position_(options.position), next_frame_(options.position) {
     message_.reserve(kFrameLengthMax);
     if (const Status opened = open(client, options, seed); !opened) {
         error_.emplace(EndReason::kInvalidOptions,
@@ -102,8 +74,10 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
     live_->poll(now, next_frame_);
     const bool is_check_due = !has_joined_ || replay_->is_requested() || now >= check_at_;
     if (is_check_due) {
-        check_at_ = now + kWatchInterval;
-        replay_->poll(now);
+        check_at_ = now + FeedTiming::kCheckInterval;
+        if (const auto elapsed = replay_->poll(now)) [[unlikely]] {
+            timing_.on_replay_started(*elapsed);
+        }
     }
     is_refused_ = false;
 
@@ -143,7 +117,10 @@ int FeedReader::read_live(Instant now, const Handler& handler, int messages_max)
         has_joined_ = has_joined;
         live_progress_at_ = joined_at_ = now;
         live_->note_overruns();
-        counts_.joins += has_joined ? 1 : 0;
+        if (has_joined) {
+            ++counts_.joins;
+            timing_.on_joined();
+        }
     }
     if (!has_joined) {
         if (live != nullptr) {
@@ -241,31 +218,37 @@ void FeedReader::skip_ahead(Image& live) const {
 
 void FeedReader::check_timeouts(Instant now) {
     const Duration silent = now - progress_at_;
-    if (has_joined_ && now - joined_at_ > kLastingFeed) {
-        repair_patience_ = kRepairPatience;
+    if (has_joined_ && now - joined_at_ > FeedTiming::kStableAfter) {
+        gap_failures_ = 0;
     }
-    if (has_joined_ && now - live_progress_at_ > repair_patience_ &&
-        (live_->has_gap_after(next_frame_) || progress_at_ > live_progress_at_ || silent > kTickPatience)) {
+    if (has_joined_ && now - live_progress_at_ > timing_.gap(gap_failures_) &&
+        (live_->has_gap_after(next_frame_) || progress_at_ > live_progress_at_ ||
+            silent > FeedTiming::kSilenceMax)) {
         // The gap will not be repaired: the members are too far ahead, or gone.
-        repair_patience_ = std::min(repair_patience_ * 2, kRepairPatienceMax);
+        ++gap_failures_;
         return leave_live(now);
     }
     if (replay_->is_requested()) {
-        const bool has_more = live_->image() != nullptr && !has_joined_;
-        const bool has_begun = replay_->image() != nullptr;
-        const Duration patience = !has_begun ? kAnswerPatience : has_more ? kMorePatience : kReplayPatience;
-        const auto longer = std::int64_t{1}
-                            << std::min(replay_->attempts(), has_begun ? kDoublingsMax : kAnswerDoublingsMax);
-        if (replay_->has_failed() ||
-            now - std::max(progress_at_, replay_->requested_at()) > patience * longer) {
+        if (replay_->has_failed() || is_replay_overdue(now)) {
             request_replay(now);
         }
-    } else if (!has_joined_ && (live_->image() != nullptr || silent > kFirstPatience)) {
+    } else if (!has_joined_ && (live_->image() != nullptr || silent > timing_.live_image())) {
         request_replay(now);
-    } else if (has_joined_ && now - live_progress_at_ > kDoubtAfter && live_->has_overruns()) {
+    } else if (has_joined_ && now - live_progress_at_ > timing_.probe() && live_->has_overruns()) {
         is_probing_ = true;
         request_replay(now);
     }
+}
+
+bool FeedReader::is_replay_overdue(Instant now) const {
+    const std::optional<Instant> since = replay_->waiting_since();
+    if (!since) {
+        return false;
+    }
+    const bool has_more = live_->image() != nullptr && !has_joined_;
+    const Duration timeout = replay_->has_started() ? timing_.stall(has_more, replay_->attempts())
+                                                    : timing_.answer(replay_->attempts());
+    return now - std::max(progress_at_, *since) > timeout;
 }
 
 void FeedReader::leave_live(Instant now) {

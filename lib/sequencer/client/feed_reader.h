@@ -25,6 +25,7 @@
 #include "sequencer/application/ending.h"
 #include "sequencer/client/feed_live.h"
 #include "sequencer/client/feed_replay.h"
+#include "sequencer/client/feed_timing.h"
 
 namespace fulmar::sequencer {
 
@@ -82,6 +83,7 @@ class FeedReader {
     void skip_ahead(Image& live) const;
     void note_leader(std::int64_t mark);
     void check_timeouts(Instant now);
+    [[nodiscard]] bool is_replay_overdue(Instant now) const;
     /// Abandons the live image and continues with a replay.
     void leave_live(Instant now);
     void request_replay(Instant now);
@@ -103,7 +105,8 @@ class FeedReader {
     Instant live_progress_at_;  // when the live image last advanced
     Instant joined_at_;         // when the live image was joined
     Instant check_at_;
-    Duration repair_patience_;
+    FeedTiming timing_;
+    std::size_t gap_failures_ = 0;  // live feeds abandoned since one was stable
     Counts counts_;
     std::optional<Ending> error_;
 };

@@ -7,6 +7,7 @@
 #include "base/plant.h"
 #include "client/wildcard_port.h"
 #include "config/channel_uri.h"
+#include "sequencer/client/feed_timing.h"
 #include "sequencer/order/feed.h"
 #include "sequencer/order/schema.h"
 
@@ -14,8 +15,6 @@ namespace fulmar::sequencer {
 namespace {
 
 constexpr Duration kListenRetry = seconds(1);
-/// A request can be lost, so it is repeated.
-constexpr Duration kResendInterval = milliseconds(20);
 /// Each member is asked this often before the reader concludes that the log is purged.
 constexpr std::size_t kAttemptsPerMember = 3;
 constexpr std::size_t kRequestMax = 1024;
@@ -32,7 +31,7 @@ FeedReplay::FeedReplay(Client& client, config::ChannelUri own,
       random_(seed, 37),
       current_{static_cast<std::size_t>(random_.below(ingress_->members().size())), 0} {}
 
-void FeedReplay::poll(Instant now) {
+std::optional<Duration> FeedReplay::poll(Instant now) {
     ingress_->poll(now);
     if (subscription_ == nullptr && now >= retry_at_) {
         Status status =
@@ -53,15 +52,19 @@ void FeedReplay::poll(Instant now) {
     }
     if (!is_requested()) {
         FULMAR_SIM_ASSERT(earlier_.empty(), "earlier requests end with the current one");
-        return;
+        return std::nullopt;
     }
-    if (!has_image_) {
+    if (!has_started()) {
         adopt_earlier();
     }
-    check_image();
-    if (!has_image_ && now - sent_at_ > kResendInterval) {
+    const std::optional<Duration> elapsed = check_image(now);
+    if (!has_started() && now > resend_at_) {
+        if (!current_.sent_at) {
+            current_.member = next_member();  // no member knows this request yet, so any of them may get it
+        }
         send_request(now);
     }
+    return elapsed;
 }
 
 /// Drains abandoned replays. The driver keeps an image and its memory until the reader has reached its end.
@@ -97,17 +100,21 @@ void FeedReplay::adopt_earlier() {
     }
 }
 
-void FeedReplay::check_image() {
+std::optional<Duration> FeedReplay::check_image(Instant now) {
     const Image* image = this->image();
     if (image == nullptr) {
-        has_failed_ = has_failed_ || has_image_;
-        return;
+        has_failed_ = has_failed_ || has_started();
+        return std::nullopt;
     }
-    has_image_ = true;
     if (image->join_position() > position_) {
         log_begin_ = std::min(log_begin_.value_or(INT64_MAX), image->join_position());
         has_failed_ = true;
     }
+    if (has_started()) {
+        return std::nullopt;
+    }
+    started_at_ = now;
+    return now - current_.sent_at.value_or(now);
 }
 
 Image* FeedReplay::image() {
@@ -123,7 +130,7 @@ Image* FeedReplay::image_of(const Request& request) {
 
 void FeedReplay::request(std::int64_t position, Instant now) {
     FULMAR_ASSERT(!is_requested() || position >= position_, "a reader never goes back");
-    if (is_requested() && !has_image_ && earlier_.size() < kEarlierMax) {
+    if (is_requested() && !has_started() && earlier_.size() < kEarlierMax) {
         earlier_.push_back(current_);
     } else {
         send_stop(current_);
@@ -133,9 +140,9 @@ void FeedReplay::request(std::int64_t position, Instant now) {
     ++attempts_;
     current_.session_id = -1 - static_cast<std::int32_t>(random_.below(-kReplaySessionIdMin));
     position_ = position;
-    has_image_ = false;
+    current_.sent_at.reset();
+    started_at_.reset();
     has_failed_ = false;
-    requested_at_ = now;
     FULMAR_ASSERT(current_.session_id < 0 && current_.session_id >= kReplaySessionIdMin,
         "a replay's session id is in the range for replays");
     send_request(now);
@@ -155,8 +162,8 @@ std::size_t FeedReplay::next_member() const {
 }
 
 void FeedReplay::send_request(Instant now) {
-    FULMAR_ASSERT(is_requested() && !has_image_, "only an unanswered request is sent");
-    sent_at_ = now;
+    FULMAR_ASSERT(is_requested() && !has_started(), "only an unanswered request is sent");
+    resend_at_ = now + FeedTiming::kResendInterval;
     cluster_client::IngressMember& member = *ingress_->members()[current_.member];
     if (!member.is_connected() || address_.empty()) {
         ingress_->renew(member, now);
@@ -168,7 +175,9 @@ void FeedReplay::send_request(Instant now) {
     message.data<"channel">("aeron:udp?endpoint=" + address_);
     if (const auto encoded = message.finish()) {
         const std::span<const std::byte> bytes = *encoded;
-        (void)cluster_client::offer(*member.publication, {&bytes, 1});
+        if (cluster_client::offer(*member.publication, {&bytes, 1}).is_ok() && !current_.sent_at) {
+            current_.sent_at = now;
+        }
     }
 }
 

@@ -25,14 +25,20 @@ class FeedReplay {
     FeedReplay(Client& client, config::ChannelUri own, std::unique_ptr<cluster_client::Ingress> ingress,
         std::uint64_t seed);
 
-    void poll(Instant now);
+    /// If the replay has started in this call, returns how long that took from sending its request.
+    [[nodiscard]] std::optional<Duration> poll(Instant now);
     /// Requests the feed from this position on. The member that delivered the last replay is asked again;
     /// otherwise the next member is asked. Earlier requests stay open until one replay has started.
     void request(std::int64_t position, Instant now);
     /// Cancels all requests and the running replay.
     void stop();
     [[nodiscard]] bool is_requested() const { return current_.session_id != 0; }
-    [[nodiscard]] Instant requested_at() const { return requested_at_; }
+    [[nodiscard]] bool has_started() const { return started_at_.has_value(); }
+    /// When the replay started, or before that, when its request was first sent. Empty while no member can be
+    /// reached: a request that was not sent cannot time out.
+    [[nodiscard]] std::optional<Instant> waiting_since() const {
+        return has_started() ? started_at_ : current_.sent_at;
+    }
     /// The number of requests since the reader last made progress.
     [[nodiscard]] std::size_t attempts() const { return attempts_; }
     /// Null until a member has answered.
@@ -46,7 +52,7 @@ class FeedReplay {
     [[nodiscard]] std::optional<std::int64_t> purged_until() const;
     /// The reader has advanced, so the failed requests are forgotten.
     void on_progress() {
-        has_delivered_ = has_delivered_ || has_image_;
+        has_delivered_ = has_delivered_ || has_started();
         attempts_ = 0;
         log_begin_.reset();
     }
@@ -55,7 +61,8 @@ class FeedReplay {
   private:
     struct Request {
         std::size_t member = 0;
-        std::int32_t session_id = 0;  ///< of the replay's stream; 0 if nothing is requested
+        std::int32_t session_id = 0;       ///< of the replay's stream; 0 if nothing is requested
+        std::optional<Instant> sent_at{};  ///< the first time
     };
 
     [[nodiscard]] std::size_t next_member() const;
@@ -65,7 +72,7 @@ class FeedReplay {
     void stop_earlier();
     void discard_abandoned();
     void adopt_earlier();
-    void check_image();
+    [[nodiscard]] std::optional<Duration> check_image(Instant now);
 
     Client& client_;
     const config::ChannelUri own_;
@@ -78,9 +85,8 @@ class FeedReplay {
     Request current_;
     std::vector<Request> earlier_;  // open requests whose replays have not started
     std::int64_t position_ = 0;
-    Instant requested_at_;
-    Instant sent_at_;
-    bool has_image_ = false;
+    Instant resend_at_;
+    std::optional<Instant> started_at_;  // when the image of current_ was first seen
     bool has_delivered_ = false;
     bool has_failed_ = false;
     std::size_t attempts_ = 0;
