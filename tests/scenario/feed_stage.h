@@ -175,6 +175,8 @@ class FeedAudience final : public sim::Actor {
                           messages_max);
     }
 
+    [[nodiscard]] Client& client() { return *client_; }
+
     int messages_max = 64;
     bool is_held = false;    ///< its client goes on, and it does not read
     std::uint64_t read = 0;  ///< messages of the script

@@ -429,3 +429,19 @@ TEST_CASE("feed: a replay at the end of a quiet log is kept while no live feed a
     }
     CHECK(audience.reader->counts().replays == 1);
 }
+
+TEST_CASE("feed: a reader asks its driver for sparse logs for its replays") {
+    FeedStage stage(1, kShortTerm, seconds(5));
+    stage.member(0).publishes = false;
+    stage.write(1);
+    FeedAudience& audience = stage.listen();
+    require_all_read(stage, audience, 1);
+    std::vector<std::string> images;
+    audience.client().counters().for_each([&](const observe::CounterView& counter) {
+        if (counter.type_id == layout::counter_type::kReceiverPosition) {
+            images.emplace_back(counter.label);
+        }
+    });
+    REQUIRE(images.size() == 1);
+    CHECK(images.front().find("sparse=true") != std::string::npos);
+}

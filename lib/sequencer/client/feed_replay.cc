@@ -21,12 +21,21 @@ constexpr std::size_t kRequestMax = 1024;
 /// The limit for earlier requests that stay open. Each one costs its member a log buffer until it is stopped.
 constexpr std::size_t kEarlierMax = 3;
 
+/// Most replays are short, and some are abandoned. A sparse log saves the driver from filling three terms
+/// before each one can start.
+config::ChannelUri sparse_by_default(config::ChannelUri channel) {
+    if (!channel.find("sparse")) {
+        channel.set("sparse", "true");
+    }
+    return channel;
+}
+
 }  // namespace
 
 FeedReplay::FeedReplay(Client& client, config::ChannelUri own,
     std::unique_ptr<cluster_client::Ingress> ingress, std::uint64_t seed)
     : client_(client),
-      own_(std::move(own)),
+      own_(sparse_by_default(std::move(own))),
       ingress_(std::move(ingress)),
       random_(seed, 37),
       current_{static_cast<std::size_t>(random_.below(ingress_->members().size())), 0} {}
