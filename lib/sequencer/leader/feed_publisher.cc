@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
 #include "client/offer_again.h"
 #include "cluster_member/channels.h"
 #include "wire/frame.h"
@@ -9,13 +10,13 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// In one turn, so that a long log holds up no heartbeat.
+/// The limit for one turn, so that a long backlog delays no heartbeat.
 constexpr int kFeedMessagesMax = 256;
 /// A refusal is reported once the wait after it is longer than this.
-constexpr Duration kRefusalLasts = milliseconds(100);
+constexpr Duration kReportRefusalAfter = milliseconds(100);
 constexpr Duration kTimeToCatchUp = milliseconds(200);
 
-/// What a message takes in the log, with its headers.
+/// The room that a message takes in the log, including its frame headers.
 std::int64_t length_in_log(std::int64_t length, std::int64_t mtu) {
     const std::int64_t payload_max = mtu - wire::kDataHeaderLength;
     const std::int64_t rest = length % payload_max;
@@ -27,14 +28,14 @@ std::int64_t length_in_log(std::int64_t length, std::int64_t mtu) {
 /// The feed waits for no reader. Its end is not announced, because another member's feed goes on.
 std::string feed_channel(const cluster::MemberOptions& options, std::int64_t position) {
     const cluster::MemberAddress* own = options.find(options.id);
-    // Readers that have this member's driver read its log, and may hold it up for 50 ms: the time-out, and
-    // one interval of the driver's checks. They need no linger, since they notice what is overwritten. They
-    // rest for long, so that one which stands still does not hold the feed up again and again.
-    constexpr std::string_view kPatience =
+    // Readers on this member's driver read the feed's own buffer, so they can block it for 50 ms: the timeout
+    // plus one interval of the driver's checks. They need no linger, because they detect overwritten data.
+    // They rest for long, so that a stuck reader does not block the feed again and again.
+    constexpr std::string_view kUntethered =
         "|untethered-window-limit-timeout=40ms|untethered-linger-timeout=0|untethered-resting-timeout=60s";
     return "aeron:udp?control=" + (own != nullptr ? own->feed : "") +
            "|control-mode=dynamic|session-id=" + std::to_string(kFeedSessionId) +
-           "|fc=free|ssc=true|eos=false|linger=0" + std::string(kPatience) +
+           "|fc=free|ssc=true|eos=false|linger=0" + std::string(kUntethered) +
            cluster::log_shape(options, position);
 }
 
@@ -47,19 +48,20 @@ std::string feed_spy_channel(const cluster::MemberOptions& options) {
 }  // namespace
 
 void FeedPublisher::begin(Instant now, std::int64_t commit) {
+    FULMAR_ASSERT(!is_begun_ && publication_ == nullptr, "the previous feed has ended");
     if (now < next_begin_ || (reader_ != nullptr && !reader_->close())) {
         return;
     }
     reader_ = std::make_unique<cluster::LogReader>(storage_, log_, commit);
     is_begun_ = true;
-    is_off_ = false;
+    is_misaligned_ = false;
     if (const Status asked =
             publication_.ask(client_, feed_channel(options_, commit), options_.feed_stream_id);
         !asked) {
-        return try_later(now, asked.error());
+        return retry_later(now, asked.error());
     }
     if (const Status asked = spy_.ask(client_, feed_spy_channel(options_), options_.feed_stream_id); !asked) {
-        try_later(now, asked.error());
+        retry_later(now, asked.error());
     }
 }
 
@@ -70,29 +72,29 @@ void FeedPublisher::end(Instant now) {
     next_begin_ = now + kBeginAgain;
 }
 
-void FeedPublisher::try_later(Instant now, const Error& why) {
+void FeedPublisher::retry_later(Instant now, const Error& why) {
     end(now);
     const Duration wait = retry_.next();
     next_begin_ = now + wait;
-    if (wait > kRefusalLasts && options_.on_error) {
+    if (wait > kReportRefusalAfter && options_.on_error) {
         options_.on_error({why.code, "this member has no feed for readers now: " + why.message});
     }
 }
 
-void FeedPublisher::look(Instant now) {
+void FeedPublisher::poll_requests(Instant now) {
     if (publication_ == nullptr) {
         if (const Status looked = publication_.look(); !looked) {
-            return try_later(now, looked.error());
+            return retry_later(now, looked.error());
         }
         if (publication_ != nullptr) {
             ++begins_;
             retry_.reset();
-            hurry_from_ = now + kTimeToCatchUp;
+            catch_up_deadline_ = now + kTimeToCatchUp;
         }
     }
     if (spy_ == nullptr) {
         if (const Status looked = spy_.look(); !looked) {
-            try_later(now, looked.error());
+            retry_later(now, looked.error());
         }
     }
 }
@@ -105,34 +107,35 @@ int FeedPublisher::poll(Instant now, std::int64_t commit, Image* source) {
         begin(now, commit);
     }
     if (is_begun_) {
-        look(now);
+        poll_requests(now);
     }
     if (publication_ == nullptr) {
         return 0;
     }
-    follow_by_spy();
+    advance_spy();
     const int messages = reader_->poll(now, commit, source, kFeedMessagesMax,
         [this](std::span<const std::byte> message, std::int64_t end) { return publish(message, end); });
     error_ = reader_->error();
-    const bool is_late = now >= hurry_from_ && commit - reader_->position() > options_.log_term_length / 4;
-    if (is_off_ || is_late || publication_->is_closed()) {
+    const bool is_late =
+        now >= catch_up_deadline_ && commit - reader_->position() > options_.log_term_length / 4;
+    if (is_misaligned_ || is_late || publication_->is_closed()) {
         end(now);
     }
     return messages;
 }
 
-/// False: it has no room now, or stands where it must not.
+/// Returns false if the feed is back-pressured, or if its position no longer matches the log's.
 bool FeedPublisher::publish(std::span<const std::byte> message, std::int64_t end) {
     if (!pad_until(end - length_in_log(std::ssize(message), options_.log_mtu))) {
         return false;
     }
     const OfferResult result =
         client::offer_again([&] { return publication_->offer(message, leader_mark_); });
-    is_off_ = result.is_ok() && publication_->position() != end;
-    return result.is_ok() && !is_off_;
+    is_misaligned_ = result.is_ok() && publication_->position() != end;
+    return result.is_ok() && !is_misaligned_;
 }
 
-/// The log has padding where a leader's stream ended, and not only at the ends of terms.
+/// The log has padding at the ends of terms, and also wherever a leader's stream ended.
 bool FeedPublisher::pad_until(std::int64_t position) {
     while (publication_->position() != position) {
         const std::int64_t from = publication_->position();
@@ -141,8 +144,8 @@ bool FeedPublisher::pad_until(std::int64_t position) {
             std::min({position, term_end,
                 from + publication_->max_message_length() / wire::kFrameAlignment * wire::kFrameAlignment}) -
             from;
-        is_off_ = length < wire::kDataHeaderLength;
-        if (is_off_ ||
+        is_misaligned_ = length < wire::kDataHeaderLength;
+        if (is_misaligned_ ||
             !publication_->append_padding(static_cast<std::int32_t>(length) - wire::kDataHeaderLength)
                  .is_ok()) {
             return false;
@@ -151,8 +154,8 @@ bool FeedPublisher::pad_until(std::int64_t position) {
     return true;
 }
 
-/// What the spy has passed is as good as received, where nobody else receives.
-void FeedPublisher::follow_by_spy() {
+/// Moves the spy to the feed's end. That lets the feed advance when it has no other receiver.
+void FeedPublisher::advance_spy() {
     Image* image = spy_ != nullptr ? spy_->image_by_session_id(publication_->session_id()) : nullptr;
     if (image == nullptr) {
         return;

@@ -1,10 +1,11 @@
-/// The committed log as this member publishes it: every message as it stands in the log, at the same
-/// position, to all who follow it. It never goes beyond what is committed, and waits for no reader.
+/// Publishes this member's committed log as a feed: each message with the bytes and the position that it has
+/// in the log. The feed never passes the commit position, and waits for no reader.
 ///
-/// A feed that falls far behind begins anew where the log is committed then; readers get what is between from
-/// replays (feed_replays.h).
-/// threads: the member's. Takes no memory for a message.  errors: error(), which stays: the log cannot be
-/// read. A stream that the driver does not make is told to on_error and asked for again.
+/// A feed that falls far behind restarts at the current commit position. Readers fill the gap from replays
+/// (feed_replays.h).
+/// threads: the member's. Nothing is allocated per message.
+/// errors: error() is set for good if the log cannot be read. If the driver refuses a stream, that goes to
+/// on_error, and the stream is requested again.
 #pragma once
 
 #include <cstdint>
@@ -28,19 +29,18 @@ class FeedPublisher {
         const cluster::LogStore& log)
         : options_(options), client_(client), storage_(storage), log_(log) {}
 
-    /// Each message says who led when it was published, so that readers can spare that member
-    /// (sequencer/order/feed.h).
+    /// Each message names the current leader, so that readers can keep their load off it (order/feed.h).
     void set_leader(raft::MemberId leader) { leader_mark_ = leader_mark(leader); }
-    /// `source`: the image that the log is taken from, or null.
+    /// source: the image by which the log arrives, or null.
     int poll(Instant now, std::int64_t commit, Image* source);
 
-    /// Behind the last message that was published; -1: there is no feed now.
+    /// The position after the last published message, or -1 while there is no feed.
     [[nodiscard]] std::int64_t position() const {
         return publication_ != nullptr ? publication_->position() : -1;
     }
-    /// All of the log before it has been published, or never will be: its memory is free for others.
+    /// The feed no longer needs the log before this position, so that memory may be reused.
     [[nodiscard]] std::int64_t read_until() const { return is_begun_ ? reader_->position() : INT64_MAX; }
-    /// How often it began.
+    /// How many times the feed has started.
     [[nodiscard]] std::uint64_t begins() const { return begins_; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
@@ -50,11 +50,11 @@ class FeedPublisher {
 
     void begin(Instant now, std::int64_t commit);
     void end(Instant now);
-    void look(Instant now);
-    void try_later(Instant now, const Error& why);
+    void poll_requests(Instant now);
+    void retry_later(Instant now, const Error& why);
     [[nodiscard]] bool publish(std::span<const std::byte> message, std::int64_t end);
     [[nodiscard]] bool pad_until(std::int64_t position);
-    void follow_by_spy();
+    void advance_spy();
 
     const cluster::MemberOptions& options_;
     Client& client_;
@@ -64,10 +64,10 @@ class FeedPublisher {
     client::Requested<ExclusivePublication> publication_;
     client::Requested<Subscription> spy_;
     bool is_begun_ = false;
-    bool is_off_ = false;  // it stands elsewhere than the log
+    bool is_misaligned_ = false;  ///< The feed's position differs from the log's.
     Instant next_begin_;
     base::Backoff retry_{kBeginAgain, seconds(1)};  ///< after a refusal
-    Instant hurry_from_;                            // before, it may be behind, since it has only begun
+    Instant catch_up_deadline_;  ///< Until then a new feed may lag without being restarted.
     std::uint64_t begins_ = 0;
     std::int64_t leader_mark_ = 0;
     std::optional<Error> error_;

@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::string_view kReaderChannel = "aeron:udp?endpoint=";
 
-/// `host:port` of a channel that says nothing else; empty: it is another one. The log says what shape its
-/// streams have.
+/// Returns the `host:port` of a channel that has only an endpoint, and otherwise nothing. The other
+/// parameters of a replay must be the log's.
 std::string_view reader_address(std::string_view channel) {
     if (!channel.starts_with(kReaderChannel) || channel.find('|') != std::string_view::npos) {
         return {};
@@ -62,7 +62,7 @@ int FeedReplays::poll(Instant now, std::int64_t commit) {
     int work = 0;
     for (const Replay& replay : replays_) {
         if (log_.is_cutting()) {
-            replay.replay->stop();  // what it reads ahead may go
+            replay.replay->stop();  // The data that it has read ahead may be cut off.
         }
         work += replay.replay->poll(now);
     }

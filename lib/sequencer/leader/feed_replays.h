@@ -1,10 +1,10 @@
-/// Replays of the committed log for readers of the feed that have missed a part of it, or come late. Any
-/// member has them, as far as it knows the log to be committed.
+/// Replays the committed log to readers that have missed a part of the feed, or that start late. Every member
+/// does this, up to the commit position that it knows.
 ///
-/// Who asks for a position that this member has removed gets what is there: the replay begins behind it,
-/// which tells the reader to ask elsewhere.
-/// threads: the member's.  Bound: kReplaysMax; a further request is not answered, and the reader asks another
-/// member.  errors: told to on_error.
+/// If this member has removed the requested position, the replay starts at the beginning of its log. The
+/// reader sees the gap and asks another member.
+/// threads: the member's.  errors: go to on_error.
+/// bounds: kReplaysMax. A further request gets no answer, and the reader asks another member.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +28,7 @@ class FeedReplays {
         const cluster::LogStore& log)
         : options_(options), client_(client), storage_(storage), log_(log) {}
 
-    /// One that has come before changes nothing.
+    /// A repeated request is ignored.
     void on_request(const sbe::Decoder<ReplayRequest>& request, Instant now);
     void on_stop(const sbe::Decoder<ReplayStop>& stop);
     int poll(Instant now, std::int64_t commit);

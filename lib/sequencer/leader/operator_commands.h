@@ -1,5 +1,5 @@
 /// Carries out the commands of operators who use a member's directory (cluster_member/operator_commands.h).
-/// Commands that come by a session are in control_requests.h.
+/// Commands that arrive on a session are in control_requests.h.
 /// threads: the member's.  bounds: kHaltsMax halts wait; more are refused.
 #pragma once
 
@@ -22,7 +22,7 @@ class OperatorCommands {
     /// Both outlive this object.
     OperatorCommands(const cluster::LayerPorts& member, Leader& leader) : member_(member), leader_(leader) {}
 
-    /// This member leads. `done` is called when the log shows the result, or with a refusal.
+    /// Only on the leader. `done` is called when the log shows the result, or with a refusal.
     void obey(std::span<const std::byte> command, Instant now, cluster::Layer::CommandDone done);
     void poll(Instant now) {
         std::erase_if(halts_, [&](Halt& halt) { return advance(halt, now); });
@@ -36,7 +36,7 @@ class OperatorCommands {
         std::string name;
         raft::Term term = 0;
         Instant deadline;
-        std::optional<std::int64_t> logged_until{};  ///< The halt holds when the log is applied up to here.
+        std::optional<std::int64_t> logged_until{};  ///< The halt is complete when this much is applied.
     };
 
     /// Returns whether the operator has been answered.

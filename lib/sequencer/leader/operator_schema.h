@@ -1,4 +1,4 @@
-/// A sequencer's share of what operators' tools and members say to each other (cluster/operator_schema.h).
+/// The sequencer's messages between operators' tools and members. They extend cluster/operator_schema.h.
 /// threads: values.
 #pragma once
 
@@ -9,19 +9,23 @@
 
 namespace fulmar::sequencer {
 
-/// applied: the last index that the replica has handled; 0: it is catching up, or this member does not lead.
-/// differsAt: where it has computed `own` and the order has `logged`, which are digests; 0: it agrees.
-/// version: of the application, or -1 if it is not known.
+/// applied: the last index that the replica has handled. It is 0 while the replica catches up, and on a
+/// member that does not lead.
+/// differsAt: the index at which the replica's digest is `own` and the order's is `logged`, or 0 if they
+/// agree.
+/// version: the application's version, or -1 if it is not known.
 using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::uint64_t>,
     sbe::Field<"differsAt", 23, std::uint64_t, sbe::Since<4>>,
     sbe::Field<"own", 24, std::uint64_t, sbe::Since<4>>,
     sbe::Field<"logged", 25, std::uint64_t, sbe::Since<4>>,
     sbe::Field<"version", 27, std::int64_t, sbe::Since<5>>, sbe::Data<"name", 19, sbe::VarAscii>>;
-/// sequence, index: of the source's last message that is applied. taken: of the last one in the log, as far
-/// as this member knows. isHeld: what it writes waits until an operator decides about replicas that differ.
-/// Only a leader knows an application's state (an ApplicationState) and the three counts. snapshotAge is in
-/// nanoseconds, or -1 without a snapshot. keptFrom is the position from which members keep the log for it.
-/// logClaim is a LogClaim.
+/// sequence, index: the number and the index of the source's last applied message.
+/// taken: the number of its last message in the log, as far as this member knows.
+/// isHeld: its batches wait for an operator, because its replicas differ.
+/// state (an ApplicationState), live, diverged, standbys: only the leader knows these.
+/// logClaim: a LogClaim.
+/// snapshotAge: in nanoseconds, or -1 without a snapshot.
+/// keptFrom: the position from which the members keep the log for it.
 using SourceGroup =
     sbe::Group<"sources", 9, sbe::Field<"id", 10, std::uint16_t>, sbe::Field<"kind", 11, SourceKindType>,
         sbe::Field<"isGone", 12, std::uint8_t>, sbe::Field<"epoch", 13, std::uint32_t>,
@@ -37,15 +41,17 @@ using SourceGroup =
         sbe::Field<"keptFrom", 35, std::int64_t, sbe::Since<5>>, ReplicaGroup,
         sbe::Data<"name", 20, sbe::VarAscii>>;
 
-/// Whether the leader takes messages of gateways, holds them back or refuses them.
+/// Whether the leader takes, holds or refuses gateways' messages.
 enum class InputVerdict : std::uint8_t { kTaken = 0, kHeld = 1, kRefused = 2 };
 struct InputStateType
     : sbe::Enum<"InputState", InputVerdict, sbe::Value<"TAKEN", InputVerdict::kTaken>,
           sbe::Value<"HELD", InputVerdict::kHeld>, sbe::Value<"REFUSED", InputVerdict::kRefused>> {};
 
-/// A sequencer's order, as this member has applied it. clock: the member's, in nanoseconds since 1970.
-/// nextSource: with which to ask on, as an answer has room for so many; 0: that was the last. awaited: the
-/// application for which gateways wait. refused: the messages that this process has refused while it led.
+/// A sequencer's order, as far as this member has applied it.
+/// clock: the member's clock, in nanoseconds since 1970.
+/// nextSource: the first source that did not fit into this answer, or 0 if none is left.
+/// awaited: the application that the gateways wait for.
+/// refused: how many messages this process has refused while it led.
 struct SequencerAnswer
     : sbe::Message<cluster::OperatorSchema, "SequencerAnswer", 4,
           sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"memberId", 2, std::int32_t>,
@@ -67,8 +73,9 @@ struct SequencerCommand
           sbe::Field<"verb", 3, ControlVerbType>, sbe::Data<"name", 4, sbe::VarAscii>,
           sbe::Data<"replica", 5, sbe::VarAscii>, sbe::Since<5>> {};
 
-/// As many standbys as fit. source: the id of its application. applied: 0 while it catches up, and after it
-/// has diverged.
+/// Lists as many standbys as fit.
+/// source: the id of the standby's application.
+/// applied: 0 while the standby catches up, and after it has diverged.
 struct StandbysAnswer
     : sbe::Message<cluster::OperatorSchema, "StandbysAnswer", 8, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Group<"standbys", 2, sbe::Field<"applied", 3, std::uint64_t>,

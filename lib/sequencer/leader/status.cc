@@ -9,7 +9,12 @@
 namespace fulmar::sequencer {
 namespace {
 
-/// Applications have a few replicas. More are counted, and not named.
+// encode_status() casts one to the other.
+static_assert(static_cast<InputVerdict>(AdmissionControl::Verdict::kTake) == InputVerdict::kTaken);
+static_assert(static_cast<InputVerdict>(AdmissionControl::Verdict::kHold) == InputVerdict::kHeld);
+static_assert(static_cast<InputVerdict>(AdmissionControl::Verdict::kRefuse) == InputVerdict::kRefused);
+
+/// An application's further replicas are counted but not named.
 constexpr std::size_t kReplicasMax = 16;
 
 std::size_t replicas_named(const SourceState& source) {
@@ -44,7 +49,8 @@ void describe_application(Entry& entry, const SourceState& application, const St
     }
 }
 
-/// Adds the sources from the id `first` on that fit into `room` bytes. The answer says where to go on.
+/// Adds the sources from the id `first` on that fit into `room` bytes. The answer names the first one that is
+/// left out.
 void add_sources(
     sbe::Encoder<SequencerAnswer>& answer, const StatusView& view, SourceId first, std::size_t room) {
     const OrderState& applied = view.applied;
