@@ -14,7 +14,7 @@ std::string_view find_fault(
         return options.admins.empty()
                    ? "the members' configuration has no `admins`: run the command on a member's machine, without "
                      "--members and with its `driver-dir` as --dir"
-                   : "only the `admins` of the members' configuration may: log in as one of them, or run the "
+                   : "only the `admins` in the members' configuration may do this: log in as one of them, or run the "
                      "command on a member's machine, without --members and with its `driver-dir` as --dir";
     }
     if (std::max(request.data<"name">().size(), request.data<"replica">().size()) > Leader::kNameMax) {
@@ -22,7 +22,7 @@ std::string_view find_fault(
     }
     return sbe::known<ControlVerbType>(request.get<"verb">())
                ? ""
-               : "this member does not know that command: it is of an older version";
+               : "this member does not know that command, because it runs an older version: upgrade it";
 }
 
 }  // namespace

@@ -42,15 +42,15 @@ std::string describe_dispute(const SourceState& application, bool is_held) {
         }
     }
     const std::string outcome =
-        is_held ? "it is held until an operator decides: `fulmar sequencer continue " + application.name +
-                      "` lets it go on by the order, `fulmar sequencer halt " + application.name + "` ends it"
+        is_held
+            ? "it is held until an operator decides: `fulmar sequencer continue " + application.name +
+                  "` accepts the order as correct, `fulmar sequencer halt " + application.name + "` ends it"
         : application.dispute.verdict() == Dispute::Verdict::kNone
-            ? "who differs writes no more"
-            : "who differs writes no more; no majority says who is right, and by `sequencer.on-divergence` "
-              "the application goes on";
+            ? "a replica that differs stops writing"
+            : "a replica that differs stops writing; there is no majority, so `sequencer.on-divergence` lets the application continue";
     return "replicas of '" + application.name + "' differ: " + differing + "; " +
-           (agreeing.empty() ? "no replica that is connected agrees" : agreeing + " agrees") +
-           " with the order; " + outcome;
+           (agreeing.empty() ? "no connected replica agrees" : agreeing + " agrees") + " with the order; " +
+           outcome;
 }
 
 void DisputeWarnings::check(const OrderState& applied, const AdmissionControl& admission) {

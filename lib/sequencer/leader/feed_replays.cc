@@ -69,8 +69,9 @@ int FeedReplays::poll(Instant now, std::int64_t commit) {
     std::erase_if(replays_, [this](const Replay& replay) {
         const bool is_over = replay.replay->is_over();
         if (is_over && !replay.replay->trouble().empty()) {
-            report("a reader of the feed gets no replay from position " +
-                   std::to_string(replay.replay->begin_position()) + ": " + replay.replay->trouble());
+            report("the replay to a reader of the feed from position " +
+                   std::to_string(replay.replay->begin_position()) +
+                   " has failed: " + replay.replay->trouble());
         }
         return is_over;
     });

@@ -142,7 +142,7 @@ ControlledAction Leader::ask_to_resend(SourceId source) {
 ControlledAction Leader::refuse_version(cluster::SessionId id) {
     if (cluster::ClientSessions::Session* session = open_session(id)) {
         sessions_.end(*session, cluster::CloseReason::kServiceAction,
-            "its batches are of another version: use the cluster's version of the library");
+            "its batches have the format of another version: use the cluster's version of the library");
     }
     return refuse();
 }

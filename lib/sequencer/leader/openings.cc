@@ -18,13 +18,13 @@ std::optional<WriterDenial> Openings::judge(const sbe::Decoder<Opened>& opening,
     }
     if (source.is_fenced(open_id)) {
         return WriterDenial{DenialCause::kFenced,
-            "another gateway has opened it meanwhile and has taken its place; give them different names if both "
-            "shall run"};
+            "another gateway has opened it and has replaced this one; give them different names if both "
+            "should run"};
     }
     // Without authentication all clients are alike.
     if (options_.authenticator != nullptr && !source.may_open(principal)) {
         return WriterDenial{DenialCause::kNameTaken,
-            "the name belongs to another principal: log in as that one, or have an admin free it by `fulmar "
+            "the name belongs to another principal: log in as that one, or have an admin free it with `fulmar "
             "sequencer halt`"};
     }
     if (opening.get<"kind">() != source.kind) {
@@ -40,7 +40,8 @@ std::optional<WriterDenial> Openings::judge(const sbe::Decoder<Opened>& opening,
     }
     // A new epoch for a gateway that is gone would fence its successor.
     if (replica == gateway_step::kReturn || replica == gateway_step::kConfirm) {
-        return WriterDenial{DenialCause::kGone, "applications were told that it is gone; open it again"};
+        return WriterDenial{
+            DenialCause::kGone, "the log already says that this gateway is gone; open it again"};
     }
     return std::nullopt;
 }
@@ -60,7 +61,7 @@ const Writer* Openings::replace(const sbe::Decoder<Opened>& opening, const Sourc
 
 WriterDenial Openings::replaced(std::string_view replica) {
     return {DenialCause::kNameTaken, "another replica has started under the name '" + std::string(replica) +
-                                         "' and has taken its place; give each one its own --replica"};
+                                         "' and has replaced this one; give each one its own --replica"};
 }
 
 }  // namespace fulmar::sequencer

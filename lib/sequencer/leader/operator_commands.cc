@@ -38,7 +38,7 @@ void OperatorCommands::obey(
 
 bool OperatorCommands::advance(Halt& halt, Instant now) {
     if (!member_.leadership.is_ours || member_.leadership.term != halt.term) {
-        halt.done({"the leader has changed: give the command again", true});
+        halt.done({"the leader has changed: run the command again", true});
         return true;
     }
     if (const auto logged = halt.logged_until ? std::nullopt : leader_.halt(halt.name)) {
@@ -52,7 +52,7 @@ bool OperatorCommands::advance(Halt& halt, Instant now) {
     if (!is_done && now < halt.deadline) {
         return false;
     }
-    halt.done({is_done ? "" : "the log has not taken the command in time: give it again"});
+    halt.done({is_done ? "" : "the command did not reach the log in time: run it again"});
     return true;
 }
 

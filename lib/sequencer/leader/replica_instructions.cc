@@ -38,7 +38,7 @@ std::string name_waiting(const std::vector<ReplicaInstructions::Instructed>& ste
         if (names.size() > kWaitingNamesMax) {
             return names + " and " + std::to_string(i) + " more";
         }
-        names += names.empty() ? "; not asked yet, so give each its own command: '" : ", '";
+        names += names.empty() ? "; not asked yet, so run the command for each one: '" : ", '";
         names += steps[i - 1].replica + "' of '" + steps[i - 1].application + "'";
     }
     return names;
@@ -59,8 +59,8 @@ void ReplicaInstructions::begin(
     const Instructed& wanted, Requester requester, Duration timeout, Instant now) {
     auto steps = pending_.size() < kPendingMax
                      ? plan(wanted)
-                     : Result<std::vector<Instructed>>(
-                           refuse("too many operators wait for replicas: try again when they are done"));
+                     : Result<std::vector<Instructed>>(refuse(
+                           "too many commands are waiting for replicas: try again when they are done"));
     if (!steps) {
         return requester.answer(steps.error().message);
     }
@@ -87,17 +87,17 @@ Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
     }
     if (named == nullptr && !wanted.application.empty()) {
         return refuse(
-            "nobody has written as '" + wanted.application + "': `fulmar sequencer status` has the names");
+            "nobody has written as '" + wanted.application + "': `fulmar sequencer status` lists the names");
     }
     if (wanted.verb == ControlVerb::kContinue) {
         return named != nullptr && admission_.holds(*named)
                    ? Result<std::vector<Instructed>>(std::vector{wanted})
-                   : refuse(
-                         "'" + wanted.application + "' is not held: `fulmar sequencer status` says what is");
+                   : refuse("'" + wanted.application +
+                            "' is not held: `fulmar sequencer status` shows its state");
     }
     if (!wanted.replica.empty() && !is_writing(named, wanted.replica)) {
         return refuse("'" + wanted.application + "' has no replica '" + wanted.replica +
-                      "' that writes: `fulmar sequencer status` has their names");
+                      "' that writes: `fulmar sequencer status` lists their names");
     }
     std::vector<Instructed> steps;
     for (const SourceState& source : applied_.sources()) {
@@ -111,7 +111,7 @@ Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
         }
     }
     if (steps.empty()) {
-        return refuse("no replica that is meant keeps snapshots: start it with --snapshots FOLDER");
+        return refuse("no selected replica keeps snapshots: start it with --snapshots FOLDER");
     }
     std::ranges::reverse(steps);
     return steps;
@@ -180,7 +180,7 @@ std::string ReplicaInstructions::explain_delay(const Instructed& wanted) const {
     const std::string of = " of '" + wanted.application + "'";
     if (wanted.verb == ControlVerb::kContinue) {
         return "'" + wanted.application +
-               "' is still held: the log has not taken the command in time, so give it again";
+               "' is still held: the command did not reach the log in time, so run it again";
     }
     if (wanted.verb == ControlVerb::kSnapshot) {
         return "replica '" + wanted.replica + "'" + of +
@@ -188,7 +188,7 @@ std::string ReplicaInstructions::explain_delay(const Instructed& wanted) const {
                "needs a longer --timeout, and a replica that has diverged takes none";
     }
     return (wanted.replica.empty() ? "no standby" + of : "no standby '" + wanted.replica + "'" + of) +
-           " has begun to write: does one run, and has it read all of the log?";
+           " has begun to write: check that one is running and has read the whole log";
 }
 
 }  // namespace fulmar::sequencer

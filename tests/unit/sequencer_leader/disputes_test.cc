@@ -95,7 +95,7 @@ TEST_CASE("disputes: an application is held of which most replicas differ, until
     CHECK(at.leader.admission().awaited() == "engine");
     at.run(at.leader_options.away_max);
     CHECK(at.write(at.gateway, 1, {"refused"}) == ControlledAction::kContinue);
-    // One that comes anew does not decide it.
+    // A replica that joins later does not decide it.
     at.report(at.open("engine", SourceKind::kGroup, "d"), at.applied.index());
     at.run(milliseconds(5));
     CHECK(at.write(at.replicas[0], 3, {"held"}) == ControlledAction::kAbort);
@@ -110,7 +110,7 @@ TEST_CASE("disputes: an application is held of which most replicas differ, until
 TEST_CASE("disputes: an answer waits until the leader has applied what its replica has read") {
     Disputes at(3);
     at.differ(at.replicas[1], 0x99);
-    // The log has one message more of the gateway, and then the word that decides.
+    // The log has one message more of the gateway, and then the report that decides.
     const std::uint64_t read = at.applied.index();
     CHECK(at.write(at.gateway, 1, {"asked"}) == ControlledAction::kContinue);
     CHECK(at.say_different(at.replicas[2], 0x98) == ControlledAction::kContinue);
@@ -138,7 +138,8 @@ TEST_CASE("disputes: the leader names replicas and digests in one line, and so d
     at.differ(at.replicas[1], 0x99);
     REQUIRE(at.said.size() == 1);
     CHECK(at.said[0].find("'b' has 0000000000000099") != std::string::npos);
-    CHECK(at.said[0].find("'a', 'c' agrees with the order; who differs writes no more") != std::string::npos);
+    CHECK(at.said[0].find("'a', 'c' agrees with the order; a replica that differs stops writing") !=
+          std::string::npos);
     at.differ(at.replicas[2], 0x98);
     REQUIRE(at.said.size() == 2);
     for (const char* words : {"'b' has 0000000000000099", "'c' has 0000000000000098",
@@ -160,8 +161,8 @@ TEST_CASE("disputes: of two replicas the configuration decides") {
         at.differ(at.replicas[1], 0x99);
         CHECK(at.write(at.replicas[0], 2, {"second"}) == ControlledAction::kContinue);
         CHECK(at.write(at.gateway, 1, {"taken"}) == ControlledAction::kContinue);
-        CHECK(
-            at.said.back().find("by `sequencer.on-divergence` the application goes on") != std::string::npos);
+        CHECK(at.said.back().find("`sequencer.on-divergence` lets the application continue") !=
+              std::string::npos);
         CHECK(at.let_go_on().find("'engine' is not held") == 0);
     }
     SUBCASE("it waits for an operator") {
@@ -173,7 +174,7 @@ TEST_CASE("disputes: of two replicas the configuration decides") {
     }
 }
 
-TEST_CASE("disputes: the order has no message of one replica behind what another one wrote otherwise") {
+TEST_CASE("disputes: the order has no message of one replica after what another one wrote otherwise") {
     Disputes at(2);
     std::array<Outbox, 2> outboxes;
     for (Outbox& outbox : outboxes) {
