@@ -73,13 +73,10 @@ class AdmissionControl {
     /// An application's batch was appended. It answers the order up to the index `answered`, so the
     /// application has handled that much.
     void on_output(SourceId application, std::uint64_t answered) {
-        last_answered_ = answered;
         if (has_shares_) {
             advance(application, answered);
         }
     }
-    /// An application's batch was refused in the log.
-    void on_output_refused(SourceId application) { on_output(application, last_answered_); }
     /// Only while this member leads.
     void poll(Instant now) {
         if (now >= verdict_due_) {
@@ -142,7 +139,6 @@ class AdmissionControl {
     Instant progress_due_;
     std::vector<ApplicationProgress> progress_;  ///< of the connected applications that answer, by id
     std::uint64_t handled_by_all_ = 0;
-    std::uint64_t last_answered_ = 0;
     GatewayShares shares_;
 };
 

@@ -189,7 +189,6 @@ ControlledAction Leader::refuse_in_log(
     counts_.refused_in_log += count;
     if (source.kind == SourceKind::kGroup) {
         order_->copies(source.id).begin(order_->next(source.id) - 1);
-        admission_.on_output_refused(source.id);
     }
     schedule_progress(source.id);
     return refuse();

@@ -227,4 +227,32 @@ TEST_CASE("gateway shares: a gateway that floods waits for an application, and o
     }
 }
 
+TEST_CASE("gateway shares: an application's refused batch is no sign of its progress") {
+    LeaderScene at;
+    const TestWriter flood = at.open("flood");
+    at.open("other");
+    const TestWriter slow = at.open("slow", SourceKind::kGroup, "a");
+    const TestWriter fast = at.open("fast", SourceKind::kGroup, "a");
+    for (const TestWriter& application : {slow, fast}) {
+        at.report(application, at.applied.index());
+        at.write(application, 1, {"answer"});
+    }
+    at.run(milliseconds(5));
+    const std::vector<std::string> batch(100, "x");
+    std::uint64_t next = 1;
+    for (; at.write(flood, next, batch) == ControlledAction::kContinue; next += batch.size()) {
+        REQUIRE(next < 3 * GatewayShares::kFirst);
+        at.run(milliseconds(1));
+    }
+    at.run(milliseconds(5));
+
+    CHECK(at.write(fast, 2, {"has handled all"}, at.applied.index()) == ControlledAction::kContinue);
+    CHECK(at.write_raw(slow, 2, 1, bytes_of("cut")) == ControlledAction::kContinue);
+    CHECK(at.leader.counts().refused_in_log == 1);
+    CHECK(at.write(flood, next, batch) == ControlledAction::kAbort);
+
+    CHECK(at.write(slow, 3, {"has handled all"}, at.applied.index()) == ControlledAction::kContinue);
+    CHECK(at.write(flood, next, batch) == ControlledAction::kContinue);
+}
+
 }  // namespace fulmar::sequencer::test
