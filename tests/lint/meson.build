@@ -12,3 +12,6 @@ test('lint settings', find_program('python3'), args: files('../../scripts/checks
 # The public headers take nothing new from the inner modules.
 test('lint public interface', find_program('python3'), args: files('../../scripts/checks/public_interface.py'), env: lint_env,
     suite: 'lint')
+# Pages and the texts that users read avoid a few words that are always wrong.
+test('lint wording', find_program('python3'), args: files('../../scripts/checks/wording.py'), env: lint_env, suite: 'lint',
+    timeout: 120)
