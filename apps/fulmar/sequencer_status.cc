@@ -31,6 +31,7 @@ std::string_view state_word(sequencer::ApplicationState state) {
         case sequencer::ApplicationState::kAway: return "away";
         case sequencer::ApplicationState::kHeld: return "held";
         case sequencer::ApplicationState::kHalted: return "halted";
+        case sequencer::ApplicationState::kStalled: return "stalled";
     }
     return "unknown";
 }
@@ -74,6 +75,11 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
         lines.push_back("gateways wait for " + name);
     } else if (source.counts && source.counts->state == sequencer::ApplicationState::kAway) {
         lines.push_back(fmt::format("{} is away; {}", name, cure_for_absence(source, advice)));
+    }
+    if (source.counts && source.counts->state == sequencer::ApplicationState::kStalled) {
+        lines.push_back(fmt::format(
+            "{} has stopped handling messages: see whether its replicas hang or have died, and start another one",
+            name));
     }
     if (source.log_claim != sequencer::LogClaim::kNone) {
         lines.push_back(

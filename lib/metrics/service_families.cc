@@ -17,7 +17,7 @@ constexpr std::array kStandings{
     "voter"sv, "catching_up"sv, "learner"sv, "lost_disk"sv, "unreachable"sv, "removed"sv};
 constexpr std::array kInputStates{"taken"sv, "held"sv, "refused"sv, "suspended"sv};
 constexpr std::array kApplicationStates{
-    "running"sv, "starting"sv, "behind"sv, "away"sv, "held"sv, "halted"sv};
+    "running"sv, "starting"sv, "behind"sv, "away"sv, "held"sv, "halted"sv, "stalled"sv};
 constexpr std::array kLogClaims{"after_snapshot"sv, "whole_log"sv, "lost"sv};
 constexpr std::array kGatewayStates{"open"sv, "gone"sv, "halted"sv};
 

@@ -25,6 +25,10 @@ void judge_application(SourceRow& row, sequencer::ApplicationState state, const 
         case sequencer::ApplicationState::kBehind:
             add_matter(row, Severity::kWarning, "its fastest replica is behind the order");
             break;
+        case sequencer::ApplicationState::kStalled:
+            add_matter(
+                row, Severity::kCritical, "it has stopped handling messages; a replica hangs or has died");
+            break;
         case sequencer::ApplicationState::kAway:
             add_matter(row, is_awaited ? Severity::kCritical : Severity::kWarning,
                 row.standbys > 0 ? "it has no live replica; run `fulmar sequencer promote`"

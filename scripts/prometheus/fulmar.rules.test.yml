@@ -393,6 +393,18 @@ tests:
               description: Start a replica or promote a standby. Run `fulmar sequencer halt` if the application is retired.
   - interval: 5s
     input_series:
+      - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="stalled"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarApplicationStalled}
+      - eval_time: 3m
+        alertname: FulmarApplicationStalled
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", name: engine}
+            exp_annotations:
+              summary: Application engine has stopped handling messages.
+              description: See whether its replicas hang or have died, and start another one.
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="held"}', values: '0x12 1x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarApplicationHeld}

@@ -222,6 +222,12 @@ groups:
         annotations:
           summary: Application {{ $labels.name }} has no live replica.
           description: Start a replica or promote a standby. Run `fulmar sequencer halt` if the application is retired.
+      - alert: FulmarApplicationStalled
+        expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="stalled"} == 1)
+        labels: {severity: critical}
+        annotations:
+          summary: Application {{ $labels.name }} has stopped handling messages.
+          description: See whether its replicas hang or have died, and start another one.
       - alert: FulmarApplicationHeld
         expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="held"} == 1)
         labels: {severity: critical}

@@ -15,6 +15,8 @@ from harness import FULMAR, await_that
 CLIENT_SILENCE = 3
 DRIVER_SILENCE = 10
 BEHIND_AFTER = 1
+# An application counts as stalled after 3 s. An idle order gets its next tick up to 1 s before they begin.
+STALLED_AFTER = 4
 
 Trouble = collections.namedtuple('Trouble', 'name steps timeout alert words')
 TROUBLES = {}
@@ -122,6 +124,15 @@ def refusing_sequencer(world):
     world.replica.stop()
     yield
     world.start_replica('a')
+
+
+@trouble('FulmarApplicationStalled', 'it has stopped handling messages', timeout=STALLED_AFTER)
+def stuck_application(world):
+    yield world.start_service()
+    world.replica.child.send_signal(signal.SIGSTOP)
+    yield
+    world.replica.kill()
+    world.start_replica('b')
 
 
 def start_wrong_replicas(world, *names):

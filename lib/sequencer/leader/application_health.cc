@@ -36,6 +36,11 @@ ApplicationHealth health_of(const SourceState& application, const OrderState& ap
     }
     health.state = leader.admission().state_of(application, leader.reports());
     health.is_awaited = application.answers() && health.state != ApplicationState::kRunning;
+    const bool is_live =
+        health.state == ApplicationState::kRunning || health.state == ApplicationState::kBehind;
+    if (is_live && leader.stalls().is_stalled(application.id)) {
+        health.state = ApplicationState::kStalled;
+    }
     return health;
 }
 

@@ -72,6 +72,7 @@ enum class ApplicationState : std::uint8_t {
     kAway = 3,      ///< It has no replica that can answer.
     kHeld = 4,      ///< Its replicas disagree, and an operator has to decide.
     kHalted = 5,    ///< An operator has ended it, and nobody waits for it.
+    kStalled = 6,   ///< It has unhandled messages, and has made no progress for some seconds.
 };
 
 /// Whether an application can start again from the log that this member has.

@@ -72,6 +72,7 @@ ControlledAction Leader::leave(std::span<const std::byte> message, Instant now) 
         const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
         if (source != nullptr && source->has_session(session->id)) {
             send_progress(session->id, *source);
+            stalls_.on_batch_waiting(source->id);
         }
     }
     return ControlledAction::kAbort;
@@ -172,7 +173,7 @@ ControlledAction Leader::on_report(std::span<const std::byte> message) {
     // denied.
     if (const SourceState* source = applied_.find(report->get<"source">()); source && !source->is_gone) {
         sessions_.end(*session, cluster::CloseReason::kServiceAction,
-            "it is no replica of '" + source->name + "' any more");
+            "it is no longer a replica of '" + source->name + "'");
     }
     return refuse();
 }
@@ -243,6 +244,7 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     if (now >= warnings_due_) {
         warnings_due_ = now + kDisputeInterval;
         dispute_warnings_.check(applied_, admission_);
+        stalls_.check(now, applied_, reports_);
     }
     if (instructions_.has_pending()) [[unlikely]] {
         instructions_.poll(now, [this](const ReplicaInstructions::Instructed& wanted) {
@@ -264,6 +266,7 @@ void Leader::begin_leading(Instant now) {
     reports_.clear();
     admission_.on_elected(now);
     dispute_warnings_.on_elected();
+    stalls_.on_elected();
     // Writers resend from the point that the applied order has reached.
     for (const SourceState& source : applied_.sources()) {
         broadcast_progress(source);
@@ -290,7 +293,7 @@ std::optional<Status> Leader::halt(std::string_view name) {
     }
     if (source == nullptr) {
         return fail(ErrorCode::kGeneric,
-            "nobody has written as '" + std::string(name) + "': `fulmar sequencer status` has the names");
+            "nobody has written as '" + std::string(name) + "': `fulmar sequencer status` lists the names");
     }
     // A source that is already gone can be halted too, so that nobody waits for it and its name is free. A
     // Gone event that is appended but not applied must be applied first.

@@ -24,6 +24,7 @@
 #include "sequencer/leader/replica_instructions.h"
 #include "sequencer/leader/replica_reports.h"
 #include "sequencer/leader/replica_roster.h"
+#include "sequencer/leader/stall_watch.h"
 #include "sequencer/order/leader_order.h"
 
 namespace fulmar::sequencer {
@@ -84,6 +85,7 @@ class Leader {
     [[nodiscard]] const ReplicaReports& reports() const { return reports_; }
     [[nodiscard]] const ReplicaRoster& roster() const { return roster_; }
     [[nodiscard]] const AdmissionControl& admission() const { return admission_; }
+    [[nodiscard]] const StallWatch& stalls() const { return stalls_; }
     /// The source's last message in the log, committed or not. A follower knows only what it has applied.
     [[nodiscard]] std::uint64_t last_taken(const SourceState& source) const {
         return order_ ? order_->next(source.id) - 1 : source.sequence;
@@ -182,6 +184,7 @@ class Leader {
     ReplicaRoster roster_;
     AdmissionControl admission_;
     DisputeWarnings dispute_warnings_;
+    StallWatch stalls_;
     Openings openings_;
     ReplicaInstructions instructions_;
     Instant now_;  ///< of the last poll

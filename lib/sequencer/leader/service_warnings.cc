@@ -47,6 +47,7 @@ std::string ServiceWarnings::why_stopped() const {
         application == nullptr ? ApplicationState::kAway : health_of(*application, applied_, leader_).state) {
         case ApplicationState::kStarting: return subject + " has no replica that has caught up yet";
         case ApplicationState::kBehind:
+        case ApplicationState::kStalled:
             return subject +
                    " is more than `sequencer.lead-max` messages behind; see whether its replicas hang";
         case ApplicationState::kHeld:

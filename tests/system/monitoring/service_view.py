@@ -4,6 +4,7 @@ import os
 import re
 import select
 import shutil
+import signal
 import subprocess
 import termios
 import time
@@ -81,6 +82,22 @@ class ServiceView(SequencerTest):
         if shutil.which('promtool'):
             judged = subprocess.run(['promtool', 'check', 'metrics'], input=text, capture_output=True, text=True, check=False)
             self.assertEqual((judged.returncode, judged.stderr), (0, ''))
+
+    def test_the_leader_shows_a_stuck_replica_and_keeps_waiting_for_it(self):
+        self.members(1, idle='sleep')
+        replica = self.peer('count', '--replica', 'east')
+        replica.await_line('live at index', 30)
+        self.assertEqual(self.peer('ask', '--count', 3).wait(60), 0)
+        replica.child.send_signal(signal.SIGSTOP)
+        gateway = self.peer('ask', '--name', 'waiting', '--count', 3)
+        await_that(lambda: 'counter has stopped handling messages' in self.status(), 'the status says so')
+        self.assertIn('it has stopped handling messages', run([FULMAR, 'top', '--once', '--dir', self.leader.driver_dir]).stdout)
+        metrics = samples(run([FULMAR, 'metrics', '--dir', self.leader.driver_dir]).stdout)
+        labels = '{cluster="0",member="0",name="counter",state="stalled"}'
+        self.assertEqual(metrics['fulmar_sequencer_application_state', labels], 1)
+        replica.child.send_signal(signal.SIGCONT)
+        self.assertEqual(gateway.wait(60), 0, gateway.output())
+        await_that(lambda: self.source('counter')['state'] == 'running', 'it runs again')
 
     def test_a_member_that_has_caught_up_under_load_keeps_no_stream_unread(self):
         self.members(3, idle='sleep', **{'election-timeout': '1s'})

@@ -116,6 +116,31 @@ TEST_CASE("monitor: the leader tells of a hold only when it lasts") {
     CHECK(at.said[0].find("lead-max") != std::string::npos);
 }
 
+TEST_CASE("monitor: an application without progress shows as stalled, and inputs are still taken") {
+    Monitored at;
+    at.write(at.gateway, 1, {"one", "two"});
+    at.watch(StallWatch::kStallTime - milliseconds(500));
+    CHECK(at.shows(kApplicationState, ApplicationState::kRunning, "engine"));
+    at.watch(seconds(1));
+    CHECK(at.shows(kApplicationState, ApplicationState::kStalled, "engine"));
+    CHECK(at.shows(kInputs, InputState::kTaken));
+    CHECK(at.value(kApplicationAwaited, "engine") == 0);
+    CHECK(at.value(kReplicasLive, "engine") == 1);
+
+    at.report(at.replica, at.applied.index() - 1);  // It still lags, but it advances.
+    at.watch();
+    CHECK(at.shows(kApplicationState, ApplicationState::kRunning, "engine"));
+}
+
+TEST_CASE("monitor: an application is not stalled while a suspension keeps its reports from the leader") {
+    Monitored at;
+    at.write(at.gateway, 1, {"one"});
+    at.is_suspended = true;
+    at.offer(at.replica, 2, "waits");
+    at.watch(StallWatch::kStallTime + seconds(1));
+    CHECK(at.shows(kApplicationState, ApplicationState::kRunning, "engine"));
+}
+
 TEST_CASE("monitor: standbys and versions show for as long as they are announced") {
     Monitored at;
     CHECK(at.value(kVersionLowest, "engine") == -1);
