@@ -1,4 +1,4 @@
-"""A project that names this repository as a subproject, in the words of README.md, builds what it uses of it and no more."""
+"""A project that names this repository as a subproject, in the words of the manual, builds what it uses of it and no more."""
 import os
 import re
 import shutil
@@ -43,15 +43,15 @@ class Subproject(SystemTest):
         self.repository(repository)
         shutil.copytree(os.path.join(HERE, 'user'), project)
         os.mkdir(f'{project}/subprojects')
-        with open(f'{ROOT}/README.md', encoding='utf-8') as page:
+        with open(f'{ROOT}/apps/manual/building.md', encoding='utf-8') as page:
             wrap = re.search(r'^```ini\n(\[wrap-git\]\n.*?)^```$', page.read(), re.M | re.S)[1]
         with open(f'{project}/subprojects/fulmar.wrap', 'w', encoding='utf-8') as file:
             file.write(wrap.replace('/path/to/fulmar', repository))
         with open(f'{project}/client.cc', 'a', encoding='utf-8') as source:
             source.write('#include <fulmar/probe.h>\nconst int said = std::puts(probe());\n')
         build = f'{project}/build'
-        self.output_of(['meson', 'setup', build, project, '-Dunity=on', '-Dunity_size=12', '-Dfulmar:optimization=0'])
-        self.output_of(['ninja', '-C', build, 'client'])
+        self.output_of(['meson', 'setup', build, project, '-Dunity=on', '-Dunity_size=100', '-Dfulmar:optimization=0'])
+        self.output_of(['ninja', '-C', build, 'all', 'client'])
         built = [file for _, _, files in os.walk(build) for file in files]
         self.assertFalse({'libfulmar_driver.a', 'libfulmar_sequencer.a', 'fulmard'} & set(built))
         self.driver()
