@@ -88,6 +88,8 @@ class Layer : public StateLayer {
 
     /// Does the work that no message waits for, and returns how much.  errors: the member cannot go on.
     [[nodiscard]] virtual Result<int> do_chores(Instant /*now*/) { return 0; }
+    /// Updates its counters. This is the last of the chores.
+    virtual void update_counters(Instant /*now*/) {}
     /// The member keeps the log in memory from this position on, as far as it can.
     [[nodiscard]] virtual std::int64_t read_until() const { return INT64_MAX; }
 

@@ -183,6 +183,9 @@ int Member::do_chores_after_messages() {
     counters_.set({node_.role(), node_.term(), log_->written(), log_->durable(), node_.commit(),
         links_.counts().refused, clients_.ingress().counts().refused, comparison_.differences().size()});
     counters_.set_progress(now_, node_, links_, state_.position());
+    if (layer_) {
+        layer_->update_counters(now_);
+    }
     check_errors();
     return work;
 }

@@ -61,10 +61,13 @@ class SequencerLayer final : public OrderLayer {
         }
         const int work = replays_.poll(now, feed_limit());
         commands_.poll(now);
+        return work;
+    }
+
+    void update_counters(Instant now) override {
         if (monitor_.is_due(now, leads())) {
             monitor_.renew(now, {leads(), member_.state.is_suspended(), log_extent()});
         }
-        return work;
     }
 
     Result<std::span<const std::byte>> answer(
