@@ -3,6 +3,7 @@ sequencer_runtime_deps = [sequencer_client_dep, client_runtime_dep, memory_map_d
 sequencer_runtime_lib = static_library('fulmar_sequencer_runtime',
     'follow.cc', 'join.cc', 'snapshot_folder.cc', 'start.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: [sequencer_runtime_deps, cli11_dep])
+    dependencies: [sequencer_runtime_deps, cli11_dep],
+    build_by_default: not is_part)
 sequencer_runtime_dep = declare_dependency(link_with: sequencer_runtime_lib, include_directories: [lib_inc, root_inc],
     dependencies: sequencer_runtime_deps)

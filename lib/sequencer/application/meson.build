@@ -4,6 +4,7 @@ sequencer_application_sources = files(
 sequencer_application_deps = [sequencer_order_dep]
 sequencer_application_lib = static_library('fulmar_sequencer_application', sequencer_application_sources,
     include_directories: lib_inc,
-    dependencies: sequencer_application_deps)
+    dependencies: sequencer_application_deps,
+    build_by_default: not is_part)
 sequencer_application_dep = declare_dependency(link_with: sequencer_application_lib, include_directories: lib_inc,
     dependencies: sequencer_application_deps)

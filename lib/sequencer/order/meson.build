@@ -3,6 +3,7 @@ sequencer_order_sources = files(
 sequencer_order_deps = [base_dep]
 sequencer_order_lib = static_library('fulmar_sequencer_order', sequencer_order_sources,
     include_directories: lib_inc,
-    dependencies: sequencer_order_deps)
+    dependencies: sequencer_order_deps,
+    build_by_default: not is_part)
 sequencer_order_dep = declare_dependency(link_with: sequencer_order_lib, include_directories: lib_inc,
     dependencies: sequencer_order_deps)
