@@ -5,14 +5,18 @@ driver_version_number = (driver_version_parts[0].to_int() * 65536 + driver_versi
 # The commit is looked up at every build, and the file changes only when it does.
 driver_version = vcs_tag(input: 'version.cc.in', output: 'driver_version.cc',
     command: ['git', 'rev-parse', '--short=10', 'HEAD'], fallback: 'unknown')
+# It is a library of its own, so that a commit does not recompile the rest.
+driver_version_lib = static_library('fulmar_driver_version', driver_version,
+    cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"',
+        '-DFULMAR_VERSION_NUMBER=' + driver_version_number.to_string()],
+    include_directories: [lib_inc, root_inc],
+    build_by_default: not is_part)
 driver_runtime_deps = [agent_dep, settings_dep, port_dep, memory_map_dep, packet_udp_dep, packet_fault_dep,
     packet_dpdk_dep, pmd_glue_dep, client_runtime_dep, workers_dep, threads_dep]
 driver_runtime_lib = static_library('fulmar_driver_runtime',
     'agent_runner.cc', 'bypass_port.cc', 'driver_setting_table.cc', 'driver_settings.cc', 'driver_telemetry.cc', 'inline_directory.cc', 'loss_interceptors.cc', 'media_driver.cc',
     'port_factory.cc', 'privileges.cc', 'signals.cc', 'small_memory.cc', 'system_resolver.cc', 'table_resolver.cc', 'threading.cc',
-    driver_version,
-    cpp_args: ['-DFULMAR_VERSION="' + meson.project_version() + '"',
-        '-DFULMAR_VERSION_NUMBER=' + driver_version_number.to_string()],
+    link_whole: driver_version_lib,
     include_directories: [lib_inc, root_inc],
     dependencies: driver_runtime_deps,
     build_by_default: not is_part)

@@ -10,6 +10,7 @@ raw_probe = executable('raw_probe', 'raw_probe.cc',
 xxhash_dep = dependency('libxxhash')
 perf_version = vcs_tag(input: 'version.cc.in', output: 'perf_version.cc',
     command: ['git', 'rev-parse', '--short=10', 'HEAD'], fallback: 'unknown')
+perf_version_lib = static_library('perf_version', perf_version, include_directories: [lib_inc, root_inc])
 perf_core_lib = static_library('perf_core', 'body.cc', 'channels.cc', 'hdr_log.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: [base_dep, fmt_dep, xxhash_dep, zlib_dep])
@@ -21,11 +22,10 @@ perf_scale_lib = static_library('perf_scale',
     dependencies: [archive_runtime_dep, archive_client_dep, cluster_client_dep, node_runtime_dep, driver_runtime_dep, client_runtime_dep, fmt_dep, json_dep])
 fulmar_perf_exe = executable('fulmar-perf',
     'archive.cc', 'cluster.cc', 'crowd.cc', 'echo.cc', 'inside_members.cc', 'ipc.cc', 'main.cc', 'node.cc', 'plain_writer.cc', 'port_counters.cc', 'raw.cc', 'report.cc', 'round_trips.cc', 'sequencer.cc', 'sequencer_flood.cc', 'sequencer_replay.cc', 'stream.cc', 'stream_reader.cc',
-    perf_version,
     cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
     include_directories: [lib_inc, root_inc],
     dependencies: [perf_core_dep, raw_engine_dep, archive_runtime_dep, archive_client_dep, cluster_client_dep, sequencer_runtime_dep, node_runtime_dep, driver_runtime_dep, client_runtime_dep, cli11_dep, fmt_dep, json_dep],
-    link_with: perf_scale_lib,
+    link_with: [perf_scale_lib, perf_version_lib],
     install: true)
 # It fails when a message is lost or refused, or when a gateway's messages wait behind another one's flood.
 test('system sequencer flood', fulmar_perf_exe,

@@ -28,7 +28,7 @@ sim_profiles = static_library('sim_profiles',
     'careless_writer.cc', 'sequencer_lives.cc', 'sequencer_operator.cc', 'sequencer_oracle.cc', 'sequencer_votes.cc', 'sequencer_world.cc', 'sim_process.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps)
-simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc',
+simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
     link_with: sim_profiles,
