@@ -129,6 +129,16 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
         // The log has an event about this name that must be applied first.
         return ControlledAction::kAbort;
     }
+    const std::size_t sources = applied_.sources().size();
+    if (source == nullptr && sources + order_->names_opening() >= OrderState::kSourcesMax) [[unlikely]] {
+        if (sources < OrderState::kSourcesMax) {
+            return ControlledAction::kAbort;  // The openings in the log may take the last ids.
+        }
+        deny(session->id, opening->get<"openId">(),
+            {DenialCause::kNameTaken,
+                "the order already has 65,535 names, which is its limit: use a name that it has"});
+        return refuse();
+    }
     if (const auto denial = source ? openings_.judge(*opening, *source, session->principal) : std::nullopt) {
         deny(session->id, opening->get<"openId">(), *denial);
         return refuse();

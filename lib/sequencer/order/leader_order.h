@@ -77,6 +77,8 @@ class LeaderOrder {
     /// Whether the source accepts messages, now or as soon as its pending openings are applied.
     [[nodiscard]] bool is_open(SourceId source) const { return cursor(source).epoch != 0; }
     [[nodiscard]] bool is_opening(std::string_view name) const { return openings_.contains(name); }
+    /// How many names have an opening that is appended but not applied.
+    [[nodiscard]] std::size_t names_opening() const { return openings_.size(); }
     [[nodiscard]] bool is_opening(SourceId source) const { return cursor(source).openings > 0; }
 
     [[nodiscard]] std::uint64_t index() const { return index_; }

@@ -213,7 +213,7 @@ enum class DenialCause : std::uint8_t {
     kFenced = 0,     ///< A newer gateway has opened the name.
     kHalted = 1,     ///< An operator has halted this gateway.
     kGone = 2,       ///< The log says that this gateway is gone.
-    kNameTaken = 3,  ///< A newer replica, another kind of source or another principal has the name.
+    kNameTaken = 3,  ///< Somebody else has the name, or there is no room for another name.
 };
 struct DenialCauseType
     : sbe::Enum<"DenialCause", DenialCause, sbe::Value<"FENCED", DenialCause::kFenced>,

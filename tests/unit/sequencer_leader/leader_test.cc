@@ -55,6 +55,30 @@ TEST_CASE("leader: a gateway whose name another one has opened learns it, and wr
     CHECK(at.end_of(next.session).empty());
 }
 
+TEST_CASE("leader: a name beyond the limit of sources is denied at once") {
+    LeaderScene at;
+    at.follow();
+    at.run(milliseconds(1));
+    for (std::size_t id = 1; id < OrderState::kSourcesMax; ++id) {
+        SourceState source;
+        source.id = static_cast<SourceId>(id);
+        source.name = "old" + std::to_string(id);
+        source.is_gone = true;
+        REQUIRE(at.applied.restore(std::move(source)));
+    }
+    at.lead(2);
+    const SessionId last = at.connect();
+    const SessionId late = at.connect();
+    CHECK(at.say_open(last, "last", 1) == ControlledAction::kContinue);
+    CHECK(at.say_open(late, "late", 2) == ControlledAction::kAbort);
+    at.run(milliseconds(5));
+    REQUIRE(at.applied.find("last") != nullptr);
+    CHECK(at.say_open(late, "late", 2) == ControlledAction::kContinue);
+    at.run(milliseconds(5));
+    CHECK(at.last<OpenRefusal>(late).data<"reason">().find("65,535") != std::string::npos);
+    CHECK(at.applied.find("late") == nullptr);
+}
+
 TEST_CASE("leader: of two replicas with one name the newer writes and the older is denied") {
     LeaderScene at;
     const TestWriter old = at.open("engine", SourceKind::kGroup, "main");
