@@ -214,7 +214,7 @@ ControlledAction Leader::on_standby(std::span<const std::byte> message, Instant 
     return ControlledAction::kContinue;
 }
 
-void Leader::on_source(
+void Leader::on_opened(
     cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position) {
     if (order_ && source != nullptr) {
         order_->on_opened(*source);
@@ -257,7 +257,7 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
         stalls_.check(now, applied_, reports_);
     }
     if (instructions_.has_pending()) [[unlikely]] {
-        instructions_.poll(now, [this](const ReplicaInstructions::Instructed& wanted) {
+        instructions_.poll(now, [this](const ReplicaInstructions::Step& wanted) {
             return append_own<Instruction>([&wanted](auto& instruction) {
                 instruction.template set<"verb">(wanted.verb);
                 instruction.template data<"application">(wanted.application);

@@ -65,7 +65,7 @@ class Leader {
     [[nodiscard]] ControlledAction on_message(std::span<const std::byte> message, Instant now);
 
     /// This member has applied an opening. source: null if there was no room for another one.
-    void on_source(
+    void on_opened(
         cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position);
 
     // ---- operators' commands

@@ -53,7 +53,7 @@ void Monitor::set(Subject& subject, std::int32_t type_id, std::string_view label
     }
 }
 
-void Monitor::renew(Instant now, const Facts& facts) {
+void Monitor::update(Instant now, const Facts& facts) {
     update_due_ = now + kUpdateInterval;
     leads_ = facts.leads;
     std::int64_t from = facts.log.end;

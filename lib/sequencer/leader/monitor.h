@@ -34,7 +34,7 @@ class Monitor {
 
     /// An update is due at each interval, and at once after a change of leadership.
     [[nodiscard]] bool is_due(Instant now, bool leads) const { return now >= update_due_ || leads != leads_; }
-    void renew(Instant now, const Facts& facts);
+    void update(Instant now, const Facts& facts);
 
   private:
     static constexpr Duration kUpdateInterval = milliseconds(50);

@@ -20,7 +20,7 @@ void OperatorCommands::obey(
     if (!decoded || !sbe::known<ControlVerbType>(decoded->get<"verb">())) {
         return done(cluster::kUnknownCommand);
     }
-    const ReplicaInstructions::Instructed wanted{decoded->get<"verb">(), std::string(decoded->data<"name">()),
+    const ReplicaInstructions::Step wanted{decoded->get<"verb">(), std::string(decoded->data<"name">()),
         std::string(decoded->data<"replica">())};
     const Duration timeout = nanoseconds(decoded->get<"timeout">());
     if (std::max(wanted.application.size(), wanted.replica.size()) > Leader::kNameMax) {

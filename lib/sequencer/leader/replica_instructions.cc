@@ -31,7 +31,7 @@ Unexpected<Error> refuse(const std::string& why) {
 }
 
 /// Lists the replicas that have not been asked yet. The last element of `steps` is the current step.
-std::string name_waiting(const std::vector<ReplicaInstructions::Instructed>& steps) {
+std::string name_waiting(const std::vector<ReplicaInstructions::Step>& steps) {
     FULMAR_ASSERT(!steps.empty(), "a command that has timed out has a current step");
     std::string names;
     for (std::size_t i = steps.size() - 1; i > 0; --i) {
@@ -48,18 +48,17 @@ std::string name_waiting(const std::vector<ReplicaInstructions::Instructed>& ste
 
 void ReplicaInstructions::take(const sbe::Decoder<ControlRequest>& request, Instant now) {
     const cluster::SessionId session = request.get<"clusterSessionId">();
-    const Instructed wanted{
+    const Step wanted{
         request.get<"verb">(), std::string(request.data<"name">()), std::string(request.data<"replica">())};
     const auto answer = [this, session, id = request.get<"correlationId">()](
                             std::string_view refusal) { answer_operator(sessions_, session, id, refusal); };
     begin(wanted, {answer, session}, nanoseconds(request.get<"timeout">()), now);
 }
 
-void ReplicaInstructions::begin(
-    const Instructed& wanted, Requester requester, Duration timeout, Instant now) {
+void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duration timeout, Instant now) {
     auto steps = pending_.size() < kPendingMax
                      ? plan(wanted)
-                     : Result<std::vector<Instructed>>(refuse(
+                     : Result<std::vector<Step>>(refuse(
                            "too many commands are waiting for replicas: try again when they are done"));
     if (!steps) {
         return requester.answer(steps.error().message);
@@ -75,15 +74,14 @@ void ReplicaInstructions::begin(
     pending_.push_back(std::move(command));
 }
 
-Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
-    const Instructed& wanted) const {
+Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const Step& wanted) const {
     const SourceState* const named = applied_.find(wanted.application);
     if (named != nullptr && named->kind == SourceKind::kGateway) {
         return refuse("'" + wanted.application + "' is a gateway, and only applications have replicas");
     }
     if (wanted.verb == ControlVerb::kPromote) {
         const bool is_done = !wanted.replica.empty() && is_writing(named, wanted.replica);
-        return is_done ? std::vector<Instructed>() : std::vector{wanted};
+        return is_done ? std::vector<Step>() : std::vector{wanted};
     }
     if (named == nullptr && !wanted.application.empty()) {
         return refuse(
@@ -91,7 +89,7 @@ Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
     }
     if (wanted.verb == ControlVerb::kContinue) {
         return named != nullptr && admission_.holds(*named)
-                   ? Result<std::vector<Instructed>>(std::vector{wanted})
+                   ? Result<std::vector<Step>>(std::vector{wanted})
                    : refuse("'" + wanted.application +
                             "' is not held: `fulmar sequencer status` shows its state");
     }
@@ -99,7 +97,7 @@ Result<std::vector<ReplicaInstructions::Instructed>> ReplicaInstructions::plan(
         return refuse("'" + wanted.application + "' has no replica '" + wanted.replica +
                       "' that writes: `fulmar sequencer status` lists their names");
     }
-    std::vector<Instructed> steps;
+    std::vector<Step> steps;
     for (const SourceState& source : applied_.sources()) {
         for (const Writer& writer : source.writers) {
             const bool is_selected = (named == nullptr || named == &source) &&
@@ -139,7 +137,7 @@ bool ReplicaInstructions::advance(Command& command, Instant now, const Append& a
             command.logged.reset();
             continue;
         }
-        const Instructed& next = command.steps.back();
+        const Step& next = command.steps.back();
         const bool is_due = !command.logged || (next.verb == ControlVerb::kPromote &&
                                                    now >= command.logged_at + kRepeatInterval);
         if (!is_due || !log_.is_open()) {
@@ -157,7 +155,7 @@ bool ReplicaInstructions::advance(Command& command, Instant now, const Append& a
 
 bool ReplicaInstructions::is_done(const Command& command) const {
     FULMAR_ASSERT(!command.steps.empty() && command.logged, "the current step is in the log");
-    const Instructed& wanted = command.steps.back();
+    const Step& wanted = command.steps.back();
     const SourceState* source = applied_.find(wanted.application);
     if (source == nullptr) {
         return false;
@@ -176,7 +174,7 @@ bool ReplicaInstructions::is_done(const Command& command) const {
     });
 }
 
-std::string ReplicaInstructions::explain_delay(const Instructed& wanted) const {
+std::string ReplicaInstructions::explain_delay(const Step& wanted) const {
     const std::string of = " of '" + wanted.application + "'";
     if (wanted.verb == ControlVerb::kContinue) {
         return "'" + wanted.application +

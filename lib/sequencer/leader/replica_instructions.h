@@ -28,13 +28,13 @@ namespace fulmar::sequencer {
 
 class ReplicaInstructions {
   public:
-    struct Instructed {
+    struct Step {
         ControlVerb verb = ControlVerb::kPromote;
         std::string application;
         std::string replica;  ///< Empty means every standby.
     };
     /// Appends an instruction. Returns false if the log cannot take it now.
-    using Append = std::function<bool(const Instructed&)>;
+    using Append = std::function<bool(const Step&)>;
     /// Tells the operator why the command was not carried out. An empty text means that it was.
     using Answer = std::function<void(std::string_view refusal)>;
 
@@ -45,7 +45,7 @@ class ReplicaInstructions {
     /// A request that cannot be carried out is answered at once, and any other by a later poll.
     void take(const sbe::Decoder<ControlRequest>& request, Instant now);
     /// Does the same for an operator who has no session, and waits at most for `timeout`.
-    void take(const Instructed& wanted, Duration timeout, Answer answer, Instant now) {
+    void take(const Step& wanted, Duration timeout, Answer answer, Instant now) {
         begin(wanted, {.answer = std::move(answer)}, timeout, now);
     }
     [[nodiscard]] bool has_pending() const { return !pending_.empty(); }
@@ -63,19 +63,19 @@ class ReplicaInstructions {
     struct Command {
         Requester requester;
         Instant deadline;
-        std::vector<Instructed> steps;       ///< in reverse order: the last one is the current step
+        std::vector<Step> steps;             ///< in reverse order: the last one is the current step
         std::optional<std::int64_t> logged;  ///< the log's end before the current step was appended
         Instant logged_at;                   ///< when it was appended
         std::vector<std::uint64_t> writers;  ///< the open ids of the replicas that wrote before the command
     };
 
-    void begin(const Instructed& wanted, Requester requester, Duration timeout, Instant now);
+    void begin(const Step& wanted, Requester requester, Duration timeout, Instant now);
     /// Returns the command's steps in reverse order, or why it cannot be carried out.
-    [[nodiscard]] Result<std::vector<Instructed>> plan(const Instructed& wanted) const;
+    [[nodiscard]] Result<std::vector<Step>> plan(const Step& wanted) const;
     /// Returns true when all steps are done.
     [[nodiscard]] bool advance(Command& command, Instant now, const Append& append) const;
     [[nodiscard]] bool is_done(const Command& command) const;
-    [[nodiscard]] std::string explain_delay(const Instructed& wanted) const;
+    [[nodiscard]] std::string explain_delay(const Step& wanted) const;
 
     cluster::ClientSessions& sessions_;
     const cluster::LogAppender& log_;

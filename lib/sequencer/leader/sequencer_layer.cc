@@ -66,7 +66,7 @@ class SequencerLayer final : public OrderLayer {
 
     void update_counters(Instant now) override {
         if (monitor_.is_due(now, leads())) {
-            monitor_.renew(now, {leads(), member_.state.is_suspended(), log_extent()});
+            monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent()});
         }
     }
 
@@ -92,7 +92,7 @@ class SequencerLayer final : public OrderLayer {
   private:
     void on_opened(
         const sbe::Decoder<Opened>& entry, const SourceState* source, std::int64_t position) override {
-        leader_.on_source(entry.get<"clusterSessionId">(), entry.get<"openId">(), source, position);
+        leader_.on_opened(entry.get<"clusterSessionId">(), entry.get<"openId">(), source, position);
     }
 
     /// Every member replays its log, whoever leads.

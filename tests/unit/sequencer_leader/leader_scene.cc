@@ -23,7 +23,7 @@ void LeaderScene::on_logged(std::span<const std::byte> entry, std::int64_t posit
             const cluster::ClientSessions::Session* session = sessions().find(id);
             done = applied.apply(event, source,
                 session == nullptr ? std::span<const std::byte>() : std::span(session->principal));
-            leader.on_source(id, event.template get<"openId">(), source, position);
+            leader.on_opened(id, event.template get<"openId">(), source, position);
         } else {
             done = applied.apply(event);
         }

@@ -28,7 +28,7 @@ class Monitored : public LeaderScene {
         for (const Instant end = now() + duration; now() < end;) {
             run(milliseconds(1));
             if (monitor_.is_due(now(), facts.leads)) {
-                monitor_.renew(now(), facts);
+                monitor_.update(now(), facts);
             }
         }
     }
