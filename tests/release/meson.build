@@ -5,7 +5,8 @@ second_samples = meson.project_source_root() / 'tests/golden/release-579fdcf'
 release_programs_exe = executable('release_programs',
     release_samples / 'programs/archive.cc', release_samples / 'programs/cluster.cc', release_samples / 'programs/state.cc', release_samples / 'programs/streams.cc',
     second_samples / 'programs/sequencer.cc',
-    dependencies: [unit_dep, archive_client_dep, cluster_client_dep, driver_runtime_dep, client_runtime_dep, sequencer_runtime_dep])
+    dependencies: [unit_dep, archive_client_dep, cluster_client_dep, driver_runtime_dep, client_runtime_dep, sequencer_runtime_dep,
+        sequencer_bench_dep])
 release_service = shared_module('release_service', release_samples / 'programs/service.cc', include_directories: lib_inc)
 # As it was made then: its virtual functions are where the release had them.
 release_service_object = shared_module('release_service_object', release_samples / 'programs/service.cc',
