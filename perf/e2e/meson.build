@@ -10,7 +10,9 @@ raw_probe = executable('raw_probe', 'raw_probe.cc',
 xxhash_dep = dependency('libxxhash')
 perf_version = vcs_tag(input: 'version.cc.in', output: 'perf_version.cc',
     command: ['git', 'rev-parse', '--short=10', 'HEAD'], fallback: 'unknown')
-perf_version_lib = static_library('perf_version', perf_version, include_directories: [lib_inc, root_inc])
+perf_version_lib = static_library('perf_version', perf_version,
+    cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
+    include_directories: [lib_inc, root_inc])
 perf_core_lib = static_library('perf_core', 'body.cc', 'channels.cc', 'hdr_log.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: [base_dep, fmt_dep, xxhash_dep, zlib_dep])
