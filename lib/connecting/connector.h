@@ -92,9 +92,7 @@ class Connector {
         return session;
     }
     /// Names what the connector waits for.
-    [[nodiscard]] std::string_view step() const {
-        return search_ != nullptr ? "the address at which this machine can be answered" : handshake_->step();
-    }
+    [[nodiscard]] std::string_view step() const { return handshake_->step(); }
     [[nodiscard]] Client& client() const { return client_; }
 
   private:

@@ -27,9 +27,12 @@ class ArchiveDamage(ArchiveTest):
 
     def test_an_archive_ends_when_its_directory_is_deleted_or_replaced(self):
         self.driver()
-        deleted = self.archive('deleted', None, '--attach', self.dir)
-        replaced = self.archive('replaced', None, '--attach', self.dir, '--local-control-stream-id', 30,
-                                '--threading', 'dedicated')
+        deleted, replaced = (
+            self.start([ARCHIVE, '--attach', self.dir, '--archive-dir', f'{self.scratch}/{name}', *options])
+            for name, options in (('deleted', ()),
+                                  ('replaced', ('--local-control-stream-id', 30, '--threading', 'dedicated'))))
+        deleted.await_line('ready in')
+        replaced.await_line('ready in')
         shutil.rmtree(f'{self.scratch}/deleted')
         shutil.copytree(f'{self.scratch}/replaced', f'{self.scratch}/copy')
         os.rename(f'{self.scratch}/copy/archive.lock', f'{self.scratch}/replaced/archive.lock')

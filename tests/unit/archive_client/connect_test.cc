@@ -38,7 +38,7 @@ std::string response_channel_after(Stage& at, Found answer) {
     auto connecting =
         archive_client::async_connect(*at.client, at.options, std::make_unique<SlowSearch>(std::move(answer)))
             .value();
-    CHECK(connecting->step() == "the address at which this machine can be answered");
+    CHECK(connecting->step() == "a session id from the media driver");
     std::unique_ptr<ArchiveClient> session;
     REQUIRE(at.run_until([&] {
         auto polled = connecting->poll();
