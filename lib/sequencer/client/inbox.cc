@@ -1,5 +1,7 @@
 #include "sequencer/client/inbox.h"
 
+#include <utility>
+
 #include "sequencer/client/ends.h"
 #include "sequencer/order/batch.h"
 #include "sequencer/order/refusal.h"
@@ -39,7 +41,7 @@ int Inbox::on(
         // No leader writes a malformed batch, but all readers must treat one the same way.
         return is_own ? refuse(batch, count - 1U, explain(RefusalReason::kMalformed), handler) : 0;
     }
-    if (is_own) {
+    if (std::exchange(interrupted_at_, 0) == 0 && is_own) {
         own_.add({batch.get<"index">(), batch.get<"sequence">(), count});
         note_sequenced(batch.get<"epoch">(), batch.get<"sequence">() + count - 1);
     }
@@ -47,7 +49,13 @@ int Inbox::on(
     each_message(batch, messages, [&](Sequenced& message) {
         if ((is_own || message.to == kEverybody || message.to == owner_.id) && message.index >= from_) {
             message.answers = message.cause == 0 ? 0 : own_.find(message.cause);
-            handler(message);
+            try {
+                handler(message);
+            } catch (...) {
+                from_ = message.index + 1;
+                interrupted_at_ = static_cast<std::uint16_t>(from_ - batch.get<"index">());
+                throw;
+            }
             ++delivered;
         }
     });
@@ -75,10 +83,14 @@ int Inbox::refuse(const sbe::Decoder<M>& event, std::uint64_t index_offset, cons
     if (refused.index < from_) {
         return 0;
     }
-    for (std::uint16_t i = 0; i < count; ++i, ++refused.sequence) {
+    const std::uint16_t first = std::exchange(interrupted_at_, 0);
+    refused.sequence += first;
+    for (std::uint16_t i = first; i < count; ++i, ++refused.sequence) {
+        interrupted_at_ = static_cast<std::uint16_t>(i + 1);
         handler(refused);
     }
-    return count;
+    interrupted_at_ = 0;
+    return count - first;
 }
 
 int Inbox::on(const sbe::Decoder<Opened>& event, std::span<const std::byte>, const Gateway::Handler&) {

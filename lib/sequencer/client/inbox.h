@@ -32,7 +32,8 @@ class Inbox {
     /// from: the first index to deliver.
     Inbox(Owner owner, std::uint64_t from) : owner_(std::move(owner)), from_(from) {}
 
-    /// Processes the next message of the log. Returns how often the handler was called.
+    /// Processes the next message of the log. Returns how often the handler was called. If the handler
+    /// throws, pass the same message again: the handler then gets only what it has not got yet.
     int take(std::span<const std::byte> message, const Gateway::Handler& handler);
 
     /// The order has the owner's messages up to this number.
@@ -61,7 +62,8 @@ class Inbox {
     }
 
     const Owner owner_;
-    const std::uint64_t from_;
+    std::uint64_t from_;
+    std::uint16_t interrupted_at_ = 0;  ///< how many messages of an event were handled when the handler threw
     OwnMessages own_;
     std::uint64_t sequenced_ = 0;
     std::uint64_t index_ = 0;

@@ -1,5 +1,6 @@
 #include "sequencer/client/inbox.h"
 
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -36,12 +37,24 @@ struct Reading {
         fill(event);
         buffer.resize(event.finish()->size());
         buffer.insert(buffer.end(), rest.begin(), rest.end());
-        inbox.take(buffer, [this](const Sequenced& message) {
+        const auto hear = [this](const Sequenced& message) {
             heard += std::to_string(message.index) + (message.is_refused ? " refused " : " ") +
                      std::string(reinterpret_cast<const char*>(message.bytes.data()), message.bytes.size()) +
                      (message.answers != 0 ? " answers " + std::to_string(message.answers) : "") + "\n";
             last = message;
-        });
+            if (throws) {
+                throw std::runtime_error("the handler has failed");
+            }
+        };
+        // A feed offers a message again if its handler has thrown.
+        for (int tries = 0; tries < 10; ++tries) {
+            try {
+                inbox.take(buffer, hear);
+                return;
+            } catch (const std::runtime_error&) {
+                ++caught;
+            }
+        }
     }
     void write(SourceId source, std::uint64_t sequence, const std::vector<Line>& lines, int more = 0) {
         BatchBuilder batch(4096);
@@ -62,6 +75,8 @@ struct Reading {
     std::string take_heard() { return std::exchange(heard, {}); }
 
     Inbox inbox;
+    bool throws = false;
+    int caught = 0;
     std::uint64_t index = 10;
     std::string heard;
     Sequenced last;
@@ -106,6 +121,24 @@ TEST_CASE("inbox: a batch whose messages do not end with it is skipped, and its 
     CHECK(at.take_heard().empty());
     at.write(kOwn, 1, {{"b"}}, 1);
     CHECK(at.take_heard() == "12 refused its batch is malformed\n12 refused its batch is malformed\n");
+}
+
+TEST_CASE("inbox: a handler that throws gets each message and each refusal once") {
+    Reading calm;
+    Reading failing;
+    failing.throws = true;
+    for (Reading* each : {&calm, &failing}) {
+        const std::uint64_t first = each->index;
+        each->write(kOwn, 1, {{"one"}, {"two"}});
+        each->write(kOther, 1, {{"a", kOwn, first}, {"b", kOwn, first + 1}});
+        each->log<Refused>([](sbe::Encoder<Refused>& refused) {
+            refused.set<"sequence">(3).set<"source">(kOwn).set<"count">(2).set<"epoch">(kEpoch);
+            refused.set<"reason">(RefusalReason::kTooLong);
+        });
+    }
+    CHECK(failing.caught == 6);
+    CHECK(failing.heard == calm.heard);
+    CHECK(failing.last.sequence == 4);
 }
 
 TEST_CASE("inbox: begins at the index that was asked for, and knows what was before") {
