@@ -70,6 +70,10 @@ constexpr std::array kDivergenceWords{
 
 /// `host:port`: that port for clients, the next ones for consensus, log and catch-up.
 Result<MemberAddress> member_address(raft::MemberId id, std::string_view value) {
+    if (value.find(',') != std::string_view::npos) {
+        return fail(ErrorCode::kGeneric,
+            config::quoted(value) + " is more than one address: give each member its own option or line");
+    }
     const std::size_t colon = value.rfind(':');
     const auto port =
         colon == std::string_view::npos ? std::nullopt : config::parse_int32(value.substr(colon + 1));

@@ -45,6 +45,14 @@ TEST_CASE("node settings: each changes what the member is started from") {
     test::check_every_row(one_member, noded::setting_table);
 }
 
+TEST_CASE("node settings: a list of members in one value is refused") {
+    Member node;
+    const Status applied = node.loader.apply_toml("[members]\n0 = 'a:20000,1=b:20000'", "f");
+    const Status loaded = applied ? node.load() : applied;
+    REQUIRE_FALSE(loaded.has_value());
+    CHECK(loaded.error().message.find("more than one address") != std::string::npos);
+}
+
 TEST_CASE("node settings: a file names the members and where clients reach them") {
     Member node;
     REQUIRE(node.loader.apply_toml(kFile, "node1.toml").has_value());
