@@ -76,7 +76,7 @@ void print_plan(const Survivor& survivor, raft::MemberId own, const std::string&
     fmt::print(
         "If the cluster goes on from here:\n"
         "  commands after position {} are lost, even if they were acknowledged\n"
-        "  every command in this log counts, and after position {} also those that were not acknowledged\n"
+        "  all commands in this log count as committed, even unacknowledged ones after position {}\n"
         "  term {} begins, in which member {} is the only voter\n"
         "  the disks of members {} are refused for ever: each member needs an empty directory\n",
         survivor.log_end, survivor.snapshot, survivor.next_term(), own, fmt::join(lost, ", "));

@@ -73,10 +73,9 @@ void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vect
     const bool is_in_memory =
         status->get<"durability">() == static_cast<std::uint8_t>(raft::Durability::kMemory);
     if (status->get<"needsRecovery">().value_or(0) != 0) {
+        // This directory may be the last copy of the log, so the advice that keeps it comes first.
         lines.push_back(fmt::format(
-            "too many members have other disks than this member's log names; if {} shows a leader, this "
-            "member's own directory is old or another cluster's: empty it, start the member, and follow "
-            "the leader's status",
+            "too many members have other disks than this member's log names: see whether {} shows a leader",
             look_elsewhere(status)));
         lines.emplace_back(
             is_in_memory
@@ -84,6 +83,9 @@ void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vect
                   "members, empty their directories, and start them"
                 : "only if no member leads: too many disks are lost, so stop a member that still has "
                   "its disk, and run `fulmar cluster recover DIR` with the `dir` of its configuration");
+        lines.emplace_back(
+            "only if another member leads: this member's directory is old or another cluster's, so stop the "
+            "member, move the directory aside, start with an empty one, and follow the leader's status");
         return;
     }
     const char* const when = status->get<"leaderId">() < 0 ? "once the voters have a leader, " : "";

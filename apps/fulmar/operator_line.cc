@@ -72,7 +72,9 @@ Result<MemberStatus> await_leader(OperatorLine& line, Instant end) {
         }
         if (line.now() > end || !wait_seconds(kRepeatPause_s)) {
             return fail(ErrorCode::kGeneric,
-                fmt::format("there is no leader now: `fulmar cluster status --dir {}` says why",
+                fmt::format(
+                    "there is no leader now: `fulmar cluster status --dir {}` says why; a new member may not "
+                    "know the leader, so if another member leads, run this command on its host",
                     shell_word(line.dir())));
         }
     }

@@ -27,7 +27,7 @@ Result<DirectoryLock> DirectoryLock::take(const std::string& directory) {
         return fail(
             ErrorCode::kGeneric, directory + " is in use by another process" +
                                      (length > 0 ? " (process " + std::string(owner.data()) + ")" : "") +
-                                     ": stop it, or give this one a directory of its own");
+                                     ": stop it first; two processes cannot share a directory");
     }
     const std::string pid = std::to_string(::getpid());
     if (::ftruncate(fd, 0) != 0 || ::pwrite(fd, pid.data(), pid.size(), 0) < 0) {

@@ -13,7 +13,7 @@ namespace {
 namespace of_member = cluster::counter_type;
 using cluster::Standing;
 
-void judge_standing(MemberRow& row, std::optional<Standing> standing) {
+void judge_standing(MemberRow& row, const MemberReading& member, std::optional<Standing> standing) {
     if (!standing) {
         return;
     }
@@ -27,9 +27,12 @@ void judge_standing(MemberRow& row, std::optional<Standing> standing) {
             add_matter(row, Severity::kWarning, "it has no vote until it has caught up");
             break;
         case Standing::kOtherDisk:
-            add_matter(row, Severity::kCritical,
-                "it has lost its disk and has no vote; run `fulmar cluster replace " +
-                    std::to_string(row.member.value_or(raft::kNobody)) + "`");
+            add_matter(row, Severity::kCritical, "it has lost its disk and has no vote");
+            // `replace` needs a leader, and there is none until the cluster is recovered.
+            if (!member.own.is_set(of_member::kNeedsRecovery)) {
+                row.matter += "; run `fulmar cluster replace " +
+                              std::to_string(row.member.value_or(raft::kNobody)) + "`";
+            }
             break;
         case Standing::kUnreachable: add_matter(row, Severity::kCritical, "it cannot be reached"); break;
         case Standing::kRemoved:
@@ -61,7 +64,7 @@ MemberRow local_row(const MemberReading& member) {
     if (own.find(of_member::kLeaderId) == raft::kNobody) {
         add_matter(row, Severity::kCritical, "it knows no leader");
     }
-    judge_standing(row, own.state<Standing>(of_member::kStanding));
+    judge_standing(row, member, own.state<Standing>(of_member::kStanding));
     if (own.is_set(of_member::kDifferences)) {
         add_matter(row, Severity::kCritical, "members differ; `fulmar cluster status` says how");
     }
@@ -99,7 +102,7 @@ MemberRow peer_row(const MemberReading& member, std::int32_t id, const CounterVa
     }
     const auto standing = peer.is_set(of_member::kPeerLink) ? peer.state<Standing>(of_member::kPeerStanding)
                                                             : Standing::kUnreachable;
-    judge_standing(row, standing);
+    judge_standing(row, member, standing);
     if (standing == Standing::kUnreachable) {
         return row;
     }

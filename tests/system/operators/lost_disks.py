@@ -164,7 +164,9 @@ class LostDisks(ClusterTest):
         for member in MEMBERS:
             await_that(lambda: 'recover' in self.verb(member, 'status').stdout, f'recover at {member}', 30)
         self.assertTrue(self.status(survivor)['needs_recovery'])
-        self.assertRegex(self.verb(survivor, 'status').stdout, r'(?s)status --members .*only if no member leads')
+        advice = self.verb(survivor, 'status').stdout
+        self.assertRegex(advice, r'(?s)status --members .*only if no member leads.*move the directory aside')
+        self.assertNotIn('empty it', advice)
 
         self.assertEqual(self.nodes[survivor].stop(), 0)
         plan = run([FULMAR, 'cluster', 'recover', self.directory(survivor)])

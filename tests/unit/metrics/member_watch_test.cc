@@ -69,6 +69,8 @@ TEST_CASE("member watch: it names a lost disk, a full disk, a failed snapshot an
     const auto lost = with({{kPeerStanding, static_cast<int>(cluster::Standing::kOtherDisk), "", {0, 2}}})[2];
     CHECK(lost.severity == Severity::kCritical);
     CHECK(lost.matter == "it has lost its disk and has no vote; run `fulmar cluster replace 2`");
+    const MadeCounter other_disk{kPeerStanding, static_cast<int>(cluster::Standing::kOtherDisk), "", {0, 2}};
+    CHECK(with({other_disk, {kNeedsRecovery, 1}})[2].matter == "it has lost its disk and has no vote");
     CHECK(with({{kDiskLow, 1}, {kSnapshotFailing, 1}})[1].matter ==
           "its disk is nearly full; make room, as `fulmar cluster status` says; its last snapshot failed; "
           "`fulmar errors` says why");
