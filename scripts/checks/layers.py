@@ -43,7 +43,8 @@ ALLOWED = {
     'cluster_services': {'base', 'fulmar'},
     'cluster_member': {'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
                        'port', 'raft', 'wire'},
-    'metrics': {'archive_server', 'cluster_member', 'sequencer/client', 'sequencer/leader', 'observe', 'layout', 'base', 'fulmar'},
+    'metrics': {'archive_server', 'cluster_member', 'sequencer/client', 'sequencer/leader', 'observe', 'layout',
+                'base', 'fulmar'},
     'cluster_log': {'archive', 'base', 'cluster', 'fulmar', 'port', 'raft', 'wire'},
 }
 DPDK_ROOMS = ('pmd_glue', 'drivers/packet_dpdk', 'tests/dpdk', 'perf/micro')

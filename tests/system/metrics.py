@@ -169,7 +169,7 @@ class Metrics(SystemTest):
         server, address = self.serve(driver)
         taken = address.removeprefix('http://')
         for wanted, why in ((taken, f'cannot listen at {taken}: Address already in use by process {server.pid} (fulmar)'),
-                            ('127.0.0.1', "the address '127.0.0.1' misses the port")):
+                            ('127.0.0.1', "the address '127.0.0.1' lacks the port")):
             refused = driver.fulmar('metrics', '--http', wanted)
             self.assertEqual(refused.returncode, 1)
             self.assertIn(why, refused.stderr)
