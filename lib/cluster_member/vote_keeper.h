@@ -21,15 +21,15 @@ class VoteKeeper {
         : file_(std::move(file)), node_(node), links_(links) {}
 
     /// Begins to store the state of `ready`, and sends or keeps its messages.
-    void take(raft::Ready& ready) {
+    void take(const raft::Ready& ready) {
         if (ready.state) {
             file_->keep(ready.state->number, ready.state->state);
         }
-        for (raft::Message& message : ready.messages) {
+        for (const raft::Message& message : ready.messages) {
             if (message.after.state <= durable_) {
                 links_.send(message);
             } else {
-                waiting_.push_back(std::move(message));
+                waiting_.push_back(message);
             }
         }
     }
