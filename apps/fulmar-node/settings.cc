@@ -231,7 +231,7 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
 void add_sequencer(SettingTable& table, NodeOptions& o) {
     table.add({"sequencer.enabled"}, o.is_sequencer, config::Switch{},
         "Run as a sequencer: gateways and applications write one order of messages, and read it four "
-        "ports after each member's port; must be the same on all members and can never change");
+        "ports after each member's port; must be the same on all members, and must stay on once it is used");
     table.add({"sequencer.log-max"}, o.sequencer.log_max, LogAmount(),
         "How much log is kept for applications that start from an older snapshot");
     table.add({"sequencer.lead-max"}, o.sequencer.lead_max, Count{},
