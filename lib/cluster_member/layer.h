@@ -61,7 +61,7 @@ struct OperatorQuestion {
     std::int32_t first = 0;  ///< A long answer is asked for in parts. This says where a part begins.
 };
 
-/// What became of an operator's command.
+/// The result of an operator's command.
 struct CommandOutcome {
     std::string_view refusal;   ///< It is empty if the command was carried out, or has begun.
     bool is_transient = false;  ///< The same command may succeed in a moment.

@@ -47,7 +47,7 @@ inline constexpr std::array<std::string_view, 3> kTimeUnitNames{"ns", "us", "ms"
 class Layer;
 struct LayerPorts;
 
-/// What stands on the cluster (layer.h). All members have the same layer.
+/// Describes the layer on top of the cluster (layer.h). All members have the same layer.
 struct LayerOptions {
     /// It is called each time that the member opens its directory. Empty: there is no layer.
     std::function<std::unique_ptr<Layer>(const LayerPorts&)> make;
