@@ -1,4 +1,4 @@
-/// What the text of an endpoint says about who can reach it. No name is looked up.
+/// Judges from the text of an endpoint who can reach it. No name is looked up.
 /// threads: pure functions.
 #pragma once
 
