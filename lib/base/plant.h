@@ -89,6 +89,11 @@ enum class Plant : int {
     kJoinsFrameLate,      ///< a reader goes on with the live feed when that begins a frame too late
     kCopiesMixed,         ///< what a replica sends is taken behind messages that it wrote otherwise
     kHeldWrites,          ///< an application that is held writes on
+    kKeptBeforeQuorum,    ///< an application's snapshot is logged before a quorum has synced it
+    kPromotedWithoutLog,  ///< a member is promoted without the log and the snapshots that claims cover
+    kDivergedKept,        ///< the snapshot of a replica that has diverged is kept
+    kHistoryUnchecked,    ///< a reader goes on although its state is of another history
+    kFoundBatchLate,      ///< an index is found one batch late
     kCount,
 };
 

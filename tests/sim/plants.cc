@@ -137,6 +137,14 @@ constexpr std::array kSequencer{
     PlantRow{Plant::kCopiesMixed, "copies-mixed",
         "what a replica sends is taken behind messages that it wrote otherwise"},
     PlantRow{Plant::kHeldWrites, "held-writes", "an application that is held writes on"},
+    PlantRow{Plant::kKeptBeforeQuorum, "kept-before-quorum",
+        "an application's snapshot is logged before a quorum has synced it"},
+    PlantRow{Plant::kPromotedWithoutLog, "promoted-without-log",
+        "a member is promoted without the log and the snapshots that claims cover"},
+    PlantRow{Plant::kDivergedKept, "diverged-kept", "the snapshot of a replica that has diverged is kept"},
+    PlantRow{Plant::kHistoryUnchecked, "history-unchecked",
+        "a reader goes on although its state is of another history"},
+    PlantRow{Plant::kFoundBatchLate, "found-batch-late", "an index is found one batch late"},
 };
 static_assert(kTransport.size() + kArchive.size() + kRaft.size() + kCluster.size() - kClusterShared +
                       kSequencer.size() ==
