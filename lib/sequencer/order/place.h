@@ -1,0 +1,16 @@
+/// A place in the order, between two messages of the log. threads: values.
+#pragma once
+
+#include <cstdint>
+
+namespace fulmar::sequencer {
+
+struct Place {
+    std::int64_t position = 0;  ///< where the next message of the log begins
+    std::uint64_t index = 0;    ///< the last index before it; 0 at the beginning of the order
+    std::int64_t time_ns = 0;   ///< the time of that index
+
+    bool operator==(const Place&) const = default;
+};
+
+}  // namespace fulmar::sequencer
