@@ -8,6 +8,8 @@
 ///
 /// If an application reads a clock, iterates a hash table or leaves a field out of its snapshot, its replicas
 /// diverge within a few seeds. `text` then says at which index, and what each replica computed.
+/// An exception from an application or its factory ends the run too, and `text` names it. A replica gets
+/// on_live() when it has read what the order held at its start.
 /// threads: one.  The same seed and inputs give the same run.
 #pragma once
 

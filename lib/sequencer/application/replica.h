@@ -114,6 +114,7 @@ class Replica final : private Turn {
     void record_state(std::uint64_t index);
 
   private:
+    friend class BenchGroup;
     friend class HostSnapshot;
     friend class HostLoad;
 

@@ -66,18 +66,36 @@ BenchGroup::BenchGroup(std::string_view name, SequencerBench::Factory factory,
 }
 
 void BenchGroup::record_finding(const std::string& what) {
+    record_failure(what + std::string(kAdvice));
+}
+
+void BenchGroup::record_failure(const std::string& what) {
     if (finding_.empty()) {
-        finding_ = what + std::string(kAdvice);
+        finding_ = what;
     }
 }
 
-void BenchGroup::start(std::size_t replica) {
+std::unique_ptr<Application> BenchGroup::make_application() {
+    std::unique_ptr<Application> application;
+    const Status made = Replica::try_call("the factory", [&] { application = factory_(); });
+    if (application == nullptr) {
+        record_failure("A replica of '" + name_ + "' cannot start: " +
+                       (made ? "the factory returned null" : made.error().message) + "\n");
+    }
+    return application;
+}
+
+void BenchGroup::start(std::size_t replica, const BenchLog& log) {
     FULMAR_ASSERT(!is_up(replica), "only a replica that is down is started");
     Process& process = processes_[replica];
-    process.application = factory_();
+    process.application = make_application();
+    if (process.application == nullptr) {
+        return;
+    }
     process.host = std::make_unique<ApplicationHost>();
     process.host->add(name_, version_, *process.application);
     process.read = 0;
+    process.live_at = log.committed().size();
     process.equal_index = 0;
     std::string text = "replica " + std::to_string(replica + 1);
     if (snapshots_.empty() || random_.chance(0.2)) {
@@ -114,6 +132,9 @@ void BenchGroup::read(std::size_t replica, const BenchLog& log, std::size_t entr
         const Status applied = process.host->apply(entry.bytes, entry.position);
         FULMAR_ASSERT(applied, "the bench's log can be read");
         FULMAR_ASSERT(process.host->index() == entry.index, "replica and leader agree on the index");
+        if (process.read >= process.live_at) {
+            process.host->on_live();
+        }
         check(process, log);
         if (process.read % kCompareEvery == 0 && finding_.empty()) {
             compare_state(process);
@@ -168,8 +189,15 @@ void BenchGroup::finish(std::size_t replica, const BenchLog& log) {
 }
 
 void BenchGroup::compare_state(Process& process) {
-    const std::uint64_t hash = process.host->replicas().front()->state_hash();
+    const Replica& replica = *process.host->replicas().front();
     const std::uint64_t index = process.host->index();
+    std::uint64_t hash = 0;
+    if (const Status hashed = Replica::try_call("state_hash", [&] { hash = replica.state_hash(); });
+        !hashed) {
+        return record_failure("The state of '" + name_ + "' cannot be compared after index " +
+                              std::to_string(index) + ": " + hashed.error().message + "\n(" +
+                              label(process.incarnation) + ")\n");
+    }
     const auto [found, is_first] = states_.try_emplace(process.read, State{hash, process.incarnation});
     const State& other = found->second;
     if (other.hash != hash) {
@@ -209,7 +237,10 @@ void BenchGroup::take_snapshot(Process& process, const BenchLog& log) {
 
 void BenchGroup::report_snapshots(const Snapshot& one, const Snapshot& other, const BenchLog& log) {
     // Snapshots include the outbox, so the difference may be a message. That makes a better report.
-    const std::unique_ptr<Application> applications[] = {factory_(), factory_()};
+    const std::unique_ptr<Application> applications[] = {make_application(), make_application()};
+    if (!finding_.empty()) {
+        return;
+    }
     ApplicationHost hosts[2];
     for (int i = 0; i < 2; ++i) {
         hosts[i].add(name_, version_, *applications[i]);

@@ -34,8 +34,9 @@ class BenchGroup {
     /// Identifies this replica's current incarnation in the log.
     [[nodiscard]] int author(std::size_t replica) const { return processes_[replica].incarnation; }
 
-    /// Starts the replica from one of the group's snapshots, or from the beginning of the log.
-    void start(std::size_t replica);
+    /// Starts the replica from one of the group's snapshots, or from the beginning of the log. It stays down
+    /// if the factory fails, which is a finding.
+    void start(std::size_t replica, const BenchLog& log);
     void crash(std::size_t replica);
     /// Applies up to `entries_max` more entries to the replica.
     void read(std::size_t replica, const BenchLog& log, std::size_t entries_max);
@@ -54,6 +55,7 @@ class BenchGroup {
         std::unique_ptr<Application> application;
         std::unique_ptr<ApplicationHost> host;
         std::size_t read = 0;           // the number of log entries applied
+        std::size_t live_at = 0;        // the number of log entries when it started
         int incarnation = 0;            // in incarnations_, from 1 on
         std::uint64_t equal_index = 0;  // the last index at which its state matched another's
     };
@@ -72,6 +74,8 @@ class BenchGroup {
         int incarnation = 0;
     };
 
+    /// Returns null after it has recorded why the factory made nothing.
+    [[nodiscard]] std::unique_ptr<Application> make_application();
     /// Compares the state with that of the first replica that read the same number of entries.
     void compare_state(Process& process);
     void take_snapshot(Process& process, const BenchLog& log);
@@ -84,7 +88,9 @@ class BenchGroup {
     [[nodiscard]] const std::string& label(int incarnation) const {
         return incarnations_[static_cast<std::size_t>(incarnation) - 1];
     }
+    /// Records a difference between replicas, with its usual causes.
     void record_finding(const std::string& what);
+    void record_failure(const std::string& what);
 
     const std::string name_;
     const SequencerBench::Factory factory_;

@@ -110,7 +110,7 @@ const std::string* SequencerBench::Core::finding() const {
 
 void SequencerBench::Core::start(const Member& member) {
     heap_.churn(random_);
-    member.group->start(member.replica);
+    member.group->start(member.replica, log_);
     log_.open(member.group->name(), SourceKind::kGroup, std::to_string(member.replica + 1), random_.next());
 }
 
@@ -230,6 +230,9 @@ void SequencerBench::Core::settle() {
         each_member([this](const Member& each) {
             if (!each.group->is_up(each.replica)) {
                 start(each);
+            }
+            if (!each.group->is_up(each.replica)) {
+                return;  // its factory has failed
             }
             each.group->read(each.replica, log_, SIZE_MAX);
             const Replica& replica = each.group->replica(each.replica);

@@ -2,6 +2,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <stdexcept>
 #include <unordered_set>
 
 #include <doctest/doctest.h>
@@ -286,4 +287,44 @@ TEST_CASE("sequencer bench: a message that is longer than a log takes comes back
     const auto outcome = bench.run(number_input, 1);
     REQUIRE_MESSAGE(outcome.is_equal, outcome.text);
     CHECK(said == "it is longer than the log takes");
+}
+
+namespace {
+
+/// Throws in the callback that it is named after.
+struct Thrower final : Application {
+    explicit Thrower(std::string_view callback) : where(callback) { visit("factory"); }
+    void visit(std::string_view callback) const {
+        if (callback == where) {
+            throw std::runtime_error("broken " + where);
+        }
+    }
+    void on_message(const Sequenced&, Turn&) override { visit("on_message"); }
+    void on_live(std::uint64_t) override { visit("on_live"); }
+    bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
+        visit("take_snapshot");
+        writer.write(bytes_of(kInputs));
+        return true;
+    }
+    Status load_snapshot(std::span<const std::byte>, std::uint32_t) override {
+        visit("load_snapshot");
+        return Done{};
+    }
+    [[nodiscard]] std::uint64_t state_hash() const override {
+        visit("state_hash");
+        return 0;
+    }
+
+    std::string where;
+};
+
+}  // namespace
+
+TEST_CASE("sequencer bench: an exception from any callback is a finding") {
+    for (const std::string where :
+        {"factory", "on_message", "on_live", "take_snapshot", "load_snapshot", "state_hash"}) {
+        const std::string text = search([&] { return std::make_unique<Thrower>(where); }).second;
+        CHECK_MESSAGE(text.find("broken " + where) != std::string::npos, where);
+    }
+    CHECK(run_once(1, [] { return nullptr; }).text.find("returned null") != std::string::npos);
 }
