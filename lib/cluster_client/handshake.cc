@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "base/printable.h"
 #include "base/semantic_version.h"
 #include "client/hosts.h"
 #include "cluster/session_details.h"
+#include "cluster_client/endpoints.h"
 #include "config/text.h"
 #include "connecting/connector.h"
 #include "fulmar/sbe/dispatch.h"
@@ -27,6 +29,18 @@ std::size_t told_command_max(std::string_view detail) {
     const auto told =
         detail.starts_with(kKey) ? config::parse_int64(detail.substr(kKey.size())) : std::nullopt;
     return told && *told > 0 ? static_cast<std::size_t>(*told) : SIZE_MAX;
+}
+
+/// Returns the id under which a redirect lists the member's address, if the client knows it by another id.
+std::optional<MemberEndpoint> other_id_of(const IngressMember& member, std::string_view endpoints) {
+    const auto told = parse_endpoints(endpoints);
+    const auto channel = config::ChannelUri::parse(member.channel);
+    if (!told || !channel) {
+        return std::nullopt;
+    }
+    const auto found = std::ranges::find_if(
+        *told, [&](const MemberEndpoint& each) { return channel->find("endpoint") == each.endpoint; });
+    return found != told->end() && found->member_id != member.id ? std::optional(*found) : std::nullopt;
 }
 
 }  // namespace
@@ -231,6 +245,18 @@ void Handshake::on_redirect(const sbe::Decoder<cluster::SessionEvent>& event) {
             "connect: redirected by a text that names no members: " + learnt.error().message});
     }
     redirect_ = event.get<"leaderMemberId">();
+    // The client would ask the wrong member for as long as that leader lasts.
+    if (const IngressMember* leader = ingress_->find(*redirect_);
+        leader != nullptr && leader->id == *redirect_) {
+        const std::string_view told = event.data<"detail">();
+        if (const auto right = other_id_of(*leader, told)) {
+            return give_up({ClusterErrorCode::kRefused,
+                "connect: the member ids are wrong: " + right->endpoint + " is member " +
+                    std::to_string(right->member_id) + ", not " + std::to_string(leader->id) +
+                    "; list the members as the cluster does: " + base::printable(told)});
+        }
+    }
+    was_redirected_ = true;
     ask_again_at_ = client_.now() + kAnswerWithin;
     step_ = Step::kMember;
 }
@@ -269,6 +295,10 @@ ClusterError Handshake::timeout_error(std::string text) const {
                           "set egress_channel to an address of this machine, or check that the cluster "
                           "has a leader"
                         : "; does the cluster have a leader, and can it reach that address?");
+    }
+    if (was_redirected_) {
+        text +=
+            " A member named a leader that opened no session: check that each address has its member's id";
     }
     return {ClusterErrorCode::kTimeout, std::move(text)};
 }

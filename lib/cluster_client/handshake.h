@@ -67,6 +67,7 @@ class Handshake {
     IngressMember* asked_ = nullptr;        ///< the last request went to this member
     std::optional<std::int32_t> redirect_;  ///< a member named this one as the leader
     std::size_t turn_ = 0;                  ///< this member is asked next if no leader is known
+    bool was_redirected_ = false;
     Instant ask_again_at_{};
     /// Holds all requests, since a slow member may still answer. If answers contradict, the last request
     /// counts.

@@ -156,7 +156,9 @@ const ReplicaWriter* Follower::Core::unopened() const {
 
 std::string Follower::Core::describe_wait() const {
     if (const ReplicaWriter* writer = unopened(); writer != nullptr && max_length_ != 0 && !has_connected_) {
-        return "the feed has arrived, but the replica is still waiting for " + std::string(writer->step());
+        return "the feed has arrived, but the replica is still waiting for " + std::string(writer->step()) +
+               "; check that the cluster has a leader, and that each address has its member's id in " +
+               options_.sequencer.members;
     }
     return "no feed has arrived at " + options_.sequencer.channel + " from " + options_.sequencer.members +
            "; check that the members have a [sequencer] table and a leader, and can reach that address" +

@@ -50,6 +50,15 @@ TEST_CASE("cluster client: who does not lead says who does") {
     CHECK(at.cluster.count<cluster::Command>(2) == 1);
 }
 
+TEST_CASE("cluster client: right addresses with wrong ids are named as the cause") {
+    Stage at;
+    at.options.ingress_endpoints = "1=10.77.0.1:9000,2=10.77.0.1:9001";
+    at.cluster.leader = 2;
+    const ClusterError refused = refusal(at);
+    CHECK(says(refused, "the member ids are wrong: 10.77.0.1:9001 is member 1, not 2"));
+    CHECK(says(refused, kEndpoints));
+}
+
 TEST_CASE("cluster client: one member that lives is enough to find the others") {
     Stage at;
     at.options.ingress_endpoints = "1=10.77.0.1:9001";
