@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/text.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/memory_map/user_path.h"
 #include "drivers/output/output.h"
@@ -62,7 +63,7 @@ void add_options(CLI::App& app, const config::SettingTable& table, CommandLine& 
     }
     if (table.find(kPrintConfig) == nullptr) {
         app.add_flag("--" + std::string(kPrintConfig), line.prints_config,
-            "Print every setting and where it comes from, and do not start.");
+            "Print every setting and where it comes from, check them, and do not start.");
     }
 }
 
@@ -104,6 +105,12 @@ Status apply(const CommandLine& line, const char* const* environment, config::Se
     }
     for (const std::string& path : line.properties_files) {
         FULMAR_TRY(text, read_file(path));
+        // A properties file may have any name, but one without Aeron's names sets nothing.
+        if (path.ends_with(".toml") && text.find("aeron.") == std::string::npos) {
+            return fail(ErrorCode::kGeneric,
+                path + ": an argument without an option names a Java properties file; write --config " +
+                    path);
+        }
         FULMAR_TRY_VOID(loader.apply_properties(text, path));
     }
     FULMAR_TRY_VOID(loader.apply_environment(environment));

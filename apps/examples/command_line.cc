@@ -4,6 +4,8 @@
 #include <cstdlib>
 
 #include "drivers/flags/number_flags.h"
+#include "drivers/flags/parse.h"
+#include "drivers/secret_file/credentials.h"
 
 namespace fulmar::examples {
 
@@ -34,11 +36,21 @@ void CommandLine::require(const std::string& name, std::string& value, const std
     app_->add_option(name, value, help)->required();
 }
 
+void CommandLine::add_login(CredentialsSupplier& credentials) {
+    const auto read = [&credentials](const std::string& path) {
+        auto login = drivers::read_credentials(path);
+        if (!login) {
+            throw CLI::ValidationError("--credentials-file", login.error().message);
+        }
+        credentials = *std::move(login);
+    };
+    app_->add_option_function<std::string>(
+        "--credentials-file", read, "The login: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
+}
+
 void CommandLine::parse(int argc, char** argv) {
-    try {
-        app_->parse(argc, argv);
-    } catch (const CLI::ParseError& end) {
-        std::exit(app_->exit(end));
+    if (const auto status = drivers::parse_flags(*app_, argc, argv)) {
+        std::exit(*status);
     }
 }
 

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "fulmar/credentials.h"
 #include "fulmar/time.h"
 
 namespace CLI {
@@ -29,8 +30,10 @@ class CommandLine {
     void add_time(const std::string& name, T& value, Duration unit, const std::string& help);
     /// Without it the program does not run.
     void require(const std::string& name, std::string& value, const std::string& help);
+    /// Adds --credentials-file, which parse() reads into `credentials`.
+    void add_login(CredentialsSupplier& credentials);
 
-    /// Ends the program after --help, and after a mistake, which it prints.
+    /// Ends the program after --help, and with status 2 after a mistake, which it prints.
     void parse(int argc, char** argv);
 
   private:

@@ -35,11 +35,13 @@ int main(int argc, char** argv) {
     std::string control_channel = "aeron:ipc";
     std::int64_t messages = 10;
     std::int64_t interval_ms = 100;
+    ArchiveClientOptions options;
     CommandLine command("Publishes a numbered greeting that an archive records.");
     flags.add_to(command);
     command.add("--archive", control_channel, "Where the archive takes requests");
     command.add("--messages", messages, "How many");
     command.add_time("--interval", interval_ms, fulmar::milliseconds(1), "Milliseconds between two");
+    command.add_login(options.credentials);
     command.parse(argc, argv);
     stop_on_signal();
 
@@ -47,7 +49,6 @@ int main(int argc, char** argv) {
     if (!client) {
         return failed(client.error());
     }
-    ArchiveClientOptions options;
     options.control_request_channel = control_channel;
     auto archive = ArchiveClient::connect(**client, std::move(options));
     if (!archive) {

@@ -35,12 +35,14 @@ int main(int argc, char** argv) {
     std::string control_channel = "aeron:ipc";
     std::string replay_channel = "aeron:ipc";
     std::int64_t recording_id = kNullRecordingId;
+    ArchiveClientOptions options;
     CommandLine command("Prints the messages of a recording.");
     flags.add_to(command);
     command.add("--archive", control_channel, "Where the archive takes requests");
     command.add("--replay-channel", replay_channel, "Where to receive the replay");
     command.add("--recording", recording_id,
         "The recording's id; -1: the newest recording of the channel and stream");
+    command.add_login(options.credentials);
     command.parse(argc, argv);
     stop_on_signal();
 
@@ -48,7 +50,6 @@ int main(int argc, char** argv) {
     if (!client) {
         return failed(client.error());
     }
-    ArchiveClientOptions options;
     options.control_request_channel = control_channel;
     auto archive = ArchiveClient::connect(**client, std::move(options));
     if (!archive) {

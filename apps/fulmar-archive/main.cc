@@ -127,13 +127,16 @@ int main_of(int argc, char** argv) {
     daemon::print_warnings("fulmar-archive", loader.warnings());
     if (invocation->prints_config) {
         daemon::print_config(loader);
-        return 0;
     }
     if (const Status sound = complete(loader, options); !sound) {
         return report(sound.error(), kExitUsage);
     }
     if (const Status read = watch::read_token(http); !read) {
         return report(read.error(), kExitUsage);
+    }
+    if (invocation->prints_config) {
+        const Status sound = drivers::Archive::check(std::move(options));
+        return sound ? 0 : report(sound.error(), kExitUsage);
     }
     return run(std::move(options), http, loader.unused());
 }

@@ -6,6 +6,7 @@
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmar-node/settings.h"
 #include "apps/watch/status_pages.h"
+#include "config/advice.h"
 #include "drivers/driver_runtime/idle.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
@@ -19,10 +20,11 @@ namespace {
 constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
 constexpr const char* kNoLeader = "the member knows no leader";
-constexpr const char* kApart = "the member differs from a quorum: `fulmar cluster status` says how";
+constexpr const char* kApart =
+    "the member differs from a quorum: `fulmar cluster status --dir DRIVER-DIR` says how";
 
-int report(const Error& error, int code) {
-    drivers::print_error_line("fulmar-node: " + error.message);
+int report(const Error& error, int code, std::string_view driver_dir = {}) {
+    drivers::print_error_line("fulmar-node: " + config::with_directory(error.message, driver_dir));
     return code;
 }
 
@@ -85,11 +87,12 @@ int run(
     const int signal_fd = drivers::watch_signals();
     const std::int32_t id = options.member.id;
     const config::IdleStrategy idle = options.idle;
+    const std::string driver_dir = options.driver.dir;  // Only a configured one is there after a restart.
     // A pause is to be as short as it says.
     (void)::prctl(PR_SET_TIMERSLACK, 1000);
     auto node = drivers::Node::start(std::move(options));
     if (!node) {
-        return report(node.error(), kExitFailed);
+        return report(node.error(), kExitFailed, driver_dir);
     }
     drivers::print_line("fulmar-node " + drivers::version_text());
     for (const std::string& name : unused) {
@@ -110,7 +113,7 @@ int run(
     poll_until_signal(**node, signal_fd, idle, supervisor, why_not_ready);
     supervisor.tell_ending();
     if ((*node)->error()) {
-        return report(*(*node)->error(), kExitFailed);
+        return report(*(*node)->error(), kExitFailed, driver_dir);
     }
     (*node)->close();
     drivers::print_line(
@@ -141,13 +144,16 @@ int main_of(int argc, char** argv) {
     daemon::print_warnings("fulmar-node", warnings(loader, options));
     if (invocation->prints_config) {
         daemon::print_config(loader);
-        return 0;
     }
     if (const Status sound = complete(loader, options); !sound) {
         return report(sound.error(), kExitUsage);
     }
     if (const Status read = watch::read_token(http); !read) {
         return report(read.error(), kExitUsage);
+    }
+    if (invocation->prints_config) {
+        const Status sound = drivers::Node::check(std::move(options));
+        return sound ? 0 : report(sound.error(), kExitUsage);
     }
     return run(std::move(options), http, loader.unused());
 }

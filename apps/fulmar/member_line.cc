@@ -1,7 +1,6 @@
 #include "apps/fulmar/member_line.h"
 
 #include <algorithm>
-#include <cctype>
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
@@ -62,24 +61,6 @@ void print_outcome(const Common& common, const std::string& text, bool is_finish
     } else {
         fmt::print("{}\n", base::printable(text));
     }
-}
-
-std::string shell_word(std::string_view text) {
-    const auto is_plain = [](unsigned char each) {
-        return std::isalnum(each) != 0 ||
-               std::string_view("_-+./:,=@").find(static_cast<char>(each)) != std::string_view::npos;
-    };
-    if (!text.empty() && std::ranges::all_of(text, is_plain)) {
-        return std::string(text);
-    }
-    const bool needs_escapes = base::printable(text) != text;
-    std::string quoted;
-    for (const char each : text) {
-        quoted += each == '\''                    ? (needs_escapes ? "\\'" : "'\\''")
-                  : each == '\\' && needs_escapes ? "\\\\"
-                                                  : std::string(1, each);
-    }
-    return needs_escapes ? "$'" + base::printable(quoted) + "'" : "'" + quoted + "'";
 }
 
 std::optional<std::int64_t> correlation_of(std::span<const std::byte> answer) {

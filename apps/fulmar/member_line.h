@@ -15,6 +15,7 @@
 #include "apps/fulmar/member_options.h"
 #include "base/printable.h"
 #include "cluster/operator_schema.h"
+#include "config/advice.h"
 #include "fulmar/sbe/decoder.h"
 
 namespace fulmar::cli {
@@ -102,8 +103,7 @@ class Advice {
 /// Says what a command did, as a line or as JSON. is_finished is false if its effect is still to come.
 void print_outcome(const Common& common, const std::string& text, bool is_finished = true);
 
-/// Quotes a text for a shell if it needs that. Control characters become escapes that bash reads back.
-[[nodiscard]] std::string shell_word(std::string_view text);
+using config::shell_word;
 
 /// The correlation id with which each answer of a member begins.
 [[nodiscard]] std::optional<std::int64_t> correlation_of(std::span<const std::byte> answer);

@@ -84,9 +84,10 @@ bool is_worth_repeating(const sbe::Decoder<cluster::OperatorAnswer>& outcome) {
     return outcome.get<"isTransient">().value_or(0) != 0;
 }
 
-Status status_of(const sbe::Decoder<cluster::OperatorAnswer>& outcome) {
+Status status_of(const sbe::Decoder<cluster::OperatorAnswer>& outcome, std::string_view dir) {
     const std::string_view refusal = outcome.data<"refusal">();
-    return refusal.empty() ? Status(Done{}) : fail(ErrorCode::kGeneric, base::printable(refusal));
+    return refusal.empty() ? Status(Done{})
+                           : fail(ErrorCode::kGeneric, config::with_directory(base::printable(refusal), dir));
 }
 
 }  // namespace
@@ -185,7 +186,7 @@ Status OperatorLine::command(cluster::OperatorVerb verb, std::int32_t member) {
         FULMAR_TRY(before, verb == cluster::OperatorVerb::kShutdown ? status() : await_leader(*this, end));
         FULMAR_TRY(bytes, ask(verb, member));
         FULMAR_TRY(outcome, Outcome::read(std::move(bytes)));
-        Status done = status_of(*outcome);
+        Status done = status_of(*outcome, dir());
         // An older member only takes commands while it serves, and does not say whether to try again.
         const std::int32_t leader = before->get<"leaderId">();
         const bool is_older_and_idle =
@@ -226,7 +227,7 @@ Status OperatorLine::command(sequencer::ControlVerb verb, std::string_view name,
         FULMAR_TRY(outcome, await_outcome(correlation_id, before->get<"term">(), end + kOutcomePatience));
         const bool is_over = now() > end || stop_requested();
         if (outcome && (is_over || !is_worth_repeating(**outcome))) {
-            return status_of(**outcome);
+            return status_of(**outcome, dir());
         }
         if (is_over) {
             return no_outcome();

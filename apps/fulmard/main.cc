@@ -152,13 +152,15 @@ int main_of(int argc, char** argv) {
     daemon::print_warnings("fulmard", loader.warnings());
     if (invocation->prints_config) {
         daemon::print_config(loader);
-        return 0;
-    }
-    if (settings.print_configuration) {
+    } else if (settings.print_configuration) {
         print_lines(daemon::config_lines(loader));
     }
     if (const Status read = watch::read_token(http); !read) {
         return report(read.error(), kExitUsage);
+    }
+    if (invocation->prints_config) {
+        const Status sound = drivers::check_driver(settings);
+        return sound ? 0 : report(sound.error(), kExitUsage);
     }
     for (const std::string& name : loader.unused()) {
         settings.notes.push_back("unused setting: " + name);

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <thread>
 
+#include "config/advice.h"
 #include "drivers/memory_map/system_clock.h"
 #include "metrics/delay_probe.h"
 #include "metrics/own_streams.h"
@@ -68,6 +69,14 @@ Overview Monitor::read(const DriverView& driver) {
     overview.recordings = watches_.recordings.rows(look);
     overview.applications = watches_.applications.rows(look);
     metrics::mark_stopped_readers(overview.applications, overview.streams, look);
+    const auto add_directory = [this](auto& rows) {
+        for (auto& row : rows) {
+            row.matter = config::with_directory(std::move(row.matter), dir_);
+        }
+    };
+    add_directory(overview.clusters);
+    add_directory(overview.members);
+    add_directory(overview.sources);
     return overview;
 }
 

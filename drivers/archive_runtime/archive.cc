@@ -64,6 +64,7 @@ class RunningArchive final : public Archive {
     ~RunningArchive() override { close(); }
 
     Status start();
+    Status check_options();
     int poll() override;
     [[nodiscard]] const std::string& driver_dir() const override { return client_->dir(); }
     [[nodiscard]] const std::vector<std::string>& description() const override { return description_; }
@@ -87,6 +88,7 @@ class RunningArchive final : public Archive {
     [[nodiscard]] const std::string& mark_directory() const {
         return options_.mark_file_dir.empty() ? options_.archive_dir : options_.mark_file_dir;
     }
+    [[nodiscard]] Status check_storage_fault() const;
     Status open_storages();
     Result<std::unique_ptr<port::Storage>> open_storage();
     Status open_driver();
@@ -136,6 +138,26 @@ Status RunningArchive::start() {
     open_errors();
     FULMAR_TRY_VOID(start_server());
     return options_.threading == Threading::kInline ? Status(Done{}) : start_threads();
+}
+
+Status RunningArchive::check_options() {
+    FULMAR_TRY_VOID(read_credentials());
+    FULMAR_TRY_VOID(check_storage_fault());
+    if (options_.threading == Threading::kInline) {
+        options_.driver.threading = MediaDriverOptions::Threading::kInline;
+    }
+    return options_.attach_to.empty() ? check_driver(options_.driver) : Status(Done{});
+}
+
+Status RunningArchive::check_storage_fault() const {
+    if (options_.storage_fault.empty()) {
+        return Done{};
+    }
+    if (options_.threading == Threading::kDedicated) {
+        return fail(ErrorCode::kGeneric, "storage-fault needs --threading shared or inline");
+    }
+    const auto spec = parse_storage_fault(options_.storage_fault);
+    return spec ? Status(Done{}) : Unexpected{spec.error()};
 }
 
 Status RunningArchive::read_credentials() {
@@ -241,9 +263,7 @@ Result<std::unique_ptr<port::Storage>> RunningArchive::open_storage() {
 Status RunningArchive::open_storages() {
     // A disk that forgets what was not synced must be one for all who look at it.
     const std::size_t count = options_.storage_fault.empty() ? storages_.size() : 1;
-    if (count == 1 && options_.threading == Threading::kDedicated) {
-        return fail(ErrorCode::kGeneric, "storage-fault needs --threading shared or inline");
-    }
+    FULMAR_TRY_VOID(check_storage_fault());
     for (std::size_t i = 0; i < count; ++i) {
         FULMAR_TRY(storage, open_storage());
         storages_[i] = std::move(storage);
@@ -437,6 +457,10 @@ void RunningArchive::close() {
 }
 
 }  // namespace
+
+Status Archive::check(ArchiveOptions options) {
+    return RunningArchive(std::move(options)).check_options();
+}
 
 Result<std::unique_ptr<Archive>> Archive::start(ArchiveOptions options) {
     auto archive = std::make_unique<RunningArchive>(std::move(options));

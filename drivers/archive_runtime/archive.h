@@ -46,6 +46,8 @@ class Archive {
     /// errors: kGeneric, one line: another archive in the directory, a catalog that is lost or cannot be
     /// read, no driver.
     static Result<std::unique_ptr<Archive>> start(ArchiveOptions options);
+    /// Refuses what start() would refuse, as far as that shows without opening a directory or a port.
+    [[nodiscard]] static Status check(ArchiveOptions options);
     virtual ~Archive() = default;
     Archive(const Archive&) = delete;
     Archive& operator=(const Archive&) = delete;

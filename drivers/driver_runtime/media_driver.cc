@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "agent/driver_core.h"
+#include "config/port_spec.h"
 #include "config/settings_loader.h"
 #include "config/text.h"
 #include "drivers/driver_runtime/agent_runner.h"
@@ -21,6 +22,7 @@
 #include "drivers/memory_map/user_path.h"
 #include "drivers/workers/worker_threads.h"
 #include "fulmar/client.h"
+#include "net/fault_spec.h"
 #include "pmd_glue/eal.h"
 #include "pmd_glue/placement.h"
 
@@ -304,7 +306,50 @@ void apply_options(
     }
 }
 
+Result<DriverSettings> load_settings(MediaDriverOptions& options) {
+    DriverSettings settings;
+    config::SettingTable table = driver_setting_table(settings);
+    config::SettingsLoader loader(table, {.environment_is_strict = false});
+    if (options.use_environment) {
+        FULMAR_TRY_VOID(loader.apply_environment(environ));
+    }
+    for (const std::string& setting : options.settings) {
+        FULMAR_TRY_VOID(apply_setting(loader, setting));
+    }
+    FULMAR_TRY_VOID(loader.finish());
+    for (const std::string& name : loader.unused()) {
+        settings.notes.push_back("unused setting: " + name);
+    }
+    for (const std::string& warning : loader.warnings()) {
+        settings.notes.push_back("warning: " + warning);
+    }
+    FULMAR_TRY(dir, expand_home(options.dir));
+    options.dir = std::move(dir);
+    apply_options(options, loader, settings);
+    fit_terms(settings, loader);
+    return settings;
+}
+
 }  // namespace
+
+Status check_driver(const DriverSettings& settings) {
+    FULMAR_TRY_VOID(check(settings));
+    for (const std::string& port : settings.ports) {
+        FULMAR_TRY(spec, config::parse_port_spec(port));
+        if (const auto fault = net::parse_fault_spec(spec.fault); !spec.fault.empty() && !fault) {
+            return Unexpected{fault.error()};
+        }
+    }
+    return Done{};
+}
+
+Status check_driver(MediaDriverOptions options) {
+    if (options.dir.empty()) {
+        options.dir = default_directory();  // Choosing an inline driver's directory removes stale ones.
+    }
+    FULMAR_TRY(settings, load_settings(options));
+    return check_driver(settings);
+}
 
 Result<std::unique_ptr<MediaDriver>> start_driver(
     DriverSettings settings, DriverCallbacks callbacks, bool has_resource_thread) {
@@ -322,26 +367,7 @@ bool agents_have_polled(MediaDriver& driver) {
 namespace fulmar {
 
 Result<std::unique_ptr<MediaDriver>> MediaDriver::start(MediaDriverOptions options) {
-    drivers::DriverSettings settings;
-    config::SettingTable table = drivers::driver_setting_table(settings);
-    config::SettingsLoader loader(table, {.environment_is_strict = false});
-    if (options.use_environment) {
-        FULMAR_TRY_VOID(loader.apply_environment(environ));
-    }
-    for (const std::string& setting : options.settings) {
-        FULMAR_TRY_VOID(drivers::apply_setting(loader, setting));
-    }
-    FULMAR_TRY_VOID(loader.finish());
-    for (const std::string& name : loader.unused()) {
-        settings.notes.push_back("unused setting: " + name);
-    }
-    for (const std::string& warning : loader.warnings()) {
-        settings.notes.push_back("warning: " + warning);
-    }
-    FULMAR_TRY(dir, drivers::expand_home(options.dir));
-    options.dir = std::move(dir);
-    drivers::apply_options(options, loader, settings);
-    drivers::fit_terms(settings, loader);
+    FULMAR_TRY(settings, drivers::load_settings(options));
     return drivers::start_driver(std::move(settings),
         {std::move(options.on_error), std::move(options.on_terminate), std::move(options.on_notice)},
         options.has_resource_thread);

@@ -23,6 +23,10 @@ struct DriverCallbacks {
 [[nodiscard]] Result<std::unique_ptr<MediaDriver>> start_driver(
     DriverSettings settings, DriverCallbacks callbacks, bool has_resource_thread = false);
 
+/// Refuses what a start would refuse, as far as that shows without opening a directory or a port.
+[[nodiscard]] Status check_driver(const DriverSettings& settings);
+[[nodiscard]] Status check_driver(MediaDriverOptions options);
+
 /// Conductor, sender and receiver have each finished a poll since the last call: what a watchdog wants to
 /// know. Always true for a driver that its program polls. `driver` comes from start_driver() or
 /// MediaDriver::start().

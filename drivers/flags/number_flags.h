@@ -5,6 +5,8 @@
 #include <CLI/CLI.hpp>
 #include <array>
 #include <charconv>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <type_traits>
 
@@ -31,6 +33,21 @@ namespace fulmar::drivers {
     return {check, "NONNEGATIVE"};
 }
 
+/// Reads a time with a unit. Flags also take `m` for minutes, which Aeron's settings do not have.
+[[nodiscard]] inline std::optional<Duration> parse_flag_time(const std::string& text) {
+    const std::string lowered = config::to_lower(text);
+    const bool is_minutes = lowered.ends_with('m');
+    const auto time =
+        config::parse_duration(is_minutes ? lowered.substr(0, lowered.size() - 1) + "s" : lowered);
+    if (!time || !is_minutes) {
+        // parse_duration() reads a plain number as nanoseconds.
+        return time && lowered.ends_with('s') ? std::optional(*time) : std::nullopt;
+    }
+    const bool is_sound =
+        config::parse_int64(lowered.substr(0, lowered.size() - 1)) && time->ns <= INT64_MAX / 60;
+    return is_sound ? std::optional(nanoseconds(time->ns * 60)) : std::nullopt;
+}
+
 /// Rewrites a time such as `500ms` as a number of `unit`s that fits a T. A plain number stays as it is.
 /// Returns the error, or an empty string.
 template <class T>
@@ -39,11 +56,10 @@ template <class T>
         return {};
     }
     const std::string unit_text = config::format_duration(unit);
-    const auto time = config::parse_duration(text);
-    // parse_duration() reads a plain number as nanoseconds. Here, it is one that does not fit a T.
-    if (!time || !config::to_lower(text).ends_with('s')) {
+    const auto time = parse_flag_time(text);
+    if (!time) {
         return config::quoted(text) + " is not a time that this flag takes: write a whole number with ns, " +
-               "us, ms or s, such as 30s; a number alone counts in units of " + unit_text;
+               "us, ms, s or m, such as 30s; a number alone counts in units of " + unit_text;
     }
     if constexpr (std::is_integral_v<T>) {
         if (time->ns % unit.ns != 0) {

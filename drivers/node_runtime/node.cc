@@ -11,9 +11,11 @@
 #include "archive_server/credentials.h"
 #include "cluster/error_file.h"
 #include "cluster/member_key.h"
+#include "config/advice.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
 #include "drivers/archive_runtime/error_file.h"
+#include "drivers/driver_runtime/media_driver.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/node_runtime/services.h"
@@ -79,6 +81,7 @@ class RunningNode final : public Node {
     ~RunningNode() override { storage_.reset(); }
 
     Status start();
+    Status check_options();
     int poll() override;
     void close() override;
     [[nodiscard]] const std::string& driver_dir() const override { return driver_->dir(); }
@@ -132,6 +135,19 @@ Status RunningNode::start() {
     FULMAR_TRY_VOID(open_errors());
     FULMAR_TRY_VOID(check_log_mtu());
     return open_member();
+}
+
+Status RunningNode::check_options() {
+    FULMAR_TRY_VOID(read_secrets());
+    if (const auto spec = parse_storage_fault(options_.storage_fault);
+        !options_.storage_fault.empty() && !spec) {
+        return Unexpected{spec.error()};
+    }
+    for (const std::string& service : options_.services) {
+        FULMAR_TRY_VOID(check_service(service));
+    }
+    options_.driver.threading = MediaDriverOptions::Threading::kInline;
+    return check_driver(options_.driver);
 }
 
 void RunningNode::warn(const std::string& text) const {
@@ -258,7 +274,9 @@ Status RunningNode::open_errors() {
     const std::string path = driver_->dir() + "/" + std::string(cluster::kErrorFileName);
     FULMAR_TRY(errors, ErrorFile::create(memory_, path, cluster::kErrorFileLength));
     errors_ = std::move(errors);
-    options_.member.on_error = [this, tell = std::move(options_.member.on_error)](const Error& error) {
+    options_.member.on_error = [this, dir = driver_->dir(), tell = std::move(options_.member.on_error)](
+                                   const Error& plain) {
+        const Error error{plain.code, config::with_directory(plain.message, dir)};
         errors_->record(error, clock_.epoch_ms());
         if (tell) {
             tell(error);
@@ -353,6 +371,10 @@ int RunningNode::poll() {
 }
 
 }  // namespace
+
+Status Node::check(NodeOptions options) {
+    return RunningNode(std::move(options)).check_options();
+}
 
 Result<std::unique_ptr<Node>> Node::start(NodeOptions options) {
     auto node = std::make_unique<RunningNode>(std::move(options));

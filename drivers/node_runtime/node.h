@@ -49,6 +49,8 @@ class Node {
     /// Returns when the log is read and the driver is there.
     /// errors: kGeneric, one line: another member in the directory, a damaged log, a wrong setting.
     static Result<std::unique_ptr<Node>> start(NodeOptions options);
+    /// Refuses what start() would refuse, as far as that shows without opening a directory or a port.
+    [[nodiscard]] static Status check(NodeOptions options);
     virtual ~Node() = default;
     Node(const Node&) = delete;
     Node& operator=(const Node&) = delete;

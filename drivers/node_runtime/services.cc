@@ -3,6 +3,7 @@
 #include <array>
 #include <dlfcn.h>
 #include <exception>
+#include <unistd.h>
 
 #include "cluster_services/builtin.h"
 #include "drivers/memory_map/user_path.h"
@@ -72,6 +73,20 @@ Result<std::unique_ptr<ClusterService>> make_service(const std::string& name) {
             service.error().message + "; a shared object is given by its path, with a slash in it");
     }
     return service;
+}
+
+Status check_service(const std::string& name) {
+    const std::string which = name.substr(0, name.find('?'));
+    if (which.find('/') == std::string::npos) {
+        const auto service = make_service(name);
+        return service ? Status(Done{}) : Unexpected{service.error()};
+    }
+    FULMAR_TRY(path, expand_home(which));
+    if (::access(path.c_str(), R_OK) != 0) {
+        return fail(
+            ErrorCode::kGeneric, "cannot read the service " + path + ": check the path and its permissions");
+    }
+    return Done{};
 }
 
 }  // namespace fulmar::drivers

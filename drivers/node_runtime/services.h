@@ -14,4 +14,7 @@ namespace fulmar::drivers {
 /// errors: kGeneric, one line: no such service, or why it cannot be made.
 [[nodiscard]] Result<std::unique_ptr<ClusterService>> make_service(const std::string& name);
 
+/// Refuses an unknown name and a missing shared object. It runs no code of the object.
+[[nodiscard]] Status check_service(const std::string& name);
+
 }  // namespace fulmar::drivers

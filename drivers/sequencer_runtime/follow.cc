@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "drivers/flags/number_flags.h"
+#include "drivers/flags/parse.h"
 #include "drivers/output/output.h"
 #include "drivers/secret_file/credentials.h"
 #include "drivers/sequencer_runtime/start.h"
@@ -114,7 +115,8 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     command.add_option("--credentials-file", credentials_file,
         "The login for the members: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
     std::int64_t interval_s = 60;
-    drivers::add_time(command, "--snapshot-interval", interval_s, "Seconds between two snapshots")
+    drivers::add_time(command, "--snapshot-interval", interval_s,
+        "Time between two snapshots, such as 30s or 5m; a number alone counts seconds")
         ->capture_default_str()
         ->check(drivers::positive());
     int halt_status = 1;
@@ -126,10 +128,8 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     command.add_flag(
         "--standby", is_standby, "Compute the same, and write nothing before `fulmar sequencer promote`");
     command.add_flag("--json", is_json, "Print index and state once a second, as JSON lines");
-    try {
-        command.parse(argc, argv);
-    } catch (const CLI::ParseError& end) {
-        return command.exit(end);
+    if (const auto status = drivers::parse_flags(command, argc, argv)) {
+        return *status;
     }
     if (!credentials_file.empty()) {
         auto credentials = drivers::read_credentials(credentials_file);

@@ -52,7 +52,8 @@ bool FormerMembers::hears(raft::MemberId member, const raft::DiskId& disk) {
         options_.on_error({ErrorCode::kGeneric,
             "member " + std::to_string(member) +
                 " came back with a disk that was given up, and is refused: empty its directory, and take it in "
-                "with `fulmar cluster replace`"});
+                "with `fulmar cluster replace " +
+                std::to_string(member) + "`"});
     }
     refused_[member] = disk;
     send_disk<DiskGivenUp>(links_, member, disk);
@@ -73,7 +74,8 @@ void FormerMembers::on(raft::MemberId from, const sbe::Decoder<DiskGivenUp>& giv
         error_ = {ErrorCode::kGeneric,
             who +
                 "which an operator gave up: empty this member's directory, start it, and "
-                "take it in with `fulmar cluster replace`"};
+                "take it in with `fulmar cluster replace " +
+                std::to_string(options_.id) + "`"};
     } else if (options_.on_error) {
         options_.on_error({ErrorCode::kGeneric,
             who + "and this member still has a leader: two clusters are running; stop one of them, and "

@@ -80,7 +80,7 @@ struct MemberHealth {
     [[nodiscard]] constexpr std::string_view why_not_ready() const {
         switch (standing) {
             case Standing::kOtherDisk:
-                return "the member has lost its disk and has no vote: take it in with `fulmar cluster replace`";
+                return "the member has lost its disk and has no vote: take it in with `fulmar cluster replace ID --dir DRIVER-DIR`";
             case Standing::kRemoved: return "the member is not in the cluster's membership";
             default: break;
         }

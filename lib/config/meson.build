@@ -1,5 +1,5 @@
 config_lib = static_library('fulmar_config',
-    'channel_params.cc', 'channel_uri.cc', 'channel_values.cc', 'credential_lines.cc', 'port_device.cc', 'port_spec.cc',
+    'advice.cc', 'channel_params.cc', 'channel_uri.cc', 'channel_values.cc', 'credential_lines.cc', 'port_device.cc', 'port_spec.cc',
     'setting_forms.cc', 'setting_table.cc', 'text.cc', 'units.cc',
     include_directories: lib_inc,
     dependencies: [base_dep, port_dep])

@@ -64,6 +64,22 @@ std::string nearest_of(std::string_view name, const std::vector<std::string>& kn
     return suggestion(name, std::vector<std::string_view>(known.begin(), known.end()));
 }
 
+/// Returns where a file must have this key, if a setting has the same name in another table or in none.
+std::string right_table(const SettingTable& table, std::string_view name) {
+    const auto leaf = [](std::string_view key) { return key.substr(key.rfind('.') + 1); };
+    for (const SettingRow& row : table.rows()) {
+        const std::string_view right = row.names.name;
+        if (right == name || leaf(right) != leaf(name)) {
+            continue;
+        }
+        const std::size_t dot = right.rfind('.');
+        return quoted(leaf(name)) + (dot == std::string_view::npos
+                                            ? " belongs at the top of the file, before the first [table]"
+                                            : " belongs under [" + std::string(right.substr(0, dot)) + "]");
+    }
+    return "";
+}
+
 }  // namespace
 
 std::string variable_name(std::string_view prefix, std::string_view name) {
@@ -103,6 +119,11 @@ Status SettingsLoader::apply_name(
     }
     const std::size_t dot = name.find('.');
     const SettingRow* map = dot == std::string_view::npos ? nullptr : table_.find(name.substr(0, dot));
+    // This comes before the maps, because a line that is appended to a file often lands in one.
+    if (const std::string right = layer == SettingLayer::kFile ? right_table(table_, name) : "";
+        !right.empty()) {
+        return refuse(where + ": " + quoted(name) + " is not a setting: " + right);
+    }
     if (map != nullptr && map->kind == SettingRow::Kind::kMap) {
         give(*map, std::string(name.substr(dot + 1)) + "=" + std::string(value), layer, where, false);
         return Done{};

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <toml++/toml.h>
 
+#include "base/printable.h"
 #include "config/text.h"
 
 namespace fulmar::config {
@@ -52,6 +53,25 @@ Status flatten(
     return Done{};
 }
 
+/// Returns how to write the line if its value is text without quotes, such as `log-mtu = 8k`.
+std::string quoting_advice(std::string_view text, std::uint32_t line) {
+    for (; line > 1 && text.find('\n') != std::string_view::npos; --line) {
+        text.remove_prefix(text.find('\n') + 1);
+    }
+    text = text.substr(0, text.find_first_of("#\r\n"));
+    const std::size_t equals = text.find('=');
+    if (equals == std::string_view::npos) {
+        return "";
+    }
+    const std::string key(trimmed(text.substr(0, equals)));
+    const std::string value(trimmed(text.substr(equals + 1)));
+    const std::string mended = key + " = \"" + value + "\"";
+    // A value that TOML takes as it stands is not the cause: the key may be there twice.
+    const bool helps = !value.empty() && value.find_first_of("\"'[{") == std::string::npos &&
+                       !toml::parse(key + " = " + value) && toml::parse(mended);
+    return helps ? "; put the value in quotes: " + base::printable(mended) : "";
+}
+
 }  // namespace
 
 Result<std::vector<TomlKey>> read_toml_keys(
@@ -61,7 +81,9 @@ Result<std::vector<TomlKey>> read_toml_keys(
         const auto& error = parsed.error();
         const std::string why(error.description());
         const bool is_encoding = why.find("utf-8") != std::string::npos;
-        return refuse(file, error.source().begin.line, why + (is_encoding ? ": save the file as UTF-8" : ""));
+        const std::uint32_t line = error.source().begin.line;
+        return refuse(
+            file, line, why + (is_encoding ? ": save the file as UTF-8" : quoting_advice(text, line)));
     }
     const toml::node* root = &parsed.table();
     std::vector<TomlKey> out;

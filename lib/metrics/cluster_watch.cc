@@ -29,7 +29,7 @@ void judge_quorum(ClusterRow& row, const MemberReading& member, const Look& look
         // A cluster that is configured with one or two members never bears a failure, so that is no news.
         add_matter(row, Severity::kWarning, "the next failure of a member stops it");
         if (configured_peers > std::ssize(member.peers)) {
-            row.matter += "; take the removed members in with `fulmar cluster replace`";
+            row.matter += "; take the removed members in with `fulmar cluster replace ID`";
         }
     }
 }

@@ -32,14 +32,14 @@ void judge_application(SourceRow& row, sequencer::ApplicationState state, const 
         case sequencer::ApplicationState::kAway:
             add_matter(row, is_awaited ? Severity::kCritical : Severity::kWarning,
                 row.standbys > 0
-                    ? "it has no live replica; run `fulmar sequencer promote`"
+                    ? "it has no live replica; run `fulmar sequencer promote '" + row.name + "'`"
                     : "it has no live replica; start one, or retire it with `fulmar sequencer halt '" +
                           row.name + "'`, after which it answers no gateway's message");
             break;
         case sequencer::ApplicationState::kHeld:
             add_matter(row, Severity::kCritical,
                 "it is held because its replicas disagree; run `fulmar sequencer continue '" + row.name +
-                    "'` or `halt`");
+                    "'` or `fulmar sequencer halt '" + row.name + "'`");
             break;
     }
     if (row.diverged > 0 && state != sequencer::ApplicationState::kHeld) {

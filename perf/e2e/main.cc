@@ -5,6 +5,7 @@
 #include <string>
 
 #include "drivers/flags/number_flags.h"
+#include "drivers/flags/parse.h"
 #include "perf/e2e/archive.h"
 #include "perf/e2e/channels.h"
 #include "perf/e2e/cluster.h"
@@ -220,7 +221,9 @@ int main(int argc, char** argv) {
         "one sends as fast as it can, and while the application is slow");
     fulmar::perf::ScaleOptions scale_options;
     const auto* scale = add_scale(app, scale_options);
-    CLI11_PARSE(app, argc, argv);
+    if (const auto status = fulmar::drivers::parse_flags(app, argc, argv)) {
+        return *status;
+    }
     if (*scale) {
         const bool records = scale_options.kind == "recordings";
         if ((records || scale_options.kind == "sessions") && !scale_options.dir.empty()) {

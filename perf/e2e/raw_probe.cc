@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "drivers/flags/number_flags.h"
+#include "drivers/flags/parse.h"
 #include "perf/e2e/raw_engine.h"
 #include "pmd_glue/eal.h"
 
@@ -73,7 +74,9 @@ int main(int argc, char** argv) {
     app.add_option("--hugepages", huge, "auto, on or off")->check(CLI::IsMember({"auto", "on", "off"}));
     app.add_flag("--zero-copy", zero_copy, "memif client on hugepages: share buffers with the peer");
     app.add_flag("--verbose", verbose, "device library log to stderr");
-    CLI11_PARSE(app, argc, argv);
+    if (const auto status = fulmar::drivers::parse_flags(app, argc, argv)) {
+        return *status;
+    }
 
     DeviceSpec spec;
     if (!parse_port(port, spec)) {

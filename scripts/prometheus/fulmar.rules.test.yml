@@ -188,15 +188,15 @@ tests:
           - exp_labels: {severity: critical, instance: b, cluster: "0"}
             exp_annotations:
               summary: Cluster 0 has no leader.
-              description: It needs more than half of its members. `fulmar cluster status` tells what each one says.
+              description: It needs more than half of its members. `fulmar cluster status --dir DRIVER-DIR` tells what each one says.
           - exp_labels: {severity: critical, instance: e, cluster: "0"}
             exp_annotations:
               summary: Cluster 0 has no leader.
-              description: It needs more than half of its members. `fulmar cluster status` tells what each one says.
+              description: It needs more than half of its members. `fulmar cluster status --dir DRIVER-DIR` tells what each one says.
           - exp_labels: {severity: critical, job: aeron, cluster: "0"}
             exp_annotations:
               summary: Cluster 0 has no leader.
-              description: It needs more than half of its members. `fulmar cluster status` tells what each one says.
+              description: It needs more than half of its members. `fulmar cluster status --dir DRIVER-DIR` tells what each one says.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_needs_recovery{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
@@ -208,7 +208,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
             exp_annotations:
               summary: Cluster 0 has lost too many disks to elect a leader.
-              description: Stop the members that are left, and run `fulmar cluster recover` on the one with the longest log.
+              description: Stop the members that are left, and run `fulmar cluster recover DIR` on the one with the longest log.
   # Member 2 is removed from the cluster of a. The cluster of b has one member.
   - interval: 5s
     input_series:
@@ -224,7 +224,7 @@ tests:
           - exp_labels: {severity: warning, instance: a, cluster: "0"}
             exp_annotations:
               summary: Cluster 0 cannot bear the failure of another member.
-              description: Stop no member now. `fulmar cluster status` says which one is missing.
+              description: Stop no member now. `fulmar cluster status --dir DRIVER-DIR` says which one is missing.
   # Member 2 has a link but is silent, and member 3 was removed.
   - interval: 5s
     input_series:
@@ -256,7 +256,7 @@ tests:
           - exp_labels: {severity: critical, cluster: "0", member: "1"}
             exp_annotations:
               summary: Member 1 of cluster 0 has lost its disk and has no vote.
-              description: Take it in again with `fulmar cluster replace 1`.
+              description: Take it in again with `fulmar cluster replace 1 --dir DRIVER-DIR`.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_member_lag_seconds{instance="a",cluster="0",member="1"}', values: '0.1x12 0+5x24'}
@@ -280,7 +280,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, cluster: "0"}
             exp_annotations:
               summary: Members of cluster 0 have different states.
-              description: "`fulmar cluster status` names them."
+              description: "`fulmar cluster status --dir DRIVER-DIR` names them."
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_suspended{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
@@ -292,7 +292,7 @@ tests:
           - exp_labels: {severity: warning, cluster: "0"}
             exp_annotations:
               summary: Cluster 0 is suspended.
-              description: Its clients wait until somebody runs `fulmar cluster resume`.
+              description: Its clients wait until somebody runs `fulmar cluster resume --dir DRIVER-DIR`.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_clock_wrong{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
@@ -328,7 +328,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
             exp_annotations:
               summary: The disk of member 1 of cluster 0 is nearly full.
-              description: First make room for two snapshots and a segment on every member's disk. `fulmar cluster status` says how to shorten the log then.
+              description: First make room for two snapshots and a segment on every member's disk. `fulmar cluster status --dir DRIVER-DIR` says how to shorten the log then.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_snapshot_failing{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
@@ -364,7 +364,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
             exp_annotations:
               summary: Sequencer 0 refuses the gateways' messages.
-              description: An application is away or held. `fulmar sequencer status` names it.
+              description: An application is away or held. `fulmar sequencer status --dir DRIVER-DIR` names it.
   # Short holds are normal under load.
   - interval: 5s
     input_series:
@@ -378,7 +378,7 @@ tests:
           - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
             exp_annotations:
               summary: Sequencer 0 has made the gateways' messages wait for more than a second.
-              description: "`fulmar sequencer status` says for which application they wait."
+              description: "`fulmar sequencer status --dir DRIVER-DIR` says for which application they wait."
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="away"}', values: '0x12 1x24'}
@@ -390,7 +390,7 @@ tests:
           - exp_labels: {severity: critical, cluster: "0", name: engine}
             exp_annotations:
               summary: Application engine has no live replica.
-              description: Start a replica or promote a standby. Run `fulmar sequencer halt` if the application is retired.
+              description: Start a replica or promote a standby. Run `fulmar sequencer halt APPLICATION --dir DRIVER-DIR` if the application is retired.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="stalled"}', values: '0x12 1x24'}
@@ -414,7 +414,7 @@ tests:
           - exp_labels: {severity: critical, cluster: "0", name: engine}
             exp_annotations:
               summary: Application engine is held because its replicas disagree.
-              description: "`fulmar sequencer status` has both values. Decide with `fulmar sequencer continue` or `halt`."
+              description: "`fulmar sequencer status --dir DRIVER-DIR` has both values. Decide with `fulmar sequencer continue APPLICATION --dir DRIVER-DIR` or `fulmar sequencer halt APPLICATION --dir DRIVER-DIR`."
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_replicas_diverged{instance="a",cluster="0",member="1",name="engine"}', values: '0x12 1x24'}
@@ -426,7 +426,7 @@ tests:
           - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1", name: engine}
             exp_annotations:
               summary: A replica of engine has computed something other than the order has.
-              description: It has stopped writing. `fulmar sequencer status` names it and has both values.
+              description: It has stopped writing. `fulmar sequencer status --dir DRIVER-DIR` names it and has both values.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_failed_snapshots{name="engine/a"}', values: '0x12 1x24'}
@@ -452,11 +452,11 @@ tests:
           - exp_labels: {severity: warning, cluster: "0"}
             exp_annotations:
               summary: An application of sequencer 0 has no snapshot, or a very old one.
-              description: Run `fulmar sequencer snapshot` before the log that it needs is removed.
+              description: Run `fulmar sequencer snapshot --dir DRIVER-DIR` before the log that it needs is removed.
           - exp_labels: {severity: warning, cluster: "1"}
             exp_annotations:
               summary: An application of sequencer 1 has no snapshot, or a very old one.
-              description: Run `fulmar sequencer snapshot` before the log that it needs is removed.
+              description: Run `fulmar sequencer snapshot --dir DRIVER-DIR` before the log that it needs is removed.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_application_log{instance="a",cluster="0",member="1",name="engine",state="lost"}', values: '0x12 1x24'}
@@ -468,7 +468,7 @@ tests:
           - exp_labels: {severity: critical, cluster: "0", name: engine}
             exp_annotations:
               summary: Application engine could not start again, because the log that it needs is removed.
-              description: Keep its replicas running, and run `fulmar sequencer snapshot`.
+              description: Keep its replicas running, and run `fulmar sequencer snapshot --dir DRIVER-DIR`.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_waiting_messages{name="desk"}', values: '5x36'}
@@ -481,7 +481,7 @@ tests:
           - exp_labels: {severity: critical, name: desk}
             exp_annotations:
               summary: The messages of desk do not get into the order.
-              description: "`fulmar sequencer status` on the leader says for which application the order waits."
+              description: "`fulmar sequencer status --dir DRIVER-DIR` on the leader says for which application the order waits."
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_lag_seconds{name="risk"}', values: '0.1x12 3x24'}
@@ -493,7 +493,7 @@ tests:
           - exp_labels: {severity: warning, name: risk}
             exp_annotations:
               summary: risk is 3s behind the end of the order.
-              description: "`fulmar sequencer status` shows each source and replica."
+              description: "`fulmar sequencer status --dir DRIVER-DIR` shows each source and replica."
   - interval: 5s
     input_series:
       - {series: 'fulmar_archive_errors_total{archive="5"}', values: '0x12 1+1x24'}

@@ -111,14 +111,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Cluster {{ $labels.cluster }} has no leader.
-          description: It needs more than half of its members. `fulmar cluster status` tells what each one says.
+          description: It needs more than half of its members. `fulmar cluster status --dir DRIVER-DIR` tells what each one says.
       - alert: FulmarClusterNeedsRecovery
         expr: fulmar_cluster_needs_recovery == 1
         for: 5s
         labels: {severity: critical}
         annotations:
           summary: Cluster {{ $labels.cluster }} has lost too many disks to elect a leader.
-          description: Stop the members that are left, and run `fulmar cluster recover` on the one with the longest log.
+          description: Stop the members that are left, and run `fulmar cluster recover DIR` on the one with the longest log.
       # A cluster that is configured with one or two members never bears a failure, so that is no news.
       - alert: FulmarClusterCannotBearFailure
         expr: >-
@@ -128,7 +128,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Cluster {{ $labels.cluster }} cannot bear the failure of another member.
-          description: Stop no member now. `fulmar cluster status` says which one is missing.
+          description: Stop no member now. `fulmar cluster status --dir DRIVER-DIR` says which one is missing.
       - alert: FulmarClusterMemberUnreachable
         expr: >-
           count without (instance, state)
@@ -146,7 +146,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} has lost its disk and has no vote.
-          description: Take it in again with `fulmar cluster replace {{ $labels.member }}`.
+          description: Take it in again with `fulmar cluster replace {{ $labels.member }} --dir DRIVER-DIR`.
       - alert: FulmarClusterMemberBehind
         expr: max without (instance) (fulmar_cluster_member_lag_seconds) > 1
         for: 5s
@@ -159,14 +159,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Members of cluster {{ $labels.cluster }} have different states.
-          description: "`fulmar cluster status` names them."
+          description: "`fulmar cluster status --dir DRIVER-DIR` names them."
       - alert: FulmarClusterSuspended
         expr: max without (instance, member) (fulmar_cluster_suspended) == 1
         for: 5s
         labels: {severity: warning}
         annotations:
           summary: Cluster {{ $labels.cluster }} is suspended.
-          description: Its clients wait until somebody runs `fulmar cluster resume`.
+          description: Its clients wait until somebody runs `fulmar cluster resume --dir DRIVER-DIR`.
       - alert: FulmarClusterClockWrong
         expr: fulmar_cluster_clock_wrong == 1
         for: 5s
@@ -187,7 +187,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The disk of member {{ $labels.member }} of cluster {{ $labels.cluster }} is nearly full.
-          description: First make room for two snapshots and a segment on every member's disk. `fulmar cluster status` says how to shorten the log then.
+          description: First make room for two snapshots and a segment on every member's disk. `fulmar cluster status --dir DRIVER-DIR` says how to shorten the log then.
       - alert: FulmarClusterSnapshotFailing
         expr: fulmar_cluster_snapshot_failing == 1
         labels: {severity: warning}
@@ -208,20 +208,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Sequencer {{ $labels.cluster }} refuses the gateways' messages.
-          description: An application is away or held. `fulmar sequencer status` names it.
+          description: An application is away or held. `fulmar sequencer status --dir DRIVER-DIR` names it.
       - alert: FulmarSequencerHolding
         expr: fulmar_sequencer_inputs_stopped_seconds > 1 and ignoring (state) fulmar_sequencer_inputs{state="held"} == 1
         labels: {severity: warning}
         annotations:
           summary: Sequencer {{ $labels.cluster }} has made the gateways' messages wait for more than a second.
-          description: "`fulmar sequencer status` says for which application they wait."
+          description: "`fulmar sequencer status --dir DRIVER-DIR` says for which application they wait."
       - alert: FulmarApplicationAway
         expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="away"} == 1)
         for: 5s
         labels: {severity: critical}
         annotations:
           summary: Application {{ $labels.name }} has no live replica.
-          description: Start a replica or promote a standby. Run `fulmar sequencer halt` if the application is retired.
+          description: Start a replica or promote a standby. Run `fulmar sequencer halt APPLICATION --dir DRIVER-DIR` if the application is retired.
       - alert: FulmarApplicationStalled
         expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="stalled"} == 1)
         labels: {severity: critical}
@@ -233,13 +233,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Application {{ $labels.name }} is held because its replicas disagree.
-          description: "`fulmar sequencer status` has both values. Decide with `fulmar sequencer continue` or `halt`."
+          description: "`fulmar sequencer status --dir DRIVER-DIR` has both values. Decide with `fulmar sequencer continue APPLICATION --dir DRIVER-DIR` or `fulmar sequencer halt APPLICATION --dir DRIVER-DIR`."
       - alert: FulmarReplicaDiverged
         expr: fulmar_sequencer_replicas_diverged > 0
         labels: {severity: warning}
         annotations:
           summary: A replica of {{ $labels.name }} has computed something other than the order has.
-          description: It has stopped writing. `fulmar sequencer status` names it and has both values.
+          description: It has stopped writing. `fulmar sequencer status --dir DRIVER-DIR` names it and has both values.
       - alert: FulmarReplicaSnapshotFailing
         expr: fulmar_sequencer_failed_snapshots > 0
         labels: {severity: warning}
@@ -254,27 +254,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: An application of sequencer {{ $labels.cluster }} has no snapshot, or a very old one.
-          description: Run `fulmar sequencer snapshot` before the log that it needs is removed.
+          description: Run `fulmar sequencer snapshot --dir DRIVER-DIR` before the log that it needs is removed.
       - alert: FulmarApplicationCannotRestart
         expr: count without (instance, member, state) (fulmar_sequencer_application_log{state="lost"} == 1)
         labels: {severity: critical}
         annotations:
           summary: Application {{ $labels.name }} could not start again, because the log that it needs is removed.
-          description: Keep its replicas running, and run `fulmar sequencer snapshot`.
+          description: Keep its replicas running, and run `fulmar sequencer snapshot --dir DRIVER-DIR`.
       - alert: FulmarSequencerWriterStuck
         expr: min_over_time(fulmar_sequencer_waiting_messages[1m]) > 0 and changes(fulmar_sequencer_last_index[1m]) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: The messages of {{ $labels.name }} do not get into the order.
-          description: "`fulmar sequencer status` on the leader says for which application the order waits."
+          description: "`fulmar sequencer status --dir DRIVER-DIR` on the leader says for which application the order waits."
       - alert: FulmarSequencerReaderBehind
         expr: fulmar_sequencer_lag_seconds > 1
         for: 10s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} is {{ $value | humanizeDuration }} behind the end of the order."
-          description: "`fulmar sequencer status` shows each source and replica."
+          description: "`fulmar sequencer status --dir DRIVER-DIR` shows each source and replica."
 
   - name: fulmar-archive
     rules:

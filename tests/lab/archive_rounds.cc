@@ -10,6 +10,8 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
+#include "drivers/flags/parse.h"
+
 namespace fulmar::lab {
 
 Rounds::Rounds(const Options& options) : options_(options), draws_(options.seed) {
@@ -148,7 +150,9 @@ int main_of(int argc, char** argv) {
     app.add_option("--out", options.out, "Keep files here instead of deleting them");
     app.add_flag("--power-cut", options.power_cut, "What was not synced is lost with each kill");
     app.add_flag("--json", options.json, "One line for machines");
-    CLI11_PARSE(app, argc, argv);
+    if (const auto status = fulmar::drivers::parse_flags(app, argc, argv)) {
+        return *status;
+    }
     const Tally tally = Rounds(options).run();
     const char* name = options.power_cut ? "archive-powercut" : "archive-crash";
     const bool has_dropped = !options.power_cut || tally.rounds_with_drops == options.rounds;

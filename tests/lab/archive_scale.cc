@@ -26,6 +26,7 @@
 #include "archive/sidecar.h"
 #include "archive/start_up.h"
 #include "base/bytes.h"
+#include "drivers/flags/parse.h"
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/archive_client.h"
 #include "fulmar/driver.h"
@@ -360,7 +361,9 @@ int main_of(int argc, char** argv) {
     app.add_option("--gib", options.gib, "Of the recording that is replayed")->capture_default_str();
     app.add_option("--out", options.out, "Where, and keep the files");
     app.add_flag("--json", options.json, "One line for machines");
-    CLI11_PARSE(app, argc, argv);
+    if (const auto status = fulmar::drivers::parse_flags(app, argc, argv)) {
+        return *status;
+    }
     Scale scale(options);
     const auto catalog = scale.measure_catalog();
     const auto replay = catalog ? scale.measure_replay() : Result<ReplayFigures>(Unexpected{catalog.error()});

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "drivers/flags/parse.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "fulmar/driver.h"
@@ -219,7 +220,9 @@ int main_of(int argc, char** argv) {
     app.add_flag("--json", options.json, "progress as JSON, each client by itself");
     app.add_flag(
         "!--no-judge", options.judges, "keep no history, and judge none: for long runs at full rate");
-    CLI11_PARSE(app, argc, argv);
+    if (const auto status = fulmar::drivers::parse_flags(app, argc, argv)) {
+        return *status;
+    }
     std::signal(SIGTERM, [](int) { is_ended = 1; });
     std::signal(SIGINT, [](int) { is_ended = 1; });
     return Load(std::move(options)).run();

@@ -29,6 +29,7 @@ int main(int argc, char** argv) {
     command.require("--members", options.ingress_endpoints, "0=host:port,1=host:port,...");
     command.add("--egress", options.egress_channel, "The channel on which members answer");
     command.add("--count", count, "How often to add one");
+    command.add_login(options.credentials);
     command.parse(argc, argv);
     stop_on_signal();
 

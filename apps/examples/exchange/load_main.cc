@@ -90,7 +90,7 @@ int main(int argc, char** argv) {
     if (load.accepted() == 0) {
         return failed({fulmar::ErrorCode::kGeneric,
             "no order was accepted: " + (load.refused() > 0 ? load.refusal() : "no engine accepted one") +
-                "; see `fulmar sequencer status`"});
+                "; see `fulmar sequencer status --members " + flags.sequencer.members + "`"});
     }
     return load.has_passed() ? 0 : 1;
 }

@@ -25,6 +25,7 @@ struct SequencerFlags {
         command.add("--dir", dir, "The driver's directory (default: FULMAR_DIR, AERON_DIR, or the user's)");
         command.add("--channel", sequencer.channel,
             "Where members can reach this program; by default the address that reaches them");
+        command.add_login(sequencer.credentials);
     }
     /// Waits for the driver, as an observer waits for the cluster. Null: Ctrl-C came first.
     [[nodiscard]] fulmar::Result<std::unique_ptr<fulmar::Client>> await_driver(const char* name) {

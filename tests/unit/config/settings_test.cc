@@ -356,3 +356,19 @@ TEST_CASE("settings: an empty list leaves the default, and says so") {
     CHECK(loading.loader.unused() ==
           std::vector<std::string>{"port=[] (file f:1): an empty list leaves the default, 'udp'"});
 }
+
+TEST_CASE("settings: a value without quotes is shown with them") {
+    const auto said = [](std::string_view text) { return message(Loading().loader.apply_toml(text, "f")); };
+    CHECK(said("strict = true\nmtu = 8k # large\n").ends_with("put the value in quotes: mtu = \"8k\""));
+    CHECK(said("dir = /data").ends_with("dir = \"/data\""));
+    CHECK_FALSE(contains(said("mtu = 64\nmtu = 96"), "quotes"));
+}
+
+TEST_CASE("settings: a key under the wrong table is told its place") {
+    Loading at;
+    at.table.add_switch({"inner.deep"}, at.options.is_strict, "A switch in a table.");
+    const auto said = [&](std::string_view text) { return message(at.loader.apply_toml(text, "f")); };
+    CHECK(said("deep = true").ends_with("'deep' belongs under [inner]"));
+    CHECK(said("[members]\ndeep = true").ends_with("'deep' belongs under [inner]"));
+    CHECK(contains(said("[inner]\nstrict = true"), "'strict' belongs at the top of the file"));
+}

@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 #include "base/printable.h"
+#include "config/advice.h"
 #include "config/duration.h"
 #include "config/protocol_limits.h"
 #include "config/size.h"
@@ -131,4 +132,16 @@ TEST_CASE("printable: control characters are escaped, and other text stays") {
     CHECK(base::printable("\xC2\x9BH") == "\\u009bH");
     CHECK(base::printable("\xC2\xA3 Z\xC3\xBCrich \xE2\x82\xAC\xC2") ==
           "\xC2\xA3 Z\xC3\xBCrich \xE2\x82\xAC\xC2");
+}
+
+TEST_CASE("advice: a command that asks a member gets its directory") {
+    using fulmar::config::with_directory;
+    CHECK(with_directory("`fulmar sequencer halt 'a'` or `fulmar cluster status`.", "/my dir") ==
+          "`fulmar sequencer halt 'a' --dir '/my dir'` or `fulmar cluster status --dir '/my dir'`.");
+    CHECK(with_directory("`fulmar cluster replace 2`", "") == "`fulmar cluster replace 2 --dir DRIVER-DIR`");
+    for (const std::string whole :
+        {"`fulmar cluster status --dir /a`", "`fulmar sequencer status --members 0=a:1`",
+            "`fulmar cluster recover DIR`", "`fulmar cluster status"}) {
+        CHECK(with_directory(whole, "/d") == whole);
+    }
 }

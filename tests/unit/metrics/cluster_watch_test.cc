@@ -30,7 +30,7 @@ TEST_CASE("cluster watch: it warns when the next failure stops a cluster that co
     using namespace cluster::counter_type;
     CHECK(cluster_matter({}).empty());
     CHECK(cluster_matter({{kFailuresBearable, 0}}) == "the next failure of a member stops it");
-    CHECK(cluster_matter({{kFailuresBearable, 0}, {kPeerLink, -1}}).ends_with("`fulmar cluster replace`"));
+    CHECK(cluster_matter({{kFailuresBearable, 0}, {kPeerLink, -1}}).ends_with("`fulmar cluster replace ID`"));
     const std::vector<MadeCounter> one_of_two{
         {kNodeRole, 2}, {kLeaderId, 0}, {kPeerLink, 1, "", {0, 1}}, {kFailuresBearable, 0}};
     CHECK(Looks<ClusterWatch>().next(one_of_two).at(0).matter.empty());

@@ -48,7 +48,7 @@ TEST_CASE("source rows: an application's trouble is as severe as its effect on t
     CHECK(engine_row(sequencer::ApplicationState::kAway, {{sequencer::counter_type::kApplicationAwaited, 1}})
               .severity == Severity::kCritical);
     CHECK(engine_row(sequencer::ApplicationState::kAway, {{sequencer::counter_type::kStandbys, 1}})
-              .matter.ends_with("`fulmar sequencer promote`"));
+              .matter.ends_with("`fulmar sequencer promote 'engine'`"));
     CHECK(engine_row(sequencer::ApplicationState::kAway)
               .matter.ends_with("halt 'engine'`, after which it answers no gateway's message"));
     CHECK(engine_row(sequencer::ApplicationState::kStalled).state == "stalled");
