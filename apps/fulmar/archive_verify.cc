@@ -10,6 +10,7 @@
 #include "apps/fulmar/archive_verbs.h"
 #include "apps/fulmar/progress_line.h"
 #include "archive/segment_check.h"
+#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -161,7 +162,8 @@ int run_verify(const ArchiveOptions& options) {
         for (const std::string& fault : counts->catalog_faults) {
             fmt::print("{}\n", fault);
         }
-        fmt::print("{} recordings, {} of them not sound\n", counts->recordings, counts->bad);
+        fmt::print(
+            "{}, {} of them not sound\n", metrics::count_text(counts->recordings, "recording"), counts->bad);
     }
     return is_sound ? kExitPass : kExitFailed;
 }

@@ -105,6 +105,21 @@ void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vect
     }
 }
 
+void advise_on_clients(const MemberStatus& status, const Advice& advice, std::vector<std::string>& lines) {
+    if (const std::string_view trouble = status->data<"layerTrouble">(); !trouble.empty()) {
+        lines.push_back(base::printable(trouble));
+    }
+    if (status->get<"hasLostClients">().value_or(0) == 0) {
+        return;
+    }
+    std::vector<std::int32_t> others = members_that_are(status, Standing::kVoter);
+    std::erase(others, status->get<"memberId">());
+    lines.push_back(fmt::format("{}; start them, or {}", cluster::kLostClients,
+        others.empty() ? "repair its network"
+                       : "let another member lead with " +
+                             advice.command(fmt::format("cluster transfer {}", others.front()))));
+}
+
 /// Returns what is wrong and what helps, a line each.
 std::vector<std::string> troubles_of(const MemberStatus& status, const Advice& advice) {
     std::vector<std::string> lines;
@@ -118,6 +133,7 @@ std::vector<std::string> troubles_of(const MemberStatus& status, const Advice& a
             "at a cluster's first start, a leader is elected when all voters are there; later a quorum is enough");
     }
     advise_on_disks(status, advice, lines);
+    advise_on_clients(status, advice, lines);
     if (status->get<"isSuspended">() != 0) {
         lines.push_back("the cluster takes no commands until " + advice.command("cluster resume"));
     }
@@ -167,6 +183,7 @@ nlohmann::ordered_json health_json(const MemberStatus& status) {
         {"failures_bearable", status->get<"failuresBearable">().value_or(0)},
         {"needs_recovery", status->get<"needsRecovery">().value_or(0) != 0},
         {"removed", members_that_are(status, Standing::kRemoved)},
+        {"clients_lost", status->get<"hasLostClients">().value_or(0) != 0},
         {"clock_wrong", status->get<"isClockWrong">().value_or(0) != 0},
         {"time_ahead_ns", status->get<"timeAhead">().value_or(0)},
         {"disk_free", if_known(status->get<"diskFree">().value_or(-1))},
@@ -229,7 +246,7 @@ void print_health(const MemberStatus& status) {
     }
     const std::int32_t bearable = status->get<"failuresBearable">().value_or(0);
     if (bearable > 0) {
-        fmt::print("the cluster can bear {} more failure{}\n", bearable, bearable == 1 ? "" : "s");
+        fmt::print("the cluster can bear {}\n", metrics::count_text(bearable, "more failure"));
     } else if (!is_first_start(status)) {  // A new member does not know who the voters are.
         fmt::print("{}\n", bearable == 0 ? "the cluster can bear no more failures: the next one stops it"
                                          : "too few voters are there for a quorum");
@@ -251,8 +268,9 @@ void print_status(const MemberStatus& status, const Advice& advice) {
     fmt::print("member {}: {} in term {}, {}\n", status->get<"memberId">(),
         word(kRoles, status->get<"role">()), status->get<"term">(),
         leader < 0 ? std::string("no leader known") : fmt::format("leader is member {}", leader));
-    fmt::print("durability {}, {} sessions{}\n", word(raft::kDurabilityNames, status->get<"durability">()),
-        status->get<"sessions">(), status->get<"isSuspended">() != 0 ? ", suspended" : "");
+    fmt::print("durability {}, {}{}\n", word(raft::kDurabilityNames, status->get<"durability">()),
+        metrics::count_text(status->get<"sessions">(), "session"),
+        status->get<"isSuspended">() != 0 ? ", suspended" : "");
     fmt::print("log {} to {}, durable {}, commit {}, applied {}, state {:016x}\n",
         status->get<"beginPosition">(), status->get<"endPosition">(), status->get<"durablePosition">(),
         status->get<"commitPosition">(), status->get<"appliedPosition">(), status->get<"stateHash">());

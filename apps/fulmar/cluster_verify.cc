@@ -11,6 +11,7 @@
 #include "apps/fulmar/archive_verbs.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "cluster/snapshot_input.h"
+#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -122,9 +123,9 @@ int verify_member(const ArchiveOptions& options) {
         }
         print_json(total);
     } else {
-        fmt::print(
-            "{} recordings, {} of them not sound; {} snapshots, {} of them not readable; {} set aside\n",
-            log->recordings, log->bad, snapshots->snapshots, snapshots->bad, snapshots->set_aside);
+        fmt::print("{}, {} of them not sound; {}, {} of them not readable; {} set aside\n",
+            metrics::count_text(log->recordings, "recording"), log->bad,
+            metrics::count_text(snapshots->snapshots, "snapshot"), snapshots->bad, snapshots->set_aside);
     }
     return is_sound ? kExitPass : kExitFailed;
 }

@@ -13,6 +13,7 @@
 #include "base/printable.h"
 #include "cluster/error_file.h"
 #include "layout/error_log.h"
+#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -40,7 +41,7 @@ bool list_log(const Common& common, std::span<const std::byte> log, int& count) 
                 {"error", record.text}};
             print_json(line);
         } else {
-            fmt::print("{} times, first {}, last {}\n", record.observation_count,
+            fmt::print("{}, first {}, last {}\n", metrics::count_text(record.observation_count, "time"),
                 time_text(record.first_observation_ms), time_text(record.last_observation_ms));
             print_indented(record.text);
         }

@@ -7,6 +7,7 @@
 #include "apps/watch/driver_view.h"
 #include "base/printable.h"
 #include "layout/loss_report.h"
+#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -36,8 +37,8 @@ int list_losses(const Common& common) {
         }
     }
     if (!common.json) {
-        fmt::print(
-            "{} streams lost data on the way (all of it was sent again unless reliable=false)\n", count);
+        fmt::print("{} lost data on the way (all of it was sent again unless reliable=false)\n",
+            metrics::count_text(count, "stream"));
     }
     return kExitPass;
 }

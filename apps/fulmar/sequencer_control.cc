@@ -250,7 +250,7 @@ Run add_sequencer_snapshot(CLI::App& sequencer) {
     verb->footer(
         "Replicas that were started with --snapshots take them one after another, since a replica handles\n"
         "no messages while it takes one. The command ends when all are stored. Members keep the log from\n"
-        "there on.");
+        "there on. If a replica takes none, the command asks the others, says what each did, and fails.");
     return run_control(std::move(options), ControlVerb::kSnapshot, "snapshot");
 }
 

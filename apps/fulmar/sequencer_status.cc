@@ -13,6 +13,7 @@
 #include "apps/fulmar/sequencer_verbs.h"
 #include "apps/fulmar/sequencer_view.h"
 #include "base/printable.h"
+#include "cluster_member/member_health.h"
 #include "metrics/units.h"
 
 namespace fulmar::cli {
@@ -59,7 +60,13 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
     const std::string name = base::printable(source.name);
     const bool is_awaited = status.inputs != InputVerdict::kTaken && source.name == status.awaited;
     const bool is_refusing = is_awaited && status.inputs == InputVerdict::kRefused;
-    if (source.is_held) {
+    if (source.is_group && source.is_halted) {
+        lines.push_back(
+            fmt::format("{} is halted, so gateways' messages get no answer from it: to go on, {}", name,
+                source.counts && source.counts->standbys > 0
+                    ? "let a standby write with " + command_on(advice, "promote", source)
+                    : "start one of its replicas again with the same command line"));
+    } else if (source.is_held) {
         lines.push_back(fmt::format(
             "{} is held, since its replicas differ: {} lets it go on from the order as it is, {} ends "
             "it",
@@ -94,6 +101,9 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
 /// Returns what is wrong and what helps, a line each.
 std::vector<std::string> troubles_of(const OrderStatus& status, const Advice& advice) {
     std::vector<std::string> lines;
+    if (status.has_lost_clients) {
+        lines.push_back(fmt::format("{}; see {}", cluster::kLostClients, advice.command("cluster status")));
+    }
     for (const SourceStatus& source : status.sources) {
         advise_on(source, status, advice, lines);
     }
@@ -205,8 +215,8 @@ std::string summary_of(const SourceStatus& application) {
 
 void print_source(const SourceStatus& source, const OrderStatus& status) {
     const std::uint64_t uncommitted = source.taken - source.sequence;
-    fmt::print("  {:<12} {:<24} epoch {}, {} messages{}{}\n", source.is_group ? "application" : "gateway",
-        base::printable(source.name), source.epoch, source.sequence,
+    fmt::print("  {:<12} {:<24} epoch {}, {}{}{}\n", source.is_group ? "application" : "gateway",
+        base::printable(source.name), source.epoch, metrics::count_text(source.sequence, "message"),
         uncommitted == 0 ? "" : fmt::format(", {} more not committed", uncommitted),
         source.is_halted ? ", gone, halted"
         : source.is_gone ? ", gone"
@@ -224,7 +234,8 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
 }
 
 void print_order(const OrderStatus& status, const Advice& advice) {
-    fmt::print("index {}, {:.0f} messages a second; {}\n", status.index, status.rate,
+    fmt::print("index {}, {} a second; {}\n", status.index,
+        metrics::count_text(std::llround(status.rate), "message"),
         status.leader < 0 ? std::string("no leader known")
                           : fmt::format("leader is member {}", status.leader));
     for (const SourceStatus& source : status.sources) {
@@ -236,7 +247,8 @@ void print_order(const OrderStatus& status, const Advice& advice) {
             metrics::size_text(static_cast<double>(status.log_end - from)));
     }
     if (status.refused > 0) {
-        fmt::print("member {} has refused {} messages since it started\n", status.member, status.refused);
+        fmt::print("member {} has refused {} since it started\n", status.member,
+            metrics::count_text(status.refused, "message"));
     }
     for (const std::string& line : troubles_of(status, advice)) {
         fmt::print("{}\n", line);
@@ -263,6 +275,7 @@ Status show_order(const StatusOptions& options) {
     FULMAR_TRY(line, open_line(options, "sequencer"));
     FULMAR_TRY(status, view_order(*line));
     FULMAR_TRY(member, line->status());
+    status.has_lost_clients = member->get<"hasLostClients">().value_or(0) != 0;
     line.reset();  // A closed pipe must not leave a driver's directory behind.
     const Advice advice(options, member);
     if (options.common.json) {

@@ -56,9 +56,8 @@ Table table_of(const std::vector<metrics::ClusterRow>& rows) {
         const std::int64_t failures = std::max(row.failures_bearable.value_or(0), std::int64_t{0});
         table.add(
             first({std::to_string(row.cluster), row.leader ? fmt::format("member {}", *row.leader) : "none",
-                row.failures_bearable ? fmt::format("{} failure{}", failures, failures == 1 ? "" : "s") : "-",
-                word_cell(row.inputs), number_cell(row.index), rate_cell(row.messages_per_s),
-                number_cell(row.refused)}),
+                row.failures_bearable ? metrics::count_text(failures, "failure") : "-", word_cell(row.inputs),
+                number_cell(row.index), rate_cell(row.messages_per_s), number_cell(row.refused)}),
             row.severity, row.matter);
     }
     return table;
@@ -174,8 +173,7 @@ std::string verdict_line(const watch::Overview& overview, const Screen& screen) 
     };
     [&](const auto&... lists) { (count(lists), ...); }(overview.clusters, overview.members, overview.sources,
         overview.applications, overview.archives, overview.recordings, overview.ports, overview.streams);
-    const std::string verdict =
-        problems == 0 ? "No problems" : fmt::format("{} problem{}", problems, problems == 1 ? "" : "s");
+    const std::string verdict = problems == 0 ? "No problems" : metrics::count_text(problems, "problem");
     const bool is_followers_view = !overview.clusters.empty() && !overview.clusters.front().is_leaders_view;
     return screen.line(fmt::format("{}{} in {}", verdict, is_followers_view ? " that a follower sees" : "",
                            base::printable(overview.dir)),

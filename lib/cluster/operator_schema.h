@@ -71,6 +71,7 @@ using PeerGroup = sbe::Group<"peers", 37, sbe::Since<5>, sbe::Field<"id", 38, st
 /// the latest version that it shares with a member. differences: where members differ and should not, a line
 /// each. The fields of version 5 are those of MemberHealth, with times in nanoseconds. snapshotAge is -1 if
 /// it is not known. whyNotReady is empty if the member is ready. directory is that of its media driver.
+/// layerTrouble is Layer::trouble().
 struct StatusAnswer
     : sbe::Message<OperatorSchema, "StatusAnswer", 3, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Field<"memberId", 2, std::int32_t>, sbe::Field<"leaderId", 3, std::int32_t>,
@@ -90,6 +91,7 @@ struct StatusAnswer
           sbe::Field<"diskFree", 34, std::int64_t, sbe::Since<5>>,
           sbe::Field<"snapshotAge", 35, std::int64_t, sbe::Since<5>>,
           sbe::Field<"failedQueries", 36, std::int64_t, sbe::Since<5>>,
+          sbe::Field<"hasLostClients", 45, std::uint8_t, sbe::Since<5>>,
           sbe::Group<"members", 17, sbe::Field<"id", 18, std::int32_t>,
               sbe::Field<"isVoter", 19, std::uint8_t>, sbe::Field<"isConnected", 20, std::uint8_t>,
               sbe::Field<"acknowledged", 21, std::int64_t>, sbe::Field<"diskHigh", 22, std::uint64_t>,
@@ -99,7 +101,8 @@ struct StatusAnswer
           sbe::Group<"differences", 26, sbe::Since<2>, sbe::Data<"text", 27, sbe::VarUtf8>>, PeerGroup,
           sbe::Data<"whyNotReady", 42, sbe::VarUtf8, sbe::Since<5>>,
           sbe::Data<"snapshotFailure", 43, sbe::VarUtf8, sbe::Since<5>>,
-          sbe::Data<"directory", 44, sbe::VarUtf8, sbe::Since<5>>> {};
+          sbe::Data<"directory", 44, sbe::VarUtf8, sbe::Since<5>>,
+          sbe::Data<"layerTrouble", 46, sbe::VarUtf8, sbe::Since<5>>> {};
 
 // The template ids 4, 5 and 8 are taken by a layer's answers and commands (cluster_member/layer.h). A command
 // begins with its correlationId.

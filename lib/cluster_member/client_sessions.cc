@@ -98,6 +98,9 @@ void ClientSessions::close(SessionId id, CloseReason why) {
     if (found == sessions_.end()) {
         return;
     }
+    // A client that has said goodbye since this one fell silent shows that the leader could be reached.
+    parted_at_ = why == CloseReason::kClientAction ? next_check_ : parted_at_;
+    has_last_timed_out_ = why == CloseReason::kTimeout && found->second.heard + kCheckInterval >= parted_at_;
     Egress& egress = *found->second.egress;
     if (why != CloseReason::kClientAction && egress.is_connected()) {
         egress.post<SessionEvent>([&](auto& event) {

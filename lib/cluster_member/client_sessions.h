@@ -55,6 +55,7 @@ class ClientSessions {
         due_.clear();
         checked_.clear();
         unchecked_ = 0;
+        has_last_timed_out_ = false;
     }
 
     /// The log has opened it. `egress`: where this member was asked for it; else one is made.
@@ -94,6 +95,9 @@ class ClientSessions {
 
     int poll(Instant now);
     [[nodiscard]] std::size_t size() const { return sessions_.size(); }
+    /// The last sessions have timed out, and no client has come since. Either they died, or clients cannot
+    /// reach this leader.
+    [[nodiscard]] bool has_lost_clients() const { return has_last_timed_out_ && sessions_.empty(); }
     [[nodiscard]] const MemberOptions& options() const { return options_; }
 
   private:
@@ -128,6 +132,8 @@ class ClientSessions {
     std::vector<SessionId> checked_;
     std::size_t unchecked_ = 0;  ///< so many at the front of checked_ still wait for their turn
     Instant next_check_;
+    Instant parted_at_;  ///< about when a client last closed its session itself
+    bool has_last_timed_out_ = false;
 };
 
 }  // namespace fulmar::cluster

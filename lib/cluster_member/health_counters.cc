@@ -56,6 +56,7 @@ void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
     own(type::kFailuresBearable, "Cluster failures bearable", health.failures_bearable);
     own(type::kNeedsRecovery, "Cluster needs recovery", health.needs_recovery ? 1 : 0);
     own(type::kSuspended, "Cluster suspended", health.is_suspended ? 1 : 0);
+    own(type::kClientsLost, "Cluster clients lost", health.has_lost_clients ? 1 : 0);
     own(type::kClockWrong, "Cluster clock wrong", health.is_clock_wrong ? 1 : 0);
     own(type::kTimeAhead, "Cluster time ahead, ns", health.time_ahead.ns);
     own(type::kDiskFree, "Cluster disk free, bytes", health.disk_free);

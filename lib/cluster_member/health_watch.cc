@@ -57,6 +57,13 @@ void HealthWatch::on_failed_query(const Error& error) {
     }
 }
 
+void HealthWatch::set_lost_clients(bool has_lost) {
+    if (!std::exchange(health_.has_lost_clients, has_lost) && has_lost) {
+        warn(std::string(kLostClients) +
+             "; start them, or let another member lead with `fulmar cluster transfer ID`");
+    }
+}
+
 void HealthWatch::warn(std::string line) const {
     if (parts_.options.on_error) {
         parts_.options.on_error({ErrorCode::kGeneric, std::move(line)});

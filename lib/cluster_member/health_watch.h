@@ -41,6 +41,7 @@ class HealthWatch {
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
     /// A query has failed. Only the first failure is reported, because clients choose how many there are.
     void on_failed_query(const Error& error);
+    void set_lost_clients(bool has_lost);
 
     [[nodiscard]] const MemberHealth& health() const { return health_; }
     [[nodiscard]] LeaderTime& time() { return time_; }

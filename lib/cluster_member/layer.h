@@ -90,6 +90,8 @@ class Layer : public StateLayer {
     [[nodiscard]] virtual Result<int> do_chores(Instant /*now*/) { return 0; }
     /// Updates its counters. This is the last of the chores.
     virtual void update_counters(Instant /*now*/) {}
+    /// Returns a line for the member's status that says why the layer cannot serve, or nothing.
+    [[nodiscard]] virtual std::string_view trouble() const { return {}; }
     /// The member keeps the log in memory from this position on, as far as it can.
     [[nodiscard]] virtual std::int64_t read_until() const { return INT64_MAX; }
 

@@ -56,6 +56,7 @@ inline constexpr std::int32_t kCommitTimeBucket = 7243;  ///< from a leader's ap
 inline constexpr std::int32_t kCommitTimeSum = 7244;
 inline constexpr std::int32_t kSyncTimeBucket = 7245;  ///< from the log's arrival until it is durable here
 inline constexpr std::int32_t kSyncTimeSum = 7246;
+inline constexpr std::int32_t kClientsLost = 7247;  ///< MemberHealth::has_lost_clients
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.

@@ -41,6 +41,11 @@ inline constexpr Duration kClockDifferenceMax = seconds(1);
 /// The cluster's time raises an alarm when it is further ahead of the members' clocks than this.
 inline constexpr Duration kTimeAheadMax = milliseconds(10);
 
+/// The member's output and its status both say this while MemberHealth::has_lost_clients holds.
+inline constexpr std::string_view kLostClients =
+    "the leader's last clients have timed out, and none has connected since: either they died, or its ingress "
+    "address cannot be reached";
+
 struct PeerHealth {
     raft::MemberId id = raft::kNobody;
     Standing standing = Standing::kUnreachable;
@@ -58,6 +63,8 @@ struct MemberHealth {
     /// So many disks are lost that no leader can be elected. Only `fulmar cluster recover` helps.
     bool needs_recovery = false;
     bool is_suspended = false;
+    /// This member leads, its last clients have timed out, and none has come since.
+    bool has_lost_clients = false;
 
     /// No quorum's clocks are within kClockDifferenceMax of this member's.
     bool is_clock_wrong = false;

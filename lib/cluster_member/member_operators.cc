@@ -29,6 +29,7 @@ void tell_health(sbe::Encoder<StatusAnswer>& answer, const MemberHealth& health,
         .set<"needsRecovery">(health.needs_recovery ? 1 : 0)
         .set<"isClockWrong">(health.is_clock_wrong ? 1 : 0)
         .set<"isDiskLow">(health.is_disk_low ? 1 : 0)
+        .set<"hasLostClients">(health.has_lost_clients ? 1 : 0)
         .set<"failuresBearable">(health.failures_bearable)
         .set<"timeAhead">(health.time_ahead.ns)
         .set<"diskFree">(health.disk_free)
@@ -123,6 +124,7 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     }
     tell_health(answer, health(), clock_ns());
     answer.data<"directory">(client_.dir());
+    answer.data<"layerTrouble">(layer_ ? layer_->trouble() : std::string_view());
 }
 
 std::string Member::why_not_serving() const {

@@ -6,6 +6,7 @@
 #include "cluster_member/member_health.h"
 #include "metrics/member_reading.h"
 #include "metrics/units.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics {
 namespace {
@@ -67,6 +68,14 @@ MemberRow local_row(const MemberReading& member) {
     judge_standing(row, member, own.state<Standing>(of_member::kStanding));
     if (own.is_set(of_member::kDifferences)) {
         add_matter(row, Severity::kCritical, "members differ; `fulmar cluster status` says how");
+    }
+    if (own.is_set(sequencer::counter_type::kDisabled)) {
+        add_matter(row, Severity::kCritical,
+            "it holds an order, but its sequencer is not enabled; restart it with `sequencer.enabled = true`");
+    }
+    if (own.is_set(of_member::kClientsLost)) {
+        add_matter(row, Severity::kWarning,
+            "its last clients have timed out; start them, or run `fulmar cluster transfer ID` if they cannot reach it");
     }
     if (own.is_set(of_member::kDiskLow)) {
         add_matter(

@@ -61,6 +61,9 @@ constexpr std::array kServiceFamilies{
             "1 if so many disks are lost that only `fulmar cluster recover` helps.")},
     Typed{of_service::kSuspended,
         member_gauge("fulmar_cluster_suspended", "1 while an operator has suspended the cluster.")},
+    Typed{of_service::kClientsLost,
+        member_gauge("fulmar_cluster_clients_lost",
+            "1 if a leader's last clients have timed out, and none has connected since.")},
     Typed{of_service::kPeerClockDifference,
         member_gauge("fulmar_cluster_peer_clock_difference_seconds",
             "Another member's clock minus this member's, or 0 while it is not known.", kNanoseconds)},
@@ -88,6 +91,9 @@ constexpr std::array kServiceFamilies{
 
     Typed{of_sequencer::kSequencerIndex,
         known_gauge("fulmar_sequencer_applied_index", "Last index of the order that a member has applied.")},
+    Typed{
+        of_sequencer::kDisabled, member_gauge("fulmar_sequencer_disabled",
+                                     "1 if a member holds an order although its sequencer is not enabled.")},
     Typed{of_sequencer::kInputs,
         one_of(kInputStates, "fulmar_sequencer_inputs", "What the leader does with gateways' messages.")},
     Typed{of_sequencer::kInputsStoppedMs,

@@ -17,7 +17,11 @@ void judge_application(SourceRow& row, sequencer::ApplicationState state, const 
     const bool is_awaited = values.is_set(of_source::kApplicationAwaited);
     switch (state) {
         case sequencer::ApplicationState::kRunning: break;
-        case sequencer::ApplicationState::kHalted: return;
+        case sequencer::ApplicationState::kHalted:
+            return add_matter(row, Severity::kWarning,
+                "it is halted and answers no gateway's message; " +
+                    (row.standbys > 0 ? "run `fulmar sequencer promote '" + row.name + "'`"
+                                      : std::string("start a replica again to go on")));
         case sequencer::ApplicationState::kStarting:
             add_matter(
                 row, is_awaited ? Severity::kWarning : Severity::kNotice, "no replica has caught up yet");

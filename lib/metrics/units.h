@@ -1,8 +1,10 @@
-/// Writes sizes and durations with a unit, for people to read.
+/// Writes sizes, durations and counts with a unit, for people to read.
 /// threads: any.
 #pragma once
 
+#include <concepts>
 #include <string>
+#include <string_view>
 
 #include "fulmar/time.h"
 
@@ -12,6 +14,11 @@ namespace fulmar::metrics {
 [[nodiscard]] std::string size_text(double bytes);
 /// Returns a text such as `250 us`, `3.0 s` or `12.5 h`.
 [[nodiscard]] std::string duration_text(Duration duration);
+/// Returns a text such as `1 session` or `2 sessions`.
+template <std::integral Count>
+[[nodiscard]] std::string count_text(Count count, std::string_view noun) {
+    return std::to_string(count) + " " + std::string(noun) + (count == 1 ? "" : "s");
+}
 
 [[nodiscard]] constexpr double in_seconds(Duration duration) {
     return static_cast<double>(duration.ns) / 1e9;

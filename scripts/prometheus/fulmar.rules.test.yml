@@ -295,6 +295,18 @@ tests:
               description: Its clients wait until somebody runs `fulmar cluster resume --dir DRIVER-DIR`.
   - interval: 5s
     input_series:
+      - {series: 'fulmar_cluster_clients_lost{cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterClientsLost}
+      - eval_time: 3m
+        alertname: FulmarClusterClientsLost
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: The last clients of leader 1 of cluster 0 have timed out, and none has connected since.
+              description: Either they died, or its ingress address cannot be reached. Start them, or let another member lead with `fulmar cluster transfer ID --dir DRIVER-DIR`.
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_cluster_clock_wrong{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarClusterClockWrong}
@@ -353,6 +365,18 @@ tests:
             exp_annotations:
               summary: Queries fail at member 1 of cluster 0.
               description: A service threw, or its answer was too long. `fulmar errors` has the reason.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_disabled{cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSequencerDisabled}
+      - eval_time: 3m
+        alertname: FulmarSequencerDisabled
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Member 1 of cluster 0 holds an order, but its sequencer is not enabled.
+              description: It serves no gateway and no application. Restart it with `enabled = true` in its [sequencer] table.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_inputs{instance="a",cluster="0",member="1",state="refused"}', values: '0x12 1x24'}
@@ -415,6 +439,18 @@ tests:
             exp_annotations:
               summary: Application engine is held because its replicas disagree.
               description: "`fulmar sequencer status --dir DRIVER-DIR` has both values. Decide with `fulmar sequencer continue APPLICATION --dir DRIVER-DIR` or `fulmar sequencer halt APPLICATION --dir DRIVER-DIR`."
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="halted"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarApplicationHalted}
+      - eval_time: 3m
+        alertname: FulmarApplicationHalted
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", name: engine}
+            exp_annotations:
+              summary: Application engine is halted, so gateways' messages get no answer from it.
+              description: Start one of its replicas again, or let a standby write with `fulmar sequencer promote engine --dir DRIVER-DIR`.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_replicas_diverged{instance="a",cluster="0",member="1",name="engine"}', values: '0x12 1x24'}

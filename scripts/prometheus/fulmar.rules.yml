@@ -167,6 +167,13 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} is suspended.
           description: Its clients wait until somebody runs `fulmar cluster resume --dir DRIVER-DIR`.
+      - alert: FulmarClusterClientsLost
+        expr: fulmar_cluster_clients_lost == 1
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: The last clients of leader {{ $labels.member }} of cluster {{ $labels.cluster }} have timed out, and none has connected since.
+          description: Either they died, or its ingress address cannot be reached. Start them, or let another member lead with `fulmar cluster transfer ID --dir DRIVER-DIR`.
       - alert: FulmarClusterClockWrong
         expr: fulmar_cluster_clock_wrong == 1
         for: 5s
@@ -203,6 +210,13 @@ groups:
 
   - name: fulmar-sequencer
     rules:
+      - alert: FulmarSequencerDisabled
+        expr: fulmar_sequencer_disabled == 1
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} holds an order, but its sequencer is not enabled.
+          description: It serves no gateway and no application. Restart it with `enabled = true` in its [sequencer] table.
       - alert: FulmarSequencerRefusing
         expr: max without (state) (fulmar_sequencer_inputs{state="refused"}) == 1
         labels: {severity: critical}
@@ -234,6 +248,13 @@ groups:
         annotations:
           summary: Application {{ $labels.name }} is held because its replicas disagree.
           description: "`fulmar sequencer status --dir DRIVER-DIR` has both values. Decide with `fulmar sequencer continue APPLICATION --dir DRIVER-DIR` or `fulmar sequencer halt APPLICATION --dir DRIVER-DIR`."
+      - alert: FulmarApplicationHalted
+        expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="halted"} == 1)
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: Application {{ $labels.name }} is halted, so gateways' messages get no answer from it.
+          description: Start one of its replicas again, or let a standby write with `fulmar sequencer promote {{ $labels.name }} --dir DRIVER-DIR`.
       - alert: FulmarReplicaDiverged
         expr: fulmar_sequencer_replicas_diverged > 0
         labels: {severity: warning}

@@ -64,6 +64,11 @@ void Follower::Core::on_stored() {
 
 void Follower::Core::on_failed_snapshot(const Error& why) {
     counters_->set_failed_snapshots(++failed_snapshots_);
+    for (const Hosted& hosted : hosted_) {
+        if (hosted.writer != nullptr) {
+            hosted.writer->on_failed_snapshot(pending_.position, why.message);
+        }
+    }
     report({why.code, why.message + "; the replica continues, and would restart from index " +
                           std::to_string(stored_.index)});
 }

@@ -14,6 +14,7 @@ int ReplicaWriter::poll(Instant now, std::uint64_t applied, bool is_live) {
     if (is_live) {
         report_state(now);
         report_snapshot();
+        report_failed_snapshot();
     }
     // Output is also sent while the replica is catching up again. Otherwise replies would wait for the whole
     // backlog.
@@ -57,6 +58,19 @@ void ReplicaWriter::report_snapshot() {
     });
     if (was_sent) {
         snapshot_.reset();
+    }
+}
+
+void ReplicaWriter::report_failed_snapshot() {
+    if (!failure_) [[likely]] {
+        return;
+    }
+    const bool was_sent = writer_.send_control<SnapshotFailed>([&](auto& failed) {
+        failed.template set<"position">(failure_->position);
+        failed.template data<"reason">(failure_->reason);
+    });
+    if (was_sent) {
+        failure_.reset();
     }
 }
 

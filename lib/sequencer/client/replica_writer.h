@@ -35,6 +35,9 @@ class ReplicaWriter {
     int poll(Instant now, std::uint64_t applied, bool is_live);
     /// The replica can restart from here, so it no longer needs the earlier log.
     void on_snapshot(std::uint64_t index, std::int64_t position) { snapshot_ = SnapshotAt{index, position}; }
+    void on_failed_snapshot(std::int64_t position, std::string_view why) {
+        failure_ = SnapshotFailure{position, std::string(why.substr(0, kSnapshotReasonMax))};
+    }
 
     /// Sets the longest message that the log accepts.  units: bytes
     void set_max_length(std::size_t length) { writer_.set_max_length(length); }
@@ -65,6 +68,7 @@ class ReplicaWriter {
     void report_state(Instant now);
     void report_divergence(Instant now);
     void report_snapshot();
+    void report_failed_snapshot();
     void report_version(Instant now);
 
     const Replica& replica_;
@@ -83,6 +87,11 @@ class ReplicaWriter {
         std::int64_t position = 0;
     };
     std::optional<SnapshotAt> snapshot_;  ///< not yet reported to the log
+    struct SnapshotFailure {
+        std::int64_t position = 0;
+        std::string reason;
+    };
+    std::optional<SnapshotFailure> failure_;  ///< not yet reported to the leader
 };
 
 }  // namespace fulmar::sequencer

@@ -29,6 +29,9 @@ inline constexpr std::int32_t kLogNeeded = 7267;
 /// This member keeps at most this many bytes of log for applications: `log-max`, or less on a full disk.
 inline constexpr std::int32_t kLogAllowed = 7268;
 
+/// Only a member that holds an order although its sequencer is not enabled has this counter. It is 1.
+inline constexpr std::int32_t kDisabled = 7269;
+
 // A member that leads, or has led, has these counters for each application. They are -1 unless it leads.
 // Every member has the first two, and sets them while the log shows the application as away, held or halted.
 inline constexpr std::int32_t kApplicationState = 7270;    ///< an ApplicationState

@@ -29,6 +29,7 @@ cluster::SessionId sender_of(std::span<const std::byte> message) {
     switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
         case BatchRequest::kId: at = kBlockAt + sbe::offset_of<BatchRequest, "clusterSessionId">; break;
         case Report::kId:
+        case SnapshotFailed::kId:
         case ReplicaVersion::kId: at = kBlockAt; break;
         case Standby::kId: return -1;
         default: break;
@@ -86,6 +87,7 @@ ControlledAction Leader::dispatch(std::span<const std::byte> message, Instant no
         case Snapshot::kId: return on_replica_event<Snapshot>(message);
         case Report::kId: return on_report(message);
         case ReplicaVersion::kId: return on_version(message);
+        case SnapshotFailed::kId: return on_failed_snapshot(message);
         case Standby::kId: return on_standby(message, now);
         default: return refuse();
     }
@@ -194,6 +196,15 @@ ControlledAction Leader::on_version(std::span<const std::byte> message) {
         return refuse();
     }
     roster_.set_version(version->get<"clusterSessionId">(), version->get<"version">());
+    return ControlledAction::kContinue;
+}
+
+ControlledAction Leader::on_failed_snapshot(std::span<const std::byte> message) {
+    const auto failed = sbe::Decoder<SnapshotFailed>::decode(message);
+    if (!failed || !is_from_writer(*failed)) {
+        return refuse();
+    }
+    instructions_.on_failed_snapshot(*failed);
     return ControlledAction::kContinue;
 }
 

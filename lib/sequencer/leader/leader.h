@@ -106,6 +106,7 @@ class Leader {
     [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_report(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_version(std::span<const std::byte> message);
+    [[nodiscard]] ControlledAction on_failed_snapshot(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_standby(std::span<const std::byte> message, Instant now);
     /// Appends an event in which a replica describes itself.
     template <class M>

@@ -5,6 +5,8 @@
 
 #include "base/bytes.h"
 #include "cluster/cluster_schema.h"
+#include "cluster_member/member_counters.h"
+#include "sequencer/leader/counters.h"
 #include "sequencer/leader/options.h"
 
 namespace fulmar::sequencer {
@@ -19,10 +21,45 @@ template <class M>
     return fail(ErrorCode::kGeneric, std::string(M::kName) + ": " + std::string(sbe::to_string(fault)));
 }
 
+/// Keeps the order of a member whose sequencer is not enabled, and says that nobody serves it.
+class DisabledLayer final : public OrderLayer {
+  public:
+    explicit DisabledLayer(const cluster::LayerPorts& ports)
+        : options_(ports.options), client_(ports.client) {}
+
+    [[nodiscard]] std::string_view trouble() const override {
+        return applied().index() == 0
+                   ? ""
+                   : "this member holds a sequencer's order, but its sequencer is not enabled, so it serves no "
+                     "gateway and no application: restart it with `enabled = true` in its [sequencer] table";
+    }
+    void update_counters(Instant /*now*/) override {
+        if (applied().index() == 0) {
+            return;
+        }
+        if (!counter_.is_asked()) {
+            counter_ = cluster::counter_about(
+                options_.id, options_, client_, counter_type::kDisabled, "Sequencer disabled");
+            if (options_.on_error) {
+                options_.on_error({ErrorCode::kGeneric, std::string(trouble())});
+            }
+        }
+        if (counter_.poll()) {
+            counter_.set(1);
+        }
+    }
+
+  private:
+    const cluster::MemberOptions& options_;
+    Client& client_;
+    client::PendingCounter counter_;
+};
+
 }  // namespace
 
 void install_disabled(cluster::MemberOptions& member, const LeaderOptions& options) {
-    member.layer = {.make = [](const cluster::LayerPorts&) { return std::make_unique<OrderLayer>(); },
+    member.layer = {
+        .make = [](const cluster::LayerPorts& ports) { return std::make_unique<DisabledLayer>(ports); },
         .log_max = options.log_max};
 }
 
@@ -71,11 +108,11 @@ Result<std::int64_t> OrderLayer::apply_opened(
 
 Result<std::span<const std::byte>> OrderLayer::answer(
     const cluster::OperatorQuestion& /*question*/, Instant /*now*/, std::span<std::byte> /*buffer*/) {
-    return fail(ErrorCode::kNotSupported, std::string(kNoSequencer));
+    return fail(ErrorCode::kNotSupported, std::string(trouble().empty() ? kNoSequencer : trouble()));
 }
 
 void OrderLayer::obey(std::span<const std::byte> /*command*/, Instant /*now*/, CommandDone done) {
-    done({kNoSequencer});
+    done({trouble().empty() ? kNoSequencer : trouble()});
 }
 
 }  // namespace fulmar::sequencer

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/printable.h"
 #include "sequencer/leader/control_requests.h"
 
 namespace fulmar::sequencer {
@@ -13,6 +14,10 @@ namespace {
 constexpr Duration kRepeatInterval = seconds(1);
 /// An answer stops listing replicas after this many bytes.
 constexpr std::size_t kWaitingNamesMax = 400;
+/// A replica that has been silent for so long is not asked for a snapshot.
+constexpr Duration kReplicaSilenceMax = seconds(3);
+/// An answer is cut to this length, which fits into a message to a client.
+constexpr std::size_t kRefusalMax = 3000;
 /// A longer timeout is cut to this.
 constexpr Duration kTimeoutMax = seconds(24 * 3600);
 
@@ -21,9 +26,27 @@ const ReplicaSnapshot* newest_snapshot(const SourceState& source, std::string_vi
     return found == source.snapshots.end() ? nullptr : &*found;
 }
 
+const Writer* writer_named(const SourceState* source, std::string_view replica) {
+    if (source == nullptr) {
+        return nullptr;
+    }
+    const auto found = std::ranges::find(source->writers, replica, &Writer::replica);
+    return found == source->writers.end() ? nullptr : &*found;
+}
+
 bool is_writing(const SourceState* source, std::string_view replica) {
-    return source != nullptr &&
-           std::ranges::find(source->writers, replica, &Writer::replica) != source->writers.end();
+    return writer_named(source, replica) != nullptr;
+}
+
+/// Adds a clause to an answer, which stays short enough for one message.
+void add_clause(std::string& text, std::string_view clause) {
+    constexpr std::string_view kMore = "; and more";
+    if (text.size() <= kWaitingNamesMax) {
+        text += text.empty() || clause.empty() ? "" : "; ";
+        text += clause.substr(0, 2 * kWaitingNamesMax);
+    } else if (!text.ends_with(kMore)) {
+        text += kMore;
+    }
 }
 
 Unexpected<Error> refuse(const std::string& why) {
@@ -45,6 +68,35 @@ std::string name_waiting(const std::vector<ReplicaInstructions::Step>& steps) {
 }
 
 }  // namespace
+
+void ReplicaInstructions::Command::end_step(std::string_view failure) {
+    if (const Step& step = steps.back(); step.verb == ControlVerb::kSnapshot) {
+        const std::string who = "replica '" + step.replica + "' of '" + step.application + "'";
+        if (failure.empty()) {
+            add_clause(successes, who + " has stored a snapshot");
+        } else {
+            add_clause(failures, who + " has taken no snapshot: " + std::string(failure));
+        }
+    }
+    steps.pop_back();
+    logged.reset();
+}
+
+void ReplicaInstructions::on_failed_snapshot(const sbe::Decoder<SnapshotFailed>& failed) {
+    for (Command& command : pending_) {
+        // An earlier snapshot's failure says nothing about this one.
+        if (!command.logged || failed.get<"position">() <= *command.logged) {
+            continue;
+        }
+        const Step& step = command.steps.back();
+        const Writer* writer = writer_named(applied_.find(step.application), step.replica);
+        if (step.verb == ControlVerb::kSnapshot && writer != nullptr &&
+            writer->session == failed.get<"clusterSessionId">()) {
+            const std::string reason = base::printable(failed.data<"reason">().substr(0, kSnapshotReasonMax));
+            command.end_step(reason.empty() ? "its output says why" : reason);
+        }
+    }
+}
 
 void ReplicaInstructions::take(const sbe::Decoder<ControlRequest>& request, Instant now) {
     const cluster::SessionId session = request.get<"clusterSessionId">();
@@ -87,6 +139,10 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
         return refuse(
             "nobody has written as '" + wanted.application + "': `fulmar sequencer status` lists the names");
     }
+    if (wanted.verb == ControlVerb::kContinue && named != nullptr && named->is_halted) {
+        return refuse("'" + wanted.application +
+                      "' is not held but halted: start a replica again, or promote a standby");
+    }
     if (wanted.verb == ControlVerb::kContinue) {
         return named != nullptr && admission_.holds(*named)
                    ? Result<std::vector<Step>>(std::vector{wanted})
@@ -107,6 +163,14 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
                 steps.push_back({wanted.verb, source.name, writer.replica});
             }
         }
+        // The members keep the log for a replica that is gone too, so the operator has to hear of it.
+        if (wanted.replica.empty() && (named == &source || (named == nullptr && !source.is_halted))) {
+            for (const ReplicaSnapshot& snapshot : source.snapshots) {
+                if (!is_writing(&source, snapshot.replica)) {
+                    steps.push_back({wanted.verb, source.name, snapshot.replica});
+                }
+            }
+        }
     }
     if (steps.empty()) {
         return refuse("no selected replica keeps snapshots: start it with --snapshots FOLDER");
@@ -124,8 +188,15 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
         if (!is_done && now < command.deadline) {
             return false;
         }
-        command.requester.answer(
-            is_done ? std::string() : explain_delay(command.steps.back()) + name_waiting(command.steps));
+        std::string refusal = command.failures;
+        if (!is_done) {
+            refusal += (refusal.empty() ? "" : "; ") + explain_delay(command.steps.back()) +
+                       name_waiting(command.steps);
+        }
+        if (!refusal.empty() && !command.successes.empty()) {
+            refusal += "; " + command.successes;
+        }
+        command.requester.answer(std::string_view(refusal).substr(0, kRefusalMax));
         return true;
     });
 }
@@ -133,8 +204,11 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
 bool ReplicaInstructions::advance(Command& command, Instant now, const Append& append) const {
     while (!command.steps.empty()) {
         if (command.logged && is_done(command)) {
-            command.steps.pop_back();
-            command.logged.reset();
+            command.end_step({});
+            continue;
+        }
+        if (const std::string_view why = why_no_snapshot(command, now); !why.empty()) {
+            command.end_step(why);
             continue;
         }
         const Step& next = command.steps.back();
@@ -174,6 +248,29 @@ bool ReplicaInstructions::is_done(const Command& command) const {
     });
 }
 
+std::string_view ReplicaInstructions::why_no_snapshot(const Command& command, Instant now) const {
+    const Step& wanted = command.steps.back();
+    if (wanted.verb != ControlVerb::kSnapshot) {
+        return {};
+    }
+    const SourceState* source = applied_.find(wanted.application);
+    const Writer* writer = writer_named(source, wanted.replica);
+    const cluster::ClientSessions::Session* session =
+        writer == nullptr ? nullptr : sessions_.find(writer->session);
+    if (session == nullptr) {
+        return "it is not connected, so start it, or name the other replicas one by one";
+    }
+    if (source->dispute.find(writer->session) != nullptr) {
+        return "it has diverged, so start it again";
+    }
+    // A replica may be silent while it takes a snapshot, but its driver still listens.
+    const bool is_silent =
+        now - std::max(session->heard, session->held.value_or(Instant{})) > kReplicaSilenceMax;
+    return is_silent && (!command.logged || !session->egress->is_connected())
+               ? "it has been silent for seconds, so see whether it hangs or is cut off"
+               : "";
+}
+
 std::string ReplicaInstructions::explain_delay(const Step& wanted) const {
     const std::string of = " of '" + wanted.application + "'";
     if (wanted.verb == ControlVerb::kContinue) {
@@ -183,7 +280,7 @@ std::string ReplicaInstructions::explain_delay(const Step& wanted) const {
     if (wanted.verb == ControlVerb::kSnapshot) {
         return "replica '" + wanted.replica + "'" + of +
                " has not stored its snapshot in time: if that has failed, the replica's output says why; a large one "
-               "needs a longer --timeout, and a replica that has diverged takes none";
+               "needs a longer --timeout";
     }
     return (wanted.replica.empty() ? "no standby" + of : "no standby '" + wanted.replica + "'" + of) +
            " has begun to write: check that one is running and has read the whole log";

@@ -3,7 +3,8 @@
 /// the operator when the log shows the result.
 ///
 /// Replicas take their snapshots one after another. A replica handles no messages during its snapshot, so the
-/// others keep the application running.
+/// others keep the application running. A replica that takes none fails the command, but the others are still
+/// asked.
 /// threads: the member's.
 #pragma once
 
@@ -48,6 +49,7 @@ class ReplicaInstructions {
     void take(const Step& wanted, Duration timeout, Answer answer, Instant now) {
         begin(wanted, {.answer = std::move(answer)}, timeout, now);
     }
+    void on_failed_snapshot(const sbe::Decoder<SnapshotFailed>& failed);
     [[nodiscard]] bool has_pending() const { return !pending_.empty(); }
     void poll(Instant now, const Append& append);
     /// This member does not lead any more. The operator asks the next leader.
@@ -67,6 +69,11 @@ class ReplicaInstructions {
         std::optional<std::int64_t> logged;  ///< the log's end before the current step was appended
         Instant logged_at;                   ///< when it was appended
         std::vector<std::uint64_t> writers;  ///< the open ids of the replicas that wrote before the command
+        std::string failures;                ///< a clause for each replica that has taken no snapshot
+        std::string successes;               ///< a clause for each replica that has stored one
+
+        /// Ends the current step. `failure` is empty if it has succeeded.
+        void end_step(std::string_view failure);
     };
 
     void begin(const Step& wanted, Requester requester, Duration timeout, Instant now);
@@ -75,6 +82,8 @@ class ReplicaInstructions {
     /// Returns true when all steps are done.
     [[nodiscard]] bool advance(Command& command, Instant now, const Append& append) const;
     [[nodiscard]] bool is_done(const Command& command) const;
+    /// Says why the current step will bring no snapshot. It is empty while one may come.
+    [[nodiscard]] std::string_view why_no_snapshot(const Command& command, Instant now) const;
     [[nodiscard]] std::string explain_delay(const Step& wanted) const;
 
     cluster::ClientSessions& sessions_;

@@ -191,6 +191,13 @@ struct Standby : sbe::Message<SequencerSchema, "Standby", 25, sbe::Field<"applie
                      sbe::Field<"version", 2, std::uint32_t>, sbe::Data<"application", 3, sbe::VarAscii>,
                      sbe::Data<"replica", 4, sbe::VarAscii>> {};
 
+/// A replica could not take or store its snapshot at this log position. The leader tells the operator who
+/// waits for it. Earlier builds ignore it.
+struct SnapshotFailed : sbe::Message<SequencerSchema, "SnapshotFailed", 26, SessionField, SourceField,
+                            sbe::Field<"position", 7, std::int64_t>, sbe::Data<"reason", 8, sbe::VarUtf8>> {};
+/// A reason is cut to this length.  units: bytes
+inline constexpr std::size_t kSnapshotReasonMax = 240;
+
 // ---- from the leader to a writer
 
 /// refusal: one line that says why the command failed. It is empty if the command succeeded.

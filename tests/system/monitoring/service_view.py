@@ -99,6 +99,33 @@ class ServiceView(SequencerTest):
         self.assertEqual(gateway.wait(60), 0, gateway.output())
         await_that(lambda: self.source('counter')['state'] == 'running', 'it runs again')
 
+    def assert_shown(self, words, metric):
+        """The leader's `top` has the words, and its metric is 1."""
+        where = ['--dir', self.leader.driver_dir]
+        await_that(lambda: words in ' '.join(run([FULMAR, 'top', '--once', *where]).stdout.split()), words, 30)
+        self.assertEqual(samples(run([FULMAR, 'metrics', *where]).stdout)[metric, '{cluster="0",member="0"}'], 1)
+
+    def test_a_leader_that_hears_its_clients_no_more_says_so(self):
+        self.members(1, idle='sleep', **{'session-timeout': '2s'})
+        replica = self.peer('count', '--replica', 'east')
+        replica.await_line('live at index', 30)
+        self.assertFalse(self.leader.status()['clients_lost'])
+        replica.kill()
+        self.assert_shown('its last clients have timed out', 'fulmar_cluster_clients_lost')
+        self.assertIn('its ingress address cannot be reached', self.status())
+        self.peer('count', '--replica', 'east').await_line('live at index', 30)
+        await_that(lambda: not self.leader.status()['clients_lost'], 'the end of the warning')
+
+    def test_a_member_that_holds_an_order_without_its_sequencer_says_so(self):
+        self.members(1, idle='sleep')
+        self.peer('count', '--replica', 'east').await_line('live at index', 30)
+        self.leader.process.stop()
+        self.cluster.start(self.leader, sequencer={'enabled': False})
+        words = 'its sequencer is not enabled'
+        self.assert_shown(words, 'fulmar_sequencer_disabled')
+        self.assertIn(words, ' '.join(self.leader.status()['advice']))
+        await_that(lambda: words in self.leader.process.output(), "the member's warning")
+
     def test_a_member_that_has_caught_up_under_load_keeps_no_stream_unread(self):
         self.members(3, idle='sleep', **{'election-timeout': '1s'})
         self.peer('count', '--replica', 'east').await_line('live at index', 30)

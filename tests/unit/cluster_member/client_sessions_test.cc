@@ -102,4 +102,32 @@ TEST_CASE("client sessions: a reply that is too long fails its request and keeps
     CHECK(at.end_of(session).starts_with("TOO_LONG: an answer of 8388609 bytes"));
 }
 
+TEST_CASE("client sessions: a leader has lost its clients when the last ones time out") {
+    SessionScene at(impatient());
+    CHECK_FALSE(at.sessions().has_lost_clients());
+    const SessionId first = at.connect();
+    const SessionId second = at.connect();
+    at.run(milliseconds(100));
+    SUBCASE("until another one connects, or the leadership ends") {
+        at.disconnect(first);
+        CHECK_FALSE(at.sessions().has_lost_clients());
+        at.disconnect(second);
+        CHECK(at.sessions().has_lost_clients());
+        const SessionId third = at.connect();
+        CHECK_FALSE(at.sessions().has_lost_clients());
+        at.disconnect(third);
+        CHECK(at.sessions().has_lost_clients());
+        at.sessions().clear();
+    }
+    SUBCASE("but not when the last one closes its session") {
+        at.disconnect(first);
+        at.sessions().close(second, CloseReason::kClientAction);
+    }
+    SUBCASE("and not when one has closed its session since the last one fell silent") {
+        at.sessions().close(first, CloseReason::kClientAction);
+        at.disconnect(second);
+    }
+    CHECK_FALSE(at.sessions().has_lost_clients());
+}
+
 }  // namespace fulmar::cluster::test

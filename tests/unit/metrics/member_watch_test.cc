@@ -6,6 +6,7 @@
 #include "cluster_member/member_health.h"
 #include "looks.h"
 #include "metrics/member_reading.h"
+#include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics::test {
 
@@ -108,6 +109,17 @@ TEST_CASE("member watch: a member with Aeron's counters alone is shown without a
     CHECK(!rows[0].member);
     CHECK(rows[0].position == 96);
     CHECK(rows[0].matter.empty());
+}
+
+TEST_CASE("member watch: lost clients and a disabled sequencer are problems") {
+    const auto row_with = [](std::int32_t type, std::int64_t value) {
+        auto counters = member_one(1, 1000, 1000, 1000);
+        counters.push_back({type, value});
+        return Looks<MemberWatch>().next(counters).at(1);
+    };
+    CHECK(row_with(cluster::counter_type::kClientsLost, 0).severity == Severity::kNone);
+    CHECK(row_with(cluster::counter_type::kClientsLost, 1).severity == Severity::kWarning);
+    CHECK(row_with(sequencer::counter_type::kDisabled, 1).severity == Severity::kCritical);
 }
 
 }  // namespace fulmar::metrics::test

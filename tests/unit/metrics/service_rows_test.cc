@@ -8,6 +8,7 @@
 #include "metrics/own_streams.h"
 #include "metrics/port_rows.h"
 #include "metrics/source_rows.h"
+#include "metrics/units.h"
 #include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics::test {
@@ -61,7 +62,15 @@ TEST_CASE("source rows: an application's trouble is as severe as its effect on t
     CHECK(engine_row(sequencer::ApplicationState::kRunning, {{sequencer::counter_type::kApplicationLog, 2}})
               .severity == Severity::kCritical);
     CHECK(engine_row(sequencer::ApplicationState::kHalted, {{sequencer::counter_type::kApplicationLog, 2}})
-              .matter.empty());
+              .severity == Severity::kWarning);
+    CHECK(engine_row(sequencer::ApplicationState::kHalted, {{sequencer::counter_type::kStandbys, 1}})
+              .matter.ends_with("`fulmar sequencer promote 'engine'`"));
+}
+
+TEST_CASE("units: only a count of one is singular") {
+    CHECK(count_text(0, "session") == "0 sessions");
+    CHECK(count_text(1U, "session") == "1 session");
+    CHECK(count_text(2, "session") == "2 sessions");
 }
 
 TEST_CASE("source rows: open gateways come first, and a former leader shows none") {

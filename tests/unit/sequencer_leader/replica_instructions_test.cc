@@ -49,6 +49,15 @@ class Operators : public LeaderScene {
         })) == ControlledAction::kContinue);
         run(milliseconds(5));
     }
+    void tell_failure(const TestWriter& replica, std::int64_t position) {
+        CHECK(say(encode<SnapshotFailed>([&](auto& failed) {
+            failed.template set<"clusterSessionId">(replica.session)
+                .template set<"source">(replica.source)
+                .template set<"position">(position);
+            failed.template data<"reason">("the disk is full");
+        })) == ControlledAction::kContinue);
+        run(milliseconds(5));
+    }
 
     const SessionId admin = connect("operator");
 
@@ -150,6 +159,41 @@ TEST_CASE("replica instructions: an operator hears that a snapshot may have fail
     const std::string answer = at.answer();
     CHECK(answer.find("if that has failed, the replica's output says why") != std::string::npos);
     CHECK(answer.ends_with("'b' of 'engine', 'c' of 'engine'"));
+}
+
+TEST_CASE(
+    "replica instructions: a replica that takes no snapshot fails the command, and the others are asked") {
+    Operators at;
+    const TestWriter a = at.open("engine", SourceKind::kGroup, "a");
+    const TestWriter b = at.open("engine", SourceKind::kGroup, "b");
+    at.tell_snapshot(a, "a");
+    at.tell_snapshot(b, "b");
+    std::string reason;
+    SUBCASE("because its snapshot fails") {
+        const std::int64_t before = at.log_end;
+        at.ask(ControlVerb::kSnapshot, "engine");
+        at.tell_failure(a, before);
+        at.tell_failure(b, at.log_end);
+        CHECK(at.instructed() == Names{"engine/a"});
+        at.tell_failure(a, at.log_end);
+        reason = "the disk is full";
+    }
+    SUBCASE("because its session has ended") {
+        at.disconnect(a.session);
+        at.ask(ControlVerb::kSnapshot, "engine");
+        reason = "it is not connected";
+    }
+    SUBCASE("because it is silent") {
+        at.run(milliseconds(3100));
+        at.tell_snapshot(b, "b");
+        at.ask(ControlVerb::kSnapshot, "engine");
+        reason = "it has been silent";
+    }
+    CHECK(at.instructed().back() == "engine/b");
+    at.tell_snapshot(b, "b");
+    const std::string answer = at.answer();
+    CHECK(answer.starts_with("replica 'a' of 'engine' has taken no snapshot: " + reason));
+    CHECK(answer.ends_with("; replica 'b' of 'engine' has stored a snapshot"));
 }
 
 TEST_CASE("replica instructions: an operator hears at once what cannot be done") {
