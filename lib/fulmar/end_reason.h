@@ -27,6 +27,9 @@ enum class EndReason : std::uint8_t {
     kApplicationFailed = 14,       ///< The application threw while it handled the order.
     kSnapshotUnusable = 15,        ///< The snapshot or its folder cannot be read.
     kLogUnreadable = 16,           ///< The log has an entry that this program cannot read.
+    kOtherHistory = 17,            ///< What it has read is not in the cluster's history. Start it again.
+    kMustRestart = 18,             ///< It can continue only from a snapshot. Start it again.
+    kRetired = 19,                 ///< An operator has retired its name.
 };
 
 /// `FENCED` and the like.
@@ -49,6 +52,9 @@ enum class EndReason : std::uint8_t {
         case EndReason::kApplicationFailed: return "APPLICATION_FAILED";
         case EndReason::kSnapshotUnusable: return "SNAPSHOT_UNUSABLE";
         case EndReason::kLogUnreadable: return "LOG_UNREADABLE";
+        case EndReason::kOtherHistory: return "OTHER_HISTORY";
+        case EndReason::kMustRestart: return "MUST_RESTART";
+        case EndReason::kRetired: return "RETIRED";
     }
     return "OTHER";
 }

@@ -17,6 +17,7 @@
 #include <string_view>
 
 #include "fulmar/application.h"
+#include "fulmar/bookmark.h"
 #include "fulmar/client.h"
 #include "fulmar/cluster/options.h"
 #include "fulmar/cluster/send_result.h"
@@ -50,6 +51,9 @@ struct GatewayOptions {
     std::string name;
     /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
     std::uint64_t from = 0;
+    /// What Gateway::bookmark() returned in an earlier run. Gateway::survived() then says what is left of
+    /// that run. Unless `from` is set, the replay begins after the last index that has survived.
+    std::optional<Bookmark> bookmark{};
 };
 
 class Gateway {
@@ -59,6 +63,15 @@ class Gateway {
     struct Previous {
         std::uint64_t sequence = 0;  ///< 0: there is no such message
         std::uint64_t index = 0;
+    };
+    /// What is left of the run that GatewayOptions::bookmark describes.
+    struct Survived {
+        /// The bookmark's index, or the last one before the history was cut if that is less. Answers after it
+        /// may come again.
+        std::uint64_t index = 0;
+        /// The last message of the bookmark's epoch that is in the order. It is 0 if the epoch is lost.
+        std::uint64_t sequence = 0;
+        bool is_history_changed = false;  ///< The cluster was recovered or restored since the bookmark.
     };
     /// A handler may take as long as it needs. However, the cluster declares a gateway gone if it is not
     /// polled within the members' `session-timeout`.
@@ -80,6 +93,10 @@ class Gateway {
     Gateway& operator=(const Gateway&) = delete;
 
     [[nodiscard]] const Previous& previous() const;
+    /// It is empty if the gateway was opened without a bookmark.
+    [[nodiscard]] const std::optional<Survived>& survived() const;
+    /// The place after the last message that the handler has received.
+    [[nodiscard]] Bookmark bookmark() const;
     [[nodiscard]] SourceId id() const;
     /// Sends to everybody, and returns the message's sequence number, from 1 on. It fails if too many
     /// messages are in flight, if the message is longer than max_length(), or if error() is set.
@@ -101,6 +118,13 @@ class Gateway {
     std::unique_ptr<Core> core_;
 };
 
+/// Where an application begins that the cluster does not know yet. The log records the place, so all its
+/// replicas begin there.
+enum class FirstIndex : std::uint8_t {
+    kOldest,  ///< the oldest index that the members keep
+    kNow,     ///< the end of the order
+};
+
 struct FollowerOptions {
     SequencerOptions sequencer;
     /// The name that distinguishes this replica from the others. It is required if the replica writes or may
@@ -109,13 +133,20 @@ struct FollowerOptions {
     /// If false, the replica computes the same but sends nothing. With a name it is a standby until `fulmar
     /// sequencer promote`. Without one it is an observer.
     bool writes = true;
-    /// This replica's folder for snapshots, from which it restarts. A snapshot is taken every
-    /// `snapshot_interval` and by close(). If this is empty, every start replays the whole order.
+    /// This replica's own folder for snapshots. It is a cache of those that the members keep, and makes a
+    /// restart quicker. With a folder, a snapshot is also taken every `snapshot_interval` and by close().
     std::string snapshots;
     Duration snapshot_interval = seconds(60);
     /// If true, connect_timeout does not end the follower. It waits for the cluster, and reports that to
     /// on_error.
     bool waits_for_cluster = false;
+    /// If true, the follower neither loads snapshots from the members nor sends them any. Without a folder,
+    /// it replays the order from the application's first index at every start.
+    bool from_start = false;
+    /// If true, an observer registers its applications. The members then keep their snapshots and the log
+    /// after them. Replicas that have a name always register.
+    bool registers = false;
+    FirstIndex start = FirstIndex::kOldest;
 };
 
 /// Runs one or more applications on the thread that polls. They are called in the order in which they were
@@ -158,9 +189,14 @@ class Follower {
     std::unique_ptr<Core> core_;
 };
 
+/// What follow() returns after EndReason::kOtherHistory and EndReason::kMustRestart. An Application cannot be
+/// emptied, so a supervisor must start the program again.
+inline constexpr int kRestartStatus = 75;
+
 /// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
-/// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. After an operator's halt
-/// it returns the value of `--halt-status`, which is 1 by default.
+/// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. After an operator has
+/// halted or retired the application it returns the value of `--halt-status`, which is 1 by default. It
+/// returns kRestartStatus if the application's state must be discarded.
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 
 }  // namespace fulmar

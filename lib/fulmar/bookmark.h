@@ -1,0 +1,59 @@
+/// A gateway's place in the order. A gateway stores it beside what it has handled, and passes it to its next
+/// open(). It then learns what has survived, even if the cluster was recovered or restored meanwhile.
+/// threads: values, no sharing.
+#pragma once
+
+#include <charconv>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <system_error>
+
+namespace fulmar {
+
+struct Bookmark {
+    /// The two halves of the history's id. Both are 0 in a cluster that has not been upgraded to level 2.
+    std::uint64_t history_high = 0;
+    std::uint64_t history_low = 0;
+    std::uint64_t index = 0;  ///< the last index that the gateway has handled
+    std::uint32_t epoch = 0;  ///< counts the openings of the gateway's name
+
+    bool operator==(const Bookmark&) const = default;
+};
+
+/// Returns `HISTORY:INDEX:EPOCH`. The history has 32 hexadecimal digits, and the others are decimal.
+[[nodiscard]] inline std::string to_string(const Bookmark& bookmark) {
+    constexpr std::string_view kDigits = "0123456789abcdef";
+    std::string text;
+    for (const std::uint64_t half : {bookmark.history_high, bookmark.history_low}) {
+        for (int shift = 60; shift >= 0; shift -= 4) {
+            text += kDigits[half >> shift & 0xf];
+        }
+    }
+    return text + ':' + std::to_string(bookmark.index) + ':' + std::to_string(bookmark.epoch);
+}
+
+/// Reads the form that to_string() writes. Returns nothing for any other text.
+[[nodiscard]] inline std::optional<Bookmark> parse_bookmark(std::string_view text) {
+    constexpr std::size_t kHalf = 16;
+    constexpr std::size_t kIndexAt = 2 * kHalf + 1;
+    const auto read = [](std::string_view digits, auto& number, int base) {
+        const char* const end = digits.data() + digits.size();
+        const std::from_chars_result result = std::from_chars(digits.data(), end, number, base);
+        return result.ec == std::errc{} && result.ptr == end;
+    };
+    const std::size_t second = text.find(':', kIndexAt);
+    if (second == std::string_view::npos || text[kIndexAt - 1] != ':') {
+        return std::nullopt;
+    }
+    Bookmark bookmark;
+    const bool is_read = read(text.substr(0, kHalf), bookmark.history_high, 16) &&
+                         read(text.substr(kHalf, kHalf), bookmark.history_low, 16) &&
+                         read(text.substr(kIndexAt, second - kIndexAt), bookmark.index, 10) &&
+                         read(text.substr(second + 1), bookmark.epoch, 10);
+    return is_read ? std::optional(bookmark) : std::nullopt;
+}
+
+}  // namespace fulmar
