@@ -1,0 +1,74 @@
+/// The requests by which replicas give applications' snapshots to the members, and by which replicas and
+/// backups read them. They are visits, and all of them need a login.
+///
+/// A replica sends SnapshotOffer, the SnapshotParts and SnapshotFinish to the leader. Each is answered by
+/// SnapshotProgress, and each may be repeated. The faults mean:
+/// - kAgain: repeat the request a little later.
+/// - kGone: the leader knows nothing of this upload, because it is new or has given up. Offer it again.
+/// - kRefused: this snapshot will not be kept, and the text says why.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+
+#include "fulmar/sbe/description.h"
+#include "sequencer/order/kept_snapshot_fields.h"
+
+namespace fulmar::sequencer {
+
+struct TransferSchema : sbe::Schema<"fulmar.sequencer.transfers", 7117, 1,
+                            sbe::Description<"Applications' snapshots, to and from members.">> {};
+
+/// A sender leaves at most so many bytes of its parts unanswered. The leader may not take more.
+inline constexpr std::uint64_t kUploadWindow = 1024 * 1024;
+
+using TransferApplicationField = sbe::Field<"application", 1, std::uint32_t>;
+using TransferVersionField = sbe::Field<"version", 2, std::uint32_t>;
+using TransferIndexField = sbe::Field<"atIndex", 3, std::uint64_t>;
+
+template <class... Fields>
+using SnapshotOfferWith =
+    sbe::Message<TransferSchema, "SnapshotOffer", 1, Fields..., sbe::Data<"replica", 1, sbe::VarAscii>>;
+/// Begins an upload, or asks how far it has come.
+struct SnapshotOffer : WithSnapshotFields<SnapshotOfferWith> {};
+
+/// Bytes of the file. The leader takes a part only if it begins at `received`, and answers in either case.
+/// It delays the answer while its disk is behind.
+struct SnapshotPart
+    : sbe::Message<TransferSchema, "SnapshotPart", 2, TransferApplicationField, TransferVersionField,
+          TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Data<"bytes", 5, sbe::VarBytes>> {
+};
+
+/// Asks for the result. The fault is kAgain until a quorum holds the file and the log says so. An answer
+/// without isKept means that parts are missing.
+struct SnapshotFinish : sbe::Message<TransferSchema, "SnapshotFinish", 3, TransferApplicationField,
+                            TransferVersionField, TransferIndexField> {};
+
+/// received: how many bytes the leader has taken. If that is less than the end of the part that was sent, the
+/// sender goes back to it.
+/// isKept: the log lists a snapshot of this application, version and index, so the sender is done. It may be
+/// another replica's.
+struct SnapshotProgress
+    : sbe::Message<TransferSchema, "SnapshotProgress", 4, sbe::Field<"received", 1, std::uint64_t>,
+          sbe::Field<"isKept", 2, std::uint8_t>> {};
+
+/// Asks any member for at most `max` bytes of a kept snapshot. The answer is a chunk of a file, as for the
+/// cluster's own snapshots. The fault is kGone if this member does not hold the file, and kAgain while it
+/// checks its files after a start.
+struct SnapshotRead
+    : sbe::Message<TransferSchema, "SnapshotRead", 5, TransferApplicationField, TransferVersionField,
+          TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Field<"max", 5, std::uint32_t>> {};
+
+/// In the order of their template ids.
+using TransferMessages =
+    sbe::Messages<SnapshotOffer, SnapshotPart, SnapshotFinish, SnapshotProgress, SnapshotRead>;
+
+/// Names the snapshot in a SnapshotPart, a SnapshotFinish or a SnapshotRead.
+template <class Encoder>
+void put_snapshot_key(Encoder&& to, const KeptSnapshot& snapshot) {
+    to.template set<"application">(snapshot.application)
+        .template set<"version">(snapshot.version)
+        .template set<"atIndex">(snapshot.place.index);
+}
+
+}  // namespace fulmar::sequencer

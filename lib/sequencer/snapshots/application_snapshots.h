@@ -1,0 +1,79 @@
+/// Keeps applications' snapshots in a member's directory (lib/decisions/0049).
+///
+/// The leader takes a file from a replica, has the followers fetch it, and logs it when a quorum of voters
+/// has synced and checked it. Every member fetches what the log lists and it lacks, and removes the rest.
+/// It does nothing at the first level.
+/// threads: the member's.  errors: told to on_error, and tried again.
+/// owner: it may be destroyed only together with the storage, as the member is.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "cluster/member_schema.h"
+#include "cluster_member/layer.h"
+#include "sequencer/snapshots/snapshot_ledger.h"
+
+namespace fulmar::cluster {
+class Visit;
+}
+
+namespace fulmar::sequencer {
+
+/// How much log a member can keep.  units: bytes
+struct LogAllowance {
+    /// It is log-max, or less if the disk would otherwise lose its reserve.
+    std::int64_t bytes = 0;
+    /// What the disk alone allows, besides its reserve. It is INT64_MAX while that is not known.
+    std::int64_t disk_bytes = INT64_MAX;
+    raft::MemberId member = raft::kNobody;
+
+    [[nodiscard]] bool is_limited_by_disk() const { return disk_bytes <= bytes; }
+};
+
+class ApplicationSnapshots {
+  public:
+    /// The schema of the messages that on_member_message() takes.
+    static constexpr std::uint16_t kMemberSchemaId = 7118;
+
+    /// The ports' parts and the ledger outlive it. The constructor does not call the ledger.
+    ApplicationSnapshots(const cluster::LayerPorts& member, SnapshotLedger& ledger);
+    ~ApplicationSnapshots();
+
+    /// Call it with the chores. Returns the work done.
+    int poll(Instant now);
+    /// Takes a request of TransferSchema.
+    void on_visit(cluster::Visit& visit);
+    /// False: the message is malformed, or of another schema.
+    [[nodiscard]] bool on_member_message(const cluster::Direction& way, std::span<const std::byte> message);
+
+    /// This member must keep the log from here on, because it lacks an application's newest snapshot. It is
+    /// INT64_MAX if it lacks none.
+    [[nodiscard]] std::int64_t needed_from() const;
+    /// As a leader: whether that member holds every listed snapshot and the log that claims cover.
+    [[nodiscard]] bool is_complete(raft::MemberId member) const;
+    /// Returns the smallest allowance among this member and those that it hears.
+    [[nodiscard]] LogAllowance allowance() const;
+    /// Returns the room that a disk keeps for one more snapshot of each application.  units: bytes
+    [[nodiscard]] std::int64_t reserve() const;
+
+    /// Returns how many members are known to hold every listed snapshot, this one included.
+    [[nodiscard]] std::size_t complete_members() const;
+    /// Returns how many listed snapshots this member lacks.
+    [[nodiscard]] std::size_t lacking() const;
+    /// Returns whether a replica is sending a snapshot of this application, or the members are copying it.
+    [[nodiscard]] bool is_receiving(ApplicationId application) const;
+    /// Returns a line for an alarm, or nothing: this member has long lacked a snapshot, or a joining member
+    /// cannot get the claimed log.
+    [[nodiscard]] std::string_view trouble() const;
+
+  private:
+    class Parts;
+
+    std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace fulmar::sequencer

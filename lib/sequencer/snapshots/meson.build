@@ -1,0 +1,7 @@
+sequencer_snapshots_sources = files('application_snapshots.cc')
+sequencer_snapshots_deps = [sequencer_order_dep, cluster_member_dep]
+sequencer_snapshots_lib = static_library('fulmar_sequencer_snapshots', sequencer_snapshots_sources,
+    include_directories: lib_inc,
+    dependencies: sequencer_snapshots_deps)
+sequencer_snapshots_dep = declare_dependency(link_with: sequencer_snapshots_lib, include_directories: lib_inc,
+    dependencies: sequencer_snapshots_deps)
