@@ -1,0 +1,149 @@
+/// Visits: the requests of programs without a session, and the answers of members (lib/decisions/0048).
+///
+/// A request is an SBE message of any schema, and follows its envelope. Requests travel on a stream of their
+/// own to the address where clients reach a member. Each one is idempotent, so the visitor may repeat it.
+/// threads: values.  units: lengths in bytes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "base/assert.h"
+#include "fulmar/sbe/description.h"
+#include "fulmar/sbe/encoder.h"
+#include "fulmar/sbe/value.h"
+
+namespace fulmar::cluster {
+
+inline constexpr std::int32_t kVisitRequestStream = 7113;
+
+/// The longest part of a file or of the log that one request or answer of a bulk visitor carries.
+inline constexpr std::int32_t kVisitChunkMax = 64 * 1024;
+/// The longest request or answer of a normal visitor.
+inline constexpr std::size_t kVisitMessageMax = std::size_t{24} * 1024;
+/// The longest request or answer of a bulk visitor.
+inline constexpr std::size_t kVisitBulkMessageMax = std::size_t{96} * 1024;
+inline constexpr std::size_t kVisitTicketMax = 512;
+/// The limit for credentials and for challenges.
+inline constexpr std::size_t kVisitCredentialsMax = 2048;
+
+/// The streams between a visitor and a member.
+struct VisitStreams {
+    std::int32_t answer_stream_id;
+    std::int32_t term_length;
+    std::size_t message_max;
+};
+[[nodiscard]] constexpr VisitStreams visit_streams(bool is_bulk) {
+    return is_bulk ? VisitStreams{7115, 1024 * 1024, kVisitBulkMessageMax}
+                   : VisitStreams{7114, 256 * 1024, kVisitMessageMax};
+}
+
+/// Why a request has no answer.
+enum class VisitFault : std::uint8_t {
+    kNone = 0,
+    kAgain = 1,         ///< The member cannot answer yet.
+    kNotLeader = 2,     ///< Only the leader answers this request.
+    kNotLoggedIn = 3,   ///< The request needs credentials that the member accepts.
+    kUnknown = 4,       ///< The member does not know this request.
+    kGone = 5,          ///< The member does not have what was asked for.
+    kOtherHistory = 6,  ///< The request names a history that is not the member's.
+    kRefused = 7,       ///< The request is wrong or not allowed, and repeating it will not help.
+    kUnreachable = 8,   ///< The visitor's own: no member has answered in time.
+    kUnsupported = 9,   ///< The visitor's own: the members are of a version without visits.
+};
+
+/// Encodes a request or an answer with `fill(encoder)`. It must fit into `capacity`.
+template <class M, class Fill>
+[[nodiscard]] std::vector<std::byte> encode_visit(Fill&& fill, std::size_t capacity = kVisitMessageMax) {
+    std::vector<std::byte> bytes(capacity);
+    sbe::Encoder<M> encoder(bytes);
+    fill(encoder);
+    const auto encoded = encoder.finish();
+    FULMAR_ASSERT(encoded.has_value(), "the message fits");
+    bytes.resize(encoded->size());
+    return bytes;
+}
+
+struct VisitSchema : sbe::Schema<"fulmar.cluster.visit", 7113, 1,
+                         sbe::Description<"Requests of programs without a session, and their answers.">> {};
+
+// The envelopes. visitorId is a random number. endpoint is the `host:port` at which the visitor listens.
+
+/// ticket is empty until the member has sent one.
+struct VisitRequest : sbe::Message<VisitSchema, "VisitRequest", 1, sbe::Field<"visitorId", 1, std::uint64_t>,
+                          sbe::Field<"requestId", 2, std::int64_t>, sbe::Field<"isBulk", 3, std::uint8_t>,
+                          sbe::Data<"endpoint", 4, sbe::VarAscii>, sbe::Data<"ticket", 5, sbe::VarBytes>,
+                          sbe::Data<"request", 6, sbe::VarBytes>> {};
+
+/// What a VisitAnswer is.
+enum class VisitStep : std::uint8_t {
+    kAnswer = 0,       ///< bytes: the answer, or the text of the fault
+    kWorking = 1,      ///< The member has the repeated request already, and will answer it.
+    kLoginNeeded = 2,  ///< The request's ticket is missing, or is not valid any more.
+    kChallenge = 3,    ///< to a VisitLogin; bytes: what the authenticator wants answered
+    kTicket = 4,       ///< to a VisitLogin; bytes: the ticket
+    kRejected = 5,     ///< to a VisitLogin; bytes: the reason as text
+};
+
+/// step: a VisitStep. fault: a VisitFault. leaderId is -1 if the member knows no leader. leader is the
+/// leader's `host:port` for clients, and comes only with kNotLeader.
+struct VisitAnswer : sbe::Message<VisitSchema, "VisitAnswer", 2, sbe::Field<"visitorId", 1, std::uint64_t>,
+                         sbe::Field<"requestId", 2, std::int64_t>, sbe::Field<"leaderId", 3, std::int32_t>,
+                         sbe::Field<"step", 4, std::uint8_t>, sbe::Field<"fault", 5, std::uint8_t>,
+                         sbe::Data<"leader", 6, sbe::VarAscii>, sbe::Data<"bytes", 7, sbe::VarBytes>> {};
+
+/// isResponse: the credentials answer the challenge that the VisitLogin with this requestId has got.
+struct VisitLogin : sbe::Message<VisitSchema, "VisitLogin", 3, sbe::Field<"visitorId", 1, std::uint64_t>,
+                        sbe::Field<"requestId", 2, std::int64_t>, sbe::Field<"isBulk", 3, std::uint8_t>,
+                        sbe::Field<"isResponse", 4, std::uint8_t>, sbe::Data<"endpoint", 5, sbe::VarAscii>,
+                        sbe::Data<"credentials", 6, sbe::VarBytes>> {};
+
+// The cluster's own requests. All but VisitHello need a login, and a member that serves backups.
+
+/// Asks for nothing. Once it is answered, the visitor has the ticket that this member wants, if any.
+struct VisitHello : sbe::Message<VisitSchema, "VisitHello", 4> {};
+
+/// Is answered by a Described (cluster/visit_description.h).
+struct Describe : sbe::Message<VisitSchema, "Describe", 5> {};
+
+/// The fields are those of ClusterDescription.
+struct Described
+    : sbe::Message<VisitSchema, "Described", 6, sbe::Field<"clusterId", 1, std::int32_t>,
+          sbe::Field<"memberId", 2, std::int32_t>, sbe::Field<"beginPosition", 3, std::int64_t>,
+          sbe::Field<"commitPosition", 4, std::int64_t>, sbe::Field<"timeNs", 5, std::int64_t>,
+          sbe::Field<"streamId", 6, std::int32_t>, sbe::Field<"termLength", 7, std::int32_t>,
+          sbe::Field<"mtu", 8, std::int32_t>, sbe::Field<"segmentLength", 9, std::int32_t>,
+          sbe::Field<"level", 10, std::uint16_t>, sbe::Field<"isSequencer", 11, std::uint8_t>,
+          sbe::Group<"branches", 12, sbe::Field<"historyHigh", 13, std::uint64_t>,
+              sbe::Field<"historyLow", 14, std::uint64_t>, sbe::Field<"position", 15, std::int64_t>,
+              sbe::Field<"timeNs", 16, std::int64_t>, sbe::Field<"cause", 17, std::uint8_t>>,
+          sbe::Group<"snapshots", 18, sbe::Field<"position", 19, std::int64_t>,
+              sbe::Field<"length", 20, std::int64_t>>,
+          sbe::Data<"services", 21, sbe::VarUtf8>> {};
+
+/// Asks for up to `max` bytes of the committed log from `position` on, and is answered by a LogChunk. A frame
+/// begins at framePosition, which is `position` or lies shortly before it. If the history is not zero, a
+/// member of another history refuses. cluster_client::LogDownload sends these requests.
+struct ReadLog
+    : sbe::Message<VisitSchema, "ReadLog", 7, sbe::Field<"position", 1, std::int64_t>,
+          sbe::Field<"framePosition", 2, std::int64_t>, sbe::Field<"historyHigh", 3, std::uint64_t>,
+          sbe::Field<"historyLow", 4, std::uint64_t>, sbe::Field<"max", 5, std::int32_t>> {};
+
+/// The exact bytes of the log's stream, one for each position. Padding is zeros after its header. There are
+/// fewer bytes than were asked for only at commitPosition. timeNs is the member's clock.
+struct LogChunk : sbe::Message<VisitSchema, "LogChunk", 8, sbe::Field<"position", 1, std::int64_t>,
+                      sbe::Field<"commitPosition", 2, std::int64_t>, sbe::Field<"timeNs", 3, std::int64_t>,
+                      sbe::Data<"bytes", 4, sbe::VarBytes>> {};
+
+/// Asks for a part of the member's own snapshot at `position`, and is answered by a FileChunk.
+struct ReadSnapshot : sbe::Message<VisitSchema, "ReadSnapshot", 9, sbe::Field<"position", 1, std::int64_t>,
+                          sbe::Field<"offset", 2, std::int64_t>, sbe::Field<"max", 3, std::int32_t>> {};
+
+/// A part of a file. There are fewer bytes than were asked for only at fileLength.
+struct FileChunk : sbe::Message<VisitSchema, "FileChunk", 10, sbe::Field<"offset", 1, std::int64_t>,
+                       sbe::Field<"fileLength", 2, std::int64_t>, sbe::Data<"bytes", 3, sbe::VarBytes>> {};
+
+}  // namespace fulmar::cluster
