@@ -11,6 +11,7 @@
 namespace fulmar::noded {
 namespace {
 
+using cluster::Level;
 using cluster::MemberAddress;
 using cluster::MemberOptions;
 using cluster::TimeUnit;
@@ -64,6 +65,8 @@ constexpr std::array kDurabilityWords{Word<Durability>{raft::kDurabilityNames[0]
 constexpr std::array kTimeUnitWords{Word<TimeUnit>{cluster::kTimeUnitNames[0], TimeUnit{0}},
     Word<TimeUnit>{cluster::kTimeUnitNames[1], TimeUnit{1}},
     Word<TimeUnit>{cluster::kTimeUnitNames[2], TimeUnit{2}}};
+
+constexpr std::array kLevelWords{Word<Level>{"1", Level::kFirst}, Word<Level>{"2", Level::kHistory}};
 
 constexpr std::array kDivergenceWords{
     Word<OnDivergence>{"continue", OnDivergence::kContinue}, Word<OnDivergence>{"hold", OnDivergence::kHold}};
@@ -228,6 +231,29 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
         .defaults_to("none");
 }
 
+void add_history(SettingTable& table, NodeOptions& o) {
+    MemberOptions& m = o.member;
+    table.add({"level"}, m.first_level, Words<Level>{kLevelWords},
+        "The level at which a new cluster starts; 1 lets its members go back to an older version. "
+        "`fulmar cluster upgrade` raises the level of an existing cluster");
+    table
+        .add_custom(
+            {"open-replays"},
+            [&m](std::string_view text) -> Status {
+                FULMAR_TRY(is_open, config::Switch{}.parse(text));
+                m.open_replays = is_open;
+                return Done{};
+            },
+            [&m] { return m.open_replays ? config::Switch{}.show(*m.open_replays) : std::string(); },
+            "Whether readers may replay a sequencer's log without a login although there is a "
+            "credentials-file; programs of older versions need that")
+        .defaults_to("false in a cluster that was created at level 2, else true");
+    table.add({"serve-backups"}, m.serves_backups, config::Switch{},
+        "Let `fulmar backup run` read the log and the snapshots of a plain cluster; a sequencer always does");
+    table.add({"backup-log-max"}, m.backup_log_max, LogAmount(),
+        "How much log a plain cluster keeps for a backup that is behind");
+}
+
 void add_sequencer(SettingTable& table, NodeOptions& o) {
     table.add({"sequencer.enabled"}, o.is_sequencer, config::Switch{},
         "Run as a sequencer: gateways and applications write one order of messages, and read it four "
@@ -308,7 +334,8 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
 
 SettingTable setting_table(NodeOptions& options) {
     SettingTable table;
-    for (const auto add : {add_identity, add_members, add_behaviour, add_sequencer, add_driver}) {
+    for (const auto add :
+        {add_identity, add_members, add_behaviour, add_history, add_sequencer, add_driver}) {
         add(table, options);
     }
     return table;

@@ -20,9 +20,10 @@ enum class ProtocolVersion : std::uint16_t {
     kComparison = 1,  ///< and what members compare (comparison_schema.h)
     kShortMac = 2,    ///< and sessions that are sealed with SipHash (member_auth.h)
     kVitals = 3,      ///< and their clocks and standing (vitals_schema.h)
+    kHistory = 4,     ///< and their levels and histories (level_schema.h), and a layer's messages
 };
 /// Of this build.
-inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kVitals;
+inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kHistory;
 
 struct MemberSchema : sbe::Schema<"fulmar.cluster.members", 7100, 1,
                           sbe::Description<"What members of a cluster say to each other.">> {

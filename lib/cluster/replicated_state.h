@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "cluster/backup_claims.h"
+#include "cluster/history.h"
 #include "cluster/session_table.h"
 #include "cluster/state_layer.h"
 #include "cluster/timer_table.h"
@@ -27,6 +29,8 @@ struct ReplicatedState {
     SessionTable sessions;
     TimerTable timers;
     StateLayer* layer = nullptr;  ///< or null
+    History history;
+    BackupClaims backups;
 
     /// Takes `value` into the hash. For a given value no two hashes become one.
     void note(std::uint64_t value) { hash = std::rotl((hash ^ value) * 0x9e3779b97f4a7c15ULL, 29); }

@@ -1,10 +1,12 @@
 #include "cluster/snapshot_load.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "archive/checksum.h"
 #include "base/plant.h"
+#include "cluster/history_entries.h"
 #include "cluster/membership_message.h"
 
 namespace fulmar::cluster {
@@ -12,12 +14,24 @@ namespace fulmar::cluster {
 namespace {
 
 /// Which part of a snapshot a record belongs to; parts come in this order.
-enum class Part : std::uint8_t { kNone, kBegin, kSessions, kTimers, kLayer, kServices, kEnd };
+enum class Part : std::uint8_t {
+    kNone,
+    kBegin,
+    kBranches,
+    kBackups,
+    kSessions,
+    kTimers,
+    kLayer,
+    kServices,
+    kEnd
+};
 
 Part part_of(std::uint16_t template_id) {
     switch (template_id) {
         case 0: return Part::kNone;
         case SnapshotBegin::kId: return Part::kBegin;
+        case SnapshotBranch::kId: return Part::kBranches;
+        case SnapshotBackup::kId: return Part::kBackups;
         case SnapshotSession::kId:
         case SnapshotReply::kId: return Part::kSessions;
         case SnapshotTimer::kId: return Part::kTimers;
@@ -65,6 +79,8 @@ Status SnapshotLoad::take(std::span<const std::byte> record) {
 Status SnapshotLoad::take_any(std::uint16_t template_id, std::span<const std::byte> record) {
     switch (template_id) {
         case SnapshotBegin::kId: return take_as<SnapshotBegin>(record);
+        case SnapshotBranch::kId: return take_as<SnapshotBranch>(record);
+        case SnapshotBackup::kId: return take_as<SnapshotBackup>(record);
         case SnapshotSession::kId: return take_as<SnapshotSession>(record);
         case SnapshotReply::kId: return take_as<SnapshotReply>(record);
         case SnapshotTimer::kId: return take_as<SnapshotTimer>(record);
@@ -117,6 +133,33 @@ Status SnapshotLoad::on(const sbe::Decoder<SnapshotBegin>& begin, std::span<cons
         state_.membership = {.position = position, .membership = *std::move(membership)};
     }
     return Done{};
+}
+
+Status SnapshotLoad::on(const sbe::Decoder<SnapshotBranch>& branch, std::span<const std::byte>) {
+    const HistoryEntry entry{.level = static_cast<Level>(branch.get<"level">()),
+        .branch = {.id = {branch.get<"historyHigh">(), branch.get<"historyLow">()},
+            .cause = static_cast<BranchCause>(branch.get<"cause">()),
+            .position = branch.get<"branchPosition">(),
+            .time_ns = branch.get<"timestamp">()}};
+    if (entry.branch.position >= state_.position) {
+        return refuse("its history begins after the snapshot");
+    }
+    const Status extended = extend(state_.history, entry);
+    return extended ? extended : refuse(extended.error().message);
+}
+
+Status SnapshotLoad::on(const sbe::Decoder<SnapshotBackup>& backup, std::span<const std::byte>) {
+    BackupClaim claim{.name = std::string(backup.data<"name">()),
+        .position = backup.get<"position">(),
+        .time_ns = backup.get<"timestamp">()};
+    const auto head = backup.data<"head">();
+    if (state_.history.level < Level::kHistory || !BackupClaims::is_valid_name(claim.name) ||
+        claim.position < 0 || claim.position > state_.position || head.size() != claim.head.size() ||
+        state_.backups.find(claim.name) != nullptr) {
+        return refuse("its backup's claim is invalid");
+    }
+    std::ranges::copy(head, claim.head.begin());
+    return state_.backups.put(std::move(claim)) ? Status(Done{}) : refuse("it has too many backups");
 }
 
 Status SnapshotLoad::on(const sbe::Decoder<SnapshotSession>& session, std::span<const std::byte>) {

@@ -30,6 +30,8 @@ class SnapshotLoad {
     template <class M>
     [[nodiscard]] Status take_as(std::span<const std::byte> record);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const std::byte> payload);
+    [[nodiscard]] Status on(const sbe::Decoder<SnapshotBranch>& branch, std::span<const std::byte> payload);
+    [[nodiscard]] Status on(const sbe::Decoder<SnapshotBackup>& backup, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotSession>& session, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotReply>& reply, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotTimer>& timer, std::span<const std::byte> payload);

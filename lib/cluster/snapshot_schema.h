@@ -24,6 +24,19 @@ struct SnapshotBegin
           sbe::Field<"nextTimer", 6, std::int64_t>, sbe::Field<"membershipPosition", 7, std::int64_t>,
           sbe::Field<"services", 8, std::uint32_t>, sbe::Field<"isSuspended", 9, YesNoType>> {};
 
+/// Only from Level::kHistory on, the oldest first. The fields are those of HistoryBegins, but `level` is the
+/// present one.
+struct SnapshotBranch
+    : sbe::Message<SnapshotSchema, "SnapshotBranch", 12, sbe::Field<"timestamp", 1, ClusterTime>,
+          sbe::Field<"branchPosition", 2, std::int64_t>, sbe::Field<"historyHigh", 3, std::uint64_t>,
+          sbe::Field<"historyLow", 4, std::uint64_t>, sbe::Field<"level", 5, std::uint16_t>,
+          sbe::Field<"cause", 6, std::uint8_t>> {};
+
+/// In the order of names. The fields are those of BackupReached.
+struct SnapshotBackup : sbe::Message<SnapshotSchema, "SnapshotBackup", 13,
+                            sbe::Field<"timestamp", 1, ClusterTime>, sbe::Field<"position", 2, std::int64_t>,
+                            sbe::Data<"name", 3, sbe::VarUtf8>, sbe::Data<"head", 4, sbe::VarBytes>> {};
+
 /// In the order of ids. logPosition: behind the event that opened it. timestamp: of its last message.
 /// applied, acknowledged: its last command, and the last of which it has the reply.
 struct SnapshotSession
@@ -44,7 +57,7 @@ struct SnapshotTimer : sbe::Message<SnapshotSchema, "SnapshotTimer", 4, sbe::Fie
                            sbe::Field<"deadline", 3, ClusterTime>, sbe::Field<"service", 4, std::uint32_t>> {
 };
 
-// A layer's records stand here (state_layer.h). The template ids 7 to 11 are taken by them.
+// A layer's records stand here (state_layer.h). The template ids 7 to 11 and 16 to 25 are taken by them.
 
 /// Service by service. What it wrote follows the block.
 struct SnapshotServiceRecord

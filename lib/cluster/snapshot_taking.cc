@@ -75,7 +75,9 @@ bool SnapshotTaking::step(SnapshotWriter& writer, std::size_t bytes_wanted) {
 
 SnapshotTaking::Stage SnapshotTaking::write_next() {
     switch (stage_) {
-        case Stage::kBegin: write_begin(); return Stage::kSessions;
+        case Stage::kBegin: write_begin(); return Stage::kBranches;
+        case Stage::kBranches: return write_branch() ? stage_ : Stage::kBackups;
+        case Stage::kBackups: return write_backup() ? stage_ : Stage::kSessions;
         case Stage::kSessions: return write_session() ? stage_ : Stage::kTimers;
         case Stage::kTimers: return write_timer() ? stage_ : Stage::kLayer;
         case Stage::kLayer: return write_layer() ? stage_ : Stage::kServices;
@@ -112,6 +114,36 @@ void SnapshotTaking::write_end() {
     write<SnapshotEnd>([records = records_, checksum = checksum_](auto& to) {
         to.template set<"records">(records).template set<"checksum">(checksum);
     });
+}
+
+bool SnapshotTaking::write_branch() {
+    if (branch_ == state_.history.branches.size()) {
+        return false;
+    }
+    const Branch& branch = state_.history.branches[branch_++];
+    write<SnapshotBranch>([&](auto& to) {
+        to.template set<"timestamp">(branch.time_ns)
+            .template set<"branchPosition">(branch.position)
+            .template set<"historyHigh">(branch.id.high)
+            .template set<"historyLow">(branch.id.low)
+            .template set<"level">(static_cast<std::uint16_t>(state_.history.level))
+            .template set<"cause">(static_cast<std::uint8_t>(branch.cause));
+    });
+    return true;
+}
+
+bool SnapshotTaking::write_backup() {
+    if (backup_ == state_.backups.all().size()) {
+        return false;
+    }
+    const BackupClaim& claim = state_.backups.all()[backup_++];
+    write<SnapshotBackup>([&](auto& to) {
+        to.template set<"timestamp">(claim.time_ns)
+            .template set<"position">(claim.position)
+            .template data<"name">(claim.name)
+            .template data<"head">(std::span<const std::byte>(claim.head));
+    });
+    return true;
 }
 
 bool SnapshotTaking::write_session() {

@@ -29,7 +29,17 @@ class SnapshotTaking {
     [[nodiscard]] bool is_service_stuck() const { return throws_ >= kThrowsMax; }
 
   private:
-    enum class Stage : std::uint8_t { kBegin, kSessions, kTimers, kLayer, kServices, kEnd, kDone };
+    enum class Stage : std::uint8_t {
+        kBegin,
+        kBranches,
+        kBackups,
+        kSessions,
+        kTimers,
+        kLayer,
+        kServices,
+        kEnd,
+        kDone
+    };
     class LayerWriter;
     class ServiceWriter;
     /// A service that throws is called again, so that it may finish its part. It is given up after so many
@@ -40,6 +50,8 @@ class SnapshotTaking {
     [[nodiscard]] Stage write_next();
     void write_begin();
     void write_end();
+    [[nodiscard]] bool write_branch();
+    [[nodiscard]] bool write_backup();
     [[nodiscard]] bool write_session();
     void write_reply(std::uint64_t sequence, std::span<const std::byte> reply);
     [[nodiscard]] bool write_timer();
@@ -56,6 +68,8 @@ class SnapshotTaking {
     const ReplicatedState& state_;
     const Services& services_;
     Stage stage_ = Stage::kBegin;
+    std::size_t branch_ = 0;
+    std::size_t backup_ = 0;
     SessionId session_ = 0;   // no session before it is left
     std::size_t part_ = 0;    // of it: 0 itself, then its replies
     std::int64_t timer_ = 0;  // no timer before it is left

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <span>
 
+#include "cluster/history.h"
 #include "cluster/session_table.h"
 #include "fulmar/result.h"
 #include "fulmar/snapshot_writer.h"
@@ -17,6 +18,8 @@ class StateLayer {
   public:
     /// The SBE schema of its log entries, and of the messages that its clients send.
     [[nodiscard]] virtual std::uint16_t schema_id() const = 0;
+    /// Returns whether a further schema is the layer's: in the log, or between members.
+    [[nodiscard]] virtual bool owns(std::uint16_t /*schema*/) const { return false; }
 
     /// Applies the log entry that begins at `position`, and returns its time.  units: ns since 1970
     /// errors: no leader writes such an entry, so the member cannot go on.
@@ -24,8 +27,13 @@ class StateLayer {
         std::span<const std::byte> entry, std::int64_t position, const SessionTable& sessions) = 0;
     /// The log has closed a client's session.
     virtual void on_session_end(SessionId session) = 0;
+    /// The log has begun a history. `branch` is the last of `history`. After a restore, all sessions have
+    /// ended before this call. Loading a snapshot does not call it.
+    virtual void on_history(const History& /*history*/, const Branch& /*branch*/) {}
     /// Returns the position from which the members must keep the log, or INT64_MAX.
     [[nodiscard]] virtual std::int64_t log_needed_from() const = 0;
+    /// Returns true if log_needed_from() already respects all limits, so that the member obeys it as it is.
+    [[nodiscard]] virtual bool limits_own_log() const { return false; }
 
     /// Writes part number `part` of a snapshot, counted from 0, and returns whether another part follows.
     /// Records are messages of SnapshotSchema with template ids that the cluster does not use.

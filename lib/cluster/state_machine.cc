@@ -9,6 +9,7 @@
 #include "archive/checksum.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "cluster/history_entries.h"
 #include "cluster/membership_message.h"
 
 namespace fulmar::cluster {
@@ -142,7 +143,13 @@ Status StateMachine::apply_any(std::span<const std::byte> message) {
         case kKindOf<ClusterActionRequest>: return apply_as<ClusterActionRequest>(message);
         case kKindOf<NewLeadershipTermEvent>: return apply_as<NewLeadershipTermEvent>(message);
         case kKindOf<MembershipMessage>: return apply_membership(message);
+        case kKindOf<HistoryBegins>: return apply_history(message);
+        case kKindOf<BackupReached>: return apply_as<BackupReached>(message);
+        case kKindOf<BackupRetired>: return apply_as<BackupRetired>(message);
         default: break;
+    }
+    if (state_.layer != nullptr && state_.layer->owns(schema)) {
+        return apply_to_layer(message);
     }
     return refuse("message " + std::to_string(id) + " of schema " + std::to_string(schema) +
                   " is unknown here: the log is of a newer version");
@@ -272,6 +279,54 @@ Status StateMachine::on(const sbe::Decoder<NewLeadershipTermEvent>& event, std::
         return refuse("its times are not in nanoseconds");
     }
     state_.term = event.get<"leadershipTermId">();
+    if (before_ == unused_until_) {
+        unused_until_ = state_.position;
+    }
+    return Done{};
+}
+
+Status StateMachine::on(const sbe::Decoder<BackupReached>& entry, std::span<const std::byte>) {
+    BackupClaim claim{.name = std::string(entry.data<"name">()),
+        .position = entry.get<"position">(),
+        .time_ns = state_.time_ns};
+    const auto head = entry.data<"head">();
+    if (state_.history.level < Level::kHistory || !BackupClaims::is_valid_name(claim.name) ||
+        claim.position < 0 || claim.position > before_ || head.size() != claim.head.size()) {
+        return refuse("a backup's claim is invalid");
+    }
+    std::ranges::copy(head, claim.head.begin());
+    // Two new backups may both have been promised the last place. The second one asks again and is refused.
+    (void)state_.backups.put(std::move(claim));
+    return Done{};
+}
+
+Status StateMachine::on(const sbe::Decoder<BackupRetired>& entry, std::span<const std::byte>) {
+    state_.backups.retire(entry.data<"name">());
+    return Done{};
+}
+
+Status StateMachine::apply_history(std::span<const std::byte> message) {
+    const Result<HistoryEntry> entry = decode_history_entry(message);
+    if (!entry) {
+        return refuse(entry.error().message);
+    }
+    if (entry->branch.position > before_) {
+        return refuse("a history branches after its first entry");
+    }
+    if (const Status extended = extend(state_.history, *entry); !extended) {
+        return refuse(extended.error().message);
+    }
+    state_.time_ns = std::max(state_.time_ns, entry->branch.time_ns);
+    if (entry->branch.cause == BranchCause::kRestored) {
+        state_.backups.clear();
+        while (const SessionTable::Session* session = state_.sessions.find_from(0)) {
+            ended_.push_back({*state_.sessions.close(session->opening.id), CloseReason::kTimeout});
+        }
+        end_sessions();
+    }
+    if (state_.layer != nullptr) {
+        state_.layer->on_history(state_.history, state_.history.branches.back());
+    }
     return Done{};
 }
 

@@ -18,6 +18,7 @@
 
 #include "cluster/client_messages.h"
 #include "cluster/command_schema.h"
+#include "cluster/history_schema.h"
 #include "cluster/log_messages.h"
 #include "cluster/replicated_state.h"
 #include "cluster/snapshot_load.h"
@@ -76,10 +77,20 @@ class StateMachine final : private ClusterServiceContext {
     /// The last that the log has named, a snapshot included. Nothing: the one that the cluster began with.
     [[nodiscard]] const std::optional<raft::MembershipEntry>& membership() const { return state_.membership; }
 
+    [[nodiscard]] const History& history() const { return state_.history; }
+    /// In the order of their names.
+    [[nodiscard]] std::span<const BackupClaim> backups() const { return state_.backups.all(); }
+    /// Returns whether the log so far holds nothing but leaders' first events: no leader has served yet.
+    [[nodiscard]] bool is_unused() const { return state_.position == unused_until_; }
+
     [[nodiscard]] const SessionTable& sessions() const { return state_.sessions; }
     /// Returns the position from which the layer needs the log, or INT64_MAX.
     [[nodiscard]] std::int64_t log_needed_from() const {
         return state_.layer != nullptr ? state_.layer->log_needed_from() : INT64_MAX;
+    }
+    /// See StateLayer::limits_own_log().
+    [[nodiscard]] bool limits_own_log() const {
+        return state_.layer != nullptr && state_.layer->limits_own_log();
     }
     /// No session that the log has opened has this id or a greater one. A leader goes on from here once it
     /// has applied the event of its own term.
@@ -143,6 +154,9 @@ class StateMachine final : private ClusterServiceContext {
         const sbe::Decoder<ClusterActionRequest>& request, std::span<const std::byte> payload);
     [[nodiscard]] Status on(
         const sbe::Decoder<NewLeadershipTermEvent>& event, std::span<const std::byte> payload);
+    [[nodiscard]] Status on(const sbe::Decoder<BackupReached>& entry, std::span<const std::byte> payload);
+    [[nodiscard]] Status on(const sbe::Decoder<BackupRetired>& entry, std::span<const std::byte> payload);
+    [[nodiscard]] Status apply_history(std::span<const std::byte> message);
     [[nodiscard]] Status apply_membership(std::span<const std::byte> message);
     [[nodiscard]] Status apply_to_layer(std::span<const std::byte> message);
 
@@ -162,6 +176,7 @@ class StateMachine final : private ClusterServiceContext {
     ReplicatedState state_;
     std::int32_t layer_schema_ = -1;
     std::int64_t before_ = 0;  // position of the message before this one
+    std::int64_t unused_until_ = 0;
     std::optional<Error> failure_;
 
     // Of the message being handled.

@@ -16,6 +16,7 @@
 #include "cluster/state_layer.h"
 #include "fulmar/controlled_action.h"
 #include "fulmar/time.h"
+#include "raft/types.h"
 
 namespace fulmar {
 class Client;
@@ -31,11 +32,14 @@ class Node;
 namespace fulmar::cluster {
 
 class ClientSessions;
+class ConsensusLinks;
 class HealthWatch;
 class LogAppender;
 class LogStore;
 class SnapshotKeeper;
 class StateMachine;
+class Visit;
+struct Direction;
 struct Leadership;
 struct MemberOptions;
 enum class OperatorVerb : std::uint8_t;
@@ -53,6 +57,8 @@ struct LayerPorts {
     const Leadership& leadership;
     ClientSessions& sessions;
     LogAppender& appender;
+    ConsensusLinks& links;
+    std::uint64_t seed = 0;  ///< It is random, and new at each start.
 };
 
 struct OperatorQuestion {
@@ -85,6 +91,18 @@ class Layer : public StateLayer {
         std::span<const std::byte> /*message*/, Instant /*now*/) {
         return std::nullopt;
     }
+
+    /// Takes a visitor's request that is not the cluster's. Returns false if the layer does not know it
+    /// either.
+    [[nodiscard]] virtual bool on_visit(Visit& /*visit*/) { return false; }
+    /// Takes another member's message of a schema that the layer owns(). The sender is authenticated, but the
+    /// layer must check that the message claims `way`. Returns false if the message is refused.
+    [[nodiscard]] virtual bool on_member_message(
+        const Direction& /*way*/, std::span<const std::byte> /*message*/) {
+        return false;
+    }
+    /// Returns whether a member has all that the layer keeps. The leader promotes a learner only then.
+    [[nodiscard]] virtual bool is_complete(raft::MemberId /*member*/) const { return true; }
 
     /// Does the work that no message waits for, and returns how much.  errors: the member cannot go on.
     [[nodiscard]] virtual Result<int> do_chores(Instant /*now*/) { return 0; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/offer_again.h"
+#include "cluster/history_entries.h"
 #include "cluster/membership_message.h"
 #include "cluster_member/channels.h"
 #include "wire/frame.h"
@@ -81,6 +82,27 @@ bool LogAppender::append_action(ClusterAction action) {
             .set<"flags">(0);
         return publication_->offer(*event.finish());
     }).is_ok();
+}
+
+bool LogAppender::append_history(Level level, const HistoryId& id, BranchCause cause) {
+    return takes() && offer(encode_history_entry(term_,
+                          {level, {.id = id, .cause = cause, .position = position(), .time_ns = time_ns_}}));
+}
+
+bool LogAppender::append_backup_reached(
+    std::string_view name, std::int64_t position, const BackupHead& head) {
+    sbe::Encoder<BackupReached> entry(buffer_);
+    entry.set<"leadershipTermId">(term_).set<"timestamp">(time_ns_).set<"position">(position);
+    entry.data<"name">(name).data<"head">(std::span<const std::byte>(head));
+    const auto bytes = entry.finish();
+    return bytes && offer(*bytes);
+}
+
+bool LogAppender::append_backup_retired(std::string_view name) {
+    sbe::Encoder<BackupRetired> entry(buffer_);
+    entry.set<"leadershipTermId">(term_).set<"timestamp">(time_ns_).data<"name">(name);
+    const auto bytes = entry.finish();
+    return bytes && offer(*bytes);
 }
 
 bool LogAppender::append_membership(const raft::Membership& membership) {

@@ -1,6 +1,6 @@
 /// What a leader writes into the log: clients' messages as they came, behind a header of its own, and its own
-/// events. Each is whole in the log or not there at all. All are of kinds that the release reads, as a member
-/// that meets another kind ends.
+/// events. Each is whole in the log or not there at all. A member ends at a kind that it does not know, so
+/// the caller appends only what the cluster's level allows (cluster/history.h).
 /// threads: the member's. Nothing is allocated per message.
 #pragma once
 
@@ -8,9 +8,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string_view>
 #include <type_traits>
 
+#include "cluster/backup_claims.h"
 #include "cluster/command_schema.h"
+#include "cluster/history.h"
 #include "cluster/messages.h"
 #include "fulmar/exclusive_publication.h"
 #include "fulmar/sbe/decoder.h"
@@ -53,6 +56,13 @@ class LogAppender {
     [[nodiscard]] bool append_new_term(raft::MemberId leader, std::int64_t base);
     [[nodiscard]] bool append_membership(const raft::Membership& membership);
     [[nodiscard]] bool append_action(ClusterAction action);
+    /// Begins a history here, without a cut.
+    [[nodiscard]] bool append_history(Level level, const HistoryId& id, BranchCause cause);
+
+    // These need Level::kHistory. The name is valid (BackupClaims), and the position is committed.
+    [[nodiscard]] bool append_backup_reached(
+        std::string_view name, std::int64_t position, const BackupHead& head);
+    [[nodiscard]] bool append_backup_retired(std::string_view name);
 
     /// Appends an entry of the layer, given in pieces. A member without that layer ends at it.
     [[nodiscard]] bool append_event(std::span<const std::span<const std::byte>> pieces);

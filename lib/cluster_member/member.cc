@@ -73,7 +73,8 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       hand_over_(options_, node_, links_, comparison_),
       layer_(options_.layer.make
                  ? options_.layer.make({options_, client_, storage_, node_, *log_, state_, snapshots_,
-                       health_, clients_.leadership(), clients_.sessions(), appender_})
+                       health_, clients_.leadership(), clients_.sessions(), appender_, links_,
+                       base::load_le<std::uint64_t>(init.draw.data(), sizeof(std::uint64_t))})
                  : nullptr),
       membership_(options_, node_, appender_, opening.log().disk()),
       desk_(client_, {options_, links_, clients_.leadership(), layer_.get()}),
@@ -282,6 +283,16 @@ void Member::fail(const Error& error) {
         error_ = error;
         appender_.close();
     }
+}
+
+bool Member::on_comparison(const Direction& way, std::span<const std::byte> message) {
+    if (former_.on_message(way, message) || comparison_.on_message(way, message) ||
+        health_.on_message(way, message) || desk_.on_message(way, message)) {
+        return true;
+    }
+    return layer_ && message.size() >= sbe::header_length<Command> && former_.hears(way.from) &&
+           layer_->owns(base::load_le<std::uint16_t>(message.data(), kSchemaIdAt)) &&
+           layer_->on_member_message(way, message);
 }
 
 void Member::on_consensus(const raft::Message& message) {

@@ -142,10 +142,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
         comparison_.on_session(member);
     }
     void on_consensus(const raft::Message& message) override;
-    [[nodiscard]] bool on_comparison(const Direction& way, std::span<const std::byte> message) override {
-        return former_.on_message(way, message) || comparison_.on_message(way, message) ||
-               health_.on_message(way, message) || desk_.on_message(way, message);
-    }
+    [[nodiscard]] bool on_comparison(const Direction& way, std::span<const std::byte> message) override;
     void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRequest>& request) override {
         streams_.on_catchup(from, request, clients_.leadership().term);
     }

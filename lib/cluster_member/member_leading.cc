@@ -56,7 +56,7 @@ int Member::attend_leadership() {
     const int work = clients_.do_chores(now_);
     if (is_serving()) {
         renew_stream();
-        membership_.poll();
+        membership_.poll(layer_.get());
         ask_for_snapshot();
     }
     return work;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "cluster_member/layer.h"
+
 namespace fulmar::cluster {
 
 using raft::Membership;
@@ -82,14 +84,14 @@ bool MembershipSteps::take_in() {
     return false;
 }
 
-bool MembershipSteps::promote() {
+bool MembershipSteps::promote(const Layer* layer) {
     for (const raft::Member& member : node_.membership().members) {
         const auto known = disks_.find(member.id);
         // A learner that has acknowledged nothing may be dead, and its vote would raise the quorum.
         const bool is_there =
             known != disks_.end() && known->second == member.disk &&
             node_.acknowledged_by(member.id) >= std::max(node_.log_end() - kCaughtUp, std::int64_t{0});
-        if (member.is_voter || !is_there) {
+        if (member.is_voter || !is_there || (layer != nullptr && !layer->is_complete(member.id))) {
             continue;
         }
         Membership next = node_.membership();
@@ -103,8 +105,8 @@ bool MembershipSteps::promote() {
     return false;
 }
 
-void MembershipSteps::poll() {
-    (void)(name_disks() || take_in() || promote());
+void MembershipSteps::poll(const Layer* layer) {
+    (void)(name_disks() || take_in() || promote(layer));
 }
 
 void MembershipSteps::watch(Instant now) {

@@ -4,7 +4,7 @@
 ///   quorum is enough, and a member that comes back with another disk has forgotten what it promised and does
 ///   not count.
 /// - Such a one, when an operator says so (or by itself where nothing survives a restart anyway), is taken in
-///   again: as a learner first, as a voter when it has caught up.
+///   again: as a learner first, as a voter when it has caught up and has all that the layer keeps.
 /// threads: the member's.
 #pragma once
 
@@ -40,7 +40,8 @@ class MembershipSteps {
     [[nodiscard]] Status remove(raft::MemberId member);
 
     /// As a leader that serves: takes the next step that is due, if the last one is committed.
-    void poll();
+    /// `layer` may be null.
+    void poll(const Layer* layer);
     /// As any member: tells once when it has waited for long to be taken in, or when its disk has lost
     /// something, as nothing else would show.
     void watch(Instant now);
@@ -50,7 +51,7 @@ class MembershipSteps {
     [[nodiscard]] bool propose(const raft::Membership& next);
     [[nodiscard]] bool name_disks();
     [[nodiscard]] bool take_in();
-    [[nodiscard]] bool promote();
+    [[nodiscard]] bool promote(const Layer* layer);
     void watch_disk();
     void watch_admission(Instant now);
 

@@ -9,12 +9,14 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "archive/auth.h"
+#include "cluster/history.h"
 #include "cluster/mac.h"
 #include "fulmar/error.h"
 #include "fulmar/time.h"
@@ -70,6 +72,9 @@ struct MemberOptions {
 
     LayerOptions layer;
 
+    /// A new cluster starts at the lowest level that one of its members names here. Later it has no effect.
+    Level first_level = kNewestLevel;
+
     raft::Durability durability = raft::Durability::kQuorum;
     Duration election_timeout = milliseconds(75);
     Duration heartbeat_interval = milliseconds(15);
@@ -103,6 +108,13 @@ struct MemberOptions {
     /// Whom it has to have accepted a client as, for the client to ask for a snapshot, or to command the
     /// layer. None: nobody may, as at a stock member.
     std::vector<std::string> admins;
+    /// Whether readers may replay the log without a login. See has_open_replays().
+    std::optional<bool> open_replays;
+
+    /// Whether a plain cluster serves backups. See allows_backups().
+    bool serves_backups = false;
+    /// A plain cluster keeps at most this much log for a backup that is behind.
+    std::int64_t backup_log_max = std::int64_t{16} << 30;
 
     /// Hears of what went wrong, once for each distinct thing.
     std::function<void(const Error&)> on_error;
@@ -112,6 +124,13 @@ struct MemberOptions {
         const std::string_view name(reinterpret_cast<const char*>(principal.data()), principal.size());
         return !name.empty() && std::find(admins.begin(), admins.end(), name) != admins.end();
     }
+    /// Without the setting, replays are open in a cluster that may have readers which send no credentials.
+    [[nodiscard]] bool has_open_replays(const History& history) const {
+        return open_replays.value_or(
+            history.branches.empty() || history.branches.front().cause != BranchCause::kCreated);
+    }
+    /// A layer that publishes its log always serves backups.
+    [[nodiscard]] bool allows_backups() const { return serves_backups || layer.reads_log; }
     /// Returns the free space below which the disk is low, and applications lose their claims on the log.
     [[nodiscard]] std::int64_t disk_reserve() const { return std::int64_t{segment_length} * 8; }
     [[nodiscard]] const MemberAddress* find(raft::MemberId member) const {

@@ -1,0 +1,37 @@
+/// The cluster's log entries of Level::kHistory. A member of an older build ends when it meets one, and a
+/// layer's readers skip them.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster/cluster_schema.h"
+
+namespace fulmar::cluster {
+
+struct HistorySchema : sbe::Schema<"fulmar.cluster.history", 7111, 1,
+                           sbe::Description<"The entries of a cluster's log about histories and backups.">> {
+};
+
+/// A history begins, and the log has this level from here on. cause: a BranchCause. branchPosition: the log
+/// before it is shared with the previous history. After a cut, the first event of a term lies between that
+/// position and this entry.
+struct HistoryBegins
+    : sbe::Message<HistorySchema, "HistoryBegins", 1, LeadershipTermId,
+          sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"branchPosition", 3, std::int64_t>,
+          sbe::Field<"historyHigh", 4, std::uint64_t>, sbe::Field<"historyLow", 5, std::uint64_t>,
+          sbe::Field<"level", 6, std::uint16_t>, sbe::Field<"cause", 7, std::uint8_t>> {};
+
+/// A backup has the log up to `position`, and claims what follows. head: the SHA-256 of its last manifest.
+struct BackupReached : sbe::Message<HistorySchema, "BackupReached", 2, LeadershipTermId,
+                           sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"position", 3, std::int64_t>,
+                           sbe::Data<"name", 4, sbe::VarUtf8>, sbe::Data<"head", 5, sbe::VarBytes>> {};
+
+/// A backup's claim ends.
+struct BackupRetired : sbe::Message<HistorySchema, "BackupRetired", 3, LeadershipTermId,
+                           sbe::Field<"timestamp", 2, ClusterTime>, sbe::Data<"name", 3, sbe::VarUtf8>> {};
+
+/// In the order of their template ids.
+using HistoryMessages = sbe::Messages<HistoryBegins, BackupReached, BackupRetired>;
+
+}  // namespace fulmar::cluster
