@@ -19,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster_client/visitor.h"
 #include "fulmar/client.h"
 #include "fulmar/result.h"
 #include "fulmar/time.h"
@@ -26,6 +27,7 @@
 #include "sequencer/client/feed_live.h"
 #include "sequencer/client/feed_replay.h"
 #include "sequencer/client/feed_timing.h"
+#include "sequencer/client/trace.h"
 
 namespace fulmar::sequencer {
 
@@ -41,6 +43,14 @@ class FeedReader {
         /// Prefers the feeds of followers, if there are enough. The leader's work then does not grow with the
         /// number of readers, but messages arrive one hop later.
         bool spares_leader = false;
+        /// The history and the term that the log has at `position`, as far as they are known (Trace).
+        cluster::HistoryId history{};
+        std::int64_t term = 0;
+        /// A member has just confirmed history and term, so the reader starts without asking again.
+        bool is_checked = false;
+        CredentialsSupplier credentials{};
+        /// The reader polls this visitor, which outlives it. If it is null, the reader makes its own.
+        cluster_client::Visitor* visitor = nullptr;
     };
     /// Receives a message and its end position. If it returns false, the message is delivered again later.
     using Handler = std::function<bool(std::span<const std::byte> message, std::int64_t position)>;
@@ -59,6 +69,8 @@ class FeedReader {
 
     /// The end of the last message that the handler accepted.
     [[nodiscard]] std::int64_t position() const { return position_; }
+    /// Names what the reader has read. In a handler, history and term may be those of its message already.
+    [[nodiscard]] Trace trace() const { return {history_, term_, position_}; }
     /// True if the reader follows the live feed and needs no replay.
     [[nodiscard]] bool is_live() const {
         // A reader that only probes a quiet log stays live. Its own next message may be what ends the
@@ -92,6 +104,8 @@ class FeedReader {
     std::int64_t leader_mark_ = 0;  // the latest one seen
     std::unique_ptr<FeedLive> live_;
     std::unique_ptr<FeedReplay> replay_;
+    cluster::HistoryId history_;
+    std::int64_t term_ = 0;
     std::int64_t position_ = 0;
     std::int64_t next_frame_ = 0;     // the end of the last frame read
     std::vector<std::byte> message_;  // the fragments of the current message

@@ -1,0 +1,73 @@
+/// Asks the members for a place shortly before an index, a time or a position, and for the table of sources
+/// there. A reader starts at that place and skips what it does not want.
+///
+/// It asks again for as long as no member can answer. Its owner decides when to give up.
+/// threads: one.  errors: error() is permanent: kLogPurged, kAuthenticationRejected, kInvalidOptions, or
+/// kOther.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cluster_client/visitor.h"
+#include "fulmar/time.h"
+#include "sequencer/application/ending.h"
+#include "sequencer/client/question.h"
+#include "sequencer/client/trace.h"
+#include "sequencer/order/order_state.h"
+#include "sequencer/order/place.h"
+#include "sequencer/order/place_schema.h"
+
+namespace fulmar::sequencer {
+
+struct Located {
+    Place place{};
+    Trace trace{};  ///< for FeedReader::Options
+    /// The order at `place`. The log from there on can be applied to it, if has_details is set.
+    OrderState order{};
+    /// If false, the place lies before the member's oldest snapshot. `order` then has only the ids, kinds and
+    /// names of sources, also of some that were opened later.
+    bool has_details = true;
+    Place end{};  ///< how far the member had applied the log; it is exact, and not before `place`
+    /// The members cannot find places, because they are of an older version. All else has its default: the
+    /// place is the beginning of the log, which may be gone.
+    bool is_fallback = false;
+};
+
+class Locator {
+  public:
+    struct Wanted {
+        LocateBy by = LocateBy::kOldest;
+        std::int64_t value = 0;     ///< an index, nanoseconds since 1970, or a position
+        bool needs_details = true;  ///< a place without Located::has_details counts as gone
+        bool needs_sources = true;  ///< if false, Located::order has no sources
+    };
+
+    /// The visitor outlives the locator.
+    Locator(cluster_client::Visitor& visitor, const Wanted& wanted) : question_(visitor), wanted_(wanted) {}
+
+    /// Polls the visitor too. Returns true once there is a result or an error.
+    bool poll(Instant now);
+
+    /// It is valid once poll() has returned true without an error. The owner may move from it.
+    [[nodiscard]] Located& result() { return located_; }
+    [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
+    /// Says why there is no result yet. It is empty if nothing is known.
+    [[nodiscard]] std::string why_waiting() const { return question_.why_waiting(); }
+
+  private:
+    void ask();
+    void on_result(const cluster_client::VisitResult& result);
+    [[nodiscard]] Status take_page(const cluster_client::VisitResult& result);
+    void start_over();
+
+    Question question_;
+    const Wanted wanted_;
+    Located located_;
+    std::int32_t member_ = -1;  ///< has sent the first page, and is asked for the others
+    bool is_done_ = false;
+    std::optional<Ending> error_;
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,1 @@
+#include "sequencer/places/places.h"
