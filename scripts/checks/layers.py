@@ -8,6 +8,8 @@ import re
 import sys
 import tempfile
 
+# What the parts of a sequencer that run in a member stand on.
+ON_MEMBER = {'sequencer/order', 'cluster_member', 'cluster_log', 'cluster', 'archive', 'raft', 'client', 'port', 'wire', 'base', 'fulmar'}
 # What each module of lib/ may include besides itself; `fulmar` headers are the public vocabulary.
 ALLOWED = {
     'fulmar': {'base', 'term', 'wire', 'layout', 'client', 'observe', 'port', 'ring', 'config'},
@@ -32,8 +34,10 @@ ALLOWED = {
     'sequencer/bench': {'sequencer/application', 'sequencer/order', 'base', 'fulmar'},
     'sequencer/client': {'sequencer/application', 'sequencer/order', 'cluster_client', 'cluster', 'client', 'config', 'base',
                          'fulmar'},
-    'sequencer/leader': {'sequencer/order', 'cluster_member', 'cluster_log', 'cluster', 'archive', 'raft', 'client', 'wire',
-                         'base', 'fulmar'},
+    'sequencer/snapshots': ON_MEMBER,
+    'sequencer/places': ON_MEMBER,
+    'sequencer/retention': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places'},
+    'sequencer/leader': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places', 'sequencer/retention'},
     'archive_streams': {'archive', 'client', 'wire', 'base', 'fulmar'},
     'archive_client': {'archive', 'connecting', 'client', 'config', 'base', 'fulmar'},
     'archive_server': {'archive', 'archive_client', 'archive_streams', 'client', 'config', 'layout', 'observe', 'port', 'ring',
