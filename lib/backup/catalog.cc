@@ -1,0 +1,145 @@
+#include "backup/catalog.h"
+
+#include <algorithm>
+
+namespace fulmar::backup {
+namespace {
+
+std::int64_t position_of(const MemberSnapshot& snapshot) {
+    return snapshot.place.position;
+}
+
+std::int64_t position_of(const ApplicationSnapshot& snapshot) {
+    return snapshot.kept.place.position;
+}
+
+template <class T>
+auto first_from(const std::vector<T>& snapshots, std::int64_t position) {
+    return std::ranges::partition_point(
+        snapshots, [&](const T& each) { return position_of(each) < position; });
+}
+
+template <class T>
+void insert_in_order(std::vector<Catalog::Listed<T>>& snapshots, const T& snapshot, std::uint64_t manifest) {
+    snapshots.insert(first_from(snapshots, position_of(snapshot)), {snapshot, manifest});
+}
+
+}  // namespace
+
+Status Catalog::check(const Manifest& manifest) const {
+    if (links_.empty()) {
+        return Done{};
+    }
+    if (manifest.history != history_) {
+        return fail(ErrorCode::kGeneric, "it is of history " + to_string(manifest.history) +
+                                             ", and the backup is of " + to_string(history_));
+    }
+    if (manifest.number != head().number + 1 || manifest.previous != head().hash) {
+        return fail(ErrorCode::kGeneric, "it does not have the SHA-256 of " + manifest_name(head().number));
+    }
+    const auto* piece = std::get_if<Piece>(&manifest.content);
+    const auto* gap = std::get_if<Gap>(&manifest.content);
+    const Place* begin = piece != nullptr ? &piece->begin : gap != nullptr ? &gap->begin : nullptr;
+    if (begin != nullptr && end_ && *begin != *end_) {
+        return fail(ErrorCode::kGeneric,
+            "it does not continue the log, which ends at position " + std::to_string(end_->position));
+    }
+    return Done{};
+}
+
+Status Catalog::add(const Manifest& manifest, const Hash& hash, std::uint64_t length) {
+    FULMAR_TRY_VOID(check(manifest));
+    const FileEntry* file = manifest.file();
+    links_.push_back({manifest.number, hash, length + (file != nullptr ? file->length : 0)});
+    history_ = manifest.history;
+    if (manifest.cluster) {
+        cluster_ = manifest.cluster;
+    }
+    if (const auto* piece = std::get_if<Piece>(&manifest.content)) {
+        pieces_.push_back({*piece, manifest.number});
+        withdrawn_.insert(piece->withdrawn.begin(), piece->withdrawn.end());
+        end_ = piece->end;
+    } else if (const auto* gap = std::get_if<Gap>(&manifest.content)) {
+        gaps_.push_back({*gap, manifest.number});
+        end_ = gap->end;
+    } else if (const auto* of_member = std::get_if<MemberSnapshot>(&manifest.content)) {
+        insert_in_order(members_, *of_member, manifest.number);
+    } else if (const auto* of_application = std::get_if<ApplicationSnapshot>(&manifest.content)) {
+        insert_in_order(applications_, *of_application, manifest.number);
+    } else if (const auto* pruning = std::get_if<Pruning>(&manifest.content)) {
+        prunings_.push_back({*pruning, manifest.number});
+    }
+    return Done{};
+}
+
+std::optional<std::uint64_t> Catalog::find(const Hash& hash) const {
+    const auto found = std::ranges::find(links_.rbegin(), links_.rend(), hash, &Link::hash);
+    return found == links_.rend() ? std::nullopt : std::optional(found->number);
+}
+
+const Piece* Catalog::piece_at(std::int64_t position) const {
+    const auto found = std::ranges::partition_point(
+        pieces_, [&](const Piece& each) { return each.end.position <= position; });
+    return found != pieces_.end() && found->begin.position <= position ? &*found : nullptr;
+}
+
+const Piece* Catalog::piece_with_index(std::uint64_t index) const {
+    const auto found =
+        std::ranges::partition_point(pieces_, [&](const Piece& each) { return each.end.index < index; });
+    return found != pieces_.end() && found->begin.index < index ? &*found : nullptr;
+}
+
+const Piece* Catalog::piece_from_time(std::int64_t time_ns) const {
+    const auto found =
+        std::ranges::partition_point(pieces_, [&](const Piece& each) { return each.end.time_ns < time_ns; });
+    return found != pieces_.end() ? &*found : nullptr;
+}
+
+std::vector<Stretch> Catalog::stretches() const {
+    std::vector<Stretch> stretches;
+    for (const Piece& piece : pieces_) {
+        if (stretches.empty() || stretches.back().end != piece.begin) {
+            stretches.push_back({.begin = piece.begin});
+        }
+        stretches.back().end = piece.end;
+    }
+    for (Stretch& stretch : stretches) {
+        stretch = stretch_from(stretch, stretch.begin.position);
+    }
+    return stretches;
+}
+
+Stretch Catalog::stretch_from(const Stretch& stretch, std::int64_t position) const {
+    Stretch rest{.begin = stretch.begin, .end = stretch.end};
+    const auto oldest = first_from(members_, std::max(position, stretch.begin.position));
+    if (position <= 0 && stretch.begin.position == 0) {
+        rest.base = stretch.begin;
+    } else if (oldest != members_.end() && oldest->place.position <= stretch.end.position) {
+        rest.base = oldest->place;
+    } else {
+        return rest;
+    }
+    const Place base = *rest.base;
+    Place from = base;
+    rest.begin = position > stretch.begin.position ? base : stretch.begin;
+    // An application that was retired later does not narrow the range.
+    for (const ApplicationFacts& application :
+        cluster_ ? std::span(cluster_->applications) : std::span<const ApplicationFacts>()) {
+        if (application.first.position >= base.position) {
+            continue;
+        }
+        const auto snapshot = std::find_if(first_from(applications_, base.position), applications_.end(),
+            [&](const ApplicationSnapshot& each) {
+                return each.kept.application == application.id && !is_withdrawn(each.kept);
+            });
+        if (snapshot == applications_.end() || position_of(*snapshot) > stretch.end.position) {
+            rest.lacking.push_back(application);
+        } else if (position_of(*snapshot) > from.position) {
+            from = snapshot->kept.place;
+        }
+    }
+    rest.restorable_from = from;
+    return rest;
+}
+
+}  // namespace fulmar::backup

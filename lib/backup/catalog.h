@@ -1,0 +1,97 @@
+/// What the manifests of a backup say: its pieces and snapshots, and what can be restored from them.
+/// threads: values.  units: lengths in bytes.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "backup/manifest.h"
+
+namespace fulmar::backup {
+
+/// A part of the log without a gap. A restore to a place in it is complete from `restorable_from` on.
+struct Stretch {
+    Place begin;
+    Place end;
+    /// The oldest member's snapshot in it, or its beginning if that is position 0. Without either, the
+    /// stretch can only be exported.
+    std::optional<Place> base;
+    /// The first place at which each application has a snapshot or its first index since `base`.
+    std::optional<Place> restorable_from;
+    /// The applications that have neither anywhere in the stretch. `restorable_from` leaves them out.
+    std::vector<ApplicationFacts> lacking;
+};
+
+class Catalog {
+  public:
+    /// One for each manifest.
+    struct Link {
+        std::uint64_t number = 0;
+        Hash hash{};
+        std::uint64_t length = 0;  ///< of the manifest and its file together
+    };
+    template <class T>
+    struct Listed : T {
+        std::uint64_t manifest = 0;  ///< the number of the manifest that says it
+    };
+
+    /// Adds the next manifest. The first one may have any number.
+    /// errors: why it cannot follow the last one: "it ...". The catalog is unchanged then.
+    [[nodiscard]] Status add(const Manifest& manifest, const Hash& hash, std::uint64_t length);
+
+    [[nodiscard]] bool is_empty() const { return links_.empty(); }
+    [[nodiscard]] const std::vector<Link>& links() const { return links_; }
+    /// Returns the last manifest's link, or zeros if there is none.
+    [[nodiscard]] Link head() const { return links_.empty() ? Link{} : links_.back(); }
+    /// Returns the number of the manifest with this hash.
+    [[nodiscard]] std::optional<std::uint64_t> find(const Hash& hash) const;
+    [[nodiscard]] const cluster::HistoryId& history() const { return history_; }
+    /// Returns the newest facts, or nothing if no manifest has any.
+    [[nodiscard]] const std::optional<ClusterFacts>& cluster() const { return cluster_; }
+
+    /// Pieces, gaps and snapshots are in the order of their positions.
+    [[nodiscard]] const std::vector<Listed<Piece>>& pieces() const { return pieces_; }
+    [[nodiscard]] const std::vector<Listed<Gap>>& gaps() const { return gaps_; }
+    [[nodiscard]] const std::vector<Listed<MemberSnapshot>>& member_snapshots() const { return members_; }
+    /// The list includes those that are withdrawn. A snapshot may lie outside every stretch.
+    [[nodiscard]] const std::vector<Listed<ApplicationSnapshot>>& application_snapshots() const {
+        return applications_;
+    }
+    [[nodiscard]] const std::vector<Listed<Pruning>>& prunings() const { return prunings_; }
+    [[nodiscard]] bool is_withdrawn(const sequencer::KeptSnapshot& snapshot) const {
+        return withdrawn_.contains(SnapshotKey::of(snapshot));
+    }
+    /// Returns where the next piece must begin, or nothing before the first piece.
+    [[nodiscard]] const std::optional<Place>& end() const { return end_; }
+
+    /// Returns null if no piece holds the byte at this position.
+    [[nodiscard]] const Piece* piece_at(std::int64_t position) const;
+    /// Returns null if no piece holds this index.
+    [[nodiscard]] const Piece* piece_with_index(std::uint64_t index) const;
+    /// Returns the first piece that ends at or after this time, or null.
+    [[nodiscard]] const Piece* piece_from_time(std::int64_t time_ns) const;
+
+    /// The oldest comes first.
+    [[nodiscard]] std::vector<Stretch> stretches() const;
+    /// Returns what would be left of `stretch` without the log and the snapshots before `position`.
+    [[nodiscard]] Stretch stretch_from(const Stretch& stretch, std::int64_t position) const;
+
+  private:
+    [[nodiscard]] Status check(const Manifest& manifest) const;
+
+    std::vector<Link> links_;
+    cluster::HistoryId history_;
+    std::optional<ClusterFacts> cluster_;
+    std::vector<Listed<Piece>> pieces_;
+    std::vector<Listed<Gap>> gaps_;
+    std::vector<Listed<MemberSnapshot>> members_;
+    std::vector<Listed<ApplicationSnapshot>> applications_;
+    std::vector<Listed<Pruning>> prunings_;
+    std::set<SnapshotKey> withdrawn_;
+    std::optional<Place> end_;
+};
+
+}  // namespace fulmar::backup

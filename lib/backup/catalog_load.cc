@@ -1,0 +1,163 @@
+#include "backup/catalog_load.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "archive/storage_task.h"
+#include "backup/file_read.h"
+
+namespace fulmar::backup {
+namespace {
+
+constexpr std::size_t kManifestReadsMax = 32;
+constexpr const char* kFetchAdvice = ": fetch it from a copy of the backup";
+
+}  // namespace
+
+class CatalogLoad::Listing final : public archive::StorageTask {
+  public:
+    Listing(archive::StorageHub& hub, std::vector<port::DirectoryEntry>& entries)
+        : StorageTask(hub), entries_(entries) {}
+
+  private:
+    void step() override { ask({.op = port::StorageRequest::Op::kList}); }
+    void on_answer(port::StorageCompletion& completion) override {
+        entries_ = std::move(completion.entries);
+        return completion.ok() ? finish()
+                               : fail(archive::storage_error(completion, "cannot list the backup"));
+    }
+
+    std::vector<port::DirectoryEntry>& entries_;
+};
+
+CatalogLoad::CatalogLoad(archive::StorageHub& hub)
+    : hub_(hub), listing_(std::make_unique<Listing>(hub, entries_)) {}
+
+CatalogLoad::~CatalogLoad() = default;
+
+void CatalogLoad::poll() {
+    if (listing_ != nullptr) {
+        listing_->poll();
+        if (!listing_->is_done()) {
+            return;
+        }
+        take_listing();
+    }
+    if (!is_done_) {
+        read_manifests();
+    }
+    if (!is_done_ && found_.size() == numbers_.size()) {
+        link_manifests();
+        found_ = {};
+        is_done_ = true;
+    }
+}
+
+void CatalogLoad::take_listing() {
+    error_ = listing_->error();
+    is_done_ = error_.has_value();
+    listing_.reset();
+    std::ranges::sort(entries_, {}, &port::DirectoryEntry::name);
+    for (const port::DirectoryEntry& entry : entries_) {
+        if (const auto number = manifest_number(entry.name)) {
+            numbers_.push_back(*number);
+        }
+    }
+    std::ranges::sort(numbers_);
+    // A listing may skip a file that is created during it, and yet have a later one.
+    if (const std::size_t count = numbers_.size();
+        count >= 2 && numbers_[count - 1] - numbers_[count - 2] == 2) {
+        numbers_.insert(numbers_.end() - 1, numbers_.back() - 1);
+    }
+}
+
+void CatalogLoad::read_manifests() {
+    while (!reads_.empty() && reads_.front()->is_done()) {
+        FileRead& read = *reads_.front();
+        const std::uint64_t number = numbers_[found_.size()];
+        const std::string_view text(reinterpret_cast<const char*>(read.bytes().data()), read.bytes().size());
+        const auto& error = read.error();
+        Result<Manifest> manifest = error ? Result<Manifest>(Unexpected{*error}) : decode_manifest(text);
+        if (!error && !manifest) {
+            const bool is_newer = manifest.error().code == ErrorCode::kNotSupported;
+            manifest = fail(manifest.error().code,
+                manifest_name(number) + " cannot be read, since " + manifest.error().message +
+                    (is_newer ? ": use the version of fulmar that wrote it" : kFetchAdvice));
+        } else if (manifest && manifest->number != number) {
+            manifest =
+                fail(ErrorCode::kGeneric, manifest_name(number) + " is out of place, since it is number " +
+                                              std::to_string(manifest->number) + kFetchAdvice);
+        }
+        found_.push_back({number, read.hash(), read.length_read(), std::move(manifest)});
+        reads_.pop_front();
+    }
+    while (reads_.size() < kManifestReadsMax && found_.size() + reads_.size() < numbers_.size()) {
+        reads_.push_back(std::make_unique<FileRead>(
+            hub_, manifest_name(numbers_[found_.size() + reads_.size()]), kManifestLengthMax));
+    }
+    for (const auto& read : reads_) {
+        read->poll();
+    }
+}
+
+void CatalogLoad::link_manifests() {
+    std::uint64_t next = 1;
+    Hash previous{};
+    for (const Found& each : found_) {
+        const auto* pruning = each.manifest ? std::get_if<Pruning>(&each.manifest->content) : nullptr;
+        if (pruning != nullptr && pruning->first_kept > next) {
+            next = pruning->first_kept;
+            previous = pruning->last_removed;
+        }
+    }
+    for (std::size_t at = 0; at < found_.size(); ++at) {
+        const Found& each = found_[at];
+        if (catalog_.is_empty() && each.number < next) {
+            if (const FileEntry* file = each.manifest ? each.manifest->file() : nullptr) {
+                pruned_names_.push_back(file->name);
+            }
+            pruned_names_.push_back(manifest_name(each.number));
+            continue;
+        }
+        if (each.number != next) {
+            return stop_at(next, manifest_name(next) + " is missing" + kFetchAdvice);
+        }
+        if (!each.manifest) {
+            return stop_at(next, each.manifest.error().message);
+        }
+        const bool is_of_backup = catalog_.is_empty() || each.manifest->history == catalog_.history();
+        if (is_of_backup && (each.manifest->previous != previous || !is_confirmed(at))) {
+            return stop_at(next, manifest_name(next) +
+                                     " has been changed or replaced, since the SHA-256 chain " +
+                                     "breaks at it" + kFetchAdvice);
+        }
+        if (const Status added = catalog_.add(*each.manifest, each.hash, each.length); !added) {
+            return stop_at(next, manifest_name(next) + " does not belong to this backup, since " +
+                                     added.error().message + kFetchAdvice);
+        }
+        previous = each.hash;
+        ++next;
+    }
+}
+
+/// Whether the next manifest has this one's hash, or is itself the one to blame. A changed manifest breaks
+/// the link after it, and also the one before it if the change is in `previous`.
+bool CatalogLoad::is_confirmed(std::size_t at) const {
+    const auto breaks_after = [&](std::size_t before) {
+        if (before + 1 >= found_.size()) {
+            return false;
+        }
+        const Found& after = found_[before + 1];
+        return after.number == found_[before].number + 1 && after.manifest &&
+               after.manifest->history == found_[at].manifest->history &&
+               after.manifest->previous != found_[before].hash;
+    };
+    return !breaks_after(at) || breaks_after(at + 1);
+}
+
+void CatalogLoad::stop_at(std::uint64_t number, std::string text) {
+    faulty_name_ = manifest_name(number);
+    error_ = Error{ErrorCode::kGeneric, std::move(text)};
+}
+
+}  // namespace fulmar::backup

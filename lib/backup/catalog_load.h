@@ -1,0 +1,71 @@
+/// Reads the manifests in a backup's directory and checks their chain. It does not look at the other files.
+/// threads: one owner, which polls the hub too. Like a StorageTask, it is polled until it is done.
+/// errors: error() names the first manifest that is missing, changed or out of place. The catalog then has the
+/// manifests before that one.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "archive/storage_hub.h"
+#include "backup/catalog.h"
+
+namespace fulmar::backup {
+
+class FileRead;
+
+class CatalogLoad {
+  public:
+    explicit CatalogLoad(archive::StorageHub& hub);
+    ~CatalogLoad();
+
+    void poll();
+    [[nodiscard]] bool is_done() const { return is_done_; }
+    /// These two show the progress.
+    [[nodiscard]] std::size_t manifests_read() const { return found_.size(); }
+    [[nodiscard]] std::size_t manifests_listed() const { return numbers_.size(); }
+
+    // When it is done:
+    /// It is empty, without an error, if the directory has no manifest. The caller may move it away.
+    [[nodiscard]] Catalog& catalog() { return catalog_; }
+    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    /// Returns the name of the manifest that the error is about, if it is about one.
+    [[nodiscard]] const std::string& faulty_name() const { return faulty_name_; }
+    /// Returns all files in the directory, sorted by name.
+    [[nodiscard]] const std::vector<port::DirectoryEntry>& entries() const { return entries_; }
+    /// Returns the names of pruned files that are still there. Each comes before its manifest.
+    [[nodiscard]] const std::vector<std::string>& pruned_names() const { return pruned_names_; }
+
+  private:
+    class Listing;
+    struct Found {
+        std::uint64_t number = 0;
+        Hash hash{};
+        std::uint64_t length = 0;
+        Result<Manifest> manifest;
+    };
+
+    void take_listing();
+    void read_manifests();
+    void link_manifests();
+    [[nodiscard]] bool is_confirmed(std::size_t at) const;
+    void stop_at(std::uint64_t number, std::string text);
+
+    archive::StorageHub& hub_;
+    std::unique_ptr<Listing> listing_;
+    std::vector<port::DirectoryEntry> entries_;
+    std::vector<std::uint64_t> numbers_;
+    std::deque<std::unique_ptr<FileRead>> reads_;
+    std::vector<Found> found_;
+    Catalog catalog_;
+    std::vector<std::string> pruned_names_;
+    std::optional<Error> error_;
+    std::string faulty_name_;
+    bool is_done_ = false;
+};
+
+}  // namespace fulmar::backup
