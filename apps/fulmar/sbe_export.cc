@@ -13,8 +13,8 @@
 #include "cluster/messages.h"
 #include "fulmar/sbe/describe.h"
 #include "sequencer/application/snapshot_schema.h"
-#include "sequencer/leader/order_records_schema.h"
 #include "sequencer/order/schema.h"
+#include "sequencer/state/order_records_schema.h"
 
 namespace fulmar::cli {
 namespace {

@@ -3,8 +3,6 @@
 #include <memory>
 #include <string>
 
-#include "base/bytes.h"
-#include "cluster/cluster_schema.h"
 #include "cluster_member/member_counters.h"
 #include "sequencer/leader/counters.h"
 #include "sequencer/leader/options.h"
@@ -14,12 +12,6 @@ namespace {
 
 constexpr std::string_view kNoSequencer =
     "this cluster is no sequencer: its members have no [sequencer] table with `enabled = true`";
-
-template <class M>
-[[gnu::cold]] Unexpected<Error> malformed_entry(std::span<const std::byte> entry) {
-    const sbe::Fault fault = sbe::Decoder<M>::decode(entry).error().fault;
-    return fail(ErrorCode::kGeneric, std::string(M::kName) + ": " + std::string(sbe::to_string(fault)));
-}
 
 /// Keeps the order of a member whose sequencer is not enabled, and says that nobody serves it.
 class DisabledLayer final : public OrderLayer {
@@ -63,47 +55,28 @@ void install_disabled(cluster::MemberOptions& member, const LeaderOptions& optio
         .log_max = options.log_max};
 }
 
-template <class M>
-Result<std::int64_t> OrderLayer::apply_as(std::span<const std::byte> entry) {
-    const auto event = sbe::Decoder<M>::decode(entry);
-    if (!event) {
-        return malformed_entry<M>(entry);
-    }
-    FULMAR_TRY_VOID(applied_.apply(*event));
-    return applied_.time_ns();
-}
-
 Result<std::int64_t> OrderLayer::apply(
     std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions) {
-    const auto template_id = base::load_le<std::uint16_t>(entry.data(), cluster::kTemplateIdAt);
-    switch (template_id) {
-        case Batch::kId: return apply_as<Batch>(entry);
-        case Opened::kId: return apply_opened(entry, position, sessions);
-        case Gone::kId: return apply_as<Gone>(entry);
-        case Refused::kId: return apply_as<Refused>(entry);
-        case Tick::kId: return apply_as<Tick>(entry);
-        case StateHash::kId: return apply_as<StateHash>(entry);
-        case Diverged::kId: return apply_as<Diverged>(entry);
-        case Snapshot::kId: return apply_as<Snapshot>(entry);
-        case Instruction::kId: return apply_as<Instruction>(entry);
-        default: break;
+    if (const auto batch = sbe::Decoder<Batch>::decode(entry)) [[likely]] {
+        FULMAR_TRY_VOID(state_.apply(*batch));
+    } else {
+        FULMAR_TRY_VOID(apply_rare(entry, position, sessions));
     }
-    return fail(ErrorCode::kGeneric, "event " + std::to_string(template_id) +
-                                         " of a sequencer is unknown here: the log is of a newer version");
+    return applied().time_ns();
 }
 
-Result<std::int64_t> OrderLayer::apply_opened(
+Status OrderLayer::apply_rare(
     std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions) {
     const auto opened = sbe::Decoder<Opened>::decode(entry);
     if (!opened) {
-        return malformed_entry<Opened>(entry);
+        return state_.apply(entry, position);
     }
     const cluster::SessionTable::Session* session = sessions.find(opened->get<"clusterSessionId">());
     const SourceState* source = nullptr;
-    FULMAR_TRY_VOID(applied_.apply(*opened, source,
+    FULMAR_TRY_VOID(state_.apply(*opened, source,
         session == nullptr ? std::span<const std::byte>() : std::span(session->opening.principal)));
     on_opened(*opened, source, position);
-    return applied_.time_ns();
+    return Done{};
 }
 
 Result<std::span<const std::byte>> OrderLayer::answer(

@@ -4,26 +4,30 @@
 #pragma once
 
 #include "cluster_member/layer.h"
-#include "sequencer/leader/order_records.h"
-#include "sequencer/order/order_state.h"
+#include "sequencer/state/member_order.h"
 
 namespace fulmar::sequencer {
 
 class OrderLayer : public cluster::Layer {
   public:
     /// The order as far as this member has applied the log.
-    [[nodiscard]] const OrderState& applied() const { return applied_; }
+    [[nodiscard]] const OrderState& applied() const { return state_.order(); }
+    [[nodiscard]] const Claims& claims() const { return state_.claims(); }
 
     [[nodiscard]] std::uint16_t schema_id() const final { return SequencerSchema::kId; }
+    [[nodiscard]] bool owns(std::uint16_t schema_id) const override { return MemberOrder::owns(schema_id); }
     [[nodiscard]] Result<std::int64_t> apply(
         std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions) final;
-    void on_session_end(cluster::SessionId session) final { applied_.on_session_end(session); }
-    [[nodiscard]] std::int64_t log_needed_from() const final { return applied_.needed_from(); }
+    void on_history(const cluster::History& /*history*/, const cluster::Branch& branch) override {
+        state_.on_branch(branch);
+    }
+    void on_session_end(cluster::SessionId session) final { state_.on_session_end(session); }
+    [[nodiscard]] std::int64_t log_needed_from() const final { return applied().needed_from(); }
     [[nodiscard]] bool take_snapshot(std::size_t part, SnapshotWriter& writer) const final {
-        return write_order_records(applied_, part, writer);
+        return state_.take_snapshot(part, writer);
     }
     [[nodiscard]] Status load_snapshot(std::uint16_t template_id, std::span<const std::byte> record) final {
-        return loader_.load(template_id, record);
+        return state_.load_snapshot(template_id, record);
     }
 
     [[nodiscard]] Result<std::span<const std::byte>> answer(
@@ -35,13 +39,11 @@ class OrderLayer : public cluster::Layer {
     virtual void on_opened(
         const sbe::Decoder<Opened>& /*entry*/, const SourceState* /*source*/, std::int64_t /*position*/) {}
 
-    template <class M>
-    [[nodiscard]] Result<std::int64_t> apply_as(std::span<const std::byte> entry);
-    [[nodiscard]] Result<std::int64_t> apply_opened(
+    /// Applies any entry but a well-formed batch.
+    [[nodiscard]] Status apply_rare(
         std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions);
 
-    OrderState applied_;
-    OrderLoader loader_{applied_};
+    MemberOrder state_;
 };
 
 }  // namespace fulmar::sequencer

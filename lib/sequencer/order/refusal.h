@@ -8,12 +8,14 @@
 
 namespace fulmar::sequencer {
 
-/// `awaited` names the application that is away.
+/// `awaited` names the application that is away, or that needs a snapshot.
 [[nodiscard]] inline std::string explain(RefusalReason reason, std::string_view awaited = {}) {
     switch (reason) {
         case RefusalReason::kMalformed: return "its batch is malformed";
         case RefusalReason::kTooLong: return "it is longer than the log takes";
         case RefusalReason::kAway: return std::string(awaited) + " is away";
+        case RefusalReason::kLogFull:
+            return "the log is full until " + std::string(awaited) + " has a new snapshot";
     }
     return "for a reason that this program does not know";
 }

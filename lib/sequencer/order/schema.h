@@ -79,13 +79,16 @@ enum class RefusalReason : std::uint8_t {
     kMalformed = 0,  ///< The batch is malformed.
     kTooLong = 1,    ///< The message is longer than the log allows.
     kAway = 2,       ///< The application that answers has no live replica.
+    /// Only for gateways: the log after an application's last snapshot has reached the members' limit.
+    kLogFull = 3,
 };
 struct RefusalReasonType
     : sbe::Enum<"RefusalReason", RefusalReason, sbe::Value<"MALFORMED", RefusalReason::kMalformed>,
-          sbe::Value<"TOO_LONG", RefusalReason::kTooLong>, sbe::Value<"AWAY", RefusalReason::kAway>> {};
+          sbe::Value<"TOO_LONG", RefusalReason::kTooLong>, sbe::Value<"AWAY", RefusalReason::kAway>,
+          sbe::Value<"LOG_FULL", RefusalReason::kLogFull>> {};
 
 /// The leader has refused messages of a writer. They are not in the order, but their numbers are used up.
-/// awaited: the application that is away, if that is the reason.
+/// awaited: the application that is away or needs a snapshot, if that is the reason.
 struct Refused
     : sbe::Message<SequencerSchema, "Refused", 4, TermField, IndexField, TimeField,
           sbe::Field<"sequence", 7, std::uint64_t>, SourceField, sbe::Field<"count", 8, std::uint16_t>,
@@ -215,6 +218,12 @@ struct OpenAnswer
           SourceField, EpochField, sbe::Field<"sequence", 8, std::uint64_t>,
           sbe::Field<"previous", 9, std::uint64_t>, sbe::Field<"previousIndex", 10, std::uint64_t>,
           sbe::Field<"index", 11, std::uint64_t>, sbe::Field<"position", 12, std::int64_t>> {};
+
+/// Precedes the OpenAnswer to a gateway, and names the history and the leader's term. Earlier builds ignore
+/// it.
+struct OpenHistory : sbe::Message<SequencerSchema, "OpenHistory", 45, SessionField,
+                         sbe::Field<"openId", 7, std::uint64_t>, sbe::Field<"historyHigh", 8, std::uint64_t>,
+                         sbe::Field<"historyLow", 9, std::uint64_t>, sbe::Field<"term", 10, std::int64_t>> {};
 
 enum class DenialCause : std::uint8_t {
     kFenced = 0,     ///< A newer gateway has opened the name.

@@ -1,29 +1,17 @@
-#include "sequencer/leader/order_records.h"
+#include "sequencer/state/order_records.h"
 
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "base/assert.h"
-#include "fulmar/sbe/encoder.h"
-#include "sequencer/leader/order_records_schema.h"
+#include "sequencer/order/encoded.h"
+#include "sequencer/state/order_records_schema.h"
 
 namespace fulmar::sequencer {
 namespace member_snapshot {
 namespace {
 
 using cluster::YesNo;
-
-/// `variable_length` is the length of all that follows the message's block.
-template <class M, class Fill>
-std::vector<std::byte> encode_record(std::size_t variable_length, Fill&& fill) {
-    std::vector<std::byte> record(sbe::encoded_length<M> + variable_length);
-    sbe::Encoder<M> encoder(record);
-    fill(encoder);
-    const auto encoded = encoder.finish();
-    FULMAR_ASSERT(encoded && encoded->size() == record.size(), "a record has the length of its parts");
-    return record;
-}
 
 /// Returns nothing if the replicas have never differed.
 std::vector<std::byte> encode_dispute(const Dispute& dispute) {
@@ -32,7 +20,7 @@ std::vector<std::byte> encode_dispute(const Dispute& dispute) {
         return {};
     }
     const std::size_t length = dispute.witnesses().size() * sbe::element_length<SnapshotDispute, "witnesses">;
-    return encode_record<SnapshotDispute>(length, [&](sbe::Encoder<SnapshotDispute>& to) {
+    return encoded<SnapshotDispute>(length, [&](sbe::Encoder<SnapshotDispute>& to) {
         to.set<"settled">(dispute.settled()).set<"verdict">(dispute.verdict());
         auto witnesses = to.group<"witnesses">();
         for (const Witness& witness : dispute.witnesses()) {
@@ -48,7 +36,7 @@ std::vector<std::byte> encode_dispute(const Dispute& dispute) {
 std::vector<std::byte> encode_source(const SourceState& source) {
     const auto fenced = std::as_bytes(std::span(source.fenced));
     const std::size_t length = source.name.size() + fenced.size() + source.principal.size();
-    auto record = encode_record<SnapshotSource>(length, [&](sbe::Encoder<SnapshotSource>& to) {
+    auto record = encoded<SnapshotSource>(length, [&](sbe::Encoder<SnapshotSource>& to) {
         to.set<"source">(source.id)
             .set<"kind">(source.kind)
             .set<"epoch">(source.epoch)
@@ -68,7 +56,7 @@ std::vector<std::byte> encode_source(const SourceState& source) {
 }
 
 void write_order(const OrderState& order, SnapshotWriter& out) {
-    out.write(encode_record<SnapshotOrder>(0, [&](sbe::Encoder<SnapshotOrder>& to) {
+    out.write(encoded<SnapshotOrder>(0, [&](sbe::Encoder<SnapshotOrder>& to) {
         to.set<"index">(order.index()).set<"timestamp">(order.time_ns());
     }));
 }
@@ -76,18 +64,17 @@ void write_order(const OrderState& order, SnapshotWriter& out) {
 void write_source(const SourceState& source, SnapshotWriter& out) {
     out.write(encode_source(source));
     for (const Writer& writer : source.writers) {
-        out.write(encode_record<SnapshotSourceWriter>(
-            writer.replica.size(), [&](sbe::Encoder<SnapshotSourceWriter>& to) {
+        out.write(
+            encoded<SnapshotSourceWriter>(writer.replica.size(), [&](sbe::Encoder<SnapshotSourceWriter>& to) {
                 to.set<"clusterSessionId">(writer.session)
                     .set<"openId">(writer.open_id)
                     .data<"replica">(writer.replica);
             }));
     }
     for (const ReplicaSnapshot& snapshot : source.snapshots) {
-        out.write(
-            encode_record<SnapshotReplica>(snapshot.replica.size(), [&](sbe::Encoder<SnapshotReplica>& to) {
-                to.set<"logPosition">(snapshot.position).data<"replica">(snapshot.replica);
-            }));
+        out.write(encoded<SnapshotReplica>(snapshot.replica.size(), [&](sbe::Encoder<SnapshotReplica>& to) {
+            to.set<"logPosition">(snapshot.position).data<"replica">(snapshot.replica);
+        }));
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include "cluster/snapshot_schema.h"
 #include "sequencer/order/dispute.h"
+#include "sequencer/order/keeping_schema.h"
 #include "sequencer/order/schema.h"
 
 namespace fulmar::sequencer::member_snapshot {
@@ -52,9 +53,57 @@ struct SnapshotReplica
     : sbe::Message<SnapshotSchema, "SnapshotReplica", 10, sbe::Field<"logPosition", 1, std::int64_t>,
           sbe::Data<"replica", 2, sbe::VarAscii>> {};
 
+// The records of Claims follow those of the order. They are written only at the level Level::kHistory.
+
+/// The highest application id that was assigned, and the released place.
+struct SnapshotClaims : sbe::Message<SnapshotSchema, "SnapshotClaims", 16,
+                            sbe::Field<"position", 1, std::int64_t>, sbe::Field<"atIndex", 2, std::uint64_t>,
+                            sbe::Field<"atTime", 3, std::int64_t>, sbe::Field<"lastId", 4, std::uint32_t>> {};
+
+/// One for each ClaimedApplication, in the order of their ids. The place is its first one.
+struct SnapshotApplication
+    : sbe::Message<SnapshotSchema, "SnapshotApplication", 17, sbe::Field<"position", 1, std::int64_t>,
+          sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>,
+          sbe::Field<"withdrawnAt", 4, std::uint64_t>, sbe::Field<"application", 5, std::uint32_t>,
+          sbe::Field<"role", 6, ReplicaRoleType>, sbe::Data<"name", 7, sbe::VarAscii>,
+          sbe::Data<"principal", 8, sbe::VarBytes>> {};
+
+/// It follows its application, once for each VersionUse.
+struct SnapshotVersionUse
+    : sbe::Message<SnapshotSchema, "SnapshotVersionUse", 18, sbe::Field<"seen", 1, std::int64_t>,
+          sbe::Field<"writerSeen", 2, std::int64_t>, sbe::Field<"fromStartSeen", 3, std::int64_t>,
+          sbe::Field<"version", 4, std::uint32_t>, sbe::Data<"unusable", 5, sbe::VarUtf8>> {};
+
+template <class... Fields>
+using SnapshotKeptFileWith = sbe::Message<SnapshotSchema, "SnapshotKeptFile", 19, Fields...>;
+/// It follows its application, once for each KeptSnapshot.
+struct SnapshotKeptFile : WithSnapshotFields<SnapshotKeptFileWith> {};
+
+/// One for each retired name.
+struct SnapshotRetirement
+    : sbe::Message<SnapshotSchema, "SnapshotRetirement", 20, sbe::Field<"position", 1, std::int64_t>,
+          sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>,
+          sbe::Field<"isReopened", 4, YesNoType>, sbe::Data<"name", 5, sbe::VarAscii>> {};
+
+/// One for each OrderAtBranch.
+struct SnapshotOrderAtBranch
+    : sbe::Message<SnapshotSchema, "SnapshotOrderAtBranch", 21, sbe::Field<"position", 1, std::int64_t>,
+          sbe::Field<"atIndex", 2, std::uint64_t>, sbe::Field<"atTime", 3, std::int64_t>> {};
+
+/// It follows its branch, once for each gateway.
+struct SnapshotGatewayAtBranch
+    : sbe::Message<SnapshotSchema, "SnapshotGatewayAtBranch", 22, sbe::Field<"sequence", 1, std::uint64_t>,
+          sbe::Field<"previous", 2, std::uint64_t>, sbe::Field<"epoch", 3, std::uint32_t>,
+          sbe::Field<"source", 4, std::uint16_t>, sbe::Field<"isOnTrial", 5, YesNoType>> {};
+
+using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
+    SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch>;
+
 /// All records of a member's snapshot, in the order of their template ids.
 using Records = sbe::Messages<cluster::SnapshotBegin, cluster::SnapshotSession, cluster::SnapshotReply,
     cluster::SnapshotTimer, cluster::SnapshotServiceRecord, cluster::SnapshotEnd, SnapshotOrder,
-    SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute>;
+    SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute, SnapshotClaims,
+    SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile, SnapshotRetirement, SnapshotOrderAtBranch,
+    SnapshotGatewayAtBranch>;
 
 }  // namespace fulmar::sequencer::member_snapshot

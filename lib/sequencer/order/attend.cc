@@ -1,0 +1,106 @@
+#include "sequencer/order/attend.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "fulmar/sbe/decoder.h"
+#include "sequencer/order/encoded.h"
+
+namespace fulmar::sequencer {
+
+std::vector<std::byte> encode_attendance(const Attendance& attendance) {
+    const auto name = std::string_view(attendance.name).substr(0, kAttendNameMax + 1);
+    const auto replica = std::string_view(attendance.replica).substr(0, kAttendNameMax + 1);
+    const auto failure = std::string_view(attendance.failure).substr(0, kSnapshotReasonMax);
+    const std::size_t length = name.size() + replica.size() + failure.size();
+    return encoded<AttendRequest>(length, [&](sbe::Encoder<AttendRequest>& to) {
+        to.set<"instance">(attendance.instance)
+            .set<"applied">(attendance.applied)
+            .set<"needsFrom">(attendance.needs_from)
+            .set<"divergedAt">(attendance.diverged_at)
+            .set<"finishedAsk">(attendance.finished_ask)
+            .set<"application">(attendance.application)
+            .set<"version">(attendance.version)
+            .set<"role">(attendance.role)
+            .set<"startsNow">(attendance.starts_now ? 1 : 0)
+            .set<"fromStart">(attendance.from_start ? 1 : 0)
+            .set<"hasBegun">(attendance.has_begun ? 1 : 0)
+            .set<"isLive">(attendance.is_live ? 1 : 0)
+            .set<"isTaking">(attendance.is_taking ? 1 : 0)
+            .set<"isStub">(attendance.is_stub ? 1 : 0)
+            .data<"name">(name)
+            .data<"replica">(replica)
+            .data<"failure">(failure);
+    });
+}
+
+std::optional<Attendance> decode_attendance(std::span<const std::byte> message) {
+    const auto from = sbe::Decoder<AttendRequest>::decode(message);
+    if (!from || !sbe::known<ReplicaRoleType>(from->get<"role">())) {
+        return std::nullopt;
+    }
+    return Attendance{.name = std::string(from->data<"name">()),
+        .replica = std::string(from->data<"replica">()),
+        .instance = from->get<"instance">(),
+        .application = from->get<"application">(),
+        .version = from->get<"version">(),
+        .role = from->get<"role">(),
+        .starts_now = from->get<"startsNow">() != 0,
+        .has_begun = from->get<"hasBegun">() != 0,
+        .from_start = from->get<"fromStart">() != 0,
+        .applied = from->get<"applied">(),
+        .needs_from = from->get<"needsFrom">(),
+        .is_live = from->get<"isLive">() != 0,
+        .diverged_at = from->get<"divergedAt">(),
+        .is_taking = from->get<"isTaking">() != 0,
+        .finished_ask = from->get<"finishedAsk">(),
+        .failure = std::string(from->data<"failure">().substr(0, kSnapshotReasonMax)),
+        .is_stub = from->get<"isStub">() != 0};
+}
+
+std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
+    const auto listed =
+        std::span(answer.snapshots).first(std::min(answer.snapshots.size(), AttendAnswer::kSnapshotsMax));
+    const std::size_t length = listed.size() * sbe::element_length<AttendResponse, "snapshots">;
+    return encoded<AttendResponse>(length, [&](sbe::Encoder<AttendResponse>& to) {
+        to.set<"firstPosition">(answer.first.position)
+            .set<"firstIndex">(answer.first.index)
+            .set<"firstTime">(answer.first.time_ns)
+            .set<"presentHigh">(answer.history_high)
+            .set<"presentLow">(answer.history_low)
+            .set<"ask">(answer.ask)
+            .set<"askIndex">(answer.ask_index)
+            .set<"withdrawnAt">(answer.withdrawn_at)
+            .set<"logBegin">(answer.log_begin)
+            .set<"applicationId">(answer.application)
+            .set<"standing">(answer.standing)
+            .set<"isForbidden">(answer.is_forbidden ? 1 : 0);
+        auto snapshots = to.group<"snapshots">();
+        for (const KeptSnapshot& snapshot : listed) {
+            put_snapshot(snapshots.add(), snapshot);
+        }
+    });
+}
+
+std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> message) {
+    const auto from = sbe::Decoder<AttendResponse>::decode(message);
+    if (!from || !sbe::known<StandingType>(from->get<"standing">())) {
+        return std::nullopt;
+    }
+    AttendAnswer answer{.standing = from->get<"standing">(),
+        .application = from->get<"applicationId">(),
+        .first = {from->get<"firstPosition">(), from->get<"firstIndex">(), from->get<"firstTime">()},
+        .history_high = from->get<"presentHigh">(),
+        .history_low = from->get<"presentLow">(),
+        .log_begin = from->get<"logBegin">(),
+        .withdrawn_at = from->get<"withdrawnAt">(),
+        .ask = from->get<"ask">(),
+        .ask_index = from->get<"askIndex">(),
+        .is_forbidden = from->get<"isForbidden">() != 0};
+    for (const auto snapshot : from->group<"snapshots">()) {
+        answer.snapshots.push_back(snapshot_of(snapshot));
+    }
+    return answer;
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,84 @@
+/// A replica attends: it visits the leader at its start, and then about four times a second. The leader
+/// registers its application in the log, tells it where to start, and asks it for snapshots.
+///
+/// The request needs a login. It is refused with VisitFault::kRefused if the name is a gateway's or another
+/// principal's, and with kAgain while the registration waits for the log.
+/// threads: values.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "fulmar/time.h"
+#include "sequencer/order/attend_schema.h"
+
+namespace fulmar::sequencer {
+
+inline constexpr Duration kAttendInterval = milliseconds(250);
+/// The longest name of an application or a replica.
+inline constexpr std::size_t kAttendNameMax = 255;
+
+/// What a replica says about one of its applications.
+struct Attendance {
+    std::string name;
+    std::string replica;
+    std::uint64_t instance = 0;  ///< a random number that the process keeps
+    /// The id that an earlier answer has given, or 0. If it is retired, the name is not registered again.
+    ApplicationId application = 0;
+    std::uint32_t version = 0;
+    ReplicaRole role = ReplicaRole::kWriter;  ///< A promoted standby is a writer.
+    bool starts_now = false;  ///< If this request registers the name, the first place is the log's end.
+    bool has_begun = false;   ///< Its state began at index 0, which is then the first place.
+    bool from_start = false;  ///< It neither loads snapshots from the members nor sends any.
+
+    std::uint64_t applied = 0;  ///< the last index that it has handled
+    /// The log position that it reads, or that of the snapshot which it loads, takes or sends, if that is
+    /// earlier. The members keep the log from there while they have room. -1: it does not know yet.
+    std::int64_t needs_from = -1;
+    bool is_live = false;
+    std::uint64_t diverged_at = 0;  ///< the index at which it has diverged, or 0
+
+    /// It works on an ask. That lasts until the snapshot is kept or has failed.
+    bool is_taking = false;
+    std::uint64_t finished_ask = 0;  ///< the number of the last ask that it has finished
+    std::string failure{};           ///< why that ask has failed; cut to kSnapshotReasonMax
+    bool is_stub = false;            ///< The failure suggests that `take_snapshot` is a stub.
+
+    bool operator==(const Attendance&) const = default;
+};
+
+struct AttendAnswer {
+    /// An answer lists no more snapshots than this.
+    static constexpr std::size_t kSnapshotsMax = 64;
+
+    Standing standing = Standing::kRegistered;
+    ApplicationId application = 0;
+    Place first{};
+    std::uint64_t history_high = 0;  ///< the present history
+    std::uint64_t history_low = 0;
+    std::int64_t log_begin = 0;      ///< where the leader's log begins
+    std::uint64_t withdrawn_at = 0;  ///< the order's index when a snapshot was last withdrawn, or 0
+    /// Those of all versions whose log is still there. The newest comes first.
+    std::vector<KeptSnapshot> snapshots{};
+
+    /// If it is not 0, the replica is to take and send one snapshot for this number, once it has handled
+    /// `ask_index`. The answers repeat the number until the replica reports it as finished.
+    std::uint64_t ask = 0;
+    std::uint64_t ask_index = 0;
+    bool is_forbidden = false;  ///< The application's replicas differ, so none may take a snapshot.
+
+    bool operator==(const AttendAnswer&) const = default;
+};
+
+/// Names that are too long are cut after kAttendNameMax + 1 characters, which the leader refuses.
+[[nodiscard]] std::vector<std::byte> encode_attendance(const Attendance& attendance);
+[[nodiscard]] std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer);
+/// These two return nothing if the message is malformed or of another kind.
+[[nodiscard]] std::optional<Attendance> decode_attendance(std::span<const std::byte> message);
+[[nodiscard]] std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> message);
+
+}  // namespace fulmar::sequencer

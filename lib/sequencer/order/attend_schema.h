@@ -1,0 +1,49 @@
+/// The request by which a replica attends, and the leader's answer. attend.h has them as structs, and
+/// explains the fields.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+
+#include "sequencer/order/keeping_schema.h"
+
+namespace fulmar::sequencer {
+
+struct AttendSchema : sbe::Schema<"fulmar.sequencer.attend", 7116, 1,
+                          sbe::Description<"What replicas tell a sequencer's leader, and its answers.">> {};
+
+struct AttendRequest
+    : sbe::Message<AttendSchema, "AttendRequest", 1, sbe::Field<"instance", 1, std::uint64_t>,
+          sbe::Field<"applied", 2, std::uint64_t>, sbe::Field<"needsFrom", 3, std::int64_t>,
+          sbe::Field<"divergedAt", 6, std::uint64_t>, sbe::Field<"finishedAsk", 7, std::uint64_t>,
+          ApplicationField, VersionField, sbe::Field<"role", 8, ReplicaRoleType>,
+          sbe::Field<"startsNow", 9, std::uint8_t>, sbe::Field<"fromStart", 10, std::uint8_t>,
+          sbe::Field<"hasBegun", 11, std::uint8_t>, sbe::Field<"isLive", 12, std::uint8_t>,
+          sbe::Field<"isTaking", 13, std::uint8_t>, sbe::Field<"isStub", 14, std::uint8_t>,
+          sbe::Data<"name", 15, sbe::VarAscii>, sbe::Data<"replica", 16, sbe::VarAscii>,
+          sbe::Data<"failure", 17, sbe::VarUtf8>> {};
+
+enum class Standing : std::uint8_t {
+    kRegistered = 0,
+    kFirstLevel = 1,  ///< The cluster is not upgraded yet. Nothing else in the answer is set.
+    kRetired = 2,     ///< An operator has retired the application. Nothing else in the answer is set.
+};
+struct StandingType
+    : sbe::Enum<"Standing", Standing, sbe::Value<"REGISTERED", Standing::kRegistered>,
+          sbe::Value<"FIRST_LEVEL", Standing::kFirstLevel>, sbe::Value<"RETIRED", Standing::kRetired>> {};
+
+template <class... Fields>
+using AttendSnapshotsWith = sbe::Group<"snapshots", 20, Fields...>;
+
+struct AttendResponse
+    : sbe::Message<AttendSchema, "AttendResponse", 2, sbe::Field<"firstPosition", 1, std::int64_t>,
+          sbe::Field<"firstIndex", 2, std::uint64_t>, sbe::Field<"firstTime", 3, std::int64_t>,
+          sbe::Field<"presentHigh", 5, std::uint64_t>, sbe::Field<"presentLow", 6, std::uint64_t>,
+          sbe::Field<"ask", 7, std::uint64_t>, sbe::Field<"askIndex", 8, std::uint64_t>,
+          sbe::Field<"withdrawnAt", 9, std::uint64_t>, sbe::Field<"logBegin", 10, std::int64_t>,
+          sbe::Field<"applicationId", 4, std::uint32_t>, sbe::Field<"standing", 11, StandingType>,
+          sbe::Field<"isForbidden", 12, std::uint8_t>, WithSnapshotFields<AttendSnapshotsWith>> {};
+
+using AttendMessages = sbe::Messages<AttendRequest, AttendResponse>;
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,41 @@
+/// Encodes the entries of keeping_schema.h, for the leader and for tools that write a log.
+/// threads: pure functions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "sequencer/order/keeping_schema.h"
+
+namespace fulmar::sequencer {
+
+struct EntryStamp {
+    std::int64_t term = 0;
+    std::int64_t time_ns = 0;
+};
+
+/// The fields of Registered.
+struct Registration {
+    ApplicationId application = 0;
+    std::string_view name;
+    std::string_view replica{};
+    std::uint32_t version = 0;
+    ReplicaRole role = ReplicaRole::kWriter;
+    bool from_start = false;
+    Place first{};
+    std::span<const std::byte> principal{};
+};
+
+[[nodiscard]] std::vector<std::byte> registered_entry(EntryStamp stamp, const Registration& registration);
+[[nodiscard]] std::vector<std::byte> kept_entry(EntryStamp stamp, const KeptSnapshot& snapshot);
+[[nodiscard]] std::vector<std::byte> dropped_entry(
+    EntryStamp stamp, const KeptSnapshot& snapshot, DropCause cause);
+[[nodiscard]] std::vector<std::byte> unusable_entry(
+    EntryStamp stamp, ApplicationId application, std::uint32_t version, std::string_view reason);
+[[nodiscard]] std::vector<std::byte> retired_entry(EntryStamp stamp, std::string_view name);
+[[nodiscard]] std::vector<std::byte> released_entry(EntryStamp stamp, const Place& place);
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,77 @@
+/// The entries of a sequencer's log that say what the members keep (lib/decisions/0050).
+///
+/// They appear only at the level Level::kHistory. They have no index, so readers of older builds skip them.
+/// The leader follows each one with a Tick, and tools name it by that index. Claims (claims.h) applies them.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+
+#include "sequencer/order/kept_snapshot_fields.h"
+#include "sequencer/order/schema.h"
+
+namespace fulmar::sequencer {
+
+struct KeepingSchema : sbe::Schema<"fulmar.sequencer.keeping", 7112, 1,
+                           sbe::Description<"The entries of a sequencer's log that say what is kept.">> {};
+
+/// From the least needed to the most needed.
+enum class ReplicaRole : std::uint8_t {
+    kObserver = 0,  ///< It never writes.
+    kStandby = 1,   ///< It writes when an operator promotes it.
+    kWriter = 2,
+};
+struct ReplicaRoleType
+    : sbe::Enum<"ReplicaRole", ReplicaRole, sbe::Value<"OBSERVER", ReplicaRole::kObserver>,
+          sbe::Value<"STANDBY", ReplicaRole::kStandby>, sbe::Value<"WRITER", ReplicaRole::kWriter>> {};
+
+using ApplicationField = sbe::Field<"application", 4, std::uint32_t>;
+using VersionField = sbe::Field<"version", 5, std::uint32_t>;
+
+/// An application has a replica of this version. The first such entry assigns its id and fixes its first
+/// place. The leader repeats the entry now and then, to record that the version is still in use.
+/// fromStart: 1 if the replica uses no snapshots, and needs the log from the first place on.
+/// principal: who alone may run the application. If it is empty, anybody may.
+struct Registered
+    : sbe::Message<KeepingSchema, "Registered", 1, TermField, TimeField, ApplicationField, VersionField,
+          sbe::Field<"role", 6, ReplicaRoleType>, sbe::Field<"fromStart", 7, std::uint8_t>,
+          sbe::Field<"firstPosition", 8, std::int64_t>, sbe::Field<"firstIndex", 9, std::uint64_t>,
+          sbe::Field<"firstTime", 10, std::int64_t>, sbe::Data<"name", 11, sbe::VarAscii>,
+          sbe::Data<"replica", 12, sbe::VarAscii>, sbe::Data<"principal", 13, sbe::VarBytes>> {};
+
+template <class... Fields>
+using SnapshotKeptWith = sbe::Message<KeepingSchema, "SnapshotKept", 2, TermField, TimeField, Fields...>;
+/// A quorum of members holds this snapshot, synced and checked.
+struct SnapshotKept : WithSnapshotFields<SnapshotKeptWith> {};
+
+enum class DropCause : std::uint8_t {
+    kThinned = 0,    ///< Newer snapshots replace it, or the log after it is released.
+    kWithdrawn = 1,  ///< It is wrong: an operator has said so, or its replica had diverged.
+};
+struct DropCauseType : sbe::Enum<"DropCause", DropCause, sbe::Value<"THINNED", DropCause::kThinned>,
+                           sbe::Value<"WITHDRAWN", DropCause::kWithdrawn>> {};
+
+/// The members remove a snapshot.
+struct SnapshotDropped
+    : sbe::Message<KeepingSchema, "SnapshotDropped", 3, TermField, TimeField, ApplicationField, VersionField,
+          sbe::Field<"atIndex", 6, std::uint64_t>, sbe::Field<"cause", 7, DropCauseType>> {};
+
+/// This version's `take_snapshot` seems to be a stub. Until the version has a snapshot, its claim gives way
+/// at the limit, as that of an old replica does.
+struct SnapshotsUnusable : sbe::Message<KeepingSchema, "SnapshotsUnusable", 4, TermField, TimeField,
+                               ApplicationField, VersionField, sbe::Data<"reason", 6, sbe::VarUtf8>> {};
+
+/// An operator has retired the application or gateway of this name. If it is a source, it is halted already.
+struct Retired
+    : sbe::Message<KeepingSchema, "Retired", 5, TermField, TimeField, sbe::Data<"name", 4, sbe::VarAscii>> {};
+
+/// The members may remove the log before this place.
+struct Released : sbe::Message<KeepingSchema, "Released", 6, TermField, TimeField,
+                      sbe::Field<"position", 4, std::int64_t>, sbe::Field<"atIndex", 5, std::uint64_t>,
+                      sbe::Field<"atTime", 6, std::int64_t>> {};
+
+/// In the order of their template ids.
+using KeepingEntries =
+    sbe::Messages<Registered, SnapshotKept, SnapshotDropped, SnapshotsUnusable, Retired, Released>;
+
+}  // namespace fulmar::sequencer

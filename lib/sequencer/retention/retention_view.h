@@ -1,0 +1,83 @@
+/// What operators are shown about the log that a sequencer keeps. Every member has it. Only the leader knows
+/// which replicas attend, so only its view has their claims, and only its alarms are complete.
+/// threads: values.  units: bytes, and ns since 1970.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "fulmar/time.h"
+#include "raft/types.h"
+#include "sequencer/order/keeping_schema.h"
+
+namespace fulmar::sequencer {
+
+enum class HolderKind : std::uint8_t {
+    kRequired = 0,    ///< an application that has written, and whose replicas send snapshots
+    kOptional = 1,    ///< one that has not written yet, or another version of a required one
+    kObserver = 2,    ///< an application that only observers have run
+    kOldReplica = 3,  ///< It sends no snapshots: an older build, `--from-start`, or a stub.
+    kBackup = 4,
+    kReader = 5,  ///< a running replica that is behind its application's claim
+};
+
+/// Somebody for whom the members keep the log.
+struct LogHolder {
+    HolderKind kind = HolderKind::kRequired;
+    std::string name;      ///< of the application or the backup
+    std::string detail{};  ///< such as `version 2` or `replica 'a'`, or nothing
+    std::int64_t position = 0;
+    std::int64_t bytes = 0;  ///< from there to the log's end; 0 if it is lost
+    bool is_lost = false;    ///< The log at that position is removed.
+};
+
+enum class RetentionAlarmKind : std::uint8_t {
+    kHalf = 0,               ///< A holder has half of the limit.
+    kFourFifths = 1,         ///< A holder has four fifths of the limit.
+    kLost = 2,               ///< The log that a holder needs is removed.
+    kFull = 3,               ///< A required application fills the limit, so gateways are held or refused.
+    kReserve = 4,            ///< Only the disk's reserve is left.
+    kShortened = 5,          ///< Less time is kept than the `retention` that an operator has set.
+    kUnusable = 6,           ///< An application's `take_snapshot` seems to be a stub.
+    kSnapshotFailed = 7,     ///< The last snapshot that the leader asked of an application has failed.
+    kDisputed = 8,           ///< An application takes no snapshots, because its replicas differ.
+    kSourceIds = 9,          ///< Four fifths of the source ids are taken.
+    kSnapshotsLacking = 10,  ///< This member cannot get an application's snapshot.
+};
+inline constexpr std::size_t kRetentionAlarmKinds = 11;
+
+struct RetentionAlarm {
+    RetentionAlarmKind kind = RetentionAlarmKind::kHalf;
+    std::string name;  ///< whom it is about, or nothing
+    std::string text;  ///< one printable line that says what is wrong and what to do
+};
+
+struct ApplicationRetention {
+    ApplicationId id = 0;
+    std::string name;
+    ReplicaRole role = ReplicaRole::kObserver;
+    bool is_required = false;
+    std::uint64_t first_index = 0;          ///< the first index that it handles
+    std::vector<KeptSnapshot> snapshots{};  ///< The newest comes first. Its age is from `place.time_ns`.
+};
+
+struct RetentionView {
+    bool is_active = false;  ///< It is false at the first level, where nothing below is set.
+    Place oldest{};          ///< This member has the order after this place.
+    Place released{};        ///< Every member has the order after this place.
+    Duration time_kept{};    ///< from `oldest` to the last index
+    Duration retention{};
+    bool is_retention_set = false;  ///< An operator has set it.
+    bool is_shortened = false;      ///< `retention` has given way.
+    std::int64_t log_bytes = 0;     ///< on this member's disk
+    std::int64_t limit = 0;         ///< Claims and `retention` hold at most this much.
+    /// The member whose disk makes the limit lower than `log-max`.
+    std::optional<raft::MemberId> limited_by{};
+    std::vector<LogHolder> holders{};  ///< Who holds most comes first, and the lost ones come last.
+    std::vector<ApplicationRetention> applications{};
+    std::vector<RetentionAlarm> alarms{};
+};
+
+}  // namespace fulmar::sequencer
