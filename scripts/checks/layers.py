@@ -9,7 +9,8 @@ import sys
 import tempfile
 
 # What the parts of a sequencer that run in a member stand on.
-ON_MEMBER = {'sequencer/order', 'cluster_member', 'cluster_log', 'cluster', 'archive', 'raft', 'client', 'port', 'wire', 'base', 'fulmar'}
+ON_MEMBER = {'sequencer/order', 'sequencer/state', 'cluster_member', 'cluster_log', 'cluster', 'archive', 'raft', 'client', 'port',
+             'wire', 'base', 'fulmar'}
 # What each module of lib/ may include besides itself; `fulmar` headers are the public vocabulary.
 ALLOWED = {
     'fulmar': {'base', 'term', 'wire', 'layout', 'client', 'observe', 'port', 'ring', 'config'},
@@ -34,6 +35,7 @@ ALLOWED = {
     'sequencer/bench': {'sequencer/application', 'sequencer/order', 'base', 'fulmar'},
     'sequencer/client': {'sequencer/application', 'sequencer/order', 'cluster_client', 'cluster', 'client', 'config', 'base',
                          'fulmar'},
+    'sequencer/state': {'sequencer/order', 'cluster', 'base', 'fulmar'},
     'sequencer/snapshots': ON_MEMBER,
     'sequencer/places': ON_MEMBER,
     'sequencer/retention': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places'},
