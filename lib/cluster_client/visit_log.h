@@ -47,9 +47,11 @@ class LogDownload {
     struct Open {
         VisitId id = 0;
         std::int64_t until = 0;
+        bool is_second_opinion = false;
     };
 
     void ask_ahead(Instant now);
+    void choose_member(Instant now);
     [[nodiscard]] bool take_next(Instant now);
     [[nodiscard]] bool scan_frames();
     void cancel_open();
@@ -69,6 +71,13 @@ class LogDownload {
     std::int64_t member_time_ns_ = 0;
     std::int32_t member_ = -1;
     std::optional<VisitResult> failure_;
+
+    // A second opinion, when the log seems to stand still
+    std::optional<Instant> grown_at_;
+    std::size_t opinions_ = 0;
+    std::int32_t other_ = -1;
+    Instant other_until_{};
+    bool has_other_helped_ = false;
 };
 
 }  // namespace fulmar::cluster_client

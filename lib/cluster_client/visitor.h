@@ -97,6 +97,10 @@ class Visitor {
     /// Says what is wrong with the options. Every request then fails with kRefused and this text.
     [[nodiscard]] const std::optional<Error>& error() const;
     [[nodiscard]] const Options& options() const;
+    /// Returns how many bytes of a file or of the log one of its requests or answers should carry.
+    [[nodiscard]] std::int32_t chunk_max() const {
+        return cluster::kVisitChunkMax / (options().is_bulk ? 1 : 4);
+    }
     /// Returns the ids of the members in the options, and of leaders that members have named.
     [[nodiscard]] std::vector<std::int32_t> member_ids() const;
     /// Returns the ticket that this member has given, or nothing. The bytes end with the next poll.

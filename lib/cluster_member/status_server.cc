@@ -11,14 +11,6 @@ namespace {
 /// A tool asks again after a second without an answer, so a silent one has left.
 constexpr Duration kVisitorSilenceMax = seconds(3);
 constexpr int kRemoteRequestsMax = 8;
-constexpr std::size_t kChallengeMax = 2048;
-
-/// The text comes from the network, and must not add parameters to the channel.
-bool is_plain_endpoint(std::string_view endpoint) {
-    return !endpoint.empty() && std::ranges::all_of(endpoint, [](char each) {
-        return each > ' ' && each < 0x7F && each != '|' && each != '=' && each != '?';
-    });
-}
 
 }  // namespace
 
@@ -45,7 +37,6 @@ int StatusServer::poll(Instant now, OperatorHandler& handler) {
             ++work;
         }
         if (visitor->egress->is_broken() || now - visitor->heard > kVisitorSilenceMax) {
-            end_login(*visitor);
             visitor = visitors_.erase(visitor);
         } else {
             ++visitor;
@@ -93,41 +84,23 @@ bool StatusServer::log_in(Visitor& visitor, const Question& question, Instant no
         return true;
     }
     const bool is_response = question.challenge_id != 0;
-    if (is_response && question.challenge_id != visitor.login_id) {
+    if (is_response && question.challenge_id != visitor.login.challenged_id()) {
         return false;  // A newer challenge is on its way, or the tool begins again.
     }
-    if (!is_response) {
-        end_login(visitor);
-        visitor.login_id = ++logins_;
-    }
-    const auto decision =
-        is_response ? authenticator->on_challenge_response(visitor.login_id, question.credentials, now)
-                    : authenticator->on_connect(visitor.login_id, question.credentials, now);
-    if (decision.kind == Kind::kChallenge && !is_response && decision.bytes.size() <= kChallengeMax) {
+    const auto decision = is_response
+                              ? visitor.login.respond(question.credentials, now)
+                              : visitor.login.begin(*authenticator, ++logins_, question.credentials, now);
+    if (decision.kind == Kind::kChallenge) {
         visitor.egress->post<LoginChallenge>([&](auto& challenge) {
             challenge.template set<"correlationId">(question.correlation_id)
-                .template set<"challengeId">(visitor.login_id);
+                .template set<"challengeId">(visitor.login.challenged_id());
             challenge.template data<"challenge">(decision.bytes);
         });
-        return false;
-    }
-    end_login(visitor);
-    if (decision.kind != Kind::kAccept) {
+    } else if (decision.kind == Kind::kReject) {
         visitor.egress->post(
-            answers_.outcome(question.correlation_id,
-                {question.credentials.empty()
-                        ? "clients of this cluster must log in: give --credentials-file"
-                        : "the credentials were not accepted: --credentials-file needs a line of the members' "
-                          "`credentials-file`"}),
-            {});
+            answers_.outcome(question.correlation_id, {login_advice(!question.credentials.empty())}), {});
     }
     return decision.kind == Kind::kAccept;
-}
-
-void StatusServer::end_login(Visitor& visitor) const {
-    if (visitor.login_id != 0) {
-        options_.authenticator->on_end(std::exchange(visitor.login_id, 0));
-    }
 }
 
 }  // namespace fulmar::cluster

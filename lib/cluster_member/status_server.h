@@ -18,6 +18,7 @@
 #include "cluster_member/operator_answers.h"
 #include "cluster_member/options.h"
 #include "cluster_member/subscription_group.h"
+#include "cluster_member/visit_login.h"
 #include "fulmar/sbe/decoder.h"
 
 namespace fulmar::cluster {
@@ -47,14 +48,13 @@ class StatusServer {
         std::unique_ptr<Egress> egress;
         Instant heard{};
         std::optional<Question> question{};
-        std::int64_t login_id = 0;  ///< of the login that the authenticator has begun, or 0
+        Login login{};
     };
 
     void take(const sbe::Decoder<RemoteRequest>& request, Instant now);
     void answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler);
     /// Returns whether the visitor is accepted. If it is not, it has been told why.
     [[nodiscard]] bool log_in(Visitor& visitor, const Question& question, Instant now);
-    void end_login(Visitor& visitor) const;
 
     const MemberOptions& options_;
     Client& client_;
