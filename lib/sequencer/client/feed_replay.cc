@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kListenRetry = seconds(1);
 /// Each member is asked this often before the reader concludes that the log is purged.
 constexpr std::size_t kAttemptsPerMember = 3;
-constexpr std::size_t kRequestMax = 1024;
+constexpr std::size_t kRequestMax = 512;
 /// The limit for earlier requests that stay open. Each one costs its member a log buffer until it is stopped.
 constexpr std::size_t kEarlierMax = 3;
 
@@ -58,6 +58,9 @@ std::optional<Duration> FeedReplay::poll(Instant now) {
     }
     if (subscription_ != nullptr) {
         discard_abandoned();
+    }
+    if (login_ && login_->poll(now, is_requested() && !has_started())) {
+        resend_at_ = {};
     }
     if (!is_requested()) {
         FULMAR_SIM_ASSERT(earlier_.empty(), "earlier requests end with the current one");
@@ -183,8 +186,10 @@ void FeedReplay::send_request(Instant now) {
     message.set<"position">(position_).set<"sessionId">(current_.session_id);
     message.data<"channel">("aeron:udp?endpoint=" + address_);
     if (const auto encoded = message.finish()) {
-        const std::span<const std::byte> bytes = *encoded;
-        if (cluster_client::offer(*member.publication, {&bytes, 1}).is_ok() && !current_.sent_at) {
+        // The ticket follows the message, where older members do not look.
+        const std::array<std::span<const std::byte>, 2> pieces{
+            *encoded, login_ ? login_->ticket(current_.member) : std::span<const std::byte>()};
+        if (cluster_client::offer(*member.publication, pieces).is_ok() && !current_.sent_at) {
             current_.sent_at = now;
         }
     }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/prng.h"
@@ -16,6 +17,7 @@
 #include "config/channel_uri.h"
 #include "fulmar/client.h"
 #include "fulmar/time.h"
+#include "sequencer/client/feed_replay_login.h"
 
 namespace fulmar::sequencer {
 
@@ -24,6 +26,11 @@ class FeedReplay {
     /// own: the reader's channel, with its endpoint.  ingress: streams to all members.
     FeedReplay(Client& client, config::ChannelUri own, std::unique_ptr<cluster_client::Ingress> ingress,
         std::uint64_t seed);
+
+    /// From now on, requests carry this visitor's tickets. It outlives this object, and its owner polls it.
+    void log_in_with(cluster_client::Visitor& visitor) { login_.emplace(visitor, *ingress_); }
+    /// Says why the members refuse this reader, or is empty.
+    [[nodiscard]] std::string_view refusal() const { return login_ ? login_->refusal() : std::string_view(); }
 
     /// If the replay has started in this call, returns how long that took from sending its request.
     [[nodiscard]] std::optional<Duration> poll(Instant now);
@@ -77,6 +84,7 @@ class FeedReplay {
     Client& client_;
     const config::ChannelUri own_;
     const std::unique_ptr<cluster_client::Ingress> ingress_;
+    std::optional<ReplayLogin> login_;
     base::Prng random_;
     client::Requested<Subscription> subscription_;
     Instant retry_at_{};

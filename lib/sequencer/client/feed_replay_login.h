@@ -1,0 +1,118 @@
+/// Gets the tickets that a reader's requests for replays need where members have an authenticator.
+///
+/// A member does not answer a request without a valid ticket. So a reader that waits for a replay greets the
+/// members, which logs it in, renews a ticket after a member's restart, or tells it that it is rejected.
+/// threads: the reader's. The visitor's owner polls it.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "cluster_client/ingress.h"
+#include "cluster_client/visitor.h"
+#include "sequencer/client/feed_timing.h"
+
+namespace fulmar::sequencer {
+
+class ReplayLogin {
+  public:
+    /// Both outlive it.
+    ReplayLogin(cluster_client::Visitor& visitor, const cluster_client::Ingress& ingress)
+        : visitor_(visitor), ingress_(ingress), members_(ingress.members().size()) {}
+    ~ReplayLogin() {
+        for (const Member& member : members_) {
+            visitor_.cancel(member.hello);
+        }
+    }
+    ReplayLogin(const ReplayLogin&) = delete;
+    ReplayLogin& operator=(const ReplayLogin&) = delete;
+
+    /// is_waiting: a replay is requested and has not started. Returns true if a ticket may have arrived.
+    bool poll(Instant now, bool is_waiting) {
+        waiting_since_ = is_waiting ? std::optional(waiting_since_.value_or(now)) : std::nullopt;
+        bool is_greeted = false;
+        for (std::size_t index = 0; index < members_.size(); ++index) {
+            is_greeted = greet(index, now) || is_greeted;
+        }
+        if (waiting_since_ && now - *waiting_since_ > kRefusedAfter) {
+            look_for_refusal();
+        }
+        return is_greeted;
+    }
+    [[nodiscard]] std::span<const std::byte> ticket(std::size_t index) const {
+        return visitor_.ticket(ingress_.members()[index]->id);
+    }
+    /// Says why no member will replay its log to this reader, or is empty.
+    [[nodiscard]] const std::string& refusal() const { return refusal_; }
+
+  private:
+    /// Most readers without credentials are in a cluster that needs none, and a replay starts before this.
+    static constexpr Duration kGreetWithoutCredentialsAfter = FeedTiming::kRoundTripMax;
+    static constexpr Duration kGreetAgainAfter = milliseconds(500);
+    /// Under `open-replays` a replay starts within this time although the credentials are rejected.
+    static constexpr Duration kRefusedAfter = FeedTiming::kRoundTripMax * 2;
+
+    struct Member {
+        cluster_client::VisitId hello = 0;
+        Instant greet_at{};
+        std::string rejection{};
+    };
+
+    [[nodiscard]] bool greet(std::size_t index, Instant now) {
+        Member& member = members_[index];
+        if (member.hello != 0) {
+            const auto result = visitor_.take(member.hello);
+            if (result) {
+                const bool is_rejected = result->fault == cluster::VisitFault::kNotLoggedIn;
+                member = {0, now + kGreetAgainAfter, is_rejected ? result->text : ""};
+            }
+            return result && result->is_ok();
+        }
+        const cluster_client::IngressMember& ingress = *ingress_.members()[index];
+        if (!waiting_since_) {
+            member.rejection.clear();
+        } else if (now >= member.greet_at && now - *waiting_since_ >= delay(index) &&
+                   ingress.is_connected()) {
+            member.hello = visitor_.ask(cluster_client::VisitTarget::member(ingress.id),
+                cluster::encode_visit<cluster::VisitHello>(
+                    [](auto&) {}, sbe::encoded_length<cluster::VisitHello>));
+        }
+        return false;
+    }
+
+    [[nodiscard]] Duration delay(std::size_t index) const {
+        const CredentialsSupplier& credentials = visitor_.options().credentials;
+        if (!ticket(index).empty()) {
+            return FeedTiming::kResendInterval;
+        }
+        return credentials.initial || credentials.on_challenge ? Duration{} : kGreetWithoutCredentialsAfter;
+    }
+
+    /// One member that has not rejected the reader is enough to go on.
+    void look_for_refusal() {
+        const std::string* rejection = nullptr;
+        for (std::size_t index = 0; index < members_.size(); ++index) {
+            if (!members_[index].rejection.empty()) {
+                rejection = &members_[index].rejection;
+            } else if (ingress_.members()[index]->is_connected()) {
+                return;
+            }
+        }
+        if (rejection != nullptr) {
+            refusal_ = "the members refuse to replay their log: " + *rejection;
+        }
+    }
+
+    cluster_client::Visitor& visitor_;
+    const cluster_client::Ingress& ingress_;
+    std::vector<Member> members_;
+    std::optional<Instant> waiting_since_;
+    std::string refusal_;
+};
+
+}  // namespace fulmar::sequencer
