@@ -53,7 +53,7 @@ Status Catalog::add(const Manifest& manifest, const Hash& hash, std::uint64_t le
     links_.push_back({manifest.number, hash, length + (file != nullptr ? file->length : 0)});
     history_ = manifest.history;
     if (manifest.cluster) {
-        cluster_ = manifest.cluster;
+        learn(*manifest.cluster);
     }
     if (const auto* piece = std::get_if<Piece>(&manifest.content)) {
         pieces_.push_back({*piece, manifest.number});
@@ -68,8 +68,29 @@ Status Catalog::add(const Manifest& manifest, const Hash& hash, std::uint64_t le
         insert_in_order(applications_, *of_application, manifest.number);
     } else if (const auto* pruning = std::get_if<Pruning>(&manifest.content)) {
         prunings_.push_back({*pruning, manifest.number});
+        forget_before(pruning->first_kept);
     }
     return Done{};
+}
+
+void Catalog::learn(const ClusterFacts& facts) {
+    cluster_ = facts;
+    for (auto& each : known_) {
+        each.second.retired_by = std::min(each.second.retired_by, facts.listed_at);
+    }
+    for (const ApplicationFacts& application : facts.applications) {
+        known_[application.id] = {application};
+    }
+}
+
+void Catalog::forget_before(std::uint64_t manifest) {
+    const auto is_removed = [&](const auto& each) { return each.manifest < manifest; };
+    std::erase_if(links_, [&](const Link& each) { return each.number < manifest; });
+    std::erase_if(pieces_, is_removed);
+    std::erase_if(gaps_, is_removed);
+    std::erase_if(members_, is_removed);
+    std::erase_if(applications_, is_removed);
+    std::erase_if(prunings_, is_removed);
 }
 
 std::optional<std::uint64_t> Catalog::find(const Hash& hash) const {
@@ -122,10 +143,9 @@ Stretch Catalog::stretch_from(const Stretch& stretch, std::int64_t position) con
     const Place base = *rest.base;
     Place from = base;
     rest.begin = position > stretch.begin.position ? base : stretch.begin;
-    // An application that was retired later does not narrow the range.
-    for (const ApplicationFacts& application :
-        cluster_ ? std::span(cluster_->applications) : std::span<const ApplicationFacts>()) {
-        if (application.first.position >= base.position) {
+    for (const auto& known : known_) {
+        const ApplicationFacts& application = known.second.facts;
+        if (application.first.position >= base.position || known.second.retired_by <= base.position) {
             continue;
         }
         const auto snapshot = std::find_if(first_from(applications_, base.position), applications_.end(),

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -38,7 +39,7 @@ class Catalog {
         std::uint64_t manifest = 0;  ///< the number of the manifest that says it
     };
 
-    /// Adds the next manifest. The first one may have any number.
+    /// Adds the next manifest. The first one may have any number. A pruning takes out what it has removed.
     /// errors: why it cannot follow the last one: "it ...". The catalog is unchanged then.
     [[nodiscard]] Status add(const Manifest& manifest, const Hash& hash, std::uint64_t length);
 
@@ -80,11 +81,19 @@ class Catalog {
     [[nodiscard]] Stretch stretch_from(const Stretch& stretch, std::int64_t position) const;
 
   private:
+    struct KnownApplication {
+        ApplicationFacts facts;
+        std::int64_t retired_by = INT64_MAX;  ///< It was retired at or before this position.
+    };
+
     [[nodiscard]] Status check(const Manifest& manifest) const;
+    void learn(const ClusterFacts& facts);
+    void forget_before(std::uint64_t manifest);
 
     std::vector<Link> links_;
     cluster::HistoryId history_;
     std::optional<ClusterFacts> cluster_;
+    std::map<sequencer::ApplicationId, KnownApplication> known_;
     std::vector<Listed<Piece>> pieces_;
     std::vector<Listed<Gap>> gaps_;
     std::vector<Listed<MemberSnapshot>> members_;

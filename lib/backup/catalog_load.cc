@@ -48,7 +48,7 @@ void CatalogLoad::poll() {
     }
     if (!is_done_ && found_.size() == numbers_.size()) {
         link_manifests();
-        found_ = {};
+        found_ = std::vector<Found>();
         is_done_ = true;
     }
 }
@@ -61,6 +61,7 @@ void CatalogLoad::take_listing() {
     for (const port::DirectoryEntry& entry : entries_) {
         if (const auto number = manifest_number(entry.name)) {
             numbers_.push_back(*number);
+            length_listed_ += entry.length;
         }
     }
     std::ranges::sort(numbers_);
@@ -89,6 +90,7 @@ void CatalogLoad::read_manifests() {
                                               std::to_string(manifest->number) + kFetchAdvice);
         }
         found_.push_back({number, read.hash(), read.length_read(), std::move(manifest)});
+        length_read_ += read.length_read();
         reads_.pop_front();
     }
     while (reads_.size() < kManifestReadsMax && found_.size() + reads_.size() < numbers_.size()) {
@@ -126,10 +128,17 @@ void CatalogLoad::link_manifests() {
             return stop_at(next, each.manifest.error().message);
         }
         const bool is_of_backup = catalog_.is_empty() || each.manifest->history == catalog_.history();
-        if (is_of_backup && (each.manifest->previous != previous || !is_confirmed(at))) {
-            return stop_at(next, manifest_name(next) +
-                                     " has been changed or replaced, since the SHA-256 chain " +
-                                     "breaks at it" + kFetchAdvice);
+        if (is_of_backup && each.manifest->previous != previous) {
+            return stop_at(next,
+                manifest_name(next) +
+                    " has been changed or replaced, since it does not have the SHA-256 of the manifest before it" +
+                    kFetchAdvice);
+        }
+        if (is_of_backup && !is_confirmed(at)) {
+            return stop_at(next,
+                manifest_name(next) +
+                    " has been changed or replaced, or else the next one has, which does not have its SHA-256" +
+                    kFetchAdvice);
         }
         if (const Status added = catalog_.add(*each.manifest, each.hash, each.length); !added) {
             return stop_at(next, manifest_name(next) + " does not belong to this backup, since " +

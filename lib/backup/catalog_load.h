@@ -25,9 +25,9 @@ class CatalogLoad {
 
     void poll();
     [[nodiscard]] bool is_done() const { return is_done_; }
-    /// These two show the progress.
-    [[nodiscard]] std::size_t manifests_read() const { return found_.size(); }
-    [[nodiscard]] std::size_t manifests_listed() const { return numbers_.size(); }
+    /// These two show the progress.  units: bytes of manifests
+    [[nodiscard]] std::uint64_t length_read() const { return length_read_; }
+    [[nodiscard]] std::uint64_t length_listed() const { return length_listed_; }
 
     // When it is done:
     /// It is empty, without an error, if the directory has no manifest. The caller may move it away.
@@ -61,6 +61,8 @@ class CatalogLoad {
     std::vector<std::uint64_t> numbers_;
     std::deque<std::unique_ptr<FileRead>> reads_;
     std::vector<Found> found_;
+    std::uint64_t length_listed_ = 0;
+    std::uint64_t length_read_ = 0;
     Catalog catalog_;
     std::vector<std::string> pruned_names_;
     std::optional<Error> error_;

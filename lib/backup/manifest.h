@@ -105,7 +105,7 @@ struct ApplicationFacts {
     sequencer::ApplicationId id = 0;
     std::string name;
     Place first;                   ///< Without a snapshot it needs the log from here.
-    bool is_required = false;      ///< It is neither an observer nor optional.
+    bool is_required = false;      ///< It is no observer.
     bool takes_snapshots = false;  ///< It is false if its snapshots have proved unusable.
 
     bool operator==(const ApplicationFacts&) const = default;
@@ -122,6 +122,7 @@ struct ClusterFacts {
     std::string services;  ///< as MemberOptions::services
     std::vector<cluster::Branch> branches;
     std::vector<ApplicationFacts> applications;  ///< those that are registered and not retired
+    std::int64_t listed_at = 0;                  ///< the log's position when `applications` was read
 
     bool operator==(const ClusterFacts&) const = default;
 };

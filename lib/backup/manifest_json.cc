@@ -233,6 +233,7 @@ void describe(auto& keys, ClusterFacts& facts) {
     keys.value("services", facts.services);
     keys.list("branches", facts.branches);
     keys.list("applications", facts.applications);
+    keys.value("listed_at", facts.listed_at);
 }
 
 Manifest::Content content_of_kind(std::size_t kind) {

@@ -1,0 +1,56 @@
+/// A backup's directory, opened and with its manifests read. threads: one.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "apps/fulmar/archive_storage.h"
+#include "backup/catalog_load.h"
+
+namespace fulmar::cli {
+
+class BackupDirectory {
+  public:
+    enum class Access : std::uint8_t {
+        kRead,
+        kChange,
+        kFill,  ///< It may also be empty.
+    };
+
+    /// Shows its progress if there are many manifests. A broken chain is no error here: see fault().
+    /// errors: the directory cannot be read, or holds no backup.
+    [[nodiscard]] static Result<BackupDirectory> open(const std::string& dir, Access access = Access::kRead);
+
+    [[nodiscard]] ArchiveStorage& storage() { return storage_; }
+    /// If there is a fault, it has the manifests before it.
+    [[nodiscard]] backup::Catalog& catalog() { return load_->catalog(); }
+    [[nodiscard]] const std::optional<Error>& fault() const { return load_->error(); }
+    [[nodiscard]] backup::CatalogLoad& load() { return *load_; }
+
+  private:
+    explicit BackupDirectory(ArchiveStorage storage)
+        : storage_(std::move(storage)), load_(std::make_unique<backup::CatalogLoad>(storage_.hub())) {}
+
+    ArchiveStorage storage_;
+    std::unique_ptr<backup::CatalogLoad> load_;
+};
+
+/// Polls `job` and its storage until it is done, and calls `each_turn` in between. It sleeps while the disk
+/// works.
+template <class Job, class EachTurn>
+void run_backup_job(ArchiveStorage& storage, Job& job, EachTurn&& each_turn) {
+    constexpr int kCompletionsMax = 64;
+    constexpr int kSpinsMax = 256;
+    for (int idle = 0; !job.is_done();) {
+        job.poll();
+        idle = storage.hub().poll(kCompletionsMax) > 0 ? 0 : std::min(idle + 1, kSpinsMax);
+        if (idle == kSpinsMax) {
+            std::this_thread::sleep_for(std::chrono::microseconds(50));
+        } else if (idle > 0) {
+            std::this_thread::yield();
+        }
+        each_turn();
+    }
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,42 @@
+/// The requests by which a backup keeps its claim on the log (lib/decisions/0053). They are visits to the
+/// leader, and need a login.
+///
+/// Each is answered at once by a BackupList, which shows the claims that the leader has applied. The visitor
+/// repeats its request until the list is as it wants it.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+
+#include "fulmar/sbe/description.h"
+
+namespace fulmar::cluster {
+
+struct BackupSchema : sbe::Schema<"fulmar.cluster.backup", 7119, 1,
+                          sbe::Description<"The requests of backups, and their answers.">> {};
+
+/// Asks the leader to log a BackupReached. It does so only if the claim of this name has the head `expected`,
+/// or if there is no claim and `expected` is empty. A backup therefore overwrites neither its own retirement
+/// nor another backup's claim.
+struct ReportBackup
+    : sbe::Message<BackupSchema, "ReportBackup", 1, sbe::Field<"historyHigh", 1, std::uint64_t>,
+          sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>,
+          sbe::Data<"name", 4, sbe::VarUtf8>, sbe::Data<"head", 5, sbe::VarBytes>,
+          sbe::Data<"expected", 6, sbe::VarBytes>> {};
+
+/// Asks the leader to log a BackupRetired. Where the members have admins, only they may.
+struct RetireBackup : sbe::Message<BackupSchema, "RetireBackup", 2, sbe::Data<"name", 1, sbe::VarUtf8>> {};
+
+struct ListBackups : sbe::Message<BackupSchema, "ListBackups", 3> {};
+
+/// The group's fields are those of BackupClaim.
+struct BackupList
+    : sbe::Message<BackupSchema, "BackupList", 4, sbe::Field<"historyHigh", 1, std::uint64_t>,
+          sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"appliedPosition", 3, std::int64_t>,
+          sbe::Group<"backups", 4, sbe::Field<"position", 5, std::int64_t>,
+              sbe::Field<"timeNs", 6, std::int64_t>, sbe::Data<"name", 7, sbe::VarUtf8>,
+              sbe::Data<"head", 8, sbe::VarBytes>>> {};
+
+// The template ids 5 and 6 are taken by a layer's request and its answer.
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,53 @@
+/// Answers the requests of cluster/backup_schema.h, and logs the backups' claims while the member leads.
+/// threads: the member's.  bounds: it logs at most one entry about a backup in kEntryInterval.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "cluster/backup_schema.h"
+#include "fulmar/sbe/decoder.h"
+#include "fulmar/time.h"
+
+namespace fulmar::cluster {
+
+class LogAppender;
+class StateMachine;
+class Visit;
+struct BackupClaim;
+struct Leadership;
+struct MemberOptions;
+
+class BackupDesk {
+  public:
+    static constexpr Duration kEntryInterval = milliseconds(200);
+
+    /// All outlive the desk.
+    struct Parts {
+        const MemberOptions& options;
+        const StateMachine& state;
+        const Leadership& leadership;
+        LogAppender& appender;
+    };
+
+    explicit BackupDesk(const Parts& parts) : parts_(parts) {}
+
+    /// Returns false if the request is not one of its own.
+    bool on_visit(Visit& visit, Instant now);
+
+  private:
+    // Each of these three returns false if it has refused the visit.
+    [[nodiscard]] bool admit(Visit& visit) const;
+    [[nodiscard]] bool take(Visit& visit, const sbe::Decoder<ReportBackup>& report, Instant now);
+    [[nodiscard]] bool take(Visit& visit, const sbe::Decoder<RetireBackup>& request, Instant now);
+    [[nodiscard]] const BackupClaim* find(std::string_view name) const;
+    [[nodiscard]] bool may_log(std::string_view name, Instant now);
+    void answer(Visit& visit) const;
+
+    const Parts parts_;
+    std::map<std::string, Instant, std::less<>> logged_at_;
+};
+
+}  // namespace fulmar::cluster
