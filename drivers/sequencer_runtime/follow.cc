@@ -5,6 +5,7 @@
 #include <csignal>
 #include <string>
 #include <unistd.h>
+#include <utility>
 
 #include "drivers/flags/number_flags.h"
 #include "drivers/flags/parse.h"
@@ -42,16 +43,27 @@ int print_error(const Error& error) {
     return 1;
 }
 
+int exit_status(EndReason reason, int halt_status) {
+    if (reason == EndReason::kOtherHistory || reason == EndReason::kMustRestart) {
+        return kRestartStatus;
+    }
+    return reason == EndReason::kHalted || reason == EndReason::kRetired ? halt_status : 1;
+}
+
 /// Prints the application's progress: as text when it becomes live, or as JSON once a second.
 class StatusLines {
   public:
-    explicit StatusLines(bool is_json) : is_json_(is_json) {}
+    StatusLines(std::string_view group, bool is_json) : group_(group), is_json_(is_json) {}
 
     void update(const Follower& follower, Instant now) {
         const bool is_live = follower.is_live();
         if (is_json_ ? now >= print_at_ : is_live && !was_live_) {
             print(follower);
             print_at_ = now + seconds(1);
+        }
+        if (is_live && !is_json_ && !std::exchange(has_told_origin_, true) &&
+            !follower.origin(group_).empty()) {
+            drivers::print_line("began with " + std::string(follower.origin(group_)));
         }
         was_live_ = is_live;
     }
@@ -71,11 +83,15 @@ class StatusLines {
         const std::string end =
             follower.error() ? R"(,"end_reason":")" + std::string(to_string(follower.end_reason())) + '"'
                              : "";
-        drivers::print_line(
-            R"({"index":)" + index + R"(,"live":)" + (follower.is_live() ? "true" : "false") + end + "}");
+        const std::string_view from = follower.origin(group_);  // It needs no escapes.
+        const std::string origin = from.empty() ? "" : R"(,"origin":")" + std::string(from) + '"';
+        drivers::print_line(R"({"index":)" + index + R"(,"live":)" + (follower.is_live() ? "true" : "false") +
+                            origin + end + "}");
     }
 
+    const std::string_view group_;
     const bool is_json_;
+    bool has_told_origin_ = false;
     bool was_live_ = false;
     Instant print_at_{};
 };
@@ -110,19 +126,27 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     command.add_option(
         "--replica", options.replica, "A unique name for this replica (default: host and process id)");
     command.add_option("--snapshots", options.snapshots,
-        "This replica's folder for snapshots, from which it restarts (default: none; it replays the whole order)");
+        "This replica's own folder, a cache of snapshots that makes restarts quicker (default: none; it fetches one from the members)");
+    command.add_flag("--from-start", options.from_start,
+        "Neither load snapshots from the members nor send them any; without --snapshots, replay the whole order at each start");
+    std::string start = "oldest";
+    command
+        .add_option("--start", start,
+            "Where the application begins if the cluster does not know it yet: at the oldest index that is kept, or now")
+        ->capture_default_str()
+        ->check(CLI::IsMember({"oldest", "now"}));
     std::string credentials_file;
     command.add_option("--credentials-file", credentials_file,
         "The login for the members: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
     std::int64_t interval_s = 60;
     drivers::add_time(command, "--snapshot-interval", interval_s,
-        "Time between two snapshots, such as 30s or 5m; a number alone counts seconds")
+        "Time between two snapshots in the folder, such as 30s or 5m; a number alone counts seconds")
         ->capture_default_str()
         ->check(drivers::positive());
     int halt_status = 1;
     command
         .add_option("--halt-status", halt_status,
-            "Exit status after `fulmar sequencer halt`. Choose one that your supervisor does not restart, such as 0")
+            "Exit status after `fulmar sequencer halt` or `retire`. Choose one that your supervisor does not restart, such as 0")
         ->capture_default_str()
         ->check(CLI::Range(0, 255));
     command.add_flag(
@@ -139,6 +163,8 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         options.sequencer.credentials = *std::move(credentials);
     }
     options.writes = !is_standby;
+    options.start = start == "now" ? FirstIndex::kNow : FirstIndex::kOldest;
+    options.on_progress = drivers::print_error_line;
     options.snapshot_interval = seconds(interval_s);
     options.waits_for_cluster = timeout_s == 0;
     if (timeout_s > 0) {
@@ -164,7 +190,7 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         return print_error(follower.error());
     }
     (*follower)->add(group, version, application);
-    StatusLines lines(is_json);
+    StatusLines lines(group, is_json);
     BackoffIdle idle(microseconds(1), microseconds(100));
     while (!must_end.load(std::memory_order_relaxed)) {
         const Instant now = (*client)->now();
@@ -175,7 +201,7 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
             if (reason != EndReason::kDriverGone) {  // the client's on_error has printed that one
                 (void)print_error(*(*follower)->error());
             }
-            return reason == EndReason::kHalted ? halt_status : 1;
+            return exit_status(reason, halt_status);
         }
         lines.update(**follower, now);
     }

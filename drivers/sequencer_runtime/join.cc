@@ -48,13 +48,13 @@ Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions
             "replica is empty: give this replica a name that no other replica of its application has");
     }
     if (options.snapshot_interval <= Duration{}) {
-        return fail(
-            ErrorCode::kGeneric, "snapshot_interval must be positive; leave `snapshots` empty to take none");
+        return fail(ErrorCode::kGeneric,
+            "snapshot_interval must be positive; leave `snapshots` empty to keep none on this machine");
     }
-    std::unique_ptr<sequencer::SnapshotStore> snapshots;
+    std::unique_ptr<sequencer::SnapshotStore> snapshots = drivers::SnapshotFolder::temporary();
     if (!options.snapshots.empty()) {
         reason = EndReason::kSnapshotUnusable;
-        FULMAR_TRY(folder, drivers::SnapshotFolder::open(options.snapshots));
+        FULMAR_TRY(folder, drivers::SnapshotFolder::lock(options.snapshots));
         snapshots = std::move(folder);
     }
     reason = EndReason::kNone;

@@ -147,6 +147,8 @@ struct FollowerOptions {
     /// after them. Replicas that have a name always register.
     bool registers = false;
     FirstIndex start = FirstIndex::kOldest;
+    /// Receives a line every few seconds while a large snapshot is fetched or loaded.
+    std::function<void(std::string_view)> on_progress{};
 };
 
 /// Runs one or more applications on the thread that polls. They are called in the order in which they were
@@ -155,7 +157,7 @@ class Follower {
   public:
     /// Reads nothing before the first poll. If nothing arrives within connect_timeout after that, error() is
     /// set. Time spent in applications, such as loading a snapshot, does not count.
-    /// errors: the folder for snapshots cannot be used.
+    /// errors: the folder for snapshots cannot be used, or another replica uses it.
     [[nodiscard]] static Result<std::unique_ptr<Follower>> join(Client& client, FollowerOptions options);
     /// The same, and `reason` says why it failed. It is kNone after success.
     [[nodiscard]] static Result<std::unique_ptr<Follower>> join(
@@ -182,7 +184,10 @@ class Follower {
     [[nodiscard]] EndReason end_reason() const;
     /// The same as Turn::max_length(). It is 0 until something has arrived from the log.  units: bytes
     [[nodiscard]] std::size_t max_length() const;
-    /// Takes a last snapshot, and leaves.
+    /// Says for a person where the application's state came from, such as `the snapshot at index 700 from
+    /// member 1`. It is empty if the application has begun with the order, and until it has begun.
+    [[nodiscard]] std::string_view origin(std::string_view group) const;
+    /// Takes a last snapshot if it has a folder, and leaves.
     void close();
 
   private:

@@ -89,8 +89,11 @@ class SequencerRig {
             const int driver = kFirstReader + i;
             Client& client = machine_.connect(driver);
             auto core = std::make_unique<Follower::Core>(client,
-                FollowerOptions{
-                    .sequencer = options_at(driver), .replica = "a", .writes = i == 0, .snapshots = ""},
+                FollowerOptions{.sequencer = options_at(driver),
+                    .replica = "a",
+                    .writes = i == 0,
+                    .snapshots = "",
+                    .from_start = true},
                 nullptr);
             readers_.push_back(std::make_unique<Reader>(client, std::move(core)));
             readers_.back()->follower.add("echo", 1, echo_);

@@ -66,28 +66,21 @@ std::string GatewayLife::missing() const {
            std::to_string(answered_) + " answers, and it keeps " + std::to_string(core_.open_messages());
 }
 
-Result<bool> SnapshotShelf::load(const Taker& take) {
-    if (files_.newest.empty()) {
-        return false;
-    }
-    FULMAR_TRY_VOID(take(files_.newest));
-    ++files_.loaded;
-    return true;
-}
-
-void SnapshotShelf::store(std::uint64_t /*index*/, std::vector<std::byte> snapshot) {
-    files_.newest = std::move(snapshot);
-}
-
-std::string SnapshotShelf::keep(const std::string& /*name*/, const std::string& text) {
-    return text;
-}
-
 ReplicaLife::ReplicaLife(Client& client, const std::string& who, FollowerOptions options,
     SnapshotShelf::Files& files, std::uint64_t differs_from, SequencerOracle& oracle)
-    : engine_(who, differs_from, oracle),
+    : files_(files),
+      engine_(who, differs_from, oracle),
       core_(client, std::move(options), std::make_unique<SnapshotShelf>(files)) {
     core_.add("engine", 1, engine_);
+}
+
+int ReplicaLife::poll(Instant now) {
+    const int work = core_.poll(now);
+    if (!has_loaded_ && core_.origin("engine").starts_with("the snapshot")) {
+        has_loaded_ = true;
+        ++files_.loaded;
+    }
+    return work;
 }
 
 ObserverLife::ObserverLife(Client& client, std::string who, const sequencer::FeedReader::Options& options,

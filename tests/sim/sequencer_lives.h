@@ -17,6 +17,7 @@
 #include "tests/sim/sequencer_engine.h"
 #include "tests/sim/sequencer_oracle.h"
 #include "tests/sim/sim_process.h"
+#include "tests/sim/snapshot_shelf.h"
 
 namespace fulmar::sim {
 
@@ -54,33 +55,13 @@ class GatewayLife final : public SimProcess::Life {
     std::uint64_t answered_ = 0;
 };
 
-/// A replica's disk.
-class SnapshotShelf final : public sequencer::SnapshotStore {
-  public:
-    struct Files {
-        std::vector<std::byte> newest;
-        std::uint64_t loaded = 0;
-    };
-    explicit SnapshotShelf(Files& files) : files_(files) {}
-
-    [[nodiscard]] Result<bool> load(const Taker& take) override;
-    void store(std::uint64_t index, std::vector<std::byte> snapshot) override;
-    [[nodiscard]] bool is_busy() const override { return false; }
-    void wait() override {}
-    [[nodiscard]] std::string keep(const std::string& name, const std::string& text) override;
-    [[nodiscard]] std::optional<Error> take_error() override { return std::nullopt; }
-
-  private:
-    Files& files_;
-};
-
 class ReplicaLife final : public SimProcess::Life {
   public:
     /// differs_from: of its engine.
     ReplicaLife(Client& client, const std::string& who, FollowerOptions options, SnapshotShelf::Files& files,
         std::uint64_t differs_from, SequencerOracle& oracle);
 
-    int poll(Instant now) override { return core_.poll(now); }
+    int poll(Instant now) override;
     [[nodiscard]] std::string end() const override { return core_.error() ? core_.error()->message : ""; }
     /// Leaves a snapshot to its next life.
     void close() { core_.close(); }
@@ -89,6 +70,8 @@ class ReplicaLife final : public SimProcess::Life {
     [[nodiscard]] std::uint64_t timers() const { return engine_.timers(); }
 
   private:
+    SnapshotShelf::Files& files_;
+    bool has_loaded_ = false;
     SequencerEngine engine_;
     Follower::Core core_;
 };

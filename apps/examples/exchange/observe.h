@@ -41,10 +41,9 @@ struct SequencerFlags {
 template <class EachRound>
 int observe(fulmar::Client& client, const SequencerFlags& flags, std::string_view name,
     fulmar::Application& application, EachRound&& each_round) {
-    fulmar::FollowerOptions options{.sequencer = flags.sequencer,
-        .replica = std::string(name),
-        .writes = false,
-        .waits_for_cluster = true};
+    // It registers, so that the members keep its snapshots and it need not read the whole order again.
+    fulmar::FollowerOptions options{
+        .sequencer = flags.sequencer, .writes = false, .waits_for_cluster = true, .registers = true};
     options.sequencer.on_error = [](const fulmar::Error& error) {
         fulmar::drivers::print_error_line(error.message);
     };
@@ -58,7 +57,14 @@ int observe(fulmar::Client& client, const SequencerFlags& flags, std::string_vie
         idle.idle((*follower)->poll(client.now()));
         each_round();
     }
-    return (*follower)->error() ? fulmar::examples::failed(*(*follower)->error()) : 0;
+    if (!(*follower)->error()) {
+        return 0;
+    }
+    const int status = fulmar::examples::failed(*(*follower)->error());
+    const fulmar::EndReason reason = (*follower)->end_reason();
+    const bool must_restart =
+        reason == fulmar::EndReason::kOtherHistory || reason == fulmar::EndReason::kMustRestart;
+    return must_restart ? fulmar::kRestartStatus : status;
 }
 
 }  // namespace exchange

@@ -1,6 +1,7 @@
 #include "sequencer/application/application_host.h"
 
 #include <string>
+#include <utility>
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -17,10 +18,59 @@ ApplicationHost::ApplicationHost(const Options& options) : compare_mask_(options
 
 Replica& ApplicationHost::add(std::string_view group, std::uint32_t version, Application& application) {
     FULMAR_ASSERT(index() == 0, "applications are added before the first message");
-    return *replicas_.emplace_back(std::make_unique<Replica>(group, version, application));
+    running_.push_back(replicas_.emplace_back(std::make_unique<Replica>(group, version, application)).get());
+    return *running_.back();
+}
+
+void ApplicationHost::begin_empty(
+    Replica& replica, std::uint64_t first, OrderState order, std::int64_t position) {
+    defer({.replica = &replica, .index = first, .is_empty = true});
+    offer_start(std::move(order), position);
+}
+
+void ApplicationHost::defer(const Deferred& deferred) {
+    FULMAR_ASSERT(is_running(*deferred.replica), "a replica has one beginning");
+    std::erase(running_, deferred.replica);
+    deferred_.push_back(deferred);
+}
+
+void ApplicationHost::offer_start(OrderState order, std::int64_t position) {
+    if (!std::exchange(has_start_, true) || position < position_) {
+        order_ = std::move(order);
+        position_ = position;
+    }
+}
+
+Status ApplicationHost::wake() {
+    const auto next = [this] { return std::ranges::min_element(deferred_, {}, &Deferred::index); };
+    while (!deferred_.empty() && next()->index <= index()) {
+        const Deferred due = *next();
+        const SourceState* own = order_.find(due.replica->group());
+        const std::uint64_t sequenced = own == nullptr ? 0 : own->sequence;
+        if (due.index < index() || (!due.is_empty && due.replica->outbox().first() != sequenced + 1)) {
+            return fail(ErrorCode::kGeneric, "'" + due.replica->group() + "' begins after index " +
+                                                 std::to_string(due.index) +
+                                                 ", where the log does not match its state; the snapshot may "
+                                                 "be of another cluster, so empty the replica's folder");
+        }
+        deferred_.erase(next());
+        if (due.is_empty) {
+            due.replica->begin_empty(order_);
+        }
+        running_.clear();
+        for (const auto& replica : replicas_) {
+            if (std::ranges::find(deferred_, replica.get(), &Deferred::replica) == deferred_.end()) {
+                running_.push_back(replica.get());
+            }
+        }
+    }
+    return Done{};
 }
 
 Status ApplicationHost::apply(std::span<const std::byte> message, std::int64_t position) {
+    if (!deferred_.empty()) [[unlikely]] {
+        FULMAR_TRY_VOID(wake());
+    }
     Status applied = Done{};
     if (const auto header = sbe::read_header<SequencerSchema>(message); header) {
         switch (header->template_id) {
@@ -58,11 +108,12 @@ Status ApplicationHost::apply_as(std::span<const std::byte> message) {
 }
 
 void ApplicationHost::on_live() {
-    if (is_live_) {
+    // If wake() fails, the next apply() reports that.
+    if (is_live_ || !wake() || !deferred_.empty()) {
         return;
     }
     is_live_ = true;
-    for (const auto& replica : replicas_) {
+    for (Replica* replica : running_) {
         replica->on_live(index());
     }
 }
@@ -73,7 +124,7 @@ Status ApplicationHost::on(const sbe::Decoder<Batch>& batch, std::span<const std
     // About half of an order is the applications' output. A lone application confirms its own batch in one
     // step.
     const bool passes_comparison = (before | compare_mask_) < order_.index();
-    if (replicas_.size() == 1 && !passes_comparison && replicas_.front()->confirm(batch, messages)) {
+    if (running_.size() == 1 && !passes_comparison && running_.front()->confirm(batch, messages)) {
         return Done{};
     }
     if (!is_sound(messages, batch.get<"count">())) [[unlikely]] {
@@ -83,7 +134,7 @@ Status ApplicationHost::on(const sbe::Decoder<Batch>& batch, std::span<const std
     }
     each_message(batch, messages, [this](Sequenced& message) {
         FULMAR_SIM_ASSERT(message.index <= order_.index(), "a batch has no more messages than its count");
-        for (const auto& replica : replicas_) {
+        for (Replica* replica : running_) {
             replica->on_message(message);
         }
         record_state(message.index);
@@ -93,7 +144,7 @@ Status ApplicationHost::on(const sbe::Decoder<Batch>& batch, std::span<const std
 
 template <class Each>
 void ApplicationHost::notify(Each&& each) {
-    for (const auto& replica : replicas_) {
+    for (Replica* replica : running_) {
         replica->advance_time(order_.index(), order_.time_ns());
         each(*replica);
     }
@@ -135,7 +186,7 @@ Status ApplicationHost::on(const sbe::Decoder<Gone>& event, std::span<const std:
     const SourceState* source = order_.find(event.get<"source">());
     if (source != nullptr && source->epoch == event.get<"epoch">()) {
         if (event.get<"reason">() == GoneReason::kHalted) {
-            for (const auto& replica : replicas_) {
+            for (Replica* replica : running_) {
                 replica->on_halt(*source, index());
             }
         }

@@ -48,11 +48,18 @@ class ApplicationHost {
     /// The application must outlive the host. The replica lives as long as the host.
     Replica& add(std::string_view group, std::uint32_t version, Application& application);
 
+    /// The application has no snapshot, and is told only what follows the index `first`. `order` is the state
+    /// at `position`, which lies at or before that index.
+    ///
+    /// Either call this or a HostLoad of one application for every replica, before the first message, or for
+    /// none. The host then begins at the earliest of their positions.
+    void begin_empty(Replica& replica, std::uint64_t first, OrderState order, std::int64_t position);
+
     /// Applies the next message of the log. `position` is where that message ends. The cluster's own messages
     /// have no index, and applications do not see them.
     [[nodiscard]] Status apply(std::span<const std::byte> message, std::int64_t position);
-    /// The host has applied everything that was in the log when it began to read. Only the first call reaches
-    /// the applications.
+    /// The host has applied everything that was in the log when it began to read. Only the first call after
+    /// every application's first index reaches the applications.
     void on_live();
 
     [[nodiscard]] const OrderState& order() const { return order_; }
@@ -61,10 +68,17 @@ class ApplicationHost {
     /// The log position after the last message that was applied.
     [[nodiscard]] std::int64_t position() const { return position_; }
     [[nodiscard]] bool is_live() const { return is_live_; }
-    /// True if all replicas may write. A snapshot of a failed or diverged replica would preserve its wrong
-    /// state.
+    /// False while the replica's state lies ahead of the host's index.
+    [[nodiscard]] bool is_running(const Replica& replica) const {
+        return std::ranges::find(running_, &replica) != running_.end();
+    }
+    /// A snapshot of a failed or diverged replica would preserve its wrong state.
+    [[nodiscard]] bool may_snapshot(const Replica& replica) const {
+        return replica.may_write() && is_running(replica);
+    }
+    /// True if that holds for all replicas.
     [[nodiscard]] bool may_snapshot() const {
-        return std::ranges::all_of(replicas_, [](const auto& each) { return each->may_write(); });
+        return std::ranges::all_of(replicas_, [this](const auto& each) { return may_snapshot(*each); });
     }
     /// In the order in which they were added.
     [[nodiscard]] std::span<const std::unique_ptr<Replica>> replicas() const { return replicas_; }
@@ -72,6 +86,19 @@ class ApplicationHost {
   private:
     friend class HostSnapshot;
     friend class HostLoad;
+
+    /// A replica that is told only what follows an index.
+    struct Deferred {
+        Replica* replica = nullptr;
+        std::uint64_t index = 0;
+        bool is_empty = false;  ///< it has loaded no snapshot
+    };
+
+    void defer(const Deferred& deferred);
+    /// The host begins at the earliest position that is offered.
+    void offer_start(OrderState order, std::int64_t position);
+    /// Lets the deferred replicas run whose index has been reached.
+    [[gnu::cold]] [[nodiscard]] Status wake();
 
     template <class M>
     [[nodiscard]] Status apply_as(std::span<const std::byte> message);
@@ -94,7 +121,7 @@ class ApplicationHost {
     void notify_source(const SourceState& source, SourceEvent event);
     void record_state(std::uint64_t index) {
         if ((index & compare_mask_) == 0) [[unlikely]] {
-            for (const auto& replica : replicas_) {
+            for (Replica* replica : running_) {
                 replica->record_state(index);
             }
         }
@@ -104,7 +131,10 @@ class ApplicationHost {
     OrderState order_;
     std::int64_t position_ = 0;
     bool is_live_ = false;
+    bool has_start_ = false;
     std::vector<std::unique_ptr<Replica>> replicas_;
+    std::vector<Replica*> running_;  // all but the deferred ones, in the same order
+    std::vector<Deferred> deferred_;
 };
 
 }  // namespace fulmar::sequencer

@@ -23,11 +23,15 @@ class HostSnapshot::ApplicationWriter final : public SnapshotWriter {
   public:
     explicit ApplicationWriter(HostSnapshot& snapshot) : snapshot_(snapshot) {}
     void write(std::span<const std::byte> record) override {
-        if (snapshot_.stage_ != Stage::kApplication || snapshot_.invalid_length_) {
+        snapshot_.empty_calls_ = 0;
+        if (snapshot_.stage_ != Stage::kApplication || snapshot_.problem_) {
             return;
         }
+        ++snapshot_.calls_to_write_;
         if (record.empty() || record.size() > kRecordMax) {
-            snapshot_.invalid_length_ = record.size();
+            snapshot_.problem_ = "it wrote a record of " + std::to_string(record.size()) +
+                                 " bytes, and a record has 1 to " + std::to_string(kRecordMax);
+            snapshot_.is_stub_ = snapshot_.may_be_stub();
             return;
         }
         snapshot_.write<SnapshotApplication>(
@@ -39,84 +43,181 @@ class HostSnapshot::ApplicationWriter final : public SnapshotWriter {
     HostSnapshot& snapshot_;
 };
 
+HostSnapshot::HostSnapshot(ApplicationHost& host)
+    : host_(host), described_{.place = {host.position(), host.index(), host.order().time_ns()}} {
+    for (const auto& each : host.replicas()) {
+        replicas_.push_back(each.get());
+    }
+    stage_ = replicas_.empty() ? Stage::kOrder : Stage::kPrepare;
+}
+
+HostSnapshot::HostSnapshot(ApplicationHost& host, Replica& replica, const Origin& origin)
+    : host_(host),
+      replicas_{&replica},
+      has_head_(true),
+      may_be_stub_(origin.may_be_stub),
+      described_{.application = origin.application,
+          .version = replica.version(),
+          .place = {host.position(), host.index(), host.order().time_ns()},
+          .term = origin.term,
+          .history_high = origin.history_high,
+          .history_low = origin.history_low} {}
+
 Result<bool> HostSnapshot::step(std::vector<std::byte>& file) {
-    if (!host_.may_snapshot()) {
+    return step([&file](std::span<const std::byte> bytes) -> Status {
+        file.insert(file.end(), bytes.begin(), bytes.end());
+        return Done{};
+    });
+}
+
+Result<bool> HostSnapshot::step(const Sink& sink) {
+    FULMAR_ASSERT(host_.index() == described_.place.index, "no message is applied during a snapshot");
+    if (!std::ranges::all_of(replicas_, [this](const Replica* each) { return host_.may_snapshot(*each); })) {
         return fail(ErrorCode::kGeneric,
             "no snapshot is taken, because an application has ended or has diverged from its group");
     }
-    file_ = &file;
-    const std::size_t before = file.size();
-    while (file.size() - before < kStepBytes) {
+    sink_ = &sink;
+    return advance();
+}
+
+Result<bool> HostSnapshot::advance() {
+    for (;;) {
         switch (stage_) {
+            case Stage::kPrepare: {
+                FULMAR_TRY(is_prepared, prepare());
+                if (!is_prepared) {
+                    return false;
+                }
+                stage_ = ++group_ == replicas_.size() ? Stage::kOrder : Stage::kPrepare;
+                break;
+            }
             case Stage::kOrder:
+                write_head();
                 write_order();
-                stage_ = Stage::kGroup;
+                group_ = 0;
+                stage_ = replicas_.empty() ? Stage::kEnd : Stage::kGroup;
                 break;
             case Stage::kGroup:
-                if (group_ == host_.replicas_.size()) {
-                    stage_ = Stage::kEnd;
-                } else if (host_.replicas_[group_]->has_unfinished_snapshot_) {
-                    // After a failed snapshot the application may be midway through its state. Let it finish
-                    // first.
-                    FULMAR_TRY_VOID(write_application());
-                    return false;
-                } else {
-                    FULMAR_TRY_VOID(write_group(*host_.replicas_[group_]));
-                    stage_ = Stage::kApplication;
-                }
+                write_group();
+                calls_to_write_ = 0;
+                stage_ = Stage::kApplication;
                 break;
             case Stage::kApplication: {
                 FULMAR_TRY(is_complete, write_application());
                 if (!is_complete) {
                     return false;
                 }
-                if (invalid_length_) {
-                    return failure("it wrote a record of " + std::to_string(*invalid_length_) +
-                                   " bytes, and a record has 1 to " +
-                                   std::to_string(SnapshotWriter::kRecordMax));
-                }
-                ++group_;
-                stage_ = Stage::kGroup;
+                FULMAR_TRY_VOID(end_application());
+                stage_ = group_ + 1 == replicas_.size() ? Stage::kEnd : Stage::kGroup;
+                group_ += stage_ == Stage::kGroup ? 1 : 0;
                 break;
             }
             case Stage::kEnd: {
                 write<SnapshotEnd>([this](auto& to) { to.template set<"records">(records_); });
                 std::array<std::byte, snapshot_format::kEndLength> end{};
                 base::store_le(end.data(), sizeof(std::uint32_t), digest_);
-                file.insert(file.end(), end.begin(), end.end());
-                return true;
+                buffer_.insert(buffer_.end(), end.begin(), end.end());
+                flush();
+                described_.length = checksum_.length();
+                described_.checksum = checksum_.value();
+                return problem_ ? Result<bool>(failure(*problem_)) : Result<bool>(true);
             }
         }
     }
-    return false;
+}
+
+Result<bool> HostSnapshot::prepare() {
+    if (replica().has_unfinished_snapshot_) {
+        // After a failed snapshot the application may be midway through its state. Let it finish first.
+        FULMAR_TRY_VOID(write_application());
+        return false;
+    }
+    std::uint64_t hash = 0;
+    if (const Status hashed = Replica::try_call("state_hash", [&] { hash = replica().sample_state(); });
+        !hashed) {
+        replica().has_unfinished_snapshot_ = true;  // state_hash may have called take_snapshot
+        is_stub_ = may_be_stub();
+        return failure(hashed.error().message);
+    }
+    hashes_.push_back(hash);
+    return true;
 }
 
 Result<bool> HostSnapshot::write_application() {
-    Replica& replica = *host_.replicas_[group_];
     ApplicationWriter writer(*this);
     bool is_complete = false;
+    ++empty_calls_;
     const Status called = Replica::try_call(
-        "take_snapshot", [&] { is_complete = replica.application_.take_snapshot(writer, kStepBytes); });
-    replica.has_unfinished_snapshot_ = !is_complete;
-    return called ? Result<bool>(is_complete) : failure(called.error().message);
+        "take_snapshot", [&] { is_complete = replica().application_.take_snapshot(writer, kStepBytes); });
+    replica().has_unfinished_snapshot_ = !is_complete;
+    if (!called) {
+        is_stub_ = may_be_stub();
+        return failure(called.error().message);
+    }
+    if (!is_complete && empty_calls_ >= kEmptyCallsMax && may_be_stub()) {
+        is_stub_ = true;
+        return failure("take_snapshot writes nothing and never returns true");
+    }
+    return is_complete;
+}
+
+/// Members purge the log before a snapshot of format version 2, so one that lacks the state must not succeed.
+Status HostSnapshot::end_application() {
+    if (problem_) {
+        return failure(*problem_);
+    }
+    const Replica::HashWatch& watch = replica().hash_watch_;
+    if (has_head_ && calls_to_write_ == 0 && watch.of_empty && *watch.of_empty != watch.last) {
+        is_stub_ = !replica().has_real_snapshots_;
+        return failure("take_snapshot wrote no record, although state_hash says that the state is not empty");
+    }
+    if (calls_to_write_ == 0 && may_be_stub() && !watch.has_changed) {
+        is_stub_ = true;
+        return failure(
+            "take_snapshot wrote no record and state_hash has never changed, so they seem to be stubs; "
+            "write at least one record, even of an empty state");
+    }
+    replica().has_real_snapshots_ = true;
+    return Done{};
 }
 
 Unexpected<Error> HostSnapshot::failure(const std::string& why) const {
-    return fail(ErrorCode::kGeneric, "the snapshot of '" + host_.replicas_[group_]->group() + "' at index " +
-                                         std::to_string(host_.index()) + " has failed: " + why);
+    const std::string of = replicas_.empty() ? "" : " of '" + replica().group() + "'";
+    return fail(ErrorCode::kGeneric,
+        "the snapshot" + of + " at index " + std::to_string(host_.index()) + " has failed: " + why);
+}
+
+void HostSnapshot::write_head() {
+    buffer_.assign(snapshot_format::kHeadLength, std::byte{});
+    base::store_le(buffer_.data(), 0, snapshot_format::kMagic);
+    base::store_le(buffer_.data(), sizeof snapshot_format::kMagic,
+        has_head_ ? snapshot_format::kVersion : snapshot_format::kFirstVersion);
+    digest_ = base::digest(buffer_, digest_);
+    if (!has_head_) {
+        return;
+    }
+    described_.state_hash = hashes_.front();
+    write<SnapshotHead>([&](auto& to) {
+        to.template set<"historyHigh">(described_.history_high)
+            .template set<"historyLow">(described_.history_low)
+            .template set<"term">(described_.term)
+            .template set<"index">(described_.place.index)
+            .template set<"position">(described_.place.position)
+            .template set<"time">(described_.place.time_ns)
+            .template set<"hash">(described_.state_hash)
+            .template set<"application">(described_.application)
+            .template set<"version">(described_.version)
+            .template data<"name">(replicas_.front()->group());
+    });
 }
 
 void HostSnapshot::write_order() {
-    std::array<std::byte, snapshot_format::kHeadLength> head{};
-    base::store_le(head.data(), 0, snapshot_format::kMagic);
-    base::store_le(head.data(), sizeof snapshot_format::kMagic, snapshot_format::kVersion);
-    put(head);
     const OrderState& order = host_.order_;
     write<SnapshotBegin>([&](auto& to) {
         to.template set<"index">(order.index())
             .template set<"position">(host_.position_)
             .template set<"time">(order.time_ns())
-            .template set<"groups">(static_cast<std::uint16_t>(host_.replicas_.size()));
+            .template set<"groups">(static_cast<std::uint16_t>(replicas_.size()));
     });
     for (const SourceState& source : order.sources()) {
         write<SnapshotSource>([&](auto& to) {
@@ -141,21 +242,16 @@ void HostSnapshot::write_order() {
     }
 }
 
-Status HostSnapshot::write_group(Replica& replica) {
+void HostSnapshot::write_group() {
+    const Replica& replica = *replicas_[group_];
     FULMAR_ASSERT(!replica.has_unfinished_snapshot_, "the application starts at the beginning of its state");
     const SourceState* source = host_.order_.find(replica.source_);
     FULMAR_SIM_ASSERT(replica.outbox_.first() == (source == nullptr ? 0 : source->sequence) + 1,
         "the outbox begins where the order ends, or the snapshot could not be loaded");
-    std::uint64_t hash = 0;
-    if (const Status hashed = Replica::try_call("state_hash", [&] { hash = replica.state_hash(); });
-        !hashed) {
-        replica.has_unfinished_snapshot_ = true;  // state_hash may have called take_snapshot
-        return failure(hashed.error().message);
-    }
     write<SnapshotGroup>([&](auto& to) {
         to.template set<"version">(replica.version_)
             .template set<"first">(replica.outbox_.first())
-            .template set<"hash">(hash)
+            .template set<"hash">(hashes_[group_])
             .template data<"name">(replica.group_);
     });
     for (const auto& [deadline_ns, timer] : replica.timers_.all()) {
@@ -174,7 +270,6 @@ Status HostSnapshot::write_group(Replica& replica) {
                 .template set<"count">(run.count);
         });
     }
-    return Done{};
 }
 
 void HostSnapshot::write_output(const Outbox::Message& message) {
@@ -203,16 +298,24 @@ void HostSnapshot::write(Fill&& fill, std::span<const std::byte> payload) {
     FULMAR_ASSERT(
         encoded->size() + payload.size() <= snapshot_format::kRecordMax, "HostLoad accepts this length");
     base::store_le(buffer.data(), 0, static_cast<std::uint32_t>(encoded->size() + payload.size()));
-    const std::size_t begin = file_->size();
-    file_->insert(file_->end(), buffer.begin(), encoded->data() + encoded->size());
-    file_->insert(file_->end(), payload.begin(), payload.end());
-    digest_ = base::digest(std::span(*file_).subspan(begin + sizeof(std::uint32_t)), digest_);
+    const std::size_t begin = buffer_.size();
+    buffer_.insert(buffer_.end(), buffer.begin(), encoded->data() + encoded->size());
+    buffer_.insert(buffer_.end(), payload.begin(), payload.end());
+    digest_ = base::digest(std::span(buffer_).subspan(begin + sizeof(std::uint32_t)), digest_);
     ++records_;
+    if (buffer_.size() >= kStepBytes) {
+        flush();
+    }
 }
 
-void HostSnapshot::put(std::span<const std::byte> part) {
-    file_->insert(file_->end(), part.begin(), part.end());
-    digest_ = base::digest(part, digest_);
+void HostSnapshot::flush() {
+    if (!problem_) {
+        checksum_.add(buffer_);
+        if (const Status taken = (*sink_)(buffer_); !taken) {
+            problem_ = taken.error().message;
+        }
+    }
+    buffer_.clear();
 }
 
 }  // namespace fulmar::sequencer

@@ -1,16 +1,20 @@
-/// Snapshots of an ApplicationHost, as the bytes of a file:
+/// Takes snapshots of an ApplicationHost's applications, as the bytes of a file:
 ///
 ///     magic:u64  version:u32  0:u32
 ///     length:u32  record      repeated (snapshot_schema.h)
 ///     0:u32  digest:u64       of everything before it
 ///
-/// Replicas of the same applications write the same bytes after the same index. The owner handles the files,
-/// and gives a file its final name only when all of it is durable.
+/// Format version 2 holds one application, and begins with a record that describes it. Version 1 holds all of
+/// a host's applications. It is written while the cluster is at level 1, so that earlier builds can read it.
+///
+/// Replicas of the same applications write the same bytes at the same place. The owner handles the files, and
+/// gives a file its final name only when all of it is durable.
 /// threads: one owner.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -19,90 +23,88 @@
 #include "fulmar/result.h"
 #include "sequencer/application/application_host.h"
 #include "sequencer/application/snapshot_schema.h"
+#include "sequencer/order/kept_snapshot.h"
 
 namespace fulmar::sequencer {
 
-/// Takes a snapshot in steps. Nothing may be applied until it is done.
-/// errors: an application has ended, has diverged, threw, or wrote a record of an invalid length. The file is
-/// then unusable. The applications continue, and the next snapshot may succeed.
+/// Takes a snapshot in steps. Nothing may be applied until it is done. It holds about one record in memory,
+/// however much the application writes in one call.
+/// errors: an application has ended, has diverged, threw, or wrote a record of an invalid length, or the sink
+/// has failed. The file is then unusable. The applications continue, and the next snapshot may succeed.
 class HostSnapshot {
   public:
-    explicit HostSnapshot(ApplicationHost& host) : host_(host) {}
+    /// Receives the next bytes of the file.
+    using Sink = std::function<Status(std::span<const std::byte>)>;
 
-    /// Appends about kStepBytes to `file`. Returns true when the snapshot is complete.
+    /// What the host does not know of a snapshot's head.
+    struct Origin {
+        ApplicationId application = 0;  ///< 0: the application is not registered
+        std::uint64_t history_high = 0;
+        std::uint64_t history_low = 0;
+        std::int64_t term = 0;
+        /// The program may never have been asked for a snapshot, so its take_snapshot may be a stub.
+        bool may_be_stub = false;
+    };
+
+    /// Writes format version 1.
+    explicit HostSnapshot(ApplicationHost& host);
+    /// Writes format version 2.
+    HostSnapshot(ApplicationHost& host, Replica& replica, const Origin& origin);
+
+    /// Passes about kStepBytes to the sink. Returns true when the snapshot is complete.
+    [[nodiscard]] Result<bool> step(const Sink& sink);
+    /// The same, appending to `file`.
     [[nodiscard]] Result<bool> step(std::vector<std::byte>& file);
     /// The step size is the same for all replicas, because applications may split their records by it.
     static constexpr std::size_t kStepBytes = std::size_t{64} * 1024;
 
+    /// Describes the complete file. Format version 1 has only a place, a length and a checksum.
+    [[nodiscard]] const KeptSnapshot& described() const { return described_; }
+    /// After a failure, it says whether the application seems to have no real take_snapshot.
+    [[nodiscard]] bool is_stub() const { return is_stub_; }
+
   private:
     class ApplicationWriter;
-    enum class Stage : std::uint8_t { kOrder, kGroup, kApplication, kEnd };
+    enum class Stage : std::uint8_t { kPrepare, kOrder, kGroup, kApplication, kEnd };
 
+    /// A stub that returns false would be called for ever.
+    static constexpr std::size_t kEmptyCallsMax = std::size_t{1} << 16;
+
+    [[nodiscard]] Result<bool> advance();
+    /// Hashes the current application's state. Returns false while an earlier snapshot is being finished.
+    [[nodiscard]] Result<bool> prepare();
+    void write_head();
     void write_order();
-    [[nodiscard]] Status write_group(Replica& replica);
+    void write_group();
     void write_output(const Outbox::Message& message);
     [[nodiscard]] Result<bool> write_application();
+    [[nodiscard]] Status end_application();
+    [[nodiscard]] bool may_be_stub() const { return may_be_stub_ && !replica().has_real_snapshots_; }
+    [[nodiscard]] Replica& replica() const { return *replicas_[group_]; }
     [[nodiscard]] Unexpected<Error> failure(const std::string& why) const;
     template <class M, class Fill>
     void write(Fill&& fill, std::span<const std::byte> payload = {});
-    void put(std::span<const std::byte> part);
+    void flush();
 
     ApplicationHost& host_;
-    std::vector<std::byte>* file_ = nullptr;  // during a step
-    Stage stage_ = Stage::kOrder;
+    std::vector<Replica*> replicas_;
+    std::vector<std::uint64_t> hashes_;  // of the replicas that are prepared
+    const bool has_head_ = false;
+    const bool may_be_stub_ = false;
+    KeptSnapshot described_;
+    const Sink* sink_ = nullptr;  // during a step
+    std::vector<std::byte> buffer_;
+    FileChecksum checksum_;
+    Stage stage_ = Stage::kPrepare;
     std::size_t group_ = 0;
-    /// The length of the first invalid record. The application still finishes, so that its next snapshot
-    /// starts at the beginning of its state.
-    std::optional<std::size_t> invalid_length_;
+    /// The first invalid record, or the sink's error. The application still finishes, so that its next
+    /// snapshot starts at the beginning of its state.
+    std::optional<std::string> problem_;
+    bool is_stub_ = false;
+    std::uint64_t calls_to_write_ = 0;  // by the current application
+    std::size_t empty_calls_ = 0;       // consecutive calls of take_snapshot that wrote nothing
     std::uint64_t records_ = 0;
     std::uint64_t digest_ = 0;
-};
-
-/// Loads a snapshot into a new host, to which the same applications have been added. The file is not trusted.
-/// errors: say what is wrong with the file. The host and its applications are then unusable.
-class HostLoad {
-  public:
-    explicit HostLoad(ApplicationHost& host) : host_(host) {}
-
-    /// Reads the next bytes of the file, in pieces of any length.
-    [[nodiscard]] Status take(std::span<const std::byte> bytes);
-    /// Call it at the end of the file. It fails if the snapshot is incomplete.
-    [[nodiscard]] Status end() const;
-
-  private:
-    enum class Part : std::uint8_t { kHead, kLength, kRecord, kDigest, kNone };
-
-    [[nodiscard]] Status take_part(std::span<const std::byte> part);
-    [[nodiscard]] Status take_record(std::span<const std::byte> record);
-    template <class M>
-    [[nodiscard]] Status take_as(std::span<const std::byte> record);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotSource>& source, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotWriterOf>& writer, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotGroup>& group, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotTimer>& timer, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotOutput>& output, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotRun>& run, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(
-        const sbe::Decoder<SnapshotApplication>& record, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotEnd>& end, std::span<const std::byte> payload);
-    /// Checks the current group's state hash, after all of its records have been read.
-    [[nodiscard]] Status end_group();
-    [[nodiscard]] Unexpected<Error> refuse(const std::string& why) const;
-
-    ApplicationHost& host_;
-    std::vector<std::byte> partial_;  // the start of an incomplete part
-    Part part_ = Part::kHead;
-    std::size_t wanted_ = 16;
-    std::uint64_t digest_ = 0;
-    std::uint64_t records_ = 0;
-    std::uint16_t last_kind_ = 0;  // the last record's template id
-    std::size_t groups_ = 0;
-    std::size_t groups_read_ = 0;  // including the current one
-    Replica* replica_ = nullptr;   // the current group's
-    std::uint32_t version_ = 0;    // the application version that wrote the current group
-    std::uint64_t hash_ = 0;
-    std::vector<std::byte> output_;  // a message that spans several records, as far as it is read
 };
 
 }  // namespace fulmar::sequencer

@@ -183,12 +183,44 @@ void Replica::on_source(const SourceState& source, SourceEvent event, std::uint6
     invoke(index, source.id, [&] { application_.on_source({source.id, source.name}, event, *this); });
 }
 
+void Replica::begin_empty(const OrderState& order) {
+    time_ns_ = order.time_ns();
+    if (const SourceState* own = order.find(group_); own != nullptr) {
+        source_ = own->id;
+        outbox_.restart(own->sequence);
+    }
+    // These calls have no index, so what the application sends in them answers nothing.
+    for (const SourceState& source : order.sources()) {
+        on_source(source, SourceEvent::kOpened, 0);
+        if (source.is_gone) {
+            on_source(source, SourceEvent::kGone, 0);
+        }
+    }
+}
+
 void Replica::on_live(std::uint64_t index) {
     invoke(index, kEverybody, [&] { application_.on_live(index); });
 }
 
 std::uint64_t Replica::state_hash() const {
-    std::uint64_t hash = base::digest(outbox_.next(), application_.state_hash());
+    return hash_with(application_.state_hash());
+}
+
+std::uint64_t Replica::sample_state() {
+    hash_watch_.last = application_.state_hash();
+    hash_watch_.has_changed =
+        hash_watch_.has_changed || hash_watch_.last != hash_watch_.of_empty.value_or(hash_watch_.last);
+    return hash_with(hash_watch_.last);
+}
+
+void Replica::note_empty_state() {
+    // A throw is reported when a snapshot or a comparison needs the hash.
+    has_unfinished_snapshot_ =
+        !try_call("state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
+}
+
+std::uint64_t Replica::hash_with(std::uint64_t of_application) const {
+    std::uint64_t hash = base::digest(outbox_.next(), of_application);
     for (const auto& [deadline_ns, timer] : timers_.all()) {
         hash = base::digest(timer, base::digest(static_cast<std::uint64_t>(deadline_ns), hash));
     }
@@ -201,7 +233,7 @@ void Replica::record_state(std::uint64_t index) {
     }
     FULMAR_SIM_ASSERT(index > compared_state().index, "the state is recorded once for an index");
     StateAt state{.index = index};
-    if (const Status hashed = try_call("state_hash", [&] { state.hash = state_hash(); }); !hashed) {
+    if (const Status hashed = try_call("state_hash", [&] { state.hash = sample_state(); }); !hashed) {
         return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
                       hashed.error().message);
     }

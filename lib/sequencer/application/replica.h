@@ -78,8 +78,20 @@ class Replica final : private Turn {
         stop(EndReason::kHalted, halted_at_, "an operator has halted it; start it again when it may write");
     }
 
+    /// Ends this replica, because the cluster has forgotten its application.
+    void retire(std::uint64_t index) {
+        stop(EndReason::kRetired, index,
+            "an operator has retired it; if you start it again, it begins without its state");
+    }
+
     // ---- events of the log, from the ApplicationHost. Time advances once for each index, before its event.
 
+    /// The application begins without state after the order's last index. It is told of the sources that
+    /// exist there, and its output continues the numbers of its name.
+    void begin_empty(const OrderState& order);
+    /// Records the hash of the empty state, by which a snapshot that lacks the state is recognised. Call it
+    /// before the application has received anything, and only if it loads no snapshot.
+    void note_empty_state();
     /// Advances to the time of an index, and fires the timers that are due.
     void advance_time(std::uint64_t index, std::int64_t time_ns) {
         if (timers_.deadline() <= time_ns) [[unlikely]] {
@@ -121,6 +133,13 @@ class Replica final : private Turn {
     /// A hash is compared when it appears in the log, some time after its index. So several are kept.
     static constexpr std::size_t kStatesKept = 4;
 
+    /// What Application::state_hash() has returned.
+    struct HashWatch {
+        std::optional<std::uint64_t> of_empty;
+        std::uint64_t last = 0;
+        bool has_changed = false;  ///< it has differed from `of_empty` at least once
+    };
+
     [[nodiscard]] std::int64_t time_ns() const override { return time_ns_; }
     void reply(std::span<const std::byte> bytes) override {
         if (sender_ != kEverybody) {
@@ -133,6 +152,9 @@ class Replica final : private Turn {
     void cancel(std::uint64_t timer) override { timers_.cancel(timer); }
     [[nodiscard]] std::size_t max_length() const override { return max_length_; }
 
+    /// Returns state_hash(), and records the application's part in hash_watch_.
+    [[nodiscard]] std::uint64_t sample_state();
+    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application) const;
     void deliver(Sequenced& message);
     void compare(const Sequenced& logged);
     [[gnu::cold, gnu::noinline]] void on_mismatch(const Sequenced& logged);
@@ -166,6 +188,8 @@ class Replica final : private Turn {
     std::optional<Ending> error_;
     std::size_t max_length_ = kDefaultMaxLength;
     bool has_unfinished_snapshot_ = false;  // take_snapshot has not returned true since it began
+    bool has_real_snapshots_ = false;       // the application has loaded or written a snapshot
+    HashWatch hash_watch_;
     std::function<void(const Error&)> on_error_;
 };
 

@@ -9,7 +9,8 @@
 namespace fulmar::sequencer::snapshot_format {
 
 inline constexpr std::uint64_t kMagic = 0x73707061'5f6d6c66;  // "flm_apps"
-inline constexpr std::uint32_t kVersion = 1;
+inline constexpr std::uint32_t kFirstVersion = 1;
+inline constexpr std::uint32_t kVersion = 2;
 inline constexpr std::size_t kHeadLength = 16;
 inline constexpr std::size_t kEndLength = sizeof(std::uint32_t) + sizeof(std::uint64_t);
 /// The longest record, including its block.

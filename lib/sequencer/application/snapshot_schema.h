@@ -1,5 +1,6 @@
 /// The records of an ApplicationHost's snapshot, in the order in which the file has them. Those from
-/// SnapshotGroup to SnapshotApplication repeat for each application.
+/// SnapshotGroup to SnapshotApplication repeat for each application. SnapshotHead precedes all others in
+/// format version 2.
 /// threads: values.
 #pragma once
 
@@ -55,8 +56,17 @@ struct SnapshotApplication
 struct SnapshotEnd : sbe::Message<SnapshotSchema, "SnapshotEnd", 9, sbe::Field<"records", 1, std::uint64_t>> {
 };
 
+/// Describes a snapshot of one application (kept_snapshot.h). `application` is 0 if it is not registered.
+struct SnapshotHead
+    : sbe::Message<SnapshotSchema, "SnapshotHead", 10, sbe::Field<"historyHigh", 1, std::uint64_t>,
+          sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"term", 3, std::int64_t>,
+          sbe::Field<"index", 4, std::uint64_t>, sbe::Field<"position", 5, std::int64_t>,
+          sbe::Field<"time", 6, std::int64_t>, sbe::Field<"hash", 7, std::uint64_t>,
+          sbe::Field<"application", 8, std::uint32_t>, sbe::Field<"version", 9, std::uint32_t>,
+          sbe::Data<"name", 10, sbe::VarAscii>> {};
+
 /// In the order of their template ids.
 using SnapshotRecords = sbe::Messages<SnapshotBegin, SnapshotSource, SnapshotWriterOf, SnapshotGroup,
-    SnapshotTimer, SnapshotOutput, SnapshotRun, SnapshotApplication, SnapshotEnd>;
+    SnapshotTimer, SnapshotOutput, SnapshotRun, SnapshotApplication, SnapshotEnd, SnapshotHead>;
 
 }  // namespace fulmar::sequencer

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "sequencer/application/host_load.h"
 #include "sequencer/application/host_snapshot.h"
 #include "sequencer/order/sequenced.h"
 

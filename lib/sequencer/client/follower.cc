@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/digest.h"
 #include "base/plant.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/follower_core.h"
@@ -11,43 +10,19 @@
 namespace fulmar {
 
 using sequencer::Ending;
-using sequencer::FeedReader;
 using sequencer::Replica;
 using sequencer::ReplicaWriter;
 
 void Follower::Core::add(std::string_view group, std::uint32_t version, Application& application) {
-    FULMAR_ASSERT(!feed_, "applications are added before the first poll");
-    hosted_.push_back(
-        {.replica = &host_.add(group, version, application), .writer = nullptr, .beacon = nullptr});
+    FULMAR_ASSERT(!visitor_, "applications are added before the first poll");
+    hosted_.push_back({.replica = &host_.add(group, version, application)});
     hosted_.back().replica->report_to(options_.sequencer.on_error);
 }
 
-void Follower::Core::begin(Instant now) {
-    const std::uint64_t seed = base::digest(
-        static_cast<std::uint64_t>(client_.next_correlation_id()), static_cast<std::uint64_t>(now.ns));
-    feed_.emplace(client_,
-        FeedReader::Options{.members = options_.sequencer.members,
-            .channel = options_.sequencer.channel,
-            .position = host_.position(),
-            .spares_leader = !options_.writes},
-        seed);
-    std::string name = options_.replica;
-    for (const Hosted& hosted : hosted_) {
-        name = hosted.replica->group() + (name.empty() ? "" : "/" + name);
-    }
-    counters_.emplace(client_, name);
-    stored_ = {host_.index(), host_.position()};
-    for (Hosted& hosted : hosted_) {
-        if (options_.writes) {
-            start_writing(hosted);
-        } else if (!options_.replica.empty()) {
-            hosted.beacon = std::make_unique<sequencer::StandbyBeacon>(client_, options_, *hosted.replica);
-        }
-    }
-    // The jitter keeps replicas that start together from pausing for their snapshots together.
-    snapshot_at_ = now + options_.snapshot_interval / 2 +
-                   nanoseconds(static_cast<std::int64_t>(
-                       seed % static_cast<std::uint64_t>(options_.snapshot_interval.ns)));
+std::string_view Follower::Core::origin(std::string_view group) const {
+    const auto found =
+        std::ranges::find_if(hosted_, [&](const Hosted& hosted) { return hosted.replica->group() == group; });
+    return found != hosted_.end() ? std::string_view(found->origin) : "";
 }
 
 void Follower::Core::start_writing(Hosted& hosted) {
@@ -55,9 +30,7 @@ void Follower::Core::start_writing(Hosted& hosted) {
     hosted.beacon.reset();
     hosted.writer = std::make_unique<ReplicaWriter>(client_, options_, *hosted.replica, host_.order());
     hosted.writer->set_max_length(max_length_);
-    if (snapshots_ != nullptr) {
-        hosted.writer->on_snapshot(stored_.index, stored_.position);
-    }
+    announce_stored(hosted);
 }
 
 int Follower::Core::poll(Instant now) {
@@ -65,25 +38,30 @@ int Follower::Core::poll(Instant now) {
         return 0;
     }
     if (!feed_) [[unlikely]] {
-        if (snapshots_ != nullptr) {
-            if (const Status loaded = load_snapshot(); !loaded) {
-                end({EndReason::kSnapshotUnusable, loaded.error()});
-                return 0;
-            }
-            now = client_.now();
-        }
-        begin(now);
+        return start(now);
     }
-    if (snapshots_ != nullptr) {
-        step_snapshot(now);
+    int work = 0;
+    if (now >= chores_at_) [[unlikely]] {
+        work += do_chores(now);
     }
     // No message is applied while a snapshot is being taken.
-    const int work = in_progress_ ? 1 : read(now);
+    work += taking_ || error_ ? 1 : read(now);
     return error_ ? work : work + write(now);
 }
 
+int Follower::Core::do_chores(Instant now) {
+    for (Hosted& hosted : hosted_) {
+        attend(hosted, now);
+    }
+    const int work = step_snapshots(now) + bulk_visitor_->poll(now);
+    const bool is_busy = taking_ || std::ranges::any_of(hosted_,
+                                        [](const Hosted& hosted) { return hosted.upload != nullptr; });
+    chores_at_ = is_busy ? Instant{} : now + kChoresInterval;
+    return work;
+}
+
 int Follower::Core::read(Instant now) {
-    FULMAR_SIM_ASSERT(!in_progress_, "no message is applied during a snapshot");
+    FULMAR_SIM_ASSERT(!taking_, "no message is applied during a snapshot");
     Status applied = Done{};
     const int work = feed_->poll(
         now,
@@ -106,7 +84,7 @@ int Follower::Core::read(Instant now) {
     if (!applied) {
         end({EndReason::kLogUnreadable, applied.error()});
     } else if (feed_->error()) {
-        end(*feed_->error());
+        end(explain(*feed_->error()));
     } else if (work > 0 && has_connected_) [[likely]] {
         wait_.reset();
     } else {
@@ -155,6 +133,9 @@ const ReplicaWriter* Follower::Core::unopened() const {
 }
 
 std::string Follower::Core::describe_wait() const {
+    if (!feed_) {
+        return describe_start();
+    }
     if (const ReplicaWriter* writer = unopened(); writer != nullptr && max_length_ != 0 && !has_connected_) {
         return "the feed has arrived, but the replica is still waiting for " + std::string(writer->step()) +
                "; check that the cluster has a leader, and that each address has its member's id in " +
@@ -180,7 +161,8 @@ void Follower::Core::on_instruction(std::span<const std::byte> message) {
             continue;
         }
         if (instruction->get<"verb">() == sequencer::ControlVerb::kSnapshot) {
-            snapshot_at_ = {};
+            hosted.is_store_due = true;
+            chores_at_ = {};
         } else if (instruction->get<"verb">() == sequencer::ControlVerb::kPromote) {
             // A follower without a name is an observer. It cannot be promoted, because it could not be told
             // from other observers.
@@ -207,7 +189,7 @@ int Follower::Core::write(Instant now) {
         is_any_left = is_any_left || !hosted.replica->error();
         if (hosted.writer != nullptr) {
             waiting += hosted.replica->outbox().size();
-            work += hosted.writer->poll(now, host_.index(), is_at_end_ && !in_progress_);
+            work += hosted.writer->poll(now, host_.index(), is_at_end_ && host_.is_live() && !taking_);
             if (hosted.writer->error()) {
                 end({hosted.writer->end_reason(), *hosted.writer->error()});
             }
@@ -233,22 +215,27 @@ void Follower::Core::report_stop(Hosted& hosted) {
         return hosted_.size() > 1 ? report(*replica.error()) : void();
     }
     std::string text = replica.divergence()->summary();
-    if (snapshots_ != nullptr) {
-        const std::string path = snapshots_->keep(
+    if (has_folder()) {
+        const auto path = snapshots_->keep(
             replica.group() + "-diverged-" + std::to_string(replica.divergence()->index) + ".txt",
             replica.divergence()->text());
-        text += path.empty() ? "" : "; both versions are in " + path;
+        text += path ? "; both versions are in " + *path : "; " + path.error().message;
     }
     report({ErrorCode::kGeneric, text});
 }
 
 void Follower::Core::close() {
-    if (feed_ && !error_ && snapshots_ != nullptr) {
-        take_last_snapshot();
+    if (feed_ && !error_ && has_folder()) {
+        take_last_snapshots();
     }
     end({EndReason::kClosed, "the follower was closed"});
+    start_.reset();
+    taking_.reset();
+    storing_.reset();
     hosted_.clear();
     feed_.reset();
+    bulk_visitor_.reset();
+    visitor_.reset();
     snapshots_.reset();
 }
 
@@ -290,6 +277,9 @@ EndReason Follower::end_reason() const {
 }
 std::size_t Follower::max_length() const {
     return core_->max_length();
+}
+std::string_view Follower::origin(std::string_view group) const {
+    return core_->origin(group);
 }
 void Follower::close() {
     core_->close();

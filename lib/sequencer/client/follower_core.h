@@ -1,5 +1,5 @@
-/// The implementation of a follower: a reader of the feed, the applications that it drives, and their writers
-/// into the order.
+/// The implementation of a follower: a reader of the feed, the applications that it drives, their writers
+/// into the order, and their snapshots.
 /// threads: one.
 #pragma once
 
@@ -7,32 +7,41 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/assert.h"
+#include "cluster_client/visitor.h"
 #include "fulmar/sequencer.h"
 #include "sequencer/application/application_host.h"
 #include "sequencer/application/ending.h"
 #include "sequencer/application/host_snapshot.h"
+#include "sequencer/client/attendant.h"
 #include "sequencer/client/cluster_wait.h"
 #include "sequencer/client/feed_reader.h"
 #include "sequencer/client/process_counters.h"
+#include "sequencer/client/registration.h"
+#include "sequencer/client/replica_start.h"
 #include "sequencer/client/replica_writer.h"
 #include "sequencer/client/snapshot_store.h"
+#include "sequencer/client/snapshot_upload.h"
 #include "sequencer/client/standby_beacon.h"
 
 namespace fulmar {
 
 class Follower::Core {
   public:
-    /// snapshots: if null, every run processes the order from its start.
+    /// `snapshots` may be null if the options say `from_start`.
     Core(Client& client, FollowerOptions options, std::unique_ptr<sequencer::SnapshotStore> snapshots)
-        : client_(client), options_(std::move(options)), snapshots_(std::move(snapshots)) {}
+        : client_(client), options_(std::move(options)), snapshots_(std::move(snapshots)) {
+        FULMAR_ASSERT(snapshots_ != nullptr || options_.from_start, "snapshots need files");
+    }
 
     void add(std::string_view group, std::uint32_t version, Application& application);
     int poll(Instant now);
-    /// Stores a snapshot for the next run to start from.
+    /// Stores a snapshot in the folder, for the next run to start from.
     void close();
 
     [[nodiscard]] std::uint64_t index() const { return host_.index(); }
@@ -42,28 +51,86 @@ class Follower::Core {
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     [[nodiscard]] EndReason end_reason() const { return end_reason_; }
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
+    [[nodiscard]] std::string_view origin(std::string_view group) const;
 
   private:
     /// Kept small, because the applications' output is sent only after the poll. One log message can be a
     /// batch of many.
     static constexpr int kMessagesPerPoll = 32;
+    /// How often a follower attends and looks for due snapshots, while it has none under way.
+    static constexpr Duration kChoresInterval = milliseconds(2);
+    static constexpr Duration kProgressInterval = seconds(2);
+
+    /// The leader's asks for snapshots (order/attend.h).
+    struct Asks {
+        std::uint64_t open = 0;   ///< the one that waits or is being worked on, or 0
+        std::uint64_t index = 0;  ///< its snapshot must not lie before this index
+        bool is_begun = false;
+        std::uint64_t finished = 0;
+        std::string failure{};  ///< of the finished one
+        bool is_stub = false;
+    };
 
     /// An application that runs in this follower.
     struct Hosted {
         sequencer::Replica* replica = nullptr;
-        std::unique_ptr<sequencer::ReplicaWriter> writer;  ///< null if the replica does not write
-        std::unique_ptr<sequencer::StandbyBeacon> beacon;  ///< only a standby has one
-        bool has_reported = false;                         ///< on_error knows why the replica stopped
-        bool is_promoted = false;                          ///< an operator has told this standby to write
+        std::unique_ptr<sequencer::ReplicaWriter> writer{};  ///< null if the replica does not write
+        std::unique_ptr<sequencer::StandbyBeacon> beacon{};  ///< only a standby has one
+        bool has_reported = false;                           ///< on_error knows why the replica stopped
+        bool is_promoted = false;                            ///< an operator has told this standby to write
+
+        std::unique_ptr<sequencer::Attendant> attendant{};  ///< null if the replica does not attend
+        bool is_answered = false;                           ///< the leader has said where it begins
+        bool has_reported_refusal = false;
+        sequencer::Registration registration{};
+        bool is_from_zero = false;  ///< its state is known to begin with the order
+        std::string origin{};
+
+        sequencer::Place stored{};  ///< of its newest snapshot in the folder
+        bool is_store_due = false;
+        bool is_forbidden = false;  ///< its replicas differ, so it takes no snapshot
+        /// An operator has withdrawn a snapshot since this replica began, so its state may be wrong.
+        bool is_doubted = false;
+        Asks asks{};
+        std::unique_ptr<sequencer::SnapshotUpload> upload{};
     };
 
-    struct SnapshotAt {
-        std::uint64_t index = 0;
-        std::int64_t position = 0;
+    /// A snapshot that is being written.
+    struct Taking {
+        std::span<Hosted> of;  ///< one application, or all in format version 1
+        bool is_asked = false;
+        std::shared_ptr<sequencer::SnapshotFile> file;
+        sequencer::HostSnapshot snapshot;
+    };
+    /// A snapshot that is being synced to the folder.
+    struct Storing {
+        std::span<Hosted> of;
+        sequencer::Place place;
     };
 
-    [[nodiscard]] Status load_snapshot();
+    // ---- follower_start.cc
+    /// Polls until each application has its state, and the feed is opened.
+    int start(Instant now);
+    void prepare(Instant now);
+    /// Gives the next application its state.
+    int start_next(Instant now);
+    void on_started(Hosted& hosted, sequencer::ReplicaStart::Begun& begun);
     void begin(Instant now);
+    [[nodiscard]] std::string describe_start() const;
+
+    // ---- follower_attendance.cc
+    void attend(Hosted& hosted, Instant now);
+    [[nodiscard]] sequencer::Attendance attendance_of(const Hosted& hosted) const;
+    void on_answer(Hosted& hosted, sequencer::AttendAnswer answer);
+    void on_refusal(Hosted& hosted, const sequencer::Ending& refusal);
+    /// Whether the application's snapshots come from the members and go to them.
+    [[nodiscard]] bool uses_members(const Hosted& hosted) const {
+        return hosted.registration.application != 0 && !options_.from_start;
+    }
+    /// Says whether a restart gets past an error of the feed.
+    [[nodiscard]] sequencer::Ending explain(const sequencer::Ending& of_feed) const;
+
+    // ---- follower.cc
     int read(Instant now);
     /// Reads the log's length limit, which is known once the first message has arrived.
     void learn_max_length();
@@ -80,34 +147,55 @@ class Follower::Core {
     void on_instruction(std::span<const std::byte> instruction);
     /// Reports once why an application has stopped running or writing.
     void report_stop(Hosted& hosted);
-    void step_snapshot(Instant now);
-    /// Blocks until the snapshot is stored or has failed.
-    void take_last_snapshot();
-    /// The store has finished with the pending snapshot, successfully or not.
-    void on_stored();
-    void on_failed_snapshot(const Error& why);
+    int do_chores(Instant now);
     void end(const sequencer::Ending& ending);
     void report(const Error& error) const;
+
+    // ---- follower_snapshots.cc
+    [[nodiscard]] bool has_folder() const { return snapshots_ != nullptr && snapshots_->has_folder(); }
+    int step_snapshots(Instant now);
+    /// Begins the next snapshot that is due, if there is one.
+    void begin_snapshot();
+    void begin_snapshot(std::span<Hosted> of, bool is_asked, sequencer::HostSnapshot snapshot);
+    void step_taking();
+    void store(std::span<Hosted> of, std::shared_ptr<sequencer::SnapshotFile> file, sequencer::Place place);
+    /// The store has finished with its snapshot, successfully or not.
+    void on_stored();
+    int step_upload(Hosted& hosted, Instant now);
+    /// `failure` is empty if the members keep the snapshot.
+    void finish_ask(Hosted& hosted, const std::string& failure, bool is_stub);
+    void on_failed_snapshot(std::span<Hosted> of, std::int64_t position, const Error& why);
+    /// Tells the log of the folder's newest snapshot, if the members know no other.
+    void announce_stored(const Hosted& hosted) const;
+    /// Blocks until the snapshots are stored or have failed.
+    void take_last_snapshots();
 
     Client& client_;
     const FollowerOptions options_;
     std::unique_ptr<sequencer::SnapshotStore> snapshots_;
+    std::optional<cluster_client::Visitor> visitor_;
+    std::optional<cluster_client::Visitor> bulk_visitor_;
     sequencer::ApplicationHost host_;
     std::vector<Hosted> hosted_;
     std::optional<sequencer::FeedReader> feed_;
     std::optional<sequencer::ProcessCounters> counters_;
+    std::uint64_t seed_ = 0;
     std::size_t max_length_ = 0;  ///< 0 until the feed has arrived
     bool has_connected_ = false;  ///< the feed has arrived, and all writers have opened once
     sequencer::ClusterWait wait_;
     bool is_at_end_ = false;  ///< the last poll read everything that the feed had
+    Instant chores_at_{};
 
-    std::optional<sequencer::HostSnapshot> in_progress_;
-    std::vector<std::byte> snapshot_;
+    std::optional<sequencer::ReplicaStart> start_;  ///< of hosted_[started_]
+    std::size_t started_ = 0;
+    sequencer::Trace first_trace_;  ///< the earliest among the started applications
+    bool is_trace_checked_ = false;
+    Instant progress_at_{};
+
+    std::optional<Taking> taking_;
+    std::optional<Storing> storing_;
     Instant snapshot_at_{};
-    SnapshotAt pending_;  ///< the snapshot that is being taken or stored
-    SnapshotAt stored_;   ///< the newest snapshot on disk
-    bool is_storing_ = false;
-    std::int64_t failed_snapshots_ = 0;  ///< since the last one was stored
+    std::int64_t failed_snapshots_ = 0;  ///< since the last one has succeeded
     std::optional<Error> error_;
     EndReason end_reason_ = EndReason::kNone;
 };

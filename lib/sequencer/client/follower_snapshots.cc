@@ -1,88 +1,201 @@
-// A follower's snapshots: loading one at the start, and taking, storing and announcing the next ones.
+// A follower's snapshots: taking them, storing them in its folder, and sending them to the members.
+//
+// The members get those that the leader has asked for. The folder also gets one at each interval.
+#include <algorithm>
+#include <array>
+#include <charconv>
 #include <string>
 #include <utility>
 
+#include "base/digest.h"
 #include "base/plant.h"
 #include "sequencer/client/follower_core.h"
 
 namespace fulmar {
+namespace {
 
-Status Follower::Core::load_snapshot() {
-    sequencer::HostLoad load(host_);
-    FULMAR_TRY(was_found, snapshots_->load([&](std::span<const std::byte> bytes) {
-        (void)client_.poll();  // keeps a client without its own thread alive during a long load
-        return load.take(bytes);
-    }));
-    return was_found ? load.end() : Done{};
+/// Tells the applications of one follower apart in its folder. Their names may not fit into a file's name.
+std::string suffix_for(std::string_view group) {
+    std::array<char, 16> digits{};
+    const std::uint64_t hash = base::digest(std::as_bytes(std::span(group)));
+    return "-" + std::string(digits.data(), std::to_chars(digits.begin(), digits.end(), hash, 16).ptr);
 }
 
-void Follower::Core::step_snapshot(Instant now) {
-    if (is_storing_ && !snapshots_->is_busy()) {
+}  // namespace
+
+int Follower::Core::step_snapshots(Instant now) {
+    if (storing_ && !snapshots_->is_busy()) {
         on_stored();
     }
-    if (!in_progress_) {
-        const bool is_due =
-            now >= snapshot_at_ && host_.index() != stored_.index && host_.may_snapshot() && !is_storing_;
-        if (!is_due) {
-            return;
-        }
-        snapshot_at_ = now + options_.snapshot_interval;
-        pending_ = {host_.index(), host_.position()};
-        in_progress_.emplace(host_);
+    int work = 0;
+    for (Hosted& hosted : hosted_) {
+        hosted.is_store_due = hosted.is_store_due || now >= snapshot_at_;
+        work += hosted.upload != nullptr ? step_upload(hosted, now) : 0;
     }
-    const Result<bool> is_done = in_progress_->step(snapshot_);
-    if (!is_done) {
-        on_failed_snapshot(is_done.error());
-    } else if (*is_done) {
-        FULMAR_ASSERT(host_.index() == pending_.index, "no message is applied during a snapshot");
-        FULMAR_ASSERT(!is_storing_, "one snapshot is stored at a time");
-        snapshots_->store(pending_.index, std::exchange(snapshot_, {}));
-        is_storing_ = true;
+    if (now >= snapshot_at_) {
+        snapshot_at_ = now + options_.snapshot_interval;
+    }
+    if (!taking_ && !storing_) {
+        begin_snapshot();
+    }
+    if (taking_) {
+        step_taking();
+        snapshot_at_ = now + options_.snapshot_interval;  // The interval counts from the end of the pause.
+    }
+    return work;
+}
+
+void Follower::Core::begin_snapshot() {
+    const sequencer::Trace trace = feed_->trace();
+    for (Hosted& hosted : hosted_) {
+        if (hosted.is_forbidden || !host_.may_snapshot(*hosted.replica)) {
+            continue;
+        }
+        const Asks& asks = hosted.asks;
+        const bool is_asked = asks.open != 0 && !asks.is_begun && host_.index() >= asks.index;
+        const bool is_due =
+            hosted.is_store_due && has_folder() && !hosted.is_doubted && host_.index() != hosted.stored.index;
+        if (!is_asked && !is_due) {
+            continue;
+        }
+        if (hosted.registration.application != 0 || trace.history.is_set()) {
+            const sequencer::HostSnapshot::Origin origin{.application = hosted.registration.application,
+                .history_high = trace.history.high,
+                .history_low = trace.history.low,
+                .term = trace.term,
+                .may_be_stub = !has_folder()};
+            return begin_snapshot({&hosted, 1}, is_asked, {host_, *hosted.replica, origin});
+        }
+        if (host_.may_snapshot()) {
+            return begin_snapshot(hosted_, false, sequencer::HostSnapshot(host_));
+        }
+    }
+}
+
+void Follower::Core::begin_snapshot(std::span<Hosted> of, bool is_asked, sequencer::HostSnapshot snapshot) {
+    for (Hosted& hosted : of) {
+        hosted.is_store_due = false;
+        hosted.asks.is_begun = hosted.asks.is_begun || is_asked;
+    }
+    if (auto file = snapshots_->create()) {
+        taking_.emplace(Taking{of, is_asked, *std::move(file), std::move(snapshot)});
     } else {
+        on_failed_snapshot(of, host_.position(), file.error());
+        return is_asked ? finish_ask(of.front(), file.error().message, false) : void();
+    }
+}
+
+void Follower::Core::step_taking() {
+    Taking& taking = *taking_;
+    const Result<bool> is_done =
+        taking.snapshot.step([&](std::span<const std::byte> bytes) { return taking.file->append(bytes); });
+    if (is_done && !*is_done) {
         return;
     }
-    snapshot_.clear();
-    in_progress_.reset();
+    const sequencer::KeptSnapshot& described = taking.snapshot.described();
+    Hosted& hosted = taking.of.front();
+    if (!is_done) {
+        on_failed_snapshot(taking.of, described.place.position, is_done.error());
+    } else if (has_folder()) {
+        store(taking.of, taking.file, described.place);
+    }
+    if (taking.is_asked && !is_done) {
+        finish_ask(hosted, is_done.error().message, taking.snapshot.is_stub());
+    } else if (taking.is_asked) {
+        hosted.upload = std::make_unique<sequencer::SnapshotUpload>(
+            *bulk_visitor_, taking.file, described, attendance_of(hosted).replica);
+    }
+    taking_.reset();
+}
+
+void Follower::Core::store(
+    std::span<Hosted> of, std::shared_ptr<sequencer::SnapshotFile> file, sequencer::Place place) {
+    FULMAR_ASSERT(!storing_, "one snapshot is stored at a time");
+    const bool is_of_all = of.size() == hosted_.size();
+    snapshots_->store(std::move(file), place.index, is_of_all ? "" : suffix_for(of.front().replica->group()));
+    storing_ = Storing{of, place};
 }
 
 void Follower::Core::on_stored() {
-    FULMAR_ASSERT(is_storing_ && !in_progress_, "a snapshot is taken only after the previous one is stored");
-    is_storing_ = false;
+    const Storing stored = *std::exchange(storing_, std::nullopt);
     if (const auto error = snapshots_->take_error()) {
-        return on_failed_snapshot(*error);
+        return on_failed_snapshot(stored.of, stored.place.position, *error);
     }
-    FULMAR_SIM_ASSERT(pending_.position >= stored_.position, "snapshots move forward in the log");
-    stored_ = pending_;
-    failed_snapshots_ = 0;
-    counters_->set_failed_snapshots(0);
-    for (const Hosted& hosted : hosted_) {
-        if (hosted.writer != nullptr) {
-            hosted.writer->on_snapshot(stored_.index, stored_.position);
-        }
+    counters_->set_failed_snapshots(failed_snapshots_ = 0);
+    for (Hosted& hosted : stored.of) {
+        FULMAR_SIM_ASSERT(
+            stored.place.position >= hosted.stored.position, "snapshots move forward in the log");
+        hosted.stored = stored.place;
+        announce_stored(hosted);
     }
 }
 
-void Follower::Core::on_failed_snapshot(const Error& why) {
+void Follower::Core::announce_stored(const Hosted& hosted) const {
+    if (hosted.writer != nullptr && has_folder() && !uses_members(hosted)) {
+        hosted.writer->on_snapshot(hosted.stored.index, hosted.stored.position);
+    }
+}
+
+int Follower::Core::step_upload(Hosted& hosted, Instant now) {
+    const bool has_diverged = hosted.replica->divergence().has_value();
+    const int work = has_diverged ? 0 : hosted.upload->poll(now);
+    const auto& result = hosted.upload->result();
+    if (!has_diverged && !result) {
+        return work;
+    }
+    const sequencer::Place place = hosted.upload->snapshot().place;
+    const std::string why = has_diverged ? "the replica has diverged"
+                            : *result    ? ""
+                                         : result->error().message;
+    hosted.upload.reset();
+    finish_ask(hosted, why, false);
+    if (why.empty()) {
+        counters_->set_failed_snapshots(failed_snapshots_ = 0);
+    } else {
+        on_failed_snapshot({&hosted, 1}, place.position,
+            {ErrorCode::kGeneric, "the members do not keep the snapshot of '" + hosted.replica->group() +
+                                      "' at index " + std::to_string(place.index) + ": " + why});
+    }
+    return work;
+}
+
+void Follower::Core::finish_ask(Hosted& hosted, const std::string& failure, bool is_stub) {
+    hosted.asks = {.finished = hosted.asks.open, .failure = failure, .is_stub = is_stub};
+    if (hosted.attendant != nullptr) {
+        hosted.attendant->hurry();
+    }
+}
+
+void Follower::Core::on_failed_snapshot(std::span<Hosted> of, std::int64_t position, const Error& why) {
     counters_->set_failed_snapshots(++failed_snapshots_);
-    for (const Hosted& hosted : hosted_) {
-        if (hosted.writer != nullptr) {
-            hosted.writer->on_failed_snapshot(pending_.position, why.message);
+    std::uint64_t restarts_from = 0;
+    for (const Hosted& hosted : of) {
+        restarts_from = std::max(hosted.stored.index, hosted.registration.first.index);
+        if (!uses_members(hosted) && hosted.writer != nullptr) {
+            hosted.writer->on_failed_snapshot(position, why.message);
+        } else if (uses_members(hosted) && !hosted.registration.kept.empty()) {
+            restarts_from = std::max(restarts_from, hosted.registration.kept.front().place.index);
         }
     }
     report({why.code, why.message + "; the replica continues, and would restart from index " +
-                          std::to_string(stored_.index)});
+                          std::to_string(restarts_from)});
 }
 
-void Follower::Core::take_last_snapshot() {
-    snapshots_->wait();
-    snapshot_at_ = {};
-    do {
-        step_snapshot({});
-    } while (in_progress_);
-    snapshots_->wait();
-    if (is_storing_) {
-        on_stored();
+void Follower::Core::take_last_snapshots() {
+    for (Hosted& hosted : hosted_) {
+        hosted.is_store_due = true;
+        hosted.asks.open = 0;  // Nobody would wait for the upload.
     }
+    do {
+        while (taking_) {
+            step_taking();
+        }
+        if (storing_) {
+            snapshots_->wait();
+            on_stored();
+        }
+        begin_snapshot();
+    } while (taking_);
 }
 
 }  // namespace fulmar

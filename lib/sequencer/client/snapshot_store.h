@@ -1,37 +1,64 @@
-/// Keeps a follower's snapshots from one run to the next. drivers/sequencer_runtime implements it.
-/// threads: the follower's. Slow work runs on another thread.
+/// Holds the files of a follower's snapshots. drivers/sequencer_runtime implements it.
+/// threads: the follower's. Syncing runs on another thread.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "fulmar/result.h"
 
 namespace fulmar::sequencer {
 
+/// errors: name the file.
+class SnapshotFile {
+  public:
+    virtual ~SnapshotFile() = default;
+    [[nodiscard]] virtual Status append(std::span<const std::byte> bytes) = 0;
+    /// Returns the number of bytes read, which is less than wanted only at the end of the file.
+    [[nodiscard]] virtual Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) const = 0;
+    [[nodiscard]] virtual std::uint64_t length() const = 0;
+};
+
 class SnapshotStore {
   public:
-    using Taker = std::function<Status(std::span<const std::byte>)>;
-
     virtual ~SnapshotStore() = default;
-    /// Passes the newest snapshot to `take`, piece by piece. Returns false if there is none.
-    /// errors: those of the file and those of `take`, with the file's name.
-    [[nodiscard]] virtual Result<bool> load(const Taker& take) = 0;
-    /// Starts to store a snapshot durably and atomically, and removes all but the newest two. The store must
-    /// not be busy.
-    virtual void store(std::uint64_t index, std::vector<std::byte> snapshot) = 0;
+    /// Creates an empty file. It disappears with its last reference, unless it is stored.
+    [[nodiscard]] virtual Result<std::shared_ptr<SnapshotFile>> create() = 0;
+
+    /// Whether snapshots outlive the process. The functions below are called only if they do.
+    [[nodiscard]] virtual bool has_folder() const = 0;
+    /// The names of the stored snapshots.
+    [[nodiscard]] virtual std::vector<std::string> names() const = 0;
+    /// Returns the path of a stored snapshot, for messages.
+    [[nodiscard]] virtual std::string path_of(const std::string& name) const = 0;
+    [[nodiscard]] virtual Result<std::shared_ptr<SnapshotFile>> open(const std::string& name) = 0;
+    /// Hides a stored snapshot from names() without deleting it, because an operator may want it.
+    virtual void set_aside(const std::string& name) = 0;
+    /// Starts to store a complete file of create() durably and atomically, as `snapshot-INDEX` followed by
+    /// `suffix`. Of the others with that suffix it keeps the newest one. The store must not be busy.
+    virtual void store(std::shared_ptr<SnapshotFile> file, std::uint64_t index, std::string_view suffix) = 0;
     [[nodiscard]] virtual bool is_busy() const = 0;
     /// Blocks until the store is no longer busy.
     virtual void wait() = 0;
-    /// Writes a report for operators. Returns its path, or an empty string on failure.
-    [[nodiscard]] virtual std::string keep(const std::string& name, const std::string& text) = 0;
-    /// The error since the last call, if any.
+    /// Returns why the last store() has failed, once.
     [[nodiscard]] virtual std::optional<Error> take_error() = 0;
+    /// Writes a report for operators. Returns its path.
+    [[nodiscard]] virtual Result<std::string> keep(const std::string& name, const std::string& text) = 0;
 };
+
+/// The length of a snapshot's name without a suffix.
+inline constexpr std::size_t kSnapshotNameLength = 29;
+
+/// Returns `snapshot-`, the index in 20 digits, and the suffix.
+[[nodiscard]] inline std::string snapshot_name(std::uint64_t index, std::string_view suffix) {
+    const std::string digits = std::to_string(index);
+    return "snapshot-" + std::string(20 - digits.size(), '0') + digits + std::string(suffix);
+}
 
 }  // namespace fulmar::sequencer

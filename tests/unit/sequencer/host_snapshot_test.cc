@@ -2,6 +2,7 @@
 
 #include "base/prng.h"
 #include "scripted_application.h"
+#include "sequencer/application/host_load.h"
 
 using namespace fulmar;
 using namespace fulmar::sequencer;

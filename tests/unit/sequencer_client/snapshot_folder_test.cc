@@ -13,25 +13,21 @@
 
 using namespace fulmar;
 using fulmar::drivers::SnapshotFolder;
+using fulmar::sequencer::snapshot_name;
 
 namespace {
 
-std::vector<std::byte> content(std::string_view text) {
-    const auto bytes = std::as_bytes(std::span(text));
-    return {bytes.begin(), bytes.end()};
+void store_text(
+    SnapshotFolder& folder, std::uint64_t index, std::string_view text, std::string_view suffix = "") {
+    const auto file = folder.create().value();
+    REQUIRE(file->append(std::as_bytes(std::span(text))));
+    folder.store(file, index, suffix);
+    folder.wait();
 }
 
-/// What a new process would load; empty: nothing.
-std::string loaded(const std::string& path) {
-    std::string text;
-    const auto folder = SnapshotFolder::open(path);
-    REQUIRE(folder);
-    const auto was_there = (*folder)->load([&](std::span<const std::byte> bytes) -> Status {
-        text.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-        return Done{};
-    });
-    REQUIRE(was_there);
-    CHECK(*was_there == !text.empty());
+std::string text_in(const sequencer::SnapshotFile& file) {
+    std::string text(file.length() + 1, ' ');
+    text.resize(file.read(0, std::as_writable_bytes(std::span(text))).value());
     return text;
 }
 
@@ -45,65 +41,77 @@ std::size_t count_files(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("snapshot folder: the newest is loaded, and the last two are kept") {
+TEST_CASE("snapshot folder: the last two of each application are kept") {
     const fulmar::test::TemporaryDirectory directory;
     const std::string path = directory.path() + "/new/engine";
-    CHECK(loaded(path).empty());
-    const auto folder = SnapshotFolder::open(path);
-    REQUIRE(folder);
+    const auto folder = SnapshotFolder::lock(path).value();
     const std::string large(3'000'000, 'x');
+    store_text(*folder, 5, "other", "-1f");
     for (const std::uint64_t index : {9, 10, 200}) {
-        (*folder)->store(index, content(index == 200 ? large : "old"));
+        store_text(*folder, index, index == 200 ? large : "old");
     }
-    (*folder)->wait();
-    CHECK_FALSE((*folder)->is_busy());
-    CHECK_FALSE((*folder)->take_error());
-    CHECK(count_files(path) == 2);
-    CHECK(loaded(path) == large);
+    CHECK_FALSE(folder->is_busy());
+    CHECK_FALSE(folder->take_error());
+    CHECK(count_files(path) == 3);
+    CHECK(folder->names() ==
+          std::vector{snapshot_name(5, "-1f"), snapshot_name(10, ""), snapshot_name(200, "")});
+    CHECK(text_in(*folder->open("snapshot-00000000000000000200").value()) == large);
+    store_text(*folder, 7, "of a replica that has begun earlier");
+    CHECK(folder->names() ==
+          std::vector{snapshot_name(5, "-1f"), snapshot_name(7, ""), snapshot_name(200, "")});
 }
 
-TEST_CASE("snapshot folder: a file that was not finished is no snapshot") {
+TEST_CASE("snapshot folder: a file that was not finished, or was set aside, is no snapshot") {
     const fulmar::test::TemporaryDirectory directory;
-    const auto folder = SnapshotFolder::open(directory.path());
-    (*folder)->store(5, content("whole"));
-    (*folder)->wait();
+    const auto folder = SnapshotFolder::lock(directory.path()).value();
+    store_text(*folder, 5, "whole");
+    store_text(*folder, 8, "damaged");
+    folder->set_aside(snapshot_name(8, ""));
+    REQUIRE(folder->create());
+    CHECK(count_files(directory.path()) == 2);
     std::ofstream(directory.path() + "/snapshot-00000000000000000006.unfinished-7") << "half";
     std::ofstream(directory.path() + "/notes.txt") << "of somebody else";
-    CHECK(loaded(directory.path()) == "whole");
+    CHECK(folder->names() == std::vector{snapshot_name(5, "")});
 }
 
-TEST_CASE("snapshot folder: says which file cannot be loaded, and what to do") {
+TEST_CASE("snapshot folder: one replica at a time uses it") {
     const fulmar::test::TemporaryDirectory directory;
-    const auto folder = SnapshotFolder::open(directory.path());
-    (*folder)->store(5, content("other"));
-    (*folder)->wait();
-    const auto advice = [&](ErrorCode code) {
-        return (*folder)->load([code](auto) { return Status(fail(code, "no")); }).error().message;
-    };
-    CHECK(advice(ErrorCode::kGeneric).find("snapshot-00000000000000000005: no; move it out") !=
-          std::string::npos);
-    // It may be the only snapshot of another application.
-    CHECK(advice(ErrorCode::kNotSupported).find("no; leave it there") != std::string::npos);
+    auto first = SnapshotFolder::lock(directory.path()).value();
+    CHECK(SnapshotFolder::lock(directory.path()).error().message.starts_with("another replica keeps"));
+    first.reset();
+    CHECK(SnapshotFolder::lock(directory.path()));
 }
 
-TEST_CASE("snapshot folder: a snapshot that cannot be stored is told of, and the one before stays") {
+TEST_CASE("snapshot folder: a snapshot that cannot be written or stored is reported") {
     const fulmar::test::TemporaryDirectory directory;
     const std::string path = directory.path() + "/gone";
-    const auto folder = SnapshotFolder::open(path);
+    const auto folder = SnapshotFolder::lock(path).value();
+    const auto file = folder->create().value();
     std::filesystem::remove_all(path);
-    (*folder)->store(5, content("lost"));
-    (*folder)->wait();
-    const auto error = (*folder)->take_error();
+    CHECK(folder->create().error().message.starts_with("cannot write " + path));
+    folder->store(file, 5, "");
+    folder->wait();
+    const auto error = folder->take_error();
     REQUIRE(error);
-    CHECK(error->message.find("cannot write " + path) == 0);
-    CHECK_FALSE((*folder)->take_error());
+    CHECK(error->message.starts_with("cannot rename a file to " + path));
+    CHECK_FALSE(folder->take_error());
+}
+
+TEST_CASE("snapshot folder: a temporary file has no name") {
+    const fulmar::test::TemporaryDirectory directory;
+    SnapshotFolder temporary(directory.path(), -1);
+    CHECK_FALSE(temporary.has_folder());
+    const auto file = temporary.create().value();
+    REQUIRE(file->append(std::as_bytes(std::span(std::string_view("state")))));
+    CHECK(text_in(*file) == "state");
+    CHECK(count_files(directory.path()) == 0);
 }
 
 TEST_CASE("snapshot folder: a text's name cannot lead out of it") {
     const fulmar::test::TemporaryDirectory directory;
-    const auto folder = SnapshotFolder::open(directory.path() + "/engine");
-    const std::string path = (*folder)->keep("../../engine.txt", "differs");
-    CHECK(path == directory.path() + "/engine/.._.._engine.txt");
+    const auto folder = SnapshotFolder::lock(directory.path() + "/engine").value();
+    CHECK(
+        folder->keep("../../engine.txt", "differs").value() == directory.path() + "/engine/.._.._engine.txt");
     CHECK(count_files(directory.path() + "/engine") == 1);
 }
 
@@ -115,7 +123,7 @@ TEST_CASE(
     std::ofstream(dead) << "half";
     const int writer = ::open(living.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     REQUIRE(::flock(writer, LOCK_EX) == 0);
-    REQUIRE(SnapshotFolder::open(directory.path()));
+    REQUIRE(SnapshotFolder::lock(directory.path()));
     CHECK_FALSE(std::filesystem::exists(dead));
     CHECK(std::filesystem::exists(living));
     (void)::close(writer);

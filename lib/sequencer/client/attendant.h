@@ -1,0 +1,41 @@
+/// Attends the leader for one application, for as long as the replica runs (order/attend.h). It asks again
+/// whenever no leader answers, and also members of an older version, which may be updated meanwhile.
+/// threads: the visitor's.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "cluster_client/visitor.h"
+#include "fulmar/result.h"
+#include "sequencer/application/ending.h"
+#include "sequencer/client/question.h"
+#include "sequencer/order/attend.h"
+
+namespace fulmar::sequencer {
+
+class Attendant {
+  public:
+    /// The visitor outlives the attendant.
+    explicit Attendant(cluster_client::Visitor& visitor) : visitor_(visitor), question_(visitor) {}
+
+    [[nodiscard]] bool is_due(Instant now) const { return now >= send_at_ && !question_.is_open(); }
+    void send(Instant now, const Attendance& attendance);
+    /// The replica has news, so the next request is due at once.
+    void hurry() { send_at_ = {}; }
+    /// Returns each answer or refusal once. Members of an older version count as Standing::kFirstLevel.
+    [[nodiscard]] std::optional<Result<AttendAnswer, Ending>> poll(Instant now);
+    /// Says why there is no answer yet. It is empty if nothing is known.
+    [[nodiscard]] std::string why_waiting() const;
+
+  private:
+    /// A refusal lasts until an operator acts, and each refused login is logged.
+    static constexpr Duration kAfterRefusal = seconds(30);
+
+    cluster_client::Visitor& visitor_;
+    Question question_;
+    Instant send_at_{};
+    std::string trouble_;
+};
+
+}  // namespace fulmar::sequencer

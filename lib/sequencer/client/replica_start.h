@@ -1,0 +1,126 @@
+/// Gives one application the state with which it begins (lib/decisions/0051).
+///
+/// That is the newest usable snapshot of the folder or of the members. A snapshot is checked whole, and
+/// against the cluster's history, before the application sees any of it. One that fails is reported, and the
+/// next one is tried. Without a snapshot the application begins empty at its first place.
+///
+/// A poll does a bounded amount of work. It waits for as long as no member answers.
+/// threads: one.  errors: error() is permanent.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster_client/visitor.h"
+#include "fulmar/sequencer.h"
+#include "sequencer/application/application_host.h"
+#include "sequencer/application/host_load.h"
+#include "sequencer/client/history_check.h"
+#include "sequencer/client/locator.h"
+#include "sequencer/client/snapshot_choice.h"
+#include "sequencer/client/snapshot_download.h"
+#include "sequencer/client/snapshot_store.h"
+
+namespace fulmar::sequencer {
+
+class ReplicaStart {
+  public:
+    /// They all outlive the start.
+    struct Parts {
+        const FollowerOptions& options;
+        ApplicationHost& host;
+        Replica& replica;
+        const Registration& registration;  ///< Its list of snapshots may change between polls.
+        SnapshotStore* store;              ///< may be null with FollowerOptions::from_start
+        cluster_client::Visitor& visitor;
+        cluster_client::Visitor& bulk_visitor;
+    };
+    struct Begun {
+        Trace trace{};                            ///< where the log must be read from
+        bool is_checked = false;                  ///< a member has confirmed the trace
+        Place snapshot{};                         ///< where the loaded snapshot lies, if there is one
+        std::shared_ptr<SnapshotFile> fetched{};  ///< its file, if it is from a member
+        bool is_from_zero = false;                ///< the state is known to begin with the order
+        std::string origin{};                     ///< for Follower::origin()
+    };
+
+    explicit ReplicaStart(const Parts& parts) : parts_(parts) {}
+
+    /// Returns the work done.
+    int poll(Instant now);
+
+    [[nodiscard]] bool is_done() const { return stage_ == Stage::kDone; }
+    /// It is valid once is_done().
+    [[nodiscard]] Begun& begun() { return begun_; }
+    [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
+    /// The log is needed from here on. It is -1 while that is not known.
+    [[nodiscard]] std::int64_t position() const {
+        return stage_ == Stage::kList || stage_ == Stage::kChoose || stage_ == Stage::kLocate
+                   ? -1
+                   : begun_.trace.position;
+    }
+    /// It changes whenever a part of a snapshot has been fetched or read.
+    [[nodiscard]] std::uint64_t bytes_done() const { return download_ ? download_->received() : offset_; }
+    /// Says how far a snapshot has been fetched, checked or loaded. It is empty in the other stages.
+    [[nodiscard]] std::string progress() const;
+    /// Says why the members do not answer. It is empty if nothing is known.
+    [[nodiscard]] std::string why_waiting() const;
+
+  private:
+    enum class Stage : std::uint8_t { kList, kChoose, kHistory, kFetch, kCheck, kLoad, kLocate, kDone };
+
+    static constexpr std::size_t kPieceLength = std::size_t{1} << 20;
+
+    void list_folder();
+    [[nodiscard]] Result<SnapshotCheck::Head> read_head(const std::string& file);
+    void choose();
+    void on_history();
+    int fetch(Instant now);
+    void check();
+    void load();
+    /// Reads the next piece of the file. It is empty at the end.
+    [[nodiscard]] Result<std::span<const std::byte>> read_piece();
+    void begin_empty();
+    void on_located();
+    void finish_empty(std::uint64_t first, Located located);
+    /// Reports why the candidate cannot be used, and goes on to the next one.
+    void reject(const SnapshotCandidate& candidate, const std::string& why);
+    /// Ends the start if the file holds an application that this program does not run.
+    [[nodiscard]] bool refuse_foreign(const std::string& file, const std::string& name);
+    [[nodiscard]] std::string describe(const SnapshotCandidate& candidate) const;
+    [[nodiscard]] bool uses_members() const {
+        return parts_.registration.application != 0 && !parts_.options.from_start;
+    }
+    void report(const std::string& text) const;
+
+    const Parts parts_;
+    Stage stage_ = Stage::kList;
+    std::vector<SnapshotCandidate> files_;
+    std::vector<SnapshotCandidate> rejected_;
+    SnapshotCandidate candidate_;
+    std::optional<HistoryCheck> history_;
+    std::optional<SnapshotDownload> download_;
+    std::optional<SnapshotCheck> check_;
+    std::optional<HostLoad> load_;
+    std::optional<Locator> locator_;
+    std::shared_ptr<SnapshotFile> file_;
+    std::uint64_t offset_ = 0;
+    std::vector<std::byte> piece_;
+    Begun begun_;
+    std::optional<Ending> error_;
+};
+
+/// Ends the error of a registered application whose state is lost.
+inline constexpr std::string_view kRetireAdvice =
+    "; to let the application begin empty instead, run `fulmar sequencer retire` with its name";
+
+/// Whether the follower tells the leader of its applications. Only an observer may do without that.
+[[nodiscard]] inline bool attends(const FollowerOptions& options) {
+    return options.writes || !options.replica.empty() || options.registers;
+}
+
+}  // namespace fulmar::sequencer
