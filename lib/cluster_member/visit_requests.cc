@@ -101,7 +101,7 @@ bool ClusterRequests::admit(Visit& visit) const {
     if (!member_.options.allows_backups()) {
         visit.refuse(VisitFault::kRefused,
             name() +
-                " gives out neither its log nor its snapshots: set `serves-backups = true` in the members' "
+                " gives out neither its log nor its snapshots: set `serve-backups = true` in the members' "
                 "configuration");
     } else if (!has_state_) {
         visit.refuse(VisitFault::kAgain, name() + " is starting, and has applied nothing yet");

@@ -1,0 +1,137 @@
+// What a visitor does with the messages of members.
+#include <algorithm>
+#include <utility>
+
+#include "cluster_client/visitor_core.h"
+
+namespace fulmar::cluster_client {
+namespace {
+
+using cluster::VisitStep;
+
+constexpr std::size_t kFaultTextMax = 1024;
+
+/// The text comes from the network, and goes to a terminal.
+std::string printable_line(std::span<const std::byte> bytes) {
+    std::string text(reinterpret_cast<const char*>(bytes.data()), std::min(bytes.size(), kFaultTextMax));
+    std::ranges::replace_if(
+        text, [](char each) { return static_cast<unsigned char>(each) < ' ' || each == 0x7F; }, ' ');
+    return text;
+}
+
+}  // namespace
+
+/// kAgain outranks kGone, because that member may yet have the answer.
+int Visitor::Core::rank_of(VisitFault fault) {
+    switch (fault) {
+        case VisitFault::kAgain: return 5;
+        case VisitFault::kNotLeader: return 4;
+        case VisitFault::kGone: return 3;
+        case VisitFault::kNotLoggedIn: return 2;
+        case VisitFault::kUnknown: return 1;
+        default: return 0;
+    }
+}
+
+void Visitor::Core::on_message(std::span<const std::byte> message) {
+    const auto answer = sbe::Decoder<cluster::VisitAnswer>::decode(message);
+    if (!answer || answer->get<"visitorId">() != sender_.visitor_id) {
+        return;  // Visitors at a fixed port get each other's answers.
+    }
+    const auto wire_id = static_cast<std::uint64_t>(answer->get<"requestId">());
+    const std::size_t index = wire_id % kMembersMax;
+    const auto number = static_cast<std::int64_t>(wire_id / kMembersMax);
+    if (index >= links_.size()) {
+        return;
+    }
+    VisitLink& link = *links_[index];
+    link.on_heard(now_);
+    leader_ = answer->get<"leaderId">();
+    switch (static_cast<VisitStep>(answer->get<"step">())) {
+        case VisitStep::kChallenge: return link.on_challenge(number, answer->data<"bytes">());
+        case VisitStep::kTicket: return link.on_ticket(answer->data<"bytes">());
+        case VisitStep::kRejected: return on_rejected(index, answer->data<"bytes">());
+        case VisitStep::kAnswer:
+        case VisitStep::kLoginNeeded: break;
+        default: return;
+    }
+    const auto request = std::ranges::find(requests_, number, &Request::id);
+    if (request != requests_.end() && !request->result) {
+        on_answer(*request, index, *answer);
+    }
+}
+
+void Visitor::Core::on_answer(
+    Request& request, std::size_t link, const sbe::Decoder<cluster::VisitAnswer>& answer) {
+    const auto fault = static_cast<VisitFault>(answer.get<"fault">());
+    const std::span<const std::byte> bytes = answer.data<"bytes">();
+    const std::int32_t member = links_[link]->member_id();
+    const bool is_current = request.link == link;
+    if (static_cast<VisitStep>(answer.get<"step">()) == VisitStep::kLoginNeeded) {
+        if (request.tickets == links_[link]->tickets() || links_[link]->ticket().empty()) {
+            links_[link]->log_in();
+        }
+        request.sent_at = is_current ? std::nullopt : request.sent_at;
+        return;
+    }
+    if (fault == VisitFault::kNone) {
+        request.result = {fault, {}, member, {bytes.begin(), bytes.end()}};
+        preferred_ = request.target.kind == VisitTarget::Kind::kAny ? link : preferred_;
+        return;
+    }
+    VisitResult result{fault, printable_line(bytes), member};
+    if (result.text.empty()) {
+        result.text = links_[link]->name() + " cannot answer the request";
+    }
+    if (rank_of(fault) == 0) {
+        result.fault = fault == VisitFault::kOtherHistory ? fault : VisitFault::kRefused;
+        request.result = std::move(result);
+    } else if (!is_current) {
+        return;  // The request has moved on, and the member is asked again in the next round.
+    } else if (fault == VisitFault::kNotLeader) {
+        on_not_leader(request, std::move(result), answer);
+    } else if (request.target.kind == VisitTarget::Kind::kAny) {
+        request.needs_round = request.needs_round || fault == VisitFault::kAgain;
+        leave_link(request, std::move(result));
+    } else if (fault == VisitFault::kAgain) {
+        request.needs_round = true;
+        leave_link(request, std::move(result));
+        request.tried.set();
+    } else {
+        request.result = std::move(result);
+    }
+}
+
+void Visitor::Core::on_not_leader(
+    Request& request, VisitResult fault, const sbe::Decoder<cluster::VisitAnswer>& answer) {
+    if (request.target.kind == VisitTarget::Kind::kMember) {
+        request.result = std::move(fault);
+        return;
+    }
+    request.needs_round = true;
+    leave_link(request, std::move(fault));
+    if (const auto leader = index_of(leader_); leader && links_[*leader]->is_old()) {
+        request.result = {VisitFault::kUnsupported, links_[*leader]->explain_silence(), leader_};
+    } else if (!leader && links_.size() < kMembersMax) {
+        const auto told =
+            parse_endpoints(std::to_string(leader_) + "=" + std::string(answer.data<"leader">()));
+        if (told) {
+            links_.push_back(std::make_unique<VisitLink>(sender_, told->front(), links_.size()));
+        }
+    }
+}
+
+void Visitor::Core::on_rejected(std::size_t link, std::span<const std::byte> reason) {
+    if (!links_[link]->is_logging_in()) {
+        return;
+    }
+    links_[link]->on_rejected();
+    for (Request& request : requests_) {
+        if (!request.result && request.link == link) {
+            leave_link(
+                request, {VisitFault::kNotLoggedIn, printable_line(reason), links_[link]->member_id()});
+        }
+    }
+}
+
+}  // namespace fulmar::cluster_client

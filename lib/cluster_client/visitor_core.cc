@@ -1,0 +1,281 @@
+#include "cluster_client/visitor_core.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/prng.h"
+#include "client/wildcard_port.h"
+
+namespace fulmar::cluster_client {
+namespace {
+
+/// A request is repeated when its member has said nothing for this long.
+constexpr Duration kRepeatAfterSilence = milliseconds(200);
+/// It is also repeated after this long if the member answers other requests.
+constexpr Duration kRepeatAtLatest = seconds(1);
+/// Another member is asked after this silence. A late answer of the first one still counts.
+constexpr Duration kMoveOnAfter = milliseconds(500);
+constexpr Duration kCloseWhenIdleFor = seconds(3);
+constexpr Duration kIdlePollInterval = milliseconds(20);
+constexpr Duration kListenAgainAfter = seconds(1);
+constexpr int kAnswerFragmentsMax = 256;
+constexpr std::size_t kOwnEndpointMax = 300;
+constexpr VisitId kOneTooMany = -1;
+
+}  // namespace
+
+Visitor::Core::Core(Client& client, Options options)
+    : options_(std::move(options)),
+      sender_{client, options_.credentials, options_.is_bulk},
+      assembler_(Taker{this}) {
+    if (const Status configured = configure(); !configured) {
+        error_ = configured.error();
+    }
+}
+
+Status Visitor::Core::configure() {
+    FULMAR_TRY(own, config::ChannelUri::parse(options_.channel));
+    const std::string_view endpoint = own.find("endpoint").value_or("");
+    if (own.media() != config::Media::kUdp || own.is_spy() || endpoint.empty() ||
+        endpoint.size() > kOwnEndpointMax) {
+        return fail(ErrorCode::kInvalidChannel,
+            "channel=" + options_.channel +
+                " must be aeron:udp?endpoint=host:port, an address that the members can reach");
+    }
+    if (!own.find("sparse")) {
+        own.set("sparse", "true");
+    }
+    own_ = own;
+    FULMAR_TRY(members, parse_endpoints(options_.members));
+    for (MemberEndpoint& member : members) {
+        links_.push_back(std::make_unique<VisitLink>(sender_, std::move(member), links_.size()));
+    }
+    return Done{};
+}
+
+std::optional<std::size_t> Visitor::Core::index_of(std::int32_t member_id) const {
+    const auto link = std::ranges::find(links_, member_id, &VisitLink::member_id);
+    return link == links_.end() ? std::nullopt
+                                : std::optional(static_cast<std::size_t>(link - links_.begin()));
+}
+
+VisitId Visitor::Core::ask(VisitTarget target, std::span<const std::byte> bytes, Duration patience) {
+    if (requests_.size() == kRequestsMax) {
+        return kOneTooMany;
+    }
+    Request& request =
+        requests_.emplace_back(Request{++last_id_, target, {bytes.begin(), bytes.end()}, patience});
+    const std::size_t max = cluster::visit_streams(options_.is_bulk).message_max;
+    if (error_) {
+        request.result = {VisitFault::kRefused, error_->message};
+    } else if (bytes.size() > max) {
+        request.result = {VisitFault::kRefused, "a request has " + std::to_string(bytes.size()) +
+                                                    " bytes, and this visitor sends at most " +
+                                                    std::to_string(max)};
+    } else if (target.kind == VisitTarget::Kind::kMember && !index_of(target.member_id)) {
+        request.result = {VisitFault::kRefused,
+            "member " + std::to_string(target.member_id) + " is not one of " + options_.members};
+    }
+    return request.id;
+}
+
+std::optional<VisitResult> Visitor::Core::take(VisitId id) {
+    if (id == kOneTooMany) {
+        return VisitResult{VisitFault::kRefused,
+            "a visitor has at most " + std::to_string(kRequestsMax) + " requests open: take or cancel some"};
+    }
+    const auto request = std::ranges::find(requests_, id, &Request::id);
+    if (request == requests_.end() || !request->result) {
+        return std::nullopt;
+    }
+    std::optional<VisitResult> result = std::move(request->result);
+    requests_.erase(request);
+    return result;
+}
+
+int Visitor::Core::poll(Instant now, Instant& due_at) {
+    now_ = now;
+    const auto is_waiting = [](const Request& request) { return !request.result; };
+    if (std::ranges::any_of(requests_, is_waiting)) {
+        is_open_ = true;
+        used_at_ = now;
+    } else if (!is_open_ || now - used_at_ > kCloseWhenIdleFor) {
+        close();
+        due_at = Instant::never();
+        return 0;
+    }
+    listen();
+    int work = answers_ != nullptr ? answers_->poll(assembler_, kAnswerFragmentsMax) : 0;
+    for (const auto& link : links_) {
+        link->poll(now);
+    }
+    for (Request& request : requests_) {
+        work += request.result ? 0 : advance(request);
+    }
+    due_at = work > 0 || std::ranges::any_of(requests_, is_waiting) ? now : now + kIdlePollInterval;
+    return work;
+}
+
+void Visitor::Core::listen() {
+    if (!sender_.endpoint.empty() || now_ < listen_at_ || !own_) {
+        return;
+    }
+    if (answers_ == nullptr) {
+        SubscriptionHandlers handlers;
+        handlers.on_unavailable_image = [this](
+                                            Image& image) { assembler_.remove_session(image.session_id()); };
+        const auto is_there = answers_.await(sender_.client, own_->text(),
+            cluster::visit_streams(options_.is_bulk).answer_stream_id, handlers);
+        if (!is_there) {
+            driver_error_ = "cannot listen on " + options_.channel + ": " + is_there.error().message;
+            listen_at_ = now_ + kListenAgainAfter;
+        }
+    }
+    const auto resolved = answers_ != nullptr ? client::resolve_port(*own_, *answers_) : std::nullopt;
+    if (!resolved) {
+        return;
+    }
+    driver_error_.clear();
+    sender_.endpoint =
+        std::string(config::ChannelUri::parse(*resolved).value().find("endpoint").value_or(""));
+    // Visitors at one endpoint differ by their subscriptions, or by the time if the driver has restarted.
+    std::uint64_t seed = static_cast<std::uint64_t>(now_.ns);
+    for (const char each : sender_.endpoint) {
+        seed = seed * 131 + static_cast<unsigned char>(each);
+    }
+    base::Prng random(seed, static_cast<std::uint64_t>(answers_.registration_id()));
+    sender_.visitor_id = random.next();
+    preferred_ = preferred_.value_or(random.below(links_.size()));
+}
+
+void Visitor::Core::close() {
+    if (std::exchange(is_open_, false)) {
+        answers_ = {};
+        sender_.endpoint.clear();
+        for (const auto& link : links_) {
+            link->close();
+        }
+    }
+}
+
+int Visitor::Core::advance(Request& request) {
+    request.asked_at = request.asked_at.value_or(now_);
+    if (now_ - *request.asked_at > request.patience) {
+        request.result = explain(request);
+        return 1;
+    }
+    if (sender_.endpoint.empty() || now_ < request.round_at) {
+        return 0;
+    }
+    if (!request.link) {
+        request.link = choose(request);
+        request.with_link_since = now_;
+        request.sent_at.reset();
+    }
+    if (!request.link) {
+        end_round(request);
+        return request.result ? 1 : 0;
+    }
+    VisitLink& link = *links_[*request.link];
+    const Duration silence = now_ - std::max(link.heard_at(), request.with_link_since);
+    if (!link.is_connected() || silence > kMoveOnAfter) {
+        link.on_silence();
+        request.needs_round = true;
+        leave_link(request, {});
+        return 0;
+    }
+    const Duration age = now_ - request.sent_at.value_or(now_);
+    const bool is_due =
+        !request.sent_at || age > kRepeatAtLatest || std::min(age, silence) > kRepeatAfterSilence;
+    if (!is_due || !link.send(request.id, request.bytes)) {
+        return 0;
+    }
+    request.sent_at = now_;
+    request.tickets = link.tickets();
+    return 1;
+}
+
+bool Visitor::Core::may_ask(const Request& request, std::size_t link) const {
+    return !request.tried[link] && (request.target.kind != VisitTarget::Kind::kMember ||
+                                       links_[link]->member_id() == request.target.member_id);
+}
+
+std::optional<std::size_t> Visitor::Core::choose(const Request& request) const {
+    const auto cost = [&](std::size_t index) {
+        const bool leads = links_[index]->member_id() == leader_;
+        // Long transfers spare the leader.
+        const bool is_wrong =
+            request.target.kind == VisitTarget::Kind::kLeader ? !leads : leads && options_.is_bulk;
+        return std::tuple(links_[index]->is_silent(), is_wrong,
+            (index + links_.size() - preferred_.value_or(0)) % links_.size());
+    };
+    std::optional<std::size_t> best;
+    for (std::size_t index = 0; index < links_.size(); ++index) {
+        if (links_[index]->is_connected() && may_ask(request, index) &&
+            (!best || cost(index) < cost(*best))) {
+            best = index;
+        }
+    }
+    return best;
+}
+
+/// Every member that is connected has been asked.
+void Visitor::Core::end_round(Request& request) {
+    const VisitLink* old = nullptr;
+    bool is_connecting = false;
+    for (std::size_t index = 0; index < links_.size(); ++index) {
+        if (may_ask(request, index)) {
+            old = links_[index]->is_old() ? links_[index].get() : old;
+            is_connecting = is_connecting || links_[index]->is_connecting(now_);
+        }
+    }
+    if (request.needs_round) {
+        request.needs_round = false;
+        request.tried.reset();
+        request.earlier_fault = std::exchange(request.fault, {});
+        request.round_at = now_ + request.pause.next();
+    } else if (is_connecting) {
+        return;
+    } else if (!request.fault.is_ok()) {
+        request.result = std::move(request.fault);
+    } else if (old != nullptr) {
+        request.result = {VisitFault::kUnsupported, old->explain_silence(), old->member_id()};
+    }
+}
+
+void Visitor::Core::leave_link(Request& request, VisitResult fault) {
+    if (request.link) {
+        request.tried.set(*request.link);
+    }
+    request.link.reset();
+    if (rank_of(fault.fault) > rank_of(request.fault.fault)) {
+        request.fault = std::move(fault);
+    }
+}
+
+VisitResult Visitor::Core::explain(const Request& request) const {
+    const bool is_earlier = rank_of(request.earlier_fault.fault) > rank_of(request.fault.fault);
+    if (const VisitResult& fault = is_earlier ? request.earlier_fault : request.fault; !fault.is_ok()) {
+        return fault;
+    }
+    if (!driver_error_.empty()) {
+        return {VisitFault::kUnreachable, driver_error_};
+    }
+    if (request.target.kind == VisitTarget::Kind::kMember || links_.size() == 1) {
+        return {VisitFault::kUnreachable,
+            links_[index_of(request.target.member_id).value_or(0)]->explain_silence()};
+    }
+    const auto connected = std::ranges::find_if(links_, &VisitLink::is_connected);
+    return {VisitFault::kUnreachable,
+        "no member answers; " + (connected == links_.end() ? links_.front() : *connected)->explain_silence()};
+}
+
+std::string Visitor::Core::why_waiting(VisitId id) const {
+    const auto request = std::ranges::find(requests_, id, &Request::id);
+    const bool is_late = request != requests_.end() && !request->result &&
+                         now_ - request->asked_at.value_or(now_) > kRepeatAfterSilence;
+    return is_late ? explain(*request).text : std::string();
+}
+
+}  // namespace fulmar::cluster_client

@@ -1,0 +1,111 @@
+/// The inside of a Visitor: its open requests, and whom each of them goes to next.
+/// threads: the visitor's.
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/backoff.h"
+#include "client/requested.h"
+#include "cluster_client/visit_link.h"
+#include "cluster_client/visitor.h"
+#include "config/channel_uri.h"
+#include "fulmar/fragment_assembler.h"
+#include "fulmar/sbe/decoder.h"
+
+namespace fulmar::cluster_client {
+
+class Visitor::Core {
+  public:
+    Core(Client& client, Options options);
+
+    [[nodiscard]] VisitId ask(VisitTarget target, std::span<const std::byte> bytes, Duration patience);
+    [[nodiscard]] std::optional<VisitResult> take(VisitId id);
+    void cancel(VisitId id) {
+        std::erase_if(requests_, [id](const Request& request) { return request.id == id; });
+    }
+    /// Sets `due_at` to the time of the next poll that has something to do.
+    int poll(Instant now, Instant& due_at);
+    [[nodiscard]] std::string why_waiting(VisitId id) const;
+
+    [[nodiscard]] const Options& options() const { return options_; }
+    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    [[nodiscard]] const std::vector<std::unique_ptr<VisitLink>>& links() const { return links_; }
+    [[nodiscard]] std::optional<std::size_t> index_of(std::int32_t member_id) const;
+
+  private:
+    /// A request goes through rounds. In one round each member is asked at most once.
+    struct Request {
+        VisitId id = 0;
+        VisitTarget target;
+        std::vector<std::byte> bytes;
+        Duration patience;
+        std::optional<Instant> asked_at{};
+        Instant round_at{};
+        base::Backoff pause{milliseconds(1), milliseconds(100)};
+        std::bitset<kMembersMax> tried{};
+        bool needs_round = false;  ///< A member of this round may answer later.
+        VisitResult fault{};       ///< of this round
+        VisitResult earlier_fault{};
+
+        std::optional<std::size_t> link{};  ///< whom it is with
+        Instant with_link_since{};
+        std::optional<Instant> sent_at{};
+        std::uint64_t tickets = 0;  ///< VisitLink::tickets() when it was sent
+
+        std::optional<VisitResult> result{};
+    };
+    struct Taker {
+        Core* core;
+        void operator()(std::span<const std::byte> message, const Header& /*header*/) const {
+            core->on_message(message);
+        }
+    };
+
+    /// When members disagree, the fault with the highest rank is the result. A fault of rank 0 is final.
+    [[nodiscard]] static int rank_of(VisitFault fault);
+
+    // visitor_core.cc
+    [[nodiscard]] Status configure();
+    void listen();
+    void close();
+
+    int advance(Request& request);
+    [[nodiscard]] std::optional<std::size_t> choose(const Request& request) const;
+    [[nodiscard]] bool may_ask(const Request& request, std::size_t link) const;
+    void end_round(Request& request);
+    void leave_link(Request& request, VisitResult fault);
+    [[nodiscard]] VisitResult explain(const Request& request) const;
+
+    // visitor_answers.cc
+    void on_message(std::span<const std::byte> message);
+    void on_answer(Request& request, std::size_t link, const sbe::Decoder<cluster::VisitAnswer>& answer);
+    void on_not_leader(Request& request, VisitResult fault, const sbe::Decoder<cluster::VisitAnswer>& answer);
+    void on_rejected(std::size_t link, std::span<const std::byte> reason);
+
+    const Options options_;
+    VisitLink::Sender sender_;
+    std::optional<Error> error_;
+    std::optional<config::ChannelUri> own_;
+    std::vector<std::unique_ptr<VisitLink>> links_;
+    FragmentAssembler<Taker> assembler_;
+    client::Requested<Subscription> answers_;
+    std::string driver_error_;
+    Instant listen_at_;
+
+    std::vector<Request> requests_;  // in the order of their ids
+    VisitId last_id_ = 0;
+    std::optional<std::size_t> preferred_;
+    std::int32_t leader_ = -1;
+    Instant now_;
+    Instant used_at_;
+    bool is_open_ = false;
+};
+
+}  // namespace fulmar::cluster_client
