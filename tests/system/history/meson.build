@@ -5,3 +5,6 @@ system_env.set('VISITS_PEER', visits_peer.full_path())
 test('system history visits', system_python, args: files('visits.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, visits_peer],
     suite: 'system', timeout: 300, is_parallel: false)
+system_env.set('STATE_PEER', state_peer.full_path())
+test('system history replica', system_python, args: files('replica.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
