@@ -82,6 +82,7 @@ void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy 
 int run(
     drivers::NodeOptions options, const watch::HttpOptions& http, const std::vector<std::string>& unused) {
     options.member.on_error = [](const Error& error) { (void)report(error, 0); };
+    options.member.on_notice = drivers::print_line;
     options.driver.on_error = [](const Error& error) { (void)report(error, 0); };
     options.driver.on_notice = drivers::print_line;
     const int signal_fd = drivers::watch_signals();

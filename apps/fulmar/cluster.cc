@@ -70,12 +70,20 @@ constexpr std::array kVerbs{
         [](const MemberStatus& status, std::int32_t member) { return !lists_member(status, member); },
         "member {0} is removed from the membership, and can be stopped",
         "the leader has begun to remove member {0}: keep it running until another member's status no longer lists it"},
+    Verb{"upgrade", "raise the cluster's level when all members run this version; there is no way back",
+        OperatorVerb::kUpgrade, false,
+        [](const MemberStatus& status, std::int32_t) {
+            return status->get<"level">() && status->get<"level">() == status->get<"newestLevel">();
+        },
+        "the cluster is at the newest level, and members of older versions can no longer run in it",
+        "the leader has begun to raise the level, which is not applied yet: see {1}"},
 };
 
 /// Returns whether the effect was seen.
 Result<bool> carry_out(OperatorLine& line, const Verb& known, const MemberStatus& before, std::int32_t member,
     Duration timeout) {
-    if (known.verb == OperatorVerb::kTransfer && known.has_effect(before, member)) {
+    const bool may_be_done = known.verb == OperatorVerb::kTransfer || known.verb == OperatorVerb::kUpgrade;
+    if (may_be_done && known.has_effect(before, member)) {
         return true;
     }
     const Instant end = line.now() + timeout;

@@ -1,5 +1,6 @@
 // fulmar cluster log: what a member's log says, read from its directory.
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -11,6 +12,7 @@
 #include "archive/segment.h"
 #include "base/printable.h"
 #include "cluster/command_schema.h"
+#include "cluster/history_entries.h"
 #include "cluster/membership_message.h"
 #include "cluster/messages.h"
 #include "drivers/flags/number_flags.h"
@@ -46,6 +48,11 @@ class LogText {
                     bytes.size() - command->encoded_length()));
         }
         bool goes_on = true;
+        if (sbe::dispatch<cluster::HistoryMessages>(bytes, [&](const auto& entry) {
+                goes_on = on_history(position, entry);
+            }).fault == sbe::Fault::kNone) {
+            return goes_on;
+        }
         const sbe::Error error = sbe::dispatch<cluster::LogMessages>(
             bytes, [&](const auto& event) { goes_on = on(position, event, bytes.size()); });
         return error.fault == sbe::Fault::kNone ? goes_on
@@ -72,6 +79,21 @@ class LogText {
                 member.is_voter ? "" : " (learner)", member.disk.high);
         }
         return text;
+    }
+
+    bool on_history(std::int64_t position, const sbe::Decoder<cluster::HistoryBegins>& begins) {
+        const cluster::HistoryEntry entry = cluster::history_entry_of(begins);
+        return say(position, "history",
+            fmt::format("{}: {} at position {}, level {}", to_string(entry.branch.id),
+                to_string(entry.branch.cause), entry.branch.position, static_cast<int>(entry.level)));
+    }
+    bool on_history(std::int64_t position, const sbe::Decoder<cluster::BackupReached>& reached) {
+        return say(position, "backup",
+            fmt::format("{} has the log up to {}, head {:02x}", reached.data<"name">(),
+                reached.get<"position">(), fmt::join(reached.data<"head">(), "")));
+    }
+    bool on_history(std::int64_t position, const sbe::Decoder<cluster::BackupRetired>& retired) {
+        return say(position, "backup", fmt::format("{} is retired", retired.data<"name">()));
     }
 
     template <class M>
@@ -138,8 +160,8 @@ void add_member_directory(CLI::App& verb, std::string& dir, bool& json) {
 
 Run add_cluster_log(CLI::App& cluster) {
     auto options = std::make_shared<ClusterLogOptions>();
-    auto* verb = cluster.add_subcommand(
-        "log", "print the terms, members, sessions and actions in a member's log, from its directory");
+    auto* verb = cluster.add_subcommand("log",
+        "print the terms, histories, members, sessions and actions in a member's log, from its directory");
     add_member_directory(*verb, options->dir, options->json);
     verb->add_option("--from", options->from, "begin at this position")->check(drivers::non_negative());
     verb->add_option("--count", options->count, "lines to print; 0: all of them")->capture_default_str();

@@ -4,6 +4,8 @@
 #include <fmt/ranges.h>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -40,8 +42,13 @@ std::vector<raft::MemberId> others(const Survivor& survivor) {
     return ids;
 }
 
+nlohmann::ordered_json json_of(const cluster::HistoryId& id) {
+    return id.is_set() ? nlohmann::ordered_json(to_string(id)) : nullptr;
+}
+
+/// `done` is empty if nothing was changed.
 nlohmann::ordered_json json_of(
-    const Survivor& survivor, raft::MemberId own, raft::Term term, bool is_changed) {
+    const Survivor& survivor, raft::MemberId own, const std::optional<cluster::BranchPlan>& done) {
     nlohmann::ordered_json members = nlohmann::ordered_json::array();
     for (const raft::Member& member : survivor.membership().members) {
         if (!raft::stands_for_given_up(member)) {
@@ -52,8 +59,10 @@ nlohmann::ordered_json json_of(
     }
     return {{"member", own}, {"log_begin", survivor.log.start_position}, {"log_end", survivor.log_end},
         {"last_term", survivor.last_term}, {"snapshot", survivor.snapshot}, {"members", std::move(members)},
-        {"lost_behind", survivor.log_end}, {"frames_end", survivor.frames_end}, {"next_term", term},
-        {"changed", is_changed}};
+        {"lost_behind", survivor.log_end}, {"frames_end", survivor.frames_end},
+        {"next_term", done ? done->term : survivor.least_next_term()}, {"changed", done.has_value()},
+        {"level", static_cast<int>(survivor.history.level)}, {"history", json_of(survivor.history.id())},
+        {"next_history", json_of(done ? done->history : cluster::HistoryId{})}};
 }
 
 void print_plan(const Survivor& survivor, raft::MemberId own, const std::string& dir) {
@@ -77,12 +86,24 @@ void print_plan(const Survivor& survivor, raft::MemberId own, const std::string&
         "If the cluster goes on from here:\n"
         "  commands after position {} are lost, even if they were acknowledged\n"
         "  all commands in this log count as committed, even unacknowledged ones after position {}\n"
-        "  term {} begins, in which member {} is the only voter\n"
+        "  a term of at least {} begins, in which member {} is the only voter\n"
         "  the disks of members {} are refused for ever: each member needs an empty directory\n",
-        survivor.log_end, survivor.snapshot, survivor.next_term(), own, fmt::join(lost, ", "));
+        survivor.log_end, survivor.snapshot, survivor.least_next_term(), own, fmt::join(lost, ", "));
+    if (survivor.history.id().is_set()) {
+        fmt::print(
+            "  a new history branches from history {}, and a sequencer's readers that are ahead of it are told so\n"
+            "  readers of older versions cannot be told: stop them first, and empty their snapshot folders\n",
+            to_string(survivor.history.id()));
+    } else {
+        fmt::print(
+            "  a cluster at level 1 cannot tell a sequencer's readers: stop them first, and empty their snapshot "
+            "folders\n");
+    }
 }
 
-void print_next_steps(const Survivor& survivor, raft::MemberId own) {
+void print_next_steps(const Survivor& survivor, raft::MemberId own, const cluster::BranchPlan& done) {
+    fmt::print("Term {} has begun{}.\n", done.term,
+        done.history.is_set() ? ", and history " + to_string(done.history) : "");
     fmt::print(
         "Done. Start member {0}, which leads alone. Then, for each ID of {1}: empty that member's directory, start "
         "it, and run `fulmar cluster replace ID --dir DIR`, where DIR is the `driver-dir` of member {0}.\n",
@@ -99,8 +120,14 @@ cluster::LogOptions options_of(const archive::Recording& log) {
     return options;
 }
 
-/// Returns the term that begins.
-Result<raft::Term> change(const std::string& dir, const Survivor& survivor) {
+cluster::RecoveryDraw draw_recovery() {
+    std::random_device device;
+    std::uniform_int_distribution<std::uint64_t> nonzero(1);
+    return {.term = nonzero(device), .history = {nonzero(device), nonzero(device)}};
+}
+
+/// Returns what was appended to the log.
+Result<cluster::BranchPlan> change(const std::string& dir, const Survivor& survivor) {
     FULMAR_TRY(storage, ArchiveStorage::open(dir, false));
     const std::int64_t epoch_ms = drivers::SystemClock().epoch_ms();
     cluster::SnapshotSearch search(
@@ -122,12 +149,13 @@ Result<raft::Term> change(const std::string& dir, const Survivor& survivor) {
     if (opening.error()) {
         return Unexpected{*opening.error()};
     }
-    cluster::QuorumRecovery recovery(opening.take_store(), opening, epoch_ms);
-    storage.run(recovery);
-    if (recovery.error()) {
-        return Unexpected{*recovery.error()};
+    Result<cluster::BranchPlan> plan = cluster::plan_recovery(opening, draw_recovery(), epoch_ms);
+    cluster::LogBranching branching(opening.take_store(), plan);
+    storage.run(branching);
+    if (branching.error()) {
+        return Unexpected{*branching.error()};
     }
-    return recovery.term();
+    return plan;
 }
 
 Status recover(const RecoverOptions& options) {
@@ -148,15 +176,15 @@ Status recover(const RecoverOptions& options) {
     if (!options.json) {
         print_plan(survivor, own, options.dir);
     }
-    raft::Term term = survivor.next_term();
+    std::optional<cluster::BranchPlan> done;
     if (!named.empty()) {
         FULMAR_TRY(begun, change(options.dir, survivor));
-        term = begun;
+        done = std::move(begun);
     }
     if (options.json) {
-        print_json(json_of(survivor, own, term, !named.empty()));
-    } else if (!named.empty()) {
-        print_next_steps(survivor, own);
+        print_json(json_of(survivor, own, done));
+    } else if (done) {
+        print_next_steps(survivor, own, *done);
     } else {
         fmt::print(
             "Nothing was changed. Where several members are left, go on from the one with the highest term "

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/fulmar/cluster_history.h"
 #include "metrics/units.h"
 #include "raft/types.h"
 
@@ -213,6 +214,7 @@ nlohmann::ordered_json status_json(const MemberStatus& status, const Advice& adv
     if (status->acting_version() >= kHealthVersion) {
         object.update(health_json(status));
     }
+    object.update(history_json(status));
     return object;
 }
 
@@ -279,6 +281,7 @@ void print_status(const MemberStatus& status, const Advice& advice) {
         fmt::print("newest snapshot {}{}\n", snapshot,
             age < 0 ? "" : fmt::format(" ({} old)", metrics::duration_text(nanoseconds(age))));
     }
+    print_history(status, advice);
     print_members(status);
     print_health(status);
     for (const auto difference : status->group<"differences">()) {

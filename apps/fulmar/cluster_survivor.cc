@@ -11,6 +11,7 @@
 #include "apps/fulmar/archive_storage.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "archive/recording_recovery.h"
+#include "cluster/history_scan.h"
 #include "cluster/log_scan.h"
 #include "cluster/snapshot_search.h"
 #include "cluster_log/frame_reader.h"
@@ -22,9 +23,12 @@ namespace {
 /// Scans the frames of a log up to `end`. It is a job for ArchiveStorage::run.
 class SurvivorScan {
   public:
-    SurvivorScan(archive::StorageHub& hub, const cluster::FrameReader::Subject& subject, raft::Term term,
-        std::int64_t end)
-        : reader_(hub, subject), scan_(subject.position, term), end_(end) {}
+    SurvivorScan(archive::StorageHub& hub, const cluster::FrameReader::Subject& subject,
+        const Survivor& before, std::int64_t end)
+        : reader_(hub, subject),
+          scan_(subject.position, before.last_term),
+          history_(before.history, subject.position, before.last_term),
+          end_(end) {}
 
     void poll(Instant now) {
         if (error_ || scan_.position() == end_) {
@@ -38,18 +42,22 @@ class SurvivorScan {
             } else if (const Status taken = scan_.take(frame.bytes); !taken) {
                 error_ = taken.error();
                 return;
+            } else {
+                history_.take(frame.bytes, scan_.position());
             }
             reader_.pass(frame);
         }
-        error_ = reader_.error();
+        error_ = reader_.error() ? reader_.error() : history_.error();
     }
     [[nodiscard]] bool is_done() const { return is_done_; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     [[nodiscard]] const cluster::LogScan& found() const { return scan_; }
+    [[nodiscard]] const cluster::History& history() const { return history_.lineage().history; }
 
   private:
     cluster::FrameReader reader_;
     cluster::LogScan scan_;
+    cluster::HistoryScan history_;
     const std::int64_t end_;
     std::optional<Error> error_;
     bool is_done_ = false;
@@ -135,7 +143,7 @@ Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survi
             .session_id = log.session_id,
             .start_position = log.start_position,
             .position = survivor.snapshot},
-        survivor.last_term, end);
+        survivor, end);
     storage.run(scan);
     if (scan.error()) {
         return unusable_log(scan.error()->message);
@@ -143,6 +151,7 @@ Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survi
     const cluster::LogScan& found = scan.found();
     survivor.log_end = found.end();
     survivor.last_term = found.last_term();
+    survivor.history = scan.history();
     survivor.memberships.insert(
         survivor.memberships.end(), found.memberships().begin(), found.memberships().end());
     return Done{};

@@ -22,10 +22,12 @@ struct Survivor {
     raft::Term last_term = 0;
     std::int64_t snapshot = 0;  ///< the position of the newest one; 0: none
     std::vector<raft::MembershipEntry> memberships;
+    cluster::History history;
 
     [[nodiscard]] const raft::Membership& membership() const { return memberships.back().membership; }
-    [[nodiscard]] raft::Term next_term() const {
-        return std::max(last_term, promise.state.term) + cluster::kRecoveryTermStep;
+    /// The next term is drawn, and is at least this.
+    [[nodiscard]] raft::Term least_next_term() const {
+        return cluster::branch_term(std::max(last_term, promise.state.term), 0);
     }
 };
 

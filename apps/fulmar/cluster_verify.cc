@@ -63,16 +63,22 @@ std::vector<SnapshotFile> snapshot_files(const std::vector<port::DirectoryEntry>
     return files;
 }
 
-void print(const SnapshotFile& file, const cluster::SnapshotHead& head, const std::string& fault, bool json) {
+void print(
+    const SnapshotFile& file, const cluster::SnapshotInput& input, const std::string& fault, bool json) {
+    const cluster::SnapshotHead& head = input.head();
+    const cluster::HistoryId history{};
     if (json) {
         print_json({{"snapshot", file.entry.name}, {"position", file.position}, {"term", head.term},
             {"length", file.entry.length}, {"set_aside", file.is_set_aside},
+            {"history", history.is_set() ? nlohmann::ordered_json(to_string(history)) : nullptr},
             {"faults", fault.empty() ? std::vector<std::string>() : std::vector<std::string>{fault}},
             {"pass", fault.empty()}});
         return;
     }
     fmt::print("snapshot {}: {} bytes{}{}\n", file.entry.name, file.entry.length,
-        fault.empty() ? fmt::format(", term {}", head.term) : ", NOT readable",
+        fault.empty()
+            ? fmt::format(", term {}{}", head.term, history.is_set() ? ", history " + to_string(history) : "")
+            : ", NOT readable",
         file.is_set_aside ? "; it is set aside, and no member uses it" : "");
     if (!fault.empty()) {
         fmt::print("  {}\n", fault);
@@ -98,7 +104,7 @@ Result<SnapshotCounts> verify_snapshots(const ArchiveOptions& options) {
         counts.set_aside += file.is_set_aside ? 1 : 0;
         counts.snapshots += file.is_set_aside ? 0 : 1;
         counts.bad += file.is_set_aside || fault.empty() ? 0 : 1;
-        print(file, input.head(), fault, options.json);
+        print(file, input, fault, options.json);
     }
     return counts;
 }

@@ -47,11 +47,7 @@ Result<HistoryEntry> decode_history_entry(std::span<const std::byte> message) {
         return fail(
             ErrorCode::kGeneric, "HistoryBegins: " + std::string(sbe::to_string(begins.error().fault)));
     }
-    const HistoryEntry entry{.level = static_cast<Level>(begins->get<"level">()),
-        .branch = {.id = {begins->get<"historyHigh">(), begins->get<"historyLow">()},
-            .cause = static_cast<BranchCause>(begins->get<"cause">()),
-            .position = begins->get<"branchPosition">(),
-            .time_ns = begins->get<"timestamp">()}};
+    const HistoryEntry entry = history_entry_of(*begins);
     FULMAR_TRY_VOID(check_history_entry(entry));
     return entry;
 }
@@ -69,6 +65,38 @@ Status extend(History& history, const HistoryEntry& entry) {
     history.level = entry.level;
     history.branches.push_back(entry.branch);
     return Done{};
+}
+
+std::vector<std::byte> encode_backup_claims(std::span<const BackupClaim> claims) {
+    std::vector<std::byte> all;
+    for (const BackupClaim& claim : claims) {
+        std::vector<std::byte> buffer(
+            sbe::encoded_length<BackupReached> + claim.name.size() + claim.head.size());
+        sbe::Encoder<BackupReached> entry(buffer);
+        entry.set<"leadershipTermId">(0).set<"timestamp">(claim.time_ns).set<"position">(claim.position);
+        entry.data<"name">(claim.name).data<"head">(std::span<const std::byte>(claim.head));
+        if (const auto bytes = entry.finish()) {
+            all.insert(all.end(), bytes->begin(), bytes->end());
+        }
+    }
+    return all;
+}
+
+std::vector<BackupClaim> decode_backup_claims(std::span<const std::byte> bytes) {
+    std::vector<BackupClaim> claims;
+    while (const auto entry = sbe::Decoder<BackupReached>::decode(bytes)) {
+        BackupClaim claim{.name = std::string(entry->data<"name">()),
+            .position = entry->get<"position">(),
+            .time_ns = entry->get<"timestamp">()};
+        const auto head = entry->data<"head">();
+        if (head.size() != claim.head.size()) {
+            break;
+        }
+        std::ranges::copy(head, claim.head.begin());
+        claims.push_back(std::move(claim));
+        bytes = bytes.subspan(entry->encoded_length());
+    }
+    return claims;
 }
 
 std::string_view to_string(BranchCause cause) {

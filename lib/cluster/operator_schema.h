@@ -15,7 +15,7 @@ inline constexpr const char* kOperatorChannel = "aeron:ipc?term-length=64k";
 inline constexpr std::int32_t kOperatorRequestStream = 7110;
 inline constexpr std::int32_t kOperatorAnswerStream = 7111;
 
-struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 5,
+struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 6,
                             sbe::Description<"Commands to a member, and how it is.">> {};
 
 enum class OperatorVerb : std::uint8_t {
@@ -29,6 +29,7 @@ enum class OperatorVerb : std::uint8_t {
     kRemove = 7,     ///< the member named does not count any more
     kSequencer = 8,  ///< how the sequencer is; memberId: the first source to tell of, 0 for all
     kStandbys = 9,   ///< the standbys that a sequencer's leader has heard of
+    kUpgrade = 10,   ///< raises the cluster's level to the newest that the leader knows
 };
 /// Whether a verb only asks how things are.
 [[nodiscard]] constexpr bool is_question(OperatorVerb verb) {
@@ -41,7 +42,7 @@ struct OperatorVerbType
           sbe::Value<"SUSPEND", OperatorVerb::kSuspend>, sbe::Value<"RESUME", OperatorVerb::kResume>,
           sbe::Value<"SHUTDOWN", OperatorVerb::kShutdown>, sbe::Value<"REPLACE", OperatorVerb::kReplace>,
           sbe::Value<"REMOVE", OperatorVerb::kRemove>, sbe::Value<"SEQUENCER", OperatorVerb::kSequencer>,
-          sbe::Value<"STANDBYS", OperatorVerb::kStandbys>> {};
+          sbe::Value<"STANDBYS", OperatorVerb::kStandbys>, sbe::Value<"UPGRADE", OperatorVerb::kUpgrade>> {};
 
 struct OperatorRequest
     : sbe::Message<OperatorSchema, "OperatorRequest", 1, sbe::Field<"correlationId", 1, std::int64_t>,
@@ -72,6 +73,10 @@ using PeerGroup = sbe::Group<"peers", 37, sbe::Since<5>, sbe::Field<"id", 38, st
 /// each. The fields of version 5 are those of MemberHealth, with times in nanoseconds. snapshotAge is -1 if
 /// it is not known. whyNotReady is empty if the member is ready. directory is that of its media driver.
 /// layerTrouble is Layer::trouble().
+///
+/// Version 6 adds the level and the present Branch (history.h). upgradeObstacles says which members an
+/// upgrade waits for. backups is a run of BackupReached messages, and `clusterTime` is to be compared with
+/// theirs.
 struct StatusAnswer
     : sbe::Message<OperatorSchema, "StatusAnswer", 3, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Field<"memberId", 2, std::int32_t>, sbe::Field<"leaderId", 3, std::int32_t>,
@@ -92,6 +97,14 @@ struct StatusAnswer
           sbe::Field<"snapshotAge", 35, std::int64_t, sbe::Since<5>>,
           sbe::Field<"failedQueries", 36, std::int64_t, sbe::Since<5>>,
           sbe::Field<"hasLostClients", 45, std::uint8_t, sbe::Since<5>>,
+          sbe::Field<"level", 47, std::uint16_t, sbe::Since<6>>,
+          sbe::Field<"newestLevel", 48, std::uint16_t, sbe::Since<6>>,
+          sbe::Field<"historyHigh", 49, std::uint64_t, sbe::Since<6>>,
+          sbe::Field<"historyLow", 50, std::uint64_t, sbe::Since<6>>,
+          sbe::Field<"branchPosition", 51, std::int64_t, sbe::Since<6>>,
+          sbe::Field<"branchCause", 52, std::uint8_t, sbe::Since<6>>,
+          sbe::Field<"areReplaysOpen", 53, std::uint8_t, sbe::Since<6>>,
+          sbe::Field<"clusterTime", 54, std::int64_t, sbe::Since<6>>,
           sbe::Group<"members", 17, sbe::Field<"id", 18, std::int32_t>,
               sbe::Field<"isVoter", 19, std::uint8_t>, sbe::Field<"isConnected", 20, std::uint8_t>,
               sbe::Field<"acknowledged", 21, std::int64_t>, sbe::Field<"diskHigh", 22, std::uint64_t>,
@@ -102,7 +115,9 @@ struct StatusAnswer
           sbe::Data<"whyNotReady", 42, sbe::VarUtf8, sbe::Since<5>>,
           sbe::Data<"snapshotFailure", 43, sbe::VarUtf8, sbe::Since<5>>,
           sbe::Data<"directory", 44, sbe::VarUtf8, sbe::Since<5>>,
-          sbe::Data<"layerTrouble", 46, sbe::VarUtf8, sbe::Since<5>>> {};
+          sbe::Data<"layerTrouble", 46, sbe::VarUtf8, sbe::Since<5>>,
+          sbe::Data<"upgradeObstacles", 55, sbe::VarUtf8, sbe::Since<6>>,
+          sbe::Data<"backups", 56, sbe::VarBytes, sbe::Since<6>>> {};
 
 // The template ids 4, 5 and 8 are taken by a layer's answers and commands (cluster_member/layer.h). A command
 // begins with its correlationId.

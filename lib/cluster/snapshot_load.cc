@@ -136,11 +136,7 @@ Status SnapshotLoad::on(const sbe::Decoder<SnapshotBegin>& begin, std::span<cons
 }
 
 Status SnapshotLoad::on(const sbe::Decoder<SnapshotBranch>& branch, std::span<const std::byte>) {
-    const HistoryEntry entry{.level = static_cast<Level>(branch.get<"level">()),
-        .branch = {.id = {branch.get<"historyHigh">(), branch.get<"historyLow">()},
-            .cause = static_cast<BranchCause>(branch.get<"cause">()),
-            .position = branch.get<"branchPosition">(),
-            .time_ns = branch.get<"timestamp">()}};
+    const HistoryEntry entry = history_entry_of(branch);
     if (entry.branch.position >= state_.position) {
         return refuse("its history begins after the snapshot");
     }

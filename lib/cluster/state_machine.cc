@@ -278,10 +278,9 @@ Status StateMachine::on(const sbe::Decoder<NewLeadershipTermEvent>& event, std::
     if (event.get<"timeUnit">().value_or(ClusterTimeUnit::kNanos) != ClusterTimeUnit::kNanos) {
         return refuse("its times are not in nanoseconds");
     }
-    state_.term = event.get<"leadershipTermId">();
-    if (before_ == unused_until_) {
-        unused_until_ = state_.position;
-    }
+    const raft::Term term = event.get<"leadershipTermId">();
+    used_.on_term(before_, state_.position, state_.term, term);
+    state_.term = term;
     return Done{};
 }
 
@@ -336,6 +335,7 @@ Status StateMachine::apply_membership(std::span<const std::byte> message) {
         return refuse("a membership that cannot be");
     }
     state_.membership = {.position = state_.position, .membership = *std::move(membership)};
+    used_.on_membership();
     return Done{};
 }
 

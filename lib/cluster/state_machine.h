@@ -23,6 +23,7 @@
 #include "cluster/replicated_state.h"
 #include "cluster/snapshot_load.h"
 #include "cluster/snapshot_taking.h"
+#include "cluster/used_log.h"
 #include "fulmar/cluster_service.h"
 #include "raft/types.h"
 
@@ -81,7 +82,9 @@ class StateMachine final : private ClusterServiceContext {
     /// In the order of their names.
     [[nodiscard]] std::span<const BackupClaim> backups() const { return state_.backups.all(); }
     /// Returns whether the log so far holds nothing but leaders' first events: no leader has served yet.
-    [[nodiscard]] bool is_unused() const { return state_.position == unused_until_; }
+    [[nodiscard]] bool is_unused() const { return used_until() == 0; }
+    /// See UsedLog.
+    [[nodiscard]] std::int64_t used_until() const { return used_.until(state_.position); }
 
     [[nodiscard]] const SessionTable& sessions() const { return state_.sessions; }
     /// Returns the position from which the layer needs the log, or INT64_MAX.
@@ -176,7 +179,7 @@ class StateMachine final : private ClusterServiceContext {
     ReplicatedState state_;
     std::int32_t layer_schema_ = -1;
     std::int64_t before_ = 0;  // position of the message before this one
-    std::int64_t unused_until_ = 0;
+    UsedLog used_;
     std::optional<Error> failure_;
 
     // Of the message being handled.

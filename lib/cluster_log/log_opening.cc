@@ -24,6 +24,7 @@ LogOpening::LogOpening(archive::StorageHub& hub, Subject subject)
       start_up_(hub, {.now_ms = subject_.epoch_ms}),
       vote_(hub, subject_.fresh_disk),
       scan_(subject_.begin.position, subject_.begin.term),
+      history_(subject_.begin.history, subject_.begin.position, subject_.begin.term),
       facts_{.terms = raft::TermTable({subject_.begin.term, subject_.begin.position}),
           .memberships = {{subject_.begin.position, subject_.begin.membership}},
           .end = subject_.begin.position,
@@ -226,6 +227,8 @@ bool LogOpening::scan_next() {
     } else if (const Status status = scan_.take(frame.bytes); !status) {
         fail({status.error().code, status.error().message + kTakeInAgain});
         return false;
+    } else {
+        history_.take(frame.bytes, scan_.position());
     }
     note_found();
     reader_->pass(frame);

@@ -19,6 +19,7 @@
 
 #include "archive/segment_removal.h"
 #include "archive/start_up.h"
+#include "cluster/history_scan.h"
 #include "cluster/vote_file.h"
 #include "cluster_log/frame_reader.h"
 #include "cluster_log/log_options.h"
@@ -47,6 +48,8 @@ class LogOpening {
 
     // When done well:
     [[nodiscard]] const raft::LogFacts& facts() const { return facts_; }
+    /// Of the whole log, committed or not.
+    [[nodiscard]] const HistoryScan& history() const { return history_; }
     [[nodiscard]] const raft::DiskId& disk() const { return disk_; }
     [[nodiscard]] const raft::State& promised() const { return vote_.promise().state; }
     [[nodiscard]] std::unique_ptr<LogStore> take_store() { return std::move(store_); }
@@ -89,6 +92,7 @@ class LogOpening {
     std::int64_t recorded_end_ = 0;
     std::unique_ptr<FrameReader> reader_;
     LogScan scan_;
+    HistoryScan history_;
     raft::LogFacts facts_;
     raft::DiskId disk_;
     std::unique_ptr<LogStore> store_;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "cluster/history.h"
 #include "fulmar/time.h"
 #include "raft/membership.h"
 #include "raft/types.h"
@@ -47,6 +48,7 @@ struct LogBegin {
     /// That wrote what lies before it.
     raft::Term term = 0;
     raft::Membership membership;
+    History history{};
 };
 
 }  // namespace fulmar::cluster

@@ -1,5 +1,7 @@
 cluster_log_deps = [cluster_dep, archive_dep, client_dep, raft_dep, wire_dep, base_dep]
-cluster_log_sources = files('frame_reader.cc', 'log_opening.cc', 'log_reader.cc', 'log_store.cc', 'log_store_cut.cc', 'older_terms.cc', 'quorum_recovery.cc')
+cluster_log_sources = files(
+    'frame_reader.cc', 'log_branching.cc', 'log_opening.cc', 'log_reader.cc', 'log_store.cc', 'log_store_cut.cc',
+    'older_terms.cc', 'quorum_recovery.cc')
 cluster_log_lib = static_library('fulmar_cluster_log', cluster_log_sources,
     include_directories: lib_inc,
     dependencies: cluster_log_deps)

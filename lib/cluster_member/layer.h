@@ -39,6 +39,7 @@ class LogStore;
 class SnapshotKeeper;
 class StateMachine;
 class Visit;
+class VisitTickets;
 struct Direction;
 struct Leadership;
 struct MemberOptions;
@@ -58,6 +59,7 @@ struct LayerPorts {
     ClientSessions& sessions;
     LogAppender& appender;
     ConsensusLinks& links;
+    const VisitTickets& tickets;
     std::uint64_t seed = 0;  ///< It is random, and new at each start.
 };
 

@@ -41,6 +41,11 @@ std::uint64_t seed_of(const Secret& draw) {
     return base::load_le<std::uint64_t>(draw.data(), 0);
 }
 
+/// Returns a secret for one purpose, which does not reveal `draw`.
+Secret derive(const Secret& draw, std::string_view purpose) {
+    return MacKey(draw).sign(std::as_bytes(std::span(purpose)));
+}
+
 raft::Options consensus_options(const MemberOptions& options, const raft::DiskId& disk) {
     return {.id = options.id,
         .disk = disk,
@@ -69,12 +74,16 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       snapshots_({options_, client_, storage_, links_, node_, streams_.catchup(), *log_, state_}, opening,
           seed_of(init.draw)),
       health_({options_, *ports.clock, storage_, links_, node_, former_, state_, snapshots_}),
+      histories_({options_, links_, former_, state_}, opening.log().history().lineage()),
+      visits_(options_, client_, init.draw, [this](Visit& visit) { on_visit(visit); }),
+      cluster_requests_({options_, storage_, node_, *log_, state_, snapshots_, health_}),
+      levels_({options_, node_, links_, histories_, state_, appender_}, derive(init.draw, "history")),
       clients_({options_, client_, node_, state_, appender_, health_}),
       hand_over_(options_, node_, links_, comparison_),
       layer_(options_.layer.make
                  ? options_.layer.make({options_, client_, storage_, node_, *log_, state_, snapshots_,
                        health_, clients_.leadership(), clients_.sessions(), appender_, links_,
-                       base::load_le<std::uint64_t>(init.draw.data(), sizeof(std::uint64_t))})
+                       visits_.tickets(), seed_of(derive(init.draw, "layer"))})
                  : nullptr),
       membership_(options_, node_, appender_, opening.log().disk()),
       desk_(client_, {options_, links_, clients_.leadership(), layer_.get()}),
@@ -89,7 +98,8 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
 Member::~Member() = default;
 
 bool Member::is_ready() const {
-    return links_.is_open() && streams_.follower().is_open() && clients_.is_open() && desk_.is_open();
+    return links_.is_open() && streams_.follower().is_open() && clients_.is_open() && desk_.is_open() &&
+           visits_.is_open();
 }
 
 int Member::poll(Instant now) {
@@ -157,6 +167,7 @@ int Member::do_chores() {
         return work;
     }
     comparison_.poll(now_);
+    histories_.poll(now_);
     watch_health();
     work += streams_.maintain(now_);
     const int moved = move_messages_with_chores();
@@ -170,6 +181,7 @@ int Member::do_chores_after_messages() {
     if (node_.is_leader_late() && links_.probe_unreachable(node_.leader(), now_)) {
         node_.on_leader_unreachable();
     }
+    work += serve_visitors();
     if (layer_) {
         const Result<int> done = layer_->do_chores(now_);
         if (done) {
@@ -180,9 +192,11 @@ int Member::do_chores_after_messages() {
     }
     streams_.read_older_terms(now_);
     membership_.watch(now_);
+    levels_.watch();
     work += streams_.catchup().poll(now_) + desk_.poll(now_, *this);
     counters_.set({node_.role(), node_.term(), log_->written(), log_->durable(), node_.commit(),
-        links_.counts().refused, clients_.ingress().counts().refused, comparison_.differences().size()});
+        links_.counts().refused, clients_.ingress().counts().refused,
+        comparison_.differences().size() + histories_.differences().size(), state_.history().level});
     counters_.set_progress(now_, node_, links_, state_.position());
     if (layer_) {
         layer_->update_counters(now_);
@@ -265,9 +279,22 @@ int Member::serve_clients() {
     return work + clients_.poll(now_);
 }
 
+int Member::serve_visitors() {
+    const int work = visits_.poll(now_, present_leader(node_), cluster_requests_.open_replays());
+    return work + cluster_requests_.poll(now_);
+}
+
+/// The server refuses a visit that nobody takes.
+void Member::on_visit(Visit& visit) {
+    if (!cluster_requests_.on_visit(visit) && layer_) {
+        (void)layer_->on_visit(visit);
+    }
+}
+
 void Member::check_errors() {
     const std::array errors{&log_->error(), &votes_.error(), &links_.error(), &former_.error(),
-        &streams_.error(), &clients_.error(), &reader_.error(), &desk_.error(), &snapshots_.error()};
+        &histories_.error(), &streams_.error(), &clients_.error(), &reader_.error(), &desk_.error(),
+        &snapshots_.error(), &visits_.error()};
     for (const std::optional<Error>* error : errors) {
         if (*error) {
             return fail(**error);
@@ -286,17 +313,18 @@ void Member::fail(const Error& error) {
 }
 
 bool Member::on_comparison(const Direction& way, std::span<const std::byte> message) {
-    if (former_.on_message(way, message) || comparison_.on_message(way, message) ||
-        health_.on_message(way, message) || desk_.on_message(way, message)) {
+    if (former_.on_message(way, message) || histories_.on_message(way, message, now_) ||
+        comparison_.on_message(way, message) || health_.on_message(way, message) ||
+        desk_.on_message(way, message)) {
         return true;
     }
-    return layer_ && message.size() >= sbe::header_length<Command> && former_.hears(way.from) &&
+    return layer_ && message.size() >= sbe::header_length<Command> && hears(way.from) &&
            layer_->owns(base::load_le<std::uint16_t>(message.data(), kSchemaIdAt)) &&
            layer_->on_member_message(way, message);
 }
 
 void Member::on_consensus(const raft::Message& message) {
-    if (!former_.hears(message.from, message.disk)) {
+    if (!former_.hears(message.from, message.disk) || !histories_.hears(message.from)) {
         return;
     }
     if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) {

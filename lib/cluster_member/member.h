@@ -24,6 +24,7 @@
 #include "cluster_member/health_counters.h"
 #include "cluster_member/health_watch.h"
 #include "cluster_member/layer.h"
+#include "cluster_member/level_steps.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/log_streams.h"
 #include "cluster_member/member_comparison.h"
@@ -32,7 +33,10 @@
 #include "cluster_member/membership_steps.h"
 #include "cluster_member/operator_desk.h"
 #include "cluster_member/options.h"
+#include "cluster_member/peer_histories.h"
 #include "cluster_member/snapshot_keeper.h"
+#include "cluster_member/visit_requests.h"
+#include "cluster_member/visit_server.h"
 #include "cluster_member/vote_keeper.h"
 #include "port/clock.h"
 #include "raft/node.h"
@@ -88,6 +92,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] const SnapshotKeeper& snapshots() const { return snapshots_; }
     /// As a leader: takes a member in again that has another disk.  errors: one line saying why not.
     [[nodiscard]] Status replace(raft::MemberId member) { return on_verb(OperatorVerb::kReplace, member); }
+    /// As a leader: raises the cluster's level.  errors: one line saying why not.
+    [[nodiscard]] Status upgrade() { return on_verb(OperatorVerb::kUpgrade, raft::kNobody); }
     /// An operator wants it to end, in order.
     [[nodiscard]] bool is_shutdown_asked() const { return is_shutdown_asked_; }
 
@@ -104,6 +110,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int apply(std::int64_t limit);
     void after_applying();
     int serve_clients();
+    int serve_visitors();
+    void on_visit(Visit& visit);
     void check_errors();
     void fail(const Error& error);
 
@@ -135,11 +143,17 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     // member_operators.cc
     void on_status(sbe::Encoder<StatusAnswer>& answer) override;
     [[nodiscard]] Status on_verb(OperatorVerb verb, std::int32_t member) override;
+    void tell_history(sbe::Encoder<StatusAnswer>& answer) const;
     [[nodiscard]] std::string why_not_serving() const;
 
     void on_session(raft::MemberId member) override {
         former_.on_session(member);
+        histories_.on_session(member);
         comparison_.on_session(member);
+    }
+    /// Returns whether what another member says counts.
+    [[nodiscard]] bool hears(raft::MemberId member) const {
+        return former_.hears(member) && histories_.hears(member);
     }
     void on_consensus(const raft::Message& message) override;
     [[nodiscard]] bool on_comparison(const Direction& way, std::span<const std::byte> message) override;
@@ -172,10 +186,16 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     SnapshotKeeper snapshots_;
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
     HealthWatch health_;
+    PeerHistories histories_;
+
+    // Visitors
+    VisitServer visits_;
+    ClusterRequests cluster_requests_;
 
     // Leading
     LogAppender appender_;
     bool has_begun_term_ = false;  // its first event is in the log
+    LevelSteps levels_;
     ClientService clients_;
     HandOver hand_over_;
     std::unique_ptr<Layer> layer_;

@@ -53,6 +53,7 @@ MemberCounters::MemberCounters(const MemberOptions& options, Client& client)
       ingress_refused_(
           counter(options, client, counter_type::kIngressRefused, "Cluster clients' messages refused")),
       differences_(counter(options, client, counter_type::kDifferences, "Cluster members' differences")),
+      level_(counter(options, client, counter_type::kLevel, "Cluster level")),
       leader_(counter_about(options.id, options, client, counter_type::kLeaderId, "Cluster leader id")),
       applied_(counter_about(options.id, options, client, counter_type::kApplied, "Cluster log-applied:")),
       leader_commit_(counter_about(
@@ -89,7 +90,7 @@ void MemberCounters::set(const Values& values) {
     if (!are_there_) {
         are_there_ = true;
         for (client::PendingCounter* counter : {&role_, &term_, &written_, &durable_, &commit_,
-                 &consensus_refused_, &ingress_refused_, &differences_}) {
+                 &consensus_refused_, &ingress_refused_, &differences_, &level_}) {
             are_there_ = counter->poll() && are_there_;
         }
     }
@@ -101,6 +102,7 @@ void MemberCounters::set(const Values& values) {
     consensus_refused_.set(static_cast<std::int64_t>(values.consensus_refused));
     ingress_refused_.set(static_cast<std::int64_t>(values.ingress_refused));
     differences_.set(static_cast<std::int64_t>(values.differences));
+    level_.set(static_cast<std::int64_t>(values.level));
 }
 
 }  // namespace fulmar::cluster

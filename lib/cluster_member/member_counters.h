@@ -57,6 +57,7 @@ inline constexpr std::int32_t kCommitTimeSum = 7244;
 inline constexpr std::int32_t kSyncTimeBucket = 7245;  ///< from the log's arrival until it is durable here
 inline constexpr std::int32_t kSyncTimeSum = 7246;
 inline constexpr std::int32_t kClientsLost = 7247;  ///< MemberHealth::has_lost_clients
+inline constexpr std::int32_t kLevel = 7290;        ///< of the log, as far as the member has applied it
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.
@@ -83,6 +84,7 @@ class MemberCounters {
         std::uint64_t consensus_refused = 0;
         std::uint64_t ingress_refused = 0;
         std::size_t differences = 0;
+        Level level = Level::kFirst;
     };
     void set(const Values& values);
     /// Renews the counters that show who lags. Only monitoring reads them, so most duty cycles skip the work.
@@ -112,6 +114,7 @@ class MemberCounters {
     client::PendingCounter consensus_refused_;
     client::PendingCounter ingress_refused_;
     client::PendingCounter differences_;
+    client::PendingCounter level_;
     bool are_there_ = false;
     Instant progress_due_{};
     client::PendingCounter leader_;

@@ -8,6 +8,8 @@ void Member::obey(const raft::Order& order) {
     streams_.obey(order, now_);
     if (order.kind == raft::Order::Kind::kLead) {
         has_begun_term_ = false;
+    } else if (order.kind == raft::Order::Kind::kTruncate) {
+        histories_.on_truncate(order.position);
     } else if (order.kind == raft::Order::Kind::kStop) {
         if (has_led) {
             appender_.close();
@@ -35,6 +37,7 @@ void Member::begin_term() {
 }
 
 /// A leader serves clients after it has applied the first event of its term, unless it differs from a quorum.
+/// In a new cluster the first history comes before that.
 void Member::update_leadership() {
     appender_.set_time(health_.time().at(now_));
     appender_.hold(has_begun_term_ && node_.transfer_target() != raft::kNobody);
@@ -42,7 +45,8 @@ void Member::update_leadership() {
         begin_term();
     }
     const bool serves = node_.role() == raft::Role::kLeader && has_begun_term_ && streams_.is_leading() &&
-                        state_.position() > streams_.order().position && !comparison_.is_apart();
+                        state_.position() > streams_.order().position && !comparison_.is_apart() &&
+                        (is_serving() || levels_.settle_first_level());
     if (serves && !is_serving()) {
         health_counters_.commit_times().forget();
     }

@@ -1,6 +1,7 @@
 // What a member tells its operators, and does for them.
 #include <algorithm>
 
+#include "cluster/history_entries.h"
 #include "cluster_member/member.h"
 #include "raft/given_up_disks.h"
 
@@ -8,7 +9,7 @@ namespace fulmar::cluster {
 namespace {
 
 /// What is left of an answer for them; the log has all.
-constexpr std::size_t kDifferencesBytesMax = 3 * 1024;
+constexpr std::size_t kDifferencesBytesMax = 2 * 1024;
 
 StatusRole status_role(raft::Role role) {
     switch (role) {
@@ -115,16 +116,35 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     }
     auto differences = answer.group<"differences">();
     std::size_t room = kDifferencesBytesMax;
-    for (const std::string& line : comparison_.differences()) {
-        const std::string_view text = std::string_view(line).substr(0, room);
-        room -= text.size();
-        if (!text.empty()) {
-            differences.add().data<"text">(text);
+    for (const std::vector<std::string>* lines : {&histories_.differences(), &comparison_.differences()}) {
+        for (const std::string& line : *lines) {
+            const std::string_view text = std::string_view(line).substr(0, room);
+            room -= text.size();
+            if (!text.empty()) {
+                differences.add().data<"text">(text);
+            }
         }
     }
     tell_health(answer, health(), clock_ns());
     answer.data<"directory">(client_.dir());
     answer.data<"layerTrouble">(layer_ ? layer_->trouble() : std::string_view());
+    tell_history(answer);
+}
+
+void Member::tell_history(sbe::Encoder<StatusAnswer>& answer) const {
+    const History& history = state_.history();
+    const Branch branch = history.branches.empty() ? Branch{} : history.branches.back();
+    // The level of a log that nothing was applied of is not known.
+    answer.set<"level">(state_.is_unused() ? std::uint16_t{0} : static_cast<std::uint16_t>(history.level))
+        .set<"newestLevel">(static_cast<std::uint16_t>(kNewestLevel))
+        .set<"historyHigh">(branch.id.high)
+        .set<"historyLow">(branch.id.low)
+        .set<"branchPosition">(branch.position)
+        .set<"branchCause">(static_cast<std::uint8_t>(branch.cause))
+        .set<"areReplaysOpen">(levels_.are_replays_open() ? 1 : 0)
+        .set<"clusterTime">(health_.time().at(now_));
+    answer.data<"upgradeObstacles">(levels_.upgrade_obstacles());
+    answer.data<"backups">(encode_backup_claims(state_.backups()));
 }
 
 std::string Member::why_not_serving() const {
@@ -172,7 +192,11 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         case OperatorVerb::kSnapshot: return append_action(ClusterAction::kSnapshot);
         case OperatorVerb::kSuspend: return append_action(ClusterAction::kSuspend);
         case OperatorVerb::kResume: return append_action(ClusterAction::kResume);
-        case OperatorVerb::kReplace: return membership_.replace(member);
+        case OperatorVerb::kUpgrade: return levels_.upgrade();
+        case OperatorVerb::kReplace: {
+            FULMAR_TRY_VOID(levels_.check_newcomer(member));
+            return membership_.replace(member);
+        }
         case OperatorVerb::kRemove: {
             FULMAR_TRY_VOID(check_removal(node_, health(), member));
             return membership_.remove(member);

@@ -33,7 +33,7 @@ void Member::on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRefusal>&
 
 /// A state that has gone its own way is not to spread. Who has such a one himself needs another.
 void Member::on_catchup(raft::MemberId from, const sbe::Decoder<SnapshotHeld>& held) {
-    if (former_.hears(from) && (comparison_.is_apart() || !comparison_.is_apart(from))) {
+    if (hears(from) && (comparison_.is_apart() || !comparison_.is_apart(from))) {
         snapshots_.on_held(from, held.get<"position">());
     }
 }

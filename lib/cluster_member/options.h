@@ -118,6 +118,8 @@ struct MemberOptions {
 
     /// Hears of what went wrong, once for each distinct thing.
     std::function<void(const Error&)> on_error;
+    /// Hears of what an operator should know although nothing is wrong, a line each. It may be empty.
+    std::function<void(const std::string&)> on_notice;
 
     /// Whom the authenticator has accepted under this name may command members over the network.
     [[nodiscard]] bool is_admin(std::span<const std::byte> principal) const {

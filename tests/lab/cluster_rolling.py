@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Three members of the release under load are replaced one by one by this build, and then by the release again, each
 on the directory that the other build has left. Nothing that was acknowledged is lost or there twice, clients are served
-all the while, and no member of the release is sent a message that it does not take."""
+all the while, and no member of the release is sent a message that it does not take. Then they move to this
+build for good and raise the level, and a member of the release ends at the log. Last, a sequencer takes the same steps
+under the release's gateways and replicas, if the release has any."""
 import json
 import os
 
@@ -9,7 +11,8 @@ import lab
 import release
 from cluster import NODE, REFUSED, Cluster
 from cluster_failover import MORE_ANSWERS, States
-from harness import SLOW, await_that
+from cluster_rolling_sequencer import play_sequencer, raise_level
+from harness import FULMAR, SLOW, await_that
 from harness import run as run_program
 from network import Loopback
 
@@ -50,6 +53,31 @@ def replace_all(run, cluster, load, states, programs, old):
         run.say(f'member {member.id} runs {programs["fulmar-node"]}')
 
 
+def move_for_good(run, cluster, load, old):
+    """The level rises only without members of the release, and none of them can come back afterwards."""
+    first, *others = cluster.members
+    for member in others:
+        replace(cluster, member, NODE)
+    waits = f'member {first.id} runs an older version'
+    await_that(lambda: others[0].status()['upgrade_waits_for'] == waits, 'the status names the older member', 30)
+    refused = run_program([FULMAR, 'cluster', 'upgrade', '--dir', others[0].driver_dir])
+    assert refused.returncode != 0, f'the level was raised beside a member of the release: {refused.output()}'
+    replace(cluster, first, NODE)
+    raise_level(cluster)
+    load.await_answers(MORE_ANSWERS)
+
+    follower = next(member for member in cluster.members if member is not cluster.leader())
+    assert follower.process.stop(30 * SLOW) == 0, follower.output()
+    follower.program = old
+    cluster.begin_start(follower)
+    assert follower.process.wait(30) == 1 and 'newer version' in follower.process.stderr, follower.output()
+    follower.program = NODE
+    cluster.start(follower)
+    cluster.await_caught_up(follower)
+    load.await_answers(MORE_ANSWERS)
+    run.say('the cluster is at level 2, and a member of the release ends at its log')
+
+
 def longest_silence(history):
     """ms between two answers, whoever they went to"""
     with open(history) as file:
@@ -59,7 +87,7 @@ def longest_silence(history):
 
 def play(run):
     options = run.options
-    old = release.programs(options.release)
+    old = release.programs(options.commit, options.release)
     new = {'fulmar-node': NODE}
     with Cluster(Loopback(), run.out, settings=SETTINGS) as cluster:
         for member in cluster.members:
@@ -77,6 +105,7 @@ def play(run):
         assert asked.returncode == 0, f'the tool of the release cannot read the status: {asked.output()}'
         await_that(lambda: all(member.status()['snapshot'] > 0 for member in cluster.members), 'snapshots', 60)
         replace_all(run, cluster, load, states, old, old['fulmar-node'])
+        move_for_good(run, cluster, load, old['fulmar-node'])
         judged = load.result()
         states.await_equal()
         snapshots = [member.status()['snapshot'] for member in cluster.members]
@@ -89,11 +118,17 @@ def play(run):
         result['why'] = judged['violation']
     elif not result['pass']:
         result['why'] = f'no client was answered for {silence:.0f} ms, and {SILENCE_MAX_MS:.0f} ms are allowed'
+    elif 'exchange_engine' in old:
+        result['sequencer'] = play_sequencer(run.say, old)
+        if any(result['sequencer'].values()):
+            result.update({'pass': False, 'why': f'a gateway of the release has counted {result["sequencer"]}'})
     return result
 
 
 if __name__ == '__main__':
     arguments = lab.parser(__doc__)
+    arguments.add_argument('--commit', choices=list(release.TARGETS), default=next(iter(release.TARGETS)),
+                           help='the release (default: %(default)s)')
     arguments.add_argument('--release', metavar='DIR',
                            help='where its programs are [they are built once, in ~/.cache/fulmar]')
     arguments.add_argument('--clients', type=int, default=4)

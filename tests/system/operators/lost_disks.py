@@ -197,7 +197,8 @@ class LostDisks(ClusterTest):
         text = run([FULMAR, 'cluster', 'recover', copy]).stdout
         self.assertEqual(follow(text, 'recover').returncode, 0)
         log = map(json.loads, run([FULMAR, 'cluster', 'log', copy, '--json']).stdout.splitlines())
-        new_term = next(line for line in log if line['text'].startswith(f'{plan["next_term"]}:'))
+        new_term = [line for line in log if line['kind'] == 'term'][-1]
+        self.assertGreaterEqual(int(new_term['text'].split(':')[0]), plan['next_term'])
         self.assertEqual(plan['log_end'], new_term['position'])
         self.assertIn(f'commands after position {new_term["position"]} are lost', text)
         self.assertIn(f'The files go on to {plan["frames_end"]}', text)

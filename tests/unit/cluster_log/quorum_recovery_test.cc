@@ -1,6 +1,7 @@
 // The log of a member that goes on alone, wherever its log ends and whenever the process dies meanwhile.
 #include "cluster_log/quorum_recovery.h"
 
+#include "cluster/history_entries.h"
 #include "log_rig.h"
 #include "raft/given_up_disks.h"
 #include "wire/frame.h"
@@ -14,13 +15,18 @@ namespace {
 constexpr raft::DiskId kReplaced{1, 9};
 constexpr raft::DiskId kFirst{1, 1};
 constexpr raft::DiskId kSecond{1, 2};
+constexpr RecoveryDraw kDraw{.term = 77, .history = {5, 6}};
 const raft::Membership members_before{{{0, kFirst, true}, {1, kDisk, true}, {2, kReplaced, true}}};
 const raft::Membership three_members{{{0, kFirst, true}, {1, kDisk, true}, {2, kSecond, true}}};
 
 /// A member's log whose last leader had term 3. It ends `left` bytes before the end of a term's buffer.
-std::int64_t write_log(LogRig& at, std::int64_t left) {
+std::int64_t write_log(LogRig& at, std::int64_t left, Level level = kNewestLevel) {
     REQUIRE(at.start());
     at.lead(3);
+    if (level != Level::kFirst) {
+        REQUIRE(at.source->offer(
+            encode_history_entry(3, {level, {.id = {1, 2}, .position = at.source->position()}})));
+    }
     REQUIRE(at.source->change(members_before));
     REQUIRE(at.source->change(three_members));
     const auto room = [&] { return at.options.term_length - at.source->position() % at.options.term_length; };
@@ -37,7 +43,7 @@ std::int64_t write_log(LogRig& at, std::int64_t left) {
 
 /// Returns why not.
 std::optional<Error> recover(LogRig& at) {
-    QuorumRecovery recovery(std::move(at.store), *at.opening, 2'000);
+    LogBranching recovery(std::move(at.store), plan_recovery(*at.opening, kDraw, 2'000));
     const bool is_done = at.turn_until([&] {
         recovery.poll(at.now);
         return recovery.is_done();
@@ -46,8 +52,14 @@ std::optional<Error> recover(LogRig& at) {
     return recovery.error();
 }
 
-void check_recovered(const raft::LogFacts& facts, std::int64_t old_end) {
-    const raft::Term term = 3 + kRecoveryTermStep;
+void check_recovered(const LogOpening& opening, std::int64_t old_end) {
+    const raft::LogFacts& facts = opening.facts();
+    const Lineage& lineage = opening.history().lineage();
+    REQUIRE(lineage.history.branches.size() == 2);
+    CHECK(lineage.history.branches.back() ==
+          Branch{kDraw.history, BranchCause::kRecovered, old_end, 2'000'000'000});
+    CHECK(lineage.used_until == facts.end);
+    const raft::Term term = 3 + kRecoveryTermStep + 77;
     REQUIRE(facts.terms.last() == raft::TermEntry{term, old_end});
     const raft::Membership& last = facts.memberships.back().membership;
     CHECK(last.voters() == 1);
@@ -71,8 +83,8 @@ TEST_CASE("quorum recovery: a member goes on alone, wherever in a term its log e
         REQUIRE_FALSE(recover(at));
         at.power_cut();
         REQUIRE(at.start());
-        check_recovered(at.opening->facts(), old_end);
-        at.lead(4 + kRecoveryTermStep);
+        check_recovered(*at.opening, old_end);
+        at.lead(4 + kRecoveryTermStep + 77);
         at.offer(300, 10);
         const std::int64_t end = at.sync();
         at.power_cut();
@@ -103,7 +115,7 @@ TEST_CASE("quorum recovery: a process that dies leaves the old log or the new on
         } else {
             ++new_ones;
         }
-        check_recovered(at.opening->facts(), old_end);
+        check_recovered(*at.opening, old_end);
     }
     CHECK(old_ones > 2);
     CHECK(new_ones > 2);
@@ -126,4 +138,21 @@ TEST_CASE("quorum recovery: nothing changes where the member leads alone already
     auto next = surviving_membership(known, kFirst);
     REQUIRE(next);
     CHECK_FALSE(surviving_membership({{200, *next}}, kSecond));
+}
+
+TEST_CASE("quorum recovery: a log of level 1 gets no history, and one of a newer level is left alone") {
+    LogRig first;
+    const std::int64_t first_end = write_log(first, 10'240, Level::kFirst);
+    REQUIRE_FALSE(recover(first));
+    REQUIRE(first.start());
+    CHECK(first.opening->facts().end > first_end);
+    CHECK(first.opening->history().lineage().history.level == Level::kFirst);
+
+    LogRig newer;
+    const std::int64_t newer_end = write_log(newer, 10'240, Level{3});
+    const auto refused = recover(newer);
+    REQUIRE(refused);
+    CHECK(refused->message.find("install the newer version") != std::string::npos);
+    REQUIRE(newer.start());
+    CHECK(newer.opening->facts().end == newer_end);
 }

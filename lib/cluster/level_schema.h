@@ -1,0 +1,26 @@
+/// Members tell each other which levels they know, and which history their logs are of. Older builds are not
+/// sent this (ProtocolVersion).
+/// threads: values.
+#pragma once
+
+#include "cluster/member_schema.h"
+
+namespace fulmar::cluster {
+
+struct LevelSchema : sbe::Schema<"fulmar.cluster.levels", 7114, 1,
+                         sbe::Description<"The levels and histories of a cluster's members.">> {
+    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kHistory;
+};
+
+/// It is sent when a session begins, and then several times a second. newestLevel: of the sender's build.
+/// firstLevel: its setting for a new cluster. usedUntil and branches: a Lineage (history_scan.h), of which
+/// the oldest branches may be left out.
+struct LevelReport
+    : sbe::Message<LevelSchema, "LevelReport", 1, ClusterIdField, FromField, ToField,
+          sbe::Field<"newestLevel", 4, std::uint16_t>, sbe::Field<"firstLevel", 5, std::uint16_t>,
+          sbe::Field<"usedUntil", 6, std::int64_t>,
+          sbe::Group<"branches", 7, sbe::Field<"historyHigh", 8, std::uint64_t>,
+              sbe::Field<"historyLow", 9, std::uint64_t>, sbe::Field<"branchPosition", 10, std::int64_t>,
+              sbe::Field<"cause", 11, std::uint8_t>>> {};
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,146 @@
+#include "cluster_member/peer_histories.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/level_schema.h"
+#include "cluster/state_machine.h"
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/former_members.h"
+
+namespace fulmar::cluster {
+namespace {
+
+constexpr Duration kLevelReportInterval = milliseconds(250);
+/// An older report is forgotten, since its member may have come back with another build or directory.
+constexpr Duration kLevelReportLife = seconds(2);
+/// A member that others have given up hears so within this time, and ends with that advice instead.
+constexpr Duration kOutnumberedMax = seconds(1);
+/// So many fit into a message between members.
+constexpr std::size_t kReportedBranchesMax = 32;
+
+std::string lineage_text(const Lineage& lineage) {
+    return (lineage.history.id().is_set() ? "history " + to_string(lineage.history.id())
+                                          : std::string("a log of level 1")) +
+           " up to position " + std::to_string(lineage.used_until);
+}
+
+}  // namespace
+
+Lineage PeerHistories::own() const {
+    const StateMachine& state = parts_.state;
+    const bool has_applied_all = state.position() >= stored_.used_until &&
+                                 state.history().branches.size() >= stored_.history.branches.size();
+    return has_applied_all ? Lineage{state.history(), state.used_until()} : stored_;
+}
+
+void PeerHistories::send(raft::MemberId to, const Lineage& lineage) {
+    parts_.links.send<LevelReport>(to, [&](sbe::Encoder<LevelReport>& report) {
+        report.set<"newestLevel">(static_cast<std::uint16_t>(kNewestLevel))
+            .set<"firstLevel">(static_cast<std::uint16_t>(parts_.options.first_level))
+            .set<"usedUntil">(lineage.used_until);
+        auto branches = report.group<"branches">();
+        const std::span<const Branch> all = lineage.history.branches;
+        for (const Branch& branch : all.last(std::min(all.size(), kReportedBranchesMax))) {
+            branches.add()
+                .set<"historyHigh">(branch.id.high)
+                .set<"historyLow">(branch.id.low)
+                .set<"branchPosition">(branch.position)
+                .set<"cause">(static_cast<std::uint8_t>(branch.cause));
+        }
+    });
+}
+
+void PeerHistories::send_to_all() {
+    const Lineage lineage = own();
+    for (const MemberAddress& member : parts_.options.members) {
+        if (parts_.links.is_connected(member.id)) {
+            send(member.id, lineage);
+        }
+    }
+}
+
+bool PeerHistories::on_message(const Direction& way, std::span<const std::byte> message, Instant now) {
+    const auto told = sbe::Decoder<LevelReport>::decode(message);
+    if (!told || direction_of(*told) != way) {
+        return false;
+    }
+    Report& report = reports_[way.from];
+    report.newest_level = static_cast<Level>(told->get<"newestLevel">());
+    report.first_level = static_cast<Level>(told->get<"firstLevel">());
+    report.lineage.used_until = told->get<"usedUntil">();
+    report.heard = now;
+    report.lineage.history.branches.clear();
+    for (const auto branch : told->group<"branches">()) {
+        report.lineage.history.branches.push_back(
+            {.id = {branch.get<"historyHigh">(), branch.get<"historyLow">()},
+                .cause = static_cast<BranchCause>(branch.get<"cause">()),
+                .position = branch.get<"branchPosition">()});
+    }
+    judge(now);
+    return true;
+}
+
+/// The others hear of it before the acknowledgement which lets a leader begin another history there.
+void PeerHistories::on_truncate(std::int64_t position) {
+    stored_.truncate(position);
+    send_to_all();
+}
+
+void PeerHistories::renew(Instant now) {
+    due_ = now + kLevelReportInterval;
+    std::erase_if(reports_, [now](const auto& each) { return now - each.second.heard > kLevelReportLife; });
+    send_to_all();
+    judge(now);
+}
+
+const PeerHistories::Report* PeerHistories::report_of(raft::MemberId member) const {
+    const auto found = reports_.find(member);
+    const bool is_older = parts_.links.protocol(member) < LevelSchema::kProtocol;
+    return found == reports_.end() || is_older ? nullptr : &found->second;
+}
+
+void PeerHistories::judge(Instant now) {
+    const Lineage lineage = own();
+    std::set<raft::MemberId> strangers;
+    differences_.clear();
+    for (const auto& [member, report] : reports_) {
+        if (are_related(lineage, report.lineage)) {
+            continue;
+        }
+        strangers.insert(member);
+        if (!parts_.former.hears(member)) {
+            continue;  // It is told that its disk was given up.
+        }
+        differences_.push_back("member " + std::to_string(member) +
+                               " has the directory of another cluster or history, and is not heard: start it "
+                               "with its own `dir`, or with an empty one and `fulmar cluster replace " +
+                               std::to_string(member) + "`");
+        if (!strangers_.contains(member) && parts_.options.on_error) {
+            parts_.options.on_error({ErrorCode::kGeneric, differences_.back()});
+        }
+    }
+    strangers_ = std::move(strangers);
+    end_if_outnumbered(lineage, now);
+}
+
+void PeerHistories::end_if_outnumbered(const Lineage& lineage, Instant now) {
+    if (2 * differences_.size() <= parts_.options.members.size()) {
+        outnumbered_since_.reset();
+        return;
+    }
+    outnumbered_since_ = outnumbered_since_.value_or(now);
+    if (now - *outnumbered_since_ < kOutnumberedMax || error_) {
+        return;
+    }
+    const raft::MemberId other = *strangers_.begin();
+    error_ = {ErrorCode::kGeneric,
+        "this member's directory is of another cluster or history than most members': it has " +
+            lineage_text(lineage) + ", and member " + std::to_string(other) + " has " +
+            lineage_text(reports_.at(other).lineage) +
+            "; check `dir` and [members], or move the directory aside, start with an empty one, and run "
+            "`fulmar cluster replace " +
+            std::to_string(parts_.options.id) + "`"};
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,86 @@
+/// Exchanges levels and histories with the other members, and keeps out one whose log is of another history.
+///
+/// The consensus takes two logs with the same term to be equal in it. That does not hold for a directory of
+/// another cluster, or for one that a restore has left behind. Nothing that such a member says counts. A
+/// member ends when a majority of the configured members are of another history.
+///
+/// threads: the member's.  errors: error(), which stays.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "cluster/history_scan.h"
+#include "cluster_member/options.h"
+
+namespace fulmar::cluster {
+
+class ConsensusLinks;
+class FormerMembers;
+class StateMachine;
+struct Direction;
+
+class PeerHistories {
+  public:
+    /// All outlive it.
+    struct Parts {
+        const MemberOptions& options;
+        ConsensusLinks& links;
+        const FormerMembers& former;
+        const StateMachine& state;
+    };
+    /// What a member has said of itself.
+    struct Report {
+        Level newest_level = Level::kFirst;
+        Level first_level = Level::kFirst;
+        Lineage lineage;
+        Instant heard{};
+    };
+
+    /// `stored` is that of the log on disk, which the state has not applied yet.
+    PeerHistories(const Parts& parts, Lineage stored) : parts_(parts), stored_(std::move(stored)) {}
+
+    void on_session(raft::MemberId member) { send(member, own()); }
+    /// Returns false if the message is no LevelReport.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Instant now);
+    /// The log is about to lose what lies after `position`.
+    void on_truncate(std::int64_t position);
+    void poll(Instant now) {
+        if (now >= due_) {
+            renew(now);
+        }
+    }
+
+    /// Returns whether what a member says counts.
+    [[nodiscard]] bool hears(raft::MemberId member) const {
+        return strangers_.empty() || !strangers_.contains(member);
+    }
+    /// Returns null if the member has been silent for a while, or is of an older build.
+    [[nodiscard]] const Report* report_of(raft::MemberId member) const;
+    /// Says which members are of another history and what helps, a line each.
+    [[nodiscard]] const std::vector<std::string>& differences() const { return differences_; }
+    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+
+  private:
+    [[nodiscard]] Lineage own() const;
+    void renew(Instant now);
+    void send(raft::MemberId to, const Lineage& lineage);
+    void send_to_all();
+    void judge(Instant now);
+    void end_if_outnumbered(const Lineage& lineage, Instant now);
+
+    const Parts parts_;
+    Lineage stored_;
+    std::map<raft::MemberId, Report> reports_;
+    std::set<raft::MemberId> strangers_;
+    std::vector<std::string> differences_;
+    Instant due_{};
+    std::optional<Instant> outnumbered_since_;
+    std::optional<Error> error_;
+};
+
+}  // namespace fulmar::cluster

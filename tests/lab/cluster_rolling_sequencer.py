@@ -1,0 +1,109 @@
+"""The second half of `scripts/lab rolling`: the release's matching engine and gateway keep working while a sequencer's members
+move to this build, back to the release, to this build again, and to the newest level."""
+import json
+import os
+import tempfile
+
+from cluster import NODE, Cluster
+from harness import FULMAR, FULMARD, SLOW, Process, await_that, limit, run
+from network import Loopback
+
+SETTINGS = {'services': [], 'sequencer': {'enabled': True}, 'log-term-length': '1m', 'segment-length': '1m',
+            'snapshot-interval': '512k'}
+
+
+class OldPrograms:
+    """The release's engines and gateways, on a media driver of their own."""
+
+    def __init__(self, programs: dict[str, str], cluster: Cluster, directory: str) -> None:
+        self.programs = programs
+        self.cluster = cluster
+        self.directory = directory
+        self.processes = [Process([FULMARD, '--dir', f'{directory}/driver'])]
+        self.processes[0].await_line('ready')
+
+    def start(self, program: str, *args: object) -> Process:
+        self.processes.append(Process([self.programs[program], '--dir', f'{self.directory}/driver', '--members',
+                                       self.cluster.ingress(), *map(str, args)]))
+        return self.processes[-1]
+
+    def start_engine(self, name: str, *args: object) -> Process:
+        engine = self.start('exchange_engine', '--replica', name, '--snapshots', f'{self.directory}/{name}',
+                            '--snapshot-interval', 1, *args)
+        engine.await_line('live at index', 60)
+        return engine
+
+    def check_orders(self) -> None:
+        """A new gateway gets exactly one answer to each of its orders."""
+        gateway = self.start('exchange_load', '--name', 'check', '--count', 200, '--rate', 2000, '--patience', round(limit(30)))
+        assert gateway.wait(60) == 0, f'a gateway of the release: {gateway.output()}'
+
+    def close(self) -> None:
+        for process in reversed(self.processes):
+            process.finish()
+
+
+def roll(cluster: Cluster, program: str, **settings: object) -> None:
+    leader = cluster.leader()
+    for member in sorted(cluster.members, key=lambda member: member is leader):
+        assert member.process.stop(30 * SLOW) == 0, member.output()
+        member.program = program
+        cluster.start(member, **settings)
+        cluster.await_caught_up(member)
+        await_that(lambda member=member: member.status()['ready'], f'member {member.id} is ready', 30)
+
+
+def raise_level(cluster: Cluster) -> None:
+    """Waits until every member has applied the entry."""
+    await_that(lambda: not cluster.leader().status()['upgrade_waits_for'], 'all members have reported', 30)
+    raised = run([FULMAR, 'cluster', 'upgrade', '--dir', cluster.members[0].driver_dir])
+    assert raised.returncode == 0, raised.output()
+    await_that(lambda: all(member.status()['level'] == 2 for member in cluster.members), 'level 2', 30)
+
+
+def check_logins(cluster: Cluster, old: OldPrograms) -> None:
+    """A replica of the release logs in, but sends no credentials with its replays."""
+    path = os.path.join(old.directory, 'credentials')
+    with open(path, 'w', encoding='ascii') as file:
+        file.write('engine secret\n')
+    os.chmod(path, 0o600)
+    roll(cluster, NODE, **{'credentials-file': path})
+    cluster.members[0].process.await_line('notice: readers may replay the log without a login')
+    old.start_engine('a', '--credentials-file', path)
+
+
+def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms) -> dict[str, int]:
+    engines = [old.start_engine(name) for name in 'ab']
+    steady = old.start('exchange_load', '--name', 'steady', '--rate', 200, '--count', 10**9, '--patience', round(limit(60)))
+    for program in (NODE, programs['fulmar-node'], NODE):
+        roll(cluster, program)
+        old.check_orders()
+        say(f"the release's engines and gateways work with {program}")
+    raise_level(cluster)
+    old.check_orders()
+    # From its own snapshot, by a replay across the entry that raised the level.
+    engines[1].kill()
+    engines[1] = old.start_engine('b')
+    assert engines[0].stop(30) == 0, engines[0].output()
+    old.check_orders()
+    say("the release's engines and gateways work at level 2")
+    assert steady.poll() is None, f'a gateway of the release has ended: {steady.output()}'
+    steady.stop(60)
+    assert engines[1].stop(30) == 0, engines[1].output()
+    check_logins(cluster, old)
+    result = json.loads(steady.stdout[steady.stdout.index('{'):])
+    return {key: result[key] for key in ('duplicated', 'contradictions')}
+
+
+def play_sequencer(say, programs: dict[str, str]) -> dict[str, int]:
+    """Returns the faults that a gateway has counted which ran all the while."""
+    with tempfile.TemporaryDirectory(prefix='fulmar-rolling-') as directory, Cluster(Loopback(), settings=SETTINGS) as cluster:
+        for member in cluster.members:
+            member.program = programs['fulmar-node']
+        cluster.start_all()
+        cluster.leader()
+        old = OldPrograms(programs, cluster, directory)
+        try:
+            return play_steps(say, programs, cluster, old)
+        finally:
+            old.close()
