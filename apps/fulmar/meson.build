@@ -1,7 +1,7 @@
 fulmar_exe = executable('fulmar',
     'archive.cc', 'archive_cut.cc', 'archive_directory.cc', 'archive_du.cc', 'archive_dump.cc', 'archive_list.cc',
     'archive_ls.cc', 'archive_record.cc', 'archive_repair.cc', 'archive_replay.cc', 'archive_replicate.cc',
-    'archive_session.cc', 'archive_storage.cc', 'archive_text.cc', 'archive_verify.cc', 'cluster.cc', 'cluster_kv.cc',
+    'archive_session.cc', 'archive_storage.cc', 'archive_text.cc', 'archive_verify.cc', 'cluster.cc', 'cluster_history.cc', 'cluster_kv.cc',
     'cluster_log.cc', 'cluster_recover.cc', 'cluster_status.cc', 'cluster_survivor.cc', 'cluster_verify.cc', 'command.cc',
     'doctor.cc', 'errors.cc', 'fault.cc', 'history.cc', 'log.cc', 'loss.cc', 'main.cc', 'member_line.cc',
     'member_options.cc', 'message_text.cc', 'messages.cc', 'metrics.cc', 'operator_line.cc', 'ping.cc', 'recording_file.cc',
