@@ -187,6 +187,8 @@ constexpr std::array kTyped{
     Typed{cluster::counter_type::kDifferences,
         gauge("fulmar_cluster_differences",
             "Differences between members, which `fulmar cluster status` names.", By::kCluster)},
+    Typed{cluster::counter_type::kLevel,
+        gauge("fulmar_cluster_level", "Level of the log, as far as a member has applied it.", By::kCluster)},
     Typed{cluster::counter_type::kLeaderId,
         gauge("fulmar_cluster_leader", "Id of the leader that a member knows, or -1.", By::kMember)},
     Typed{cluster::counter_type::kApplied,

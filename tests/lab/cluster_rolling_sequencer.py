@@ -8,8 +8,8 @@ from cluster import NODE, Cluster
 from harness import FULMAR, FULMARD, SLOW, Process, await_that, limit, run
 from network import Loopback
 
-SETTINGS = {'services': [], 'sequencer': {'enabled': True}, 'log-term-length': '1m', 'segment-length': '1m',
-            'snapshot-interval': '512k'}
+SETTINGS = {'services': [], 'sequencer': {'enabled': True}, 'log-term-length': '256k', 'segment-length': '256k',
+            'snapshot-interval': '256k'}
 
 
 class OldPrograms:
@@ -74,6 +74,9 @@ def check_logins(cluster: Cluster, old: OldPrograms) -> None:
 
 def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms) -> dict[str, int]:
     engines = [old.start_engine(name) for name in 'ab']
+    filling = old.start('exchange_load', '--name', 'filling', '--rate', 5000, '--count', 10**9)
+    await_that(lambda: all(member.status()['log_begin'] > 0 for member in cluster.members), 'a purge by the release', 90, filling)
+    filling.stop(60)
     steady = old.start('exchange_load', '--name', 'steady', '--rate', 200, '--count', 10**9, '--patience', round(limit(60)))
     for program in (NODE, programs['fulmar-node'], NODE):
         roll(cluster, program)
