@@ -8,3 +8,5 @@ test('system history visits', system_python, args: files('visits.py'), env: syst
 system_env.set('STATE_PEER', state_peer.full_path())
 test('system history replica', system_python, args: files('replica.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
+test('system history levels', system_python, args: files('levels.py'), env: system_env,
+    depends: [fulmar_exe, fulmar_node_exe], suite: 'system', timeout: 300, is_parallel: true)
