@@ -16,6 +16,7 @@
 #include <doctest/doctest.h>
 
 #include "cluster_member/subscription_group.h"
+#include "cluster_member/visit_server.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/feed_reader.h"
 #include "sequencer/leader/feed_publisher.h"
@@ -72,6 +73,7 @@ class FeedMember final : public sim::Actor {
     ~FeedMember() override {
         feed.reset();
         replays.reset();
+        visits.reset();
         ingress_.reset();
     }
 
@@ -83,8 +85,7 @@ class FeedMember final : public sim::Actor {
                 ingress_->listen({options_.find(options_.id)->ingress}, options_.ingress_stream_id);
                 feed =
                     std::make_unique<sequencer::FeedPublisher>(options_, *client_, log_.hub(), *log_.store);
-                replays =
-                    std::make_unique<sequencer::FeedReplays>(options_, *client_, log_.hub(), *log_.store);
+                draw_new_key();
             }
             return 1;
         }
@@ -99,9 +100,24 @@ class FeedMember final : public sim::Actor {
         }
         work += ingress_->open() + ingress_->poll([&](Subscription& subscription) {
             return subscription.poll(
-                [&](std::span<const std::byte> message, const Header&) { on_request(message, now); }, 10);
+                [&](std::span<const std::byte> message, const Header&) { on_request(message); }, 10);
         });
+        work += visits != nullptr ? visits->poll(now, leader, open_replays) : 0;
+        work += on_turn ? on_turn(now) : 0;
         return work + replays->poll(now, commit);
+    }
+
+    /// Begins its visits and replays anew, as a restart does.
+    void draw_new_key() {
+        replays.reset();
+        visits.reset();
+        const cluster::Secret draw{static_cast<std::byte>(options_.id), static_cast<std::byte>(++keys_)};
+        if (has_visits) {
+            visits = std::make_unique<cluster::VisitServer>(
+                options_, *client_, draw, [this](cluster::Visit& visit) { on_visit(visit); });
+        }
+        replays = std::make_unique<sequencer::FeedReplays>(
+            options_, *client_, log_.hub(), *log_.store, has_visits ? visits->tickets() : no_tickets_);
     }
 
     /// Messages of the script that are to be in the log.
@@ -114,6 +130,13 @@ class FeedMember final : public sim::Actor {
     std::unique_ptr<sequencer::FeedPublisher> feed;
     std::unique_ptr<sequencer::FeedReplays> replays;
 
+    bool has_visits = true;  ///< false: it is of an older version
+    cluster::OpenReplays open_replays = cluster::OpenReplays::kOff;
+    std::function<void(cluster::Visit&)> on_visit = [](cluster::Visit&) {};
+    std::function<int(Instant)> on_turn;
+    std::unique_ptr<cluster::VisitServer> visits;
+
+    [[nodiscard]] cluster::MemberOptions& options() { return options_; }
     [[nodiscard]] cluster::test::LogRig& log() { return log_; }
     [[nodiscard]] bool has_written() const { return written_ >= wanted; }
 
@@ -126,12 +149,12 @@ class FeedMember final : public sim::Actor {
         }
         return messages;
     }
-    void on_request(std::span<const std::byte> message, Instant now) {
+    void on_request(std::span<const std::byte> message) {
         using Requests = sbe::Messages<sequencer::ReplayRequest, sequencer::ReplayStop>;
         const sbe::Error error =
             sbe::dispatch<Requests>(message, [&]<class M>(const sbe::Decoder<M>& request) {
                 if constexpr (std::is_same_v<M, sequencer::ReplayRequest>) {
-                    replays->on_request(request, now);
+                    replays->on_request(request, message.subspan(request.encoded_length()));
                 } else {
                     replays->on_stop(request);
                 }
@@ -145,6 +168,8 @@ class FeedMember final : public sim::Actor {
     std::unique_ptr<Client> client_;
     std::unique_ptr<cluster::SubscriptionGroup> ingress_;
     std::uint64_t written_ = 0;
+    int keys_ = 0;
+    const cluster::VisitTickets no_tickets_{false, {}};
 };
 
 /// Compares what it reads with the script. The log's first message is its leader's.
@@ -268,6 +293,11 @@ class FeedStage {
         }
     }
     [[nodiscard]] FeedMember& member(std::size_t index) { return *member_list[index]; }
+    [[nodiscard]] const std::string& endpoints() const { return endpoints_; }
+    /// Returns the machine that has no member.
+    [[nodiscard]] sim::Node& last_node() { return *nodes_.back(); }
+    /// Runs a process that ends before the stage does, and after its last run.
+    void add(sim::Actor& process) { (void)scheduler_.add(process, kPace); }
     [[nodiscard]] sim::SimNet& net() { return net_; }
     [[nodiscard]] Instant now() const { return time_.now; }
 

@@ -23,11 +23,15 @@ std::string_view reader_address(std::string_view channel) {
 
 }  // namespace
 
-void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, Instant /*now*/) {
+void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> ticket) {
     const auto session_id = request.get<"sessionId">();
     const bool is_known = std::any_of(replays_.begin(), replays_.end(),
         [session_id](const Replay& replay) { return replay.session_id == session_id; });
     if (is_known || replays_.size() == kReplaysMax || log_.is_cutting()) {
+        return;
+    }
+    const bool is_logged_in = tickets_.is_logged_in(ticket);
+    if (!is_logged_in && !are_open()) {
         return;
     }
     const std::int64_t position = std::max(request.get<"position">(), log_.begin_position());
@@ -45,7 +49,7 @@ void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, Instant
     if (!opened) {
         return report("a reader of the feed cannot be reached: " + opened.error().message);
     }
-    replays_.push_back({session_id, std::move(replay)});
+    replays_.push_back({session_id, is_logged_in, std::move(replay)});
 }
 
 void FeedReplays::on_stop(const sbe::Decoder<ReplayStop>& stop) {
@@ -63,6 +67,10 @@ int FeedReplays::poll(Instant now, std::int64_t commit) {
     for (const Replay& replay : replays_) {
         if (log_.is_cutting()) {
             replay.replay->stop();  // The data that it has read ahead may be cut off.
+        }
+        if (!replay.is_logged_in && !are_open()) {
+            replay.replay
+                ->stop();  // It began before the member had applied the first entries of a new cluster.
         }
         work += replay.replay->poll(now);
     }

@@ -3,6 +3,9 @@
 ///
 /// If this member has removed the requested position, the replay starts at the beginning of its log. The
 /// reader sees the gap and asks another member.
+///
+/// Where clients must log in, a request needs the ticket of a visitor who has, unless replays are open. A
+/// request without one gets no answer. The reader's visitor learns the reason.
 /// threads: the member's.  errors: go to on_error.
 /// bounds: kReplaysMax. A further request gets no answer, and the reader asks another member.
 #pragma once
@@ -10,11 +13,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "cluster_log/log_store.h"
 #include "cluster_member/log_replay.h"
 #include "cluster_member/options.h"
+#include "cluster_member/visit_tickets.h"
 #include "fulmar/sbe/decoder.h"
 #include "sequencer/order/schema.h"
 
@@ -25,11 +30,11 @@ class FeedReplays {
     static constexpr std::size_t kReplaysMax = 64;
 
     FeedReplays(const cluster::MemberOptions& options, Client& client, archive::StorageHub& storage,
-        const cluster::LogStore& log)
-        : options_(options), client_(client), storage_(storage), log_(log) {}
+        const cluster::LogStore& log, const cluster::VisitTickets& tickets)
+        : options_(options), client_(client), storage_(storage), log_(log), tickets_(tickets) {}
 
-    /// A repeated request is ignored.
-    void on_request(const sbe::Decoder<ReplayRequest>& request, Instant now);
+    /// A repeated request is ignored.  ticket: the bytes that follow the request in its message.
+    void on_request(const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> ticket);
     void on_stop(const sbe::Decoder<ReplayStop>& stop);
     int poll(Instant now, std::int64_t commit);
 
@@ -38,15 +43,18 @@ class FeedReplays {
   private:
     struct Replay {
         std::int32_t session_id = 0;
+        bool is_logged_in = false;
         std::unique_ptr<cluster::LogReplay> replay;
     };
 
+    [[nodiscard]] bool are_open() const { return tickets_.open_replays() == cluster::OpenReplays::kOn; }
     void report(const std::string& what) const;
 
     const cluster::MemberOptions& options_;
     Client& client_;
     archive::StorageHub& storage_;
     const cluster::LogStore& log_;
+    const cluster::VisitTickets& tickets_;
     std::shared_ptr<archive::LivePosition> committed_ = std::make_shared<archive::LivePosition>();
     std::vector<Replay> replays_;
 };

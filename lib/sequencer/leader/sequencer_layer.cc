@@ -31,7 +31,7 @@ class SequencerLayer final : public OrderLayer {
           member_(member),
           leader_(options_, member.sessions, member.appender, applied()),
           feed_(member.options, member.client, member.storage, member.log),
-          replays_(member.options, member.client, member.storage, member.log),
+          replays_(member.options, member.client, member.storage, member.log, member.tickets),
           commands_(member_, leader_),
           monitor_(member.options, member.client, applied(), leader_) {}
 
@@ -48,7 +48,7 @@ class SequencerLayer final : public OrderLayer {
             case BatchRequest::kId:
                 return leader_.on_batch(message, member_.state.is_suspended() && leads(), now);
             case ReplayRequest::kId:
-            case ReplayStop::kId: return on_replay(message, now);
+            case ReplayStop::kId: return on_replay(message);
             case ControlRequest::kId:
                 return sequencer::obey(message, {member_.options, member_.sessions, leader_, now});
             default: return leader_.on_message(message, now);
@@ -96,9 +96,9 @@ class SequencerLayer final : public OrderLayer {
     }
 
     /// Every member replays its log, whoever leads.
-    std::optional<ControlledAction> on_replay(std::span<const std::byte> message, Instant now) {
+    std::optional<ControlledAction> on_replay(std::span<const std::byte> message) {
         if (const auto request = sbe::Decoder<ReplayRequest>::decode(message)) {
-            replays_.on_request(*request, now);
+            replays_.on_request(*request, message.subspan(request->encoded_length()));
         } else if (const auto stop = sbe::Decoder<ReplayStop>::decode(message)) {
             replays_.on_stop(*stop);
         } else {
