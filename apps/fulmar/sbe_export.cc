@@ -9,10 +9,13 @@
 #include "apps/fulmar/sbe_verbs.h"
 #include "archive/mark_file.h"
 #include "archive/messages.h"
+#include "cluster/history_schema.h"
 #include "cluster/mark_file.h"
 #include "cluster/messages.h"
 #include "fulmar/sbe/describe.h"
 #include "sequencer/application/snapshot_schema.h"
+#include "sequencer/order/keeping_schema.h"
+#include "sequencer/order/keeping_schema.h"
 #include "sequencer/order/schema.h"
 #include "sequencer/state/order_records_schema.h"
 
@@ -31,9 +34,16 @@ constexpr std::array kExported{
         "cluster", "the cluster's client protocol and log events", &sbe::write_schema_of<cluster::Messages>},
     Exported{"archive-mark", "the archive's mark file", &sbe::write_schema<archive::MarkFileHeader>},
     Exported{"cluster-mark", "the cluster's mark files", &sbe::write_schema<cluster::MarkFileHeader>},
+    Exported{"cluster-history", "the entries of a cluster's log about histories and backups",
+        &sbe::write_schema_of<cluster::HistoryMessages>},
     Exported{"cluster-snapshot", "the records of a member's snapshots",
         &sbe::write_schema_of<sequencer::member_snapshot::Records>},
     Exported{"sequencer", "the events of a sequencer's log", &sbe::write_schema_of<sequencer::LogEvents>},
+    Exported{"sequencer-claims",
+        "the entries of a sequencer's log about applications' snapshots and retention",
+        &sbe::write_schema_of<sequencer::KeepingEntries>},
+    Exported{"sequencer-keeping", "the entries of a sequencer's log that say what is kept",
+        &sbe::write_schema_of<sequencer::KeepingEntries>},
     Exported{"sequencer-snapshot", "the records of an application's snapshots",
         &sbe::write_schema_of<sequencer::SnapshotRecords>},
     Exported{"example", "order entry, as in apps/examples/order_entry",

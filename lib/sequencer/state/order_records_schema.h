@@ -102,8 +102,8 @@ using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, Snapshot
 /// All records of a member's snapshot, in the order of their template ids.
 using Records = sbe::Messages<cluster::SnapshotBegin, cluster::SnapshotSession, cluster::SnapshotReply,
     cluster::SnapshotTimer, cluster::SnapshotServiceRecord, cluster::SnapshotEnd, SnapshotOrder,
-    SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute, SnapshotClaims,
-    SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile, SnapshotRetirement, SnapshotOrderAtBranch,
-    SnapshotGatewayAtBranch>;
+    SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute, cluster::SnapshotBranch,
+    cluster::SnapshotBackup, SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
+    SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch>;
 
 }  // namespace fulmar::sequencer::member_snapshot
