@@ -4,6 +4,7 @@
 
 #include "archive/checksum.h"
 #include "base/bytes.h"
+#include "cluster/history_scan.h"
 #include "cluster/membership_message.h"
 #include "cluster/snapshot_schema.h"
 
@@ -99,6 +100,7 @@ Status SnapshotInput::take(std::span<const std::byte> part) {
                               : expect(Part::kChecksum, sizeof(std::uint32_t));
         }
         case Part::kRecord:
+            note_snapshot_record(history_, part);
             if (taker_) {
                 FULMAR_TRY_VOID(taker_(part));
             }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "archive/storage_task.h"
+#include "cluster/history.h"
 #include "cluster/snapshot_file.h"
 
 namespace fulmar::cluster {
@@ -25,6 +26,7 @@ class SnapshotInput final : public archive::StorageTask {
 
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] const SnapshotHead& head() const { return head_; }
+    [[nodiscard]] const History& history() const { return history_; }
     /// The error is one of the content: it is damaged, of another version, or the disk does not give it back.
     [[nodiscard]] bool is_unreadable() const { return is_unreadable_; }
 
@@ -44,6 +46,7 @@ class SnapshotInput final : public archive::StorageTask {
     const std::string name_;
     const Taker taker_;
     SnapshotHead head_;
+    History history_;
     bool is_unreadable_ = false;
     State state_ = State::kOpen;
     port::FileHandle file_ = port::FileHandle::kNone;

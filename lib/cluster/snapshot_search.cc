@@ -109,6 +109,7 @@ void SnapshotSearch::judge(File& file, const SnapshotInput& input) {
     --unchecked_;
     if (!input.error() && !is_another) {
         newest_ = input.head();
+        history_ = input.history();
         if (file.is_set_aside) {
             notes_.push_back("the snapshot " + file.name + " was set aside, and can be read now: it is used");
             rename(file, snapshot_name(file.position));

@@ -30,6 +30,8 @@ class SnapshotSearch final : public archive::StorageTask {
     // When done well:
     /// Nothing: none can be read.
     [[nodiscard]] const std::optional<SnapshotHead>& newest() const { return newest_; }
+    /// Of the newest one.
+    [[nodiscard]] const History& history() const { return history_; }
     /// Of all that were not set aside, the newest one last; those before it were not read.
     [[nodiscard]] std::vector<std::int64_t> positions() const;
     /// The names of files that are set aside, separated by commas; empty: there are none.
@@ -62,6 +64,7 @@ class SnapshotSearch final : public archive::StorageTask {
     int attempts_ = 0;
     std::unique_ptr<SnapshotInput> input_;
     std::optional<SnapshotHead> newest_;
+    History history_;
     std::vector<std::string> notes_;
 };
 
