@@ -28,34 +28,47 @@ class BranchFramer {
         : shape_(shape), position_(position), term_(term) {}
 
     [[nodiscard]] std::int64_t position() const { return position_; }
-    [[nodiscard]] bool fits(std::size_t message) const {
-        return message > 0 && message <= static_cast<std::size_t>(shape_.mtu - wire::kDataHeaderLength);
+    [[nodiscard]] bool fits(std::size_t message) const { return message > 0 && message <= payload_max(); }
+    /// Returns the length of all fragments of a message.
+    [[nodiscard]] std::int64_t fragmented_length(std::size_t message) const {
+        const std::size_t rest = message % payload_max();
+        return static_cast<std::int64_t>(message / payload_max()) * framed_length(payload_max()) +
+               (rest == 0 ? 0 : framed_length(rest));
     }
 
     /// Begins a block of `length` bytes. Padding comes first if it would cross the end of a term's buffer.
     void begin_block(std::int64_t length) {
         if (const std::int64_t left = shape_.term_length - position_ % shape_.term_length; length > left) {
             blocks_.emplace_back();
-            (void)add_frame(wire::FrameType::kPad, left);
+            (void)add_frame(wire::FrameType::kPad, left, wire::flag::kUnfragmented);
         }
         blocks_.emplace_back();
     }
     void add(std::span<const std::byte> message) {
-        std::ranges::copy(
-            message, add_frame(wire::FrameType::kData, wire::kDataHeaderLength + std::ssize(message)));
+        for (std::size_t at = 0; at < message.size(); at += payload_max()) {
+            const auto part = message.subspan(at, std::min(payload_max(), message.size() - at));
+            const auto flags =
+                static_cast<std::uint8_t>((at == 0 ? wire::flag::kBegin : 0) |
+                                          (at + part.size() == message.size() ? wire::flag::kEnd : 0));
+            std::ranges::copy(
+                part, add_frame(wire::FrameType::kData, wire::kDataHeaderLength + std::ssize(part), flags));
+        }
     }
     [[nodiscard]] std::vector<std::vector<std::byte>> take_blocks() { return std::move(blocks_); }
 
   private:
+    [[nodiscard]] std::size_t payload_max() const {
+        return static_cast<std::size_t>(shape_.mtu - wire::kDataHeaderLength);
+    }
     /// Returns where its payload goes.
-    [[nodiscard]] std::byte* add_frame(wire::FrameType type, std::int64_t length) {
+    [[nodiscard]] std::byte* add_frame(wire::FrameType type, std::int64_t length, std::uint8_t flags) {
         std::vector<std::byte>& block = blocks_.back();
         const std::size_t at = block.size();
         const std::int32_t aligned = wire::align_frame(static_cast<std::int32_t>(length));
         block.resize(at + static_cast<std::size_t>(aligned));
         wire::write_data_header(block.data() + at,
             {.frame_length = static_cast<std::int32_t>(length),
-                .flags = wire::flag::kUnfragmented,
+                .flags = flags,
                 .type = type,
                 .term_offset = static_cast<std::int32_t>(position_ % shape_.term_length),
                 .session_id = log_session_id(term_),
@@ -103,11 +116,17 @@ Result<std::vector<std::vector<std::byte>>> branch_frames(
         {plan.level,
             {.id = plan.history, .cause = plan.cause, .position = position, .time_ns = plan.time_ns}});
 
+    if (plan.carried.size() > static_cast<std::size_t>(shape.term_length) / 8) {
+        return fail(ErrorCode::kGeneric, "a message of " + std::to_string(plan.carried.size()) +
+                                             " bytes is too long for a log with a term length of " +
+                                             std::to_string(shape.term_length));
+    }
     // One block has one checksum, so a crash cannot leave a new membership in the old history.
-    framer.begin_block(framed_length(kTermEventLength) +
+    framer.begin_block(framed_length(kTermEventLength) + framer.fragmented_length(plan.carried.size()) +
                        (plan.history.is_set() ? framed_length(history.size()) : 0) +
                        framed_length(members.size()));
     framer.add(term_event(plan, position, framer.position()));
+    framer.add(plan.carried);
     if (plan.history.is_set()) {
         framer.add(history);
     }

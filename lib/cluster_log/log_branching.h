@@ -36,6 +36,9 @@ struct BranchPlan {
     Level level = kNewestLevel;
     BranchCause cause = BranchCause::kRecovered;
     std::int64_t time_ns = 0;  ///< since 1970
+    /// A message of any length that the log allows, or nothing. It is the last of the old history that
+    /// survives, but its bytes were changed. So it follows the term's event, and precedes the new history.
+    std::vector<std::byte> carried;
     /// Whole messages. Each must fit into one frame.
     std::vector<std::vector<std::byte>> entries;
 };
