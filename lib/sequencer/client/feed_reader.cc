@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t kFrameLengthMax = std::size_t{64} * 1024;
 constexpr std::int32_t kSkippedAtOnce = 1 << 20;
 constexpr std::int32_t kRequestTermLength = 64 * 1024;
+/// An error about a purged position waits this long for a member to name its oldest index.
+constexpr Duration kOldestPatience = seconds(1);
 
 /// A member's feed endpoint, derived from its ingress endpoint. Empty if the port is missing or too high.
 std::string feed_endpoint(const std::string& ingress) {
@@ -29,7 +31,17 @@ std::string feed_endpoint(const std::string& ingress) {
 }  // namespace
 
 FeedReader::FeedReader(Client& client, const Options& options, std::uint64_t seed)
-    : spares_leader_(options.spares_leader), position_(options.position), next_frame_(options.position) {
+    : spares_leader_(options.spares_leader),
+      own_visitor_(options.visitor != nullptr
+                       ? nullptr
+                       : std::make_unique<cluster_client::Visitor>(
+                             client, cluster_client::Visitor::Options{.members = options.members,
+                                         .channel = options.channel,
+                                         .credentials = options.credentials})),
+      visitor_(options.visitor != nullptr ? *options.visitor : *own_visitor_),
+      guard_(visitor_, {options.history, options.term, options.position}, options.is_checked),
+      position_(options.position),
+      next_frame_(options.position) {
     message_.reserve(kFrameLengthMax);
     if (const Status opened = open(client, options, seed); !opened) {
         error_.emplace(EndReason::kInvalidOptions,
@@ -60,6 +72,7 @@ Status FeedReader::open(Client& client, const Options& options, std::uint64_t se
     FULMAR_TRY(ingress, cluster_client::Ingress::create(client, to_members));
     live_ = std::make_unique<FeedLive>(client, own, feeds, seed);
     replay_ = std::make_unique<FeedReplay>(client, own, std::move(ingress), seed);
+    replay_->log_in_with(visitor_);
     return Done{};
 }
 
@@ -75,6 +88,11 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
     const bool is_check_due = !has_joined_ || replay_->is_requested() || now >= check_at_;
     if (is_check_due) {
         check_at_ = now + FeedTiming::kCheckInterval;
+        poll_visits(now);
+        if (error_ || oldest_) [[unlikely]] {
+            check_at_ = now;
+            return 0;
+        }
         if (const auto elapsed = replay_->poll(now)) [[unlikely]] {
             timing_.on_replay_started(*elapsed);
         }
@@ -106,6 +124,30 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
     FULMAR_SIM_ASSERT(position_ < next_frame_ || message_.empty(), "no fragment is kept between messages");
     FULMAR_SIM_ASSERT(messages <= std::max(messages_max, 0), "a poll keeps to its limit");
     return messages;
+}
+
+void FeedReader::poll_visits(Instant now) {
+    (void)visitor_.poll(now);
+    guard_.poll(now, position_);
+    if (guard_.error()) {
+        error_ = guard_.error();
+    } else if (!replay_->refusal().empty()) {
+        error_.emplace(EndReason::kAuthenticationRejected, std::string(replay_->refusal()));
+    } else if (oldest_ && (oldest_->poll(now) || now - purged_at_ > kOldestPatience)) {
+        end_as_purged();
+    }
+}
+
+void FeedReader::end_as_purged() {
+    const Located& oldest = oldest_->result();
+    const std::string begin =
+        oldest.place.position > 0 && !oldest_->error()
+            ? "the oldest index that is left is " + std::to_string(oldest.place.index + 1)
+            : "it now starts at " + std::to_string(purged_until_);
+    error_.emplace(EndReason::kLogPurged,
+        "no member has the log from position " + std::to_string(next_frame_) + " any more: " + begin +
+            "; begin with a newer snapshot, or look for older messages in the backup");
+    oldest_.reset();
 }
 
 int FeedReader::read_live(Instant now, const Handler& handler, int messages_max) {
@@ -171,7 +213,15 @@ int FeedReader::read(Image& image, bool may_change, const Handler& handler, int 
             message = std::span(message_).subspan(is_begin ? gathered : 0);
         }
         is_overwritten_ = may_change && !live_->is_intact(begin);
-        if (is_overwritten_ || (is_end && !handler(message, header.position()))) [[unlikely]] {
+        const auto hand_out = [&] {
+            if (!is_begin && gathered == 0 && !guard_.admits_fragment()) [[unlikely]] {
+                return false;
+            }
+            return !is_end ||
+                   (guard_.is_usual(message) ? handler(message, header.position())
+                                             : hand_out_unusual(message, header.position(), handler));
+        };
+        if (is_overwritten_ || !hand_out()) [[unlikely]] {
             is_refused_ = !is_overwritten_;
             message_.resize(gathered);
             return ControlledAction::kAbort;
@@ -198,6 +248,15 @@ int FeedReader::read(Image& image, bool may_change, const Handler& handler, int 
         next_frame_ = is_overwritten_ ? next_frame_ : image.position();
     }
     return messages;
+}
+
+bool FeedReader::hand_out_unusual(
+    std::span<const std::byte> message, std::int64_t position, const Handler& handler) {
+    if (!guard_.admits(message, position_) || !handler(message, position)) {
+        return false;
+    }
+    guard_.on_taken(message);
+    return true;
 }
 
 void FeedReader::note_leader(std::int64_t mark) {
@@ -263,9 +322,10 @@ void FeedReader::leave_live(Instant now) {
 
 void FeedReader::request_replay(Instant now) {
     if (const auto begin = replay_->purged_until()) {
-        error_.emplace(EndReason::kLogPurged,
-            "no member has the log from position " + std::to_string(next_frame_) +
-                " any more: it now starts at " + std::to_string(*begin) + "; begin with a newer snapshot");
+        purged_until_ = *begin;
+        purged_at_ = now;
+        oldest_.emplace(visitor_,
+            Locator::Wanted{.by = LocateBy::kOldest, .needs_details = false, .needs_sources = false});
         return;
     }
     ++counts_.replays;

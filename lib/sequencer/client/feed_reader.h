@@ -6,8 +6,8 @@
 ///
 /// A handler may take as long as it likes. Its bytes stay valid, and a replay supplies what was missed
 /// meanwhile.
-/// threads: one.  errors: error() is permanent. It is set if the options are invalid, or if no member has the
-/// log from this position any more.
+/// threads: one.  errors: error() is permanent. It is set if the options are invalid, if the members refuse the
+/// credentials, if no member has the log from this position any more, or if their log is of another history.
 #pragma once
 
 #include <cstddef>
@@ -27,6 +27,8 @@
 #include "sequencer/client/feed_live.h"
 #include "sequencer/client/feed_replay.h"
 #include "sequencer/client/feed_timing.h"
+#include "sequencer/client/history_guard.h"
+#include "sequencer/client/locator.h"
 #include "sequencer/client/trace.h"
 
 namespace fulmar::sequencer {
@@ -69,13 +71,15 @@ class FeedReader {
 
     /// The end of the last message that the handler accepted.
     [[nodiscard]] std::int64_t position() const { return position_; }
-    /// Names what the reader has read. In a handler, history and term may be those of its message already.
-    [[nodiscard]] Trace trace() const { return {history_, term_, position_}; }
+    /// Names what the reader has read up to position().
+    [[nodiscard]] Trace trace() const { return guard_.trace(position_); }
+    /// Says why the reader hands out nothing although the feed may be there, or is empty.
+    [[nodiscard]] std::string why_held() const { return guard_.why_holding(); }
     /// True if the reader follows the live feed and needs no replay.
     [[nodiscard]] bool is_live() const {
         // A reader that only probes a quiet log stays live. Its own next message may be what ends the
         // silence.
-        return has_joined_ && (is_probing_ || !replay_->is_requested());
+        return has_joined_ && (is_probing_ || !replay_->is_requested()) && !guard_.is_holding();
     }
     [[nodiscard]] const Counts& counts() const { return counts_; }
     /// The log's term length. It is known from the first call of a handler.  units: bytes
@@ -92,6 +96,12 @@ class FeedReader {
     int read_replay(const Handler& handler, int messages_max);
     /// may_change: the image's memory may be overwritten at any time.
     int read(Image& image, bool may_change, const Handler& handler, int messages_max);
+    /// Hands out a message that is no event of the present term. Returns false if it must come again.
+    [[gnu::noinline]] bool hand_out_unusual(
+        std::span<const std::byte> message, std::int64_t position, const Handler& handler);
+    /// Polls what needs the members' answers, and finds the errors that they cause.
+    void poll_visits(Instant now);
+    void end_as_purged();
     void skip_ahead(Image& live) const;
     void note_leader(std::int64_t mark);
     void check_timeouts(Instant now);
@@ -102,10 +112,14 @@ class FeedReader {
 
     const bool spares_leader_;
     std::int64_t leader_mark_ = 0;  // the latest one seen
+    std::unique_ptr<cluster_client::Visitor> own_visitor_;
+    cluster_client::Visitor& visitor_;
+    HistoryGuard guard_;
+    std::optional<Locator> oldest_;  // is asked once the position is known to be purged
+    Instant purged_at_;
+    std::int64_t purged_until_ = 0;
     std::unique_ptr<FeedLive> live_;
     std::unique_ptr<FeedReplay> replay_;
-    cluster::HistoryId history_;
-    std::int64_t term_ = 0;
     std::int64_t position_ = 0;
     std::int64_t next_frame_ = 0;     // the end of the last frame read
     std::vector<std::byte> message_;  // the fragments of the current message

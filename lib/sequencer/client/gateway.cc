@@ -10,8 +10,6 @@
 namespace fulmar {
 
 using sequencer::Ending;
-using sequencer::FeedReader;
-using sequencer::Inbox;
 using sequencer::SourceWriter;
 
 Gateway::Core::Core(Client& client, GatewayOptions options)
@@ -19,48 +17,49 @@ Gateway::Core::Core(Client& client, GatewayOptions options)
       options_(std::move(options)),
       writer_(client,
           {.sequencer = options_.sequencer, .name = options_.name, .replica = "", .needs_confirmation = true},
-          outbox_) {}
+          outbox_),
+      visitor_(client, {.members = options_.sequencer.members,
+                           .channel = options_.sequencer.channel,
+                           .credentials = options_.sequencer.credentials}) {}
 
 bool Gateway::Core::begin(Instant now) {
     (void)writer_.poll(now);
-    if (!writer_.opening()) {
+    if (!writer_.opening() || error()) {
         return false;
     }
-    if (!feed_) {
+    if (!start_) {
         const SourceWriter::Opening& opening = *writer_.opening();
-        inbox_.emplace(
-            Inbox::Owner{options_.name, opening.id, opening.epoch, writer_.open_id(), opening.index},
-            options_.from);
+        start_.emplace(visitor_, options_, opening);
         previous_ = {opening.previous, opening.previous_index};
         counters_.emplace(client_, options_.name);
-        feed_.emplace(client_,
-            FeedReader::Options{.members = options_.sequencer.members,
-                .channel = options_.sequencer.channel,
-                .position = options_.from == 0 ? opening.position : 0},
-            writer_.open_id());
     }
-    // The first message is left in the feed until the application polls.
-    bool has_feed = false;
-    (void)feed_->poll(
-        now,
-        [&has_feed](auto, std::int64_t) {
-            has_feed = true;
+    if (!feed_) {
+        if (!start_->poll(now)) {
             return false;
-        },
-        1);
+        }
+        if (start_->error()) {
+            writer_.end({start_->error()->reason,
+                "'" + options_.name + "' cannot resume: " + start_->error()->message});
+            return false;
+        }
+        feed_.emplace(client_, visitor_, options_, writer_, *start_);
+    }
+    const bool has_feed = feed_->await(now);
     if (feed_->error()) {
         writer_.end(*feed_->error());
     }
     if (has_feed) {
-        writer_.set_max_length(sequencer::max_length_in_log(feed_->term_length()));
+        writer_.set_max_length(sequencer::max_length_in_log(feed_->reader().term_length()));
         writer_.confirm();
     }
     return has_feed;
 }
 
 std::string Gateway::Core::step() const {
-    return feed_ ? "the log's feed, which members send to " + options_.sequencer.channel
-                 : std::string(writer_.step());
+    if (feed_) {
+        return "the log's feed, which members send to " + options_.sequencer.channel;
+    }
+    return start_ ? start_->step() : std::string(writer_.step());
 }
 
 SendResult Gateway::Core::send(std::span<const std::byte> message) {
@@ -87,24 +86,16 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
     if (error()) {
         return work;
     }
-    FULMAR_SIM_ASSERT(feed_ && inbox_ && counters_, "a gateway is polled only after it has opened");
-    const int read = feed_->poll(
-        now,
-        [this, &handler](std::span<const std::byte> message, std::int64_t) {
-            (void)inbox_->take(message, handler);
-            return true;
-        },
-        kMessagesPerPoll);
+    FULMAR_SIM_ASSERT(feed_ && counters_, "a gateway is polled only after it has opened");
+    const int read = feed_->poll(now, handler, kMessagesPerPoll);
     work += read;
-    counters_->on_round(
-        now, read > 0 ? client_.now() : now, inbox_->index(), feed_->is_live() && read < kMessagesPerPoll);
-    if (inbox_->error()) {
-        writer_.end(*inbox_->error());
-    } else if (feed_->error()) {
+    counters_->on_round(now, read > 0 ? client_.now() : now, feed_->inbox().handled(),
+        feed_->reader().is_live() && read < kMessagesPerPoll);
+    if (feed_->error()) {
         writer_.end(*feed_->error());
     }
     FULMAR_SIM_ASSERT(outbox_.size() <= kOpenMessagesMax, "send() bounds the outbox");
-    outbox_.release(std::max(inbox_->sequenced(), writer_.sequenced()));
+    outbox_.release(std::max(feed_->inbox().sequenced(), writer_.sequenced()));
     counters_->set_waiting(outbox_.size());
     return work + flush();
 }
@@ -153,6 +144,12 @@ Gateway::~Gateway() = default;
 
 const Gateway::Previous& Gateway::previous() const {
     return core_->previous();
+}
+const std::optional<Gateway::Survived>& Gateway::survived() const {
+    return core_->survived();
+}
+Bookmark Gateway::bookmark() const {
+    return core_->bookmark();
 }
 SourceId Gateway::id() const {
     return core_->writer().opening()->id;

@@ -10,8 +10,8 @@
 
 #include "fulmar/sequencer.h"
 #include "sequencer/application/ending.h"
-#include "sequencer/client/feed_reader.h"
-#include "sequencer/client/inbox.h"
+#include "sequencer/client/gateway_feed.h"
+#include "sequencer/client/gateway_start.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/client/source_writer.h"
 #include "sequencer/order/outbox.h"
@@ -25,7 +25,7 @@ class Gateway::Core {
     /// Waits until begin() succeeds, for at most connect_timeout.
     [[nodiscard]] Result<Done, sequencer::Ending> await_opening();
     /// Makes progress with the opening. Returns true once the source is open and the feed has arrived. Do not
-    /// call send(), flush() or poll() before that.
+    /// call send(), flush(), poll(), survived() or bookmark() before that.
     [[nodiscard]] bool begin(Instant now);
     /// Describes what begin() is waiting for.
     [[nodiscard]] std::string step() const;
@@ -36,6 +36,8 @@ class Gateway::Core {
     int poll(Instant now, const Handler& handler);
 
     [[nodiscard]] const Previous& previous() const { return previous_; }
+    [[nodiscard]] const std::optional<Survived>& survived() const { return start_->survived(); }
+    [[nodiscard]] Bookmark bookmark() const { return feed_->bookmark(); }
     [[nodiscard]] const sequencer::SourceWriter& writer() const { return writer_; }
     [[nodiscard]] std::uint64_t open_messages() const { return outbox_.size(); }
     [[nodiscard]] const std::optional<Error>& error() const { return writer_.error(); }
@@ -51,8 +53,9 @@ class Gateway::Core {
     sequencer::Outbox outbox_{false};
     std::size_t unsent_bytes_ = 0;  ///< added since the writer last sent
     sequencer::SourceWriter writer_;
-    std::optional<sequencer::Inbox> inbox_;
-    std::optional<sequencer::FeedReader> feed_;
+    cluster_client::Visitor visitor_;
+    std::optional<sequencer::GatewayStart> start_;
+    std::optional<sequencer::GatewayFeed> feed_;
     std::optional<sequencer::ProcessCounters> counters_;
     Previous previous_;
 };

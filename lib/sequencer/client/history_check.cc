@@ -32,8 +32,7 @@ bool HistoryCheck::poll(Instant now) {
         error_ = question_.ending_of(*result);
     } else if (const auto answer = sbe::Decoder<HistoryChecked>::decode(result->bytes)) {
         passed_ = {.history = {answer->get<"historyHigh">(), answer->get<"historyLow">()},
-            .newest_term = answer->get<"newestTerm">(),
-            .oldest_index = answer->get<"oldestIndex">()};
+            .newest_term = answer->get<"newestTerm">()};
     } else {
         error_.emplace(EndReason::kOther,
             "member " + std::to_string(result->member) + " has sent a malformed answer about its history");

@@ -23,10 +23,9 @@ class HistoryCheck {
   public:
     /// What a member says about a trace that has passed.
     struct Passed {
-        cluster::HistoryId history{};    ///< the one that the log has at the trace's position
-        std::int64_t newest_term = 0;    ///< the term up to which the member has applied the log
-        std::uint64_t oldest_index = 0;  ///< the first index that the member can find; 0 if it is unknown
-        bool is_unchecked = false;       ///< The members are of an older version, and have said nothing.
+        cluster::HistoryId history{};  ///< the one that the log has at the trace's position
+        std::int64_t newest_term = 0;  ///< the term up to which the member has applied the log
+        bool is_unchecked = false;     ///< The members are of an older version, and have said nothing.
     };
 
     /// The visitor outlives the check.

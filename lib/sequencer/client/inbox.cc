@@ -17,7 +17,38 @@ int Inbox::take(std::span<const std::byte> message, const Gateway::Handler& hand
     // Every event has its index at the same offset.
     index_ = base::load_le<std::uint64_t>(
         message.data(), sbe::header_length<Batch> + sbe::offset_of<Batch, "index">);
-    switch (header->template_id) {
+    const int delivered = dispatch(header->template_id, message, handler);
+    handled_ = std::max(handled_, index_);
+    return delivered;
+}
+
+std::uint64_t Inbox::first_cause(std::span<const std::byte> message, std::uint64_t until) const {
+    const auto batch = sbe::Decoder<Batch>::decode(message);
+    if (!batch || batch->get<"cause">() == 0 || batch->get<"cause">() > until ||
+        own_.size() == OwnMessages::kRunsMax) {
+        return 0;
+    }
+    const std::span<const std::byte> messages = message.subspan(batch->encoded_length());
+    std::uint64_t first = 0;
+    if (is_sound(messages, batch->get<"count">())) {
+        each_message(*batch, messages, [&](const Sequenced& each) {
+            if (delivers(each, false) && each.cause <= until && (first == 0 || each.cause < first)) {
+                first = each.cause;
+            }
+        });
+    }
+    return first;
+}
+
+void Inbox::rewind() {
+    from_ = std::max(from_, handled_ + 1);
+    interrupted_at_ = 0;
+    own_ = {};
+}
+
+inline int Inbox::dispatch(
+    std::uint16_t template_id, std::span<const std::byte> message, const Gateway::Handler& handler) {
+    switch (template_id) {
         case Batch::kId: return take_as<Batch>(message, handler);
         case Refused::kId: return take_as<Refused>(message, handler);
         case Opened::kId: return take_as<Opened>(message, handler);
@@ -47,7 +78,8 @@ int Inbox::on(
     }
     int delivered = 0;
     each_message(batch, messages, [&](Sequenced& message) {
-        if ((is_own || message.to == kEverybody || message.to == owner_.id) && message.index >= from_) {
+        if (delivers(message, is_own)) {
+            handled_ = message.index;
             message.answers = message.cause == 0 ? 0 : own_.find(message.cause);
             try {
                 handler(message);
@@ -87,6 +119,7 @@ int Inbox::refuse(const sbe::Decoder<M>& event, std::uint64_t index_offset, cons
     refused.sequence += first;
     for (std::uint16_t i = first; i < count; ++i, ++refused.sequence) {
         interrupted_at_ = static_cast<std::uint16_t>(i + 1);
+        handled_ = interrupted_at_ == count ? refused.index : handled_;  // they all have this index
         handler(refused);
     }
     interrupted_at_ = 0;

@@ -4,6 +4,7 @@
 /// errors: error() says why the log no longer lets this gateway write.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -30,12 +31,23 @@ class Inbox {
     };
 
     /// from: the first index to deliver.
-    Inbox(Owner owner, std::uint64_t from) : owner_(std::move(owner)), from_(from) {}
+    Inbox(Owner owner, std::uint64_t from)
+        : owner_(std::move(owner)),
+          from_(from),
+          handled_(from == 0 ? owner_.opened_at : std::min(from - 1, owner_.opened_at)) {}
 
     /// Processes the next message of the log. Returns how often the handler was called. If the handler
     /// throws, pass the same message again: the handler then gets only what it has not got yet.
     int take(std::span<const std::byte> message, const Gateway::Handler& handler);
 
+    /// Returns the lowest index up to `until` that a message which take() would deliver answers, or 0. It is
+    /// also 0 if the inbox could not remember a message that is so old.
+    [[nodiscard]] std::uint64_t first_cause(std::span<const std::byte> message, std::uint64_t until) const;
+    /// The next message is an earlier one of the log. What was delivered is not delivered again.
+    void rewind();
+
+    /// The handler has received everything up to this index. In the handler, that includes its message.
+    [[nodiscard]] std::uint64_t handled() const { return handled_; }
     /// The order has the owner's messages up to this number.
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
     /// The last index that was processed.
@@ -43,6 +55,11 @@ class Inbox {
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
 
   private:
+    int dispatch(
+        std::uint16_t template_id, std::span<const std::byte> message, const Gateway::Handler& handler);
+    [[nodiscard]] bool delivers(const Sequenced& message, bool is_own) const {
+        return (is_own || message.to == kEverybody || message.to == owner_.id) && message.index >= from_;
+    }
     template <class M>
     int take_as(std::span<const std::byte> message, const Gateway::Handler& handler);
     int on(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages,
@@ -63,6 +80,7 @@ class Inbox {
 
     const Owner owner_;
     std::uint64_t from_;
+    std::uint64_t handled_;
     std::uint16_t interrupted_at_ = 0;  ///< how many messages of an event were handled when the handler threw
     OwnMessages own_;
     std::uint64_t sequenced_ = 0;

@@ -39,6 +39,12 @@ struct SourceWriter::Receiver {
             writer->on_answer(answer);
         }
     }
+    void operator()(const sbe::Decoder<OpenHistory>& history) const {
+        if (history.get<"clusterSessionId">() == writer->session_->id() &&
+            history.get<"openId">() == writer->open_id_) {
+            writer->history_ = {history.get<"historyHigh">(), history.get<"historyLow">()};
+        }
+    }
     void operator()(const sbe::Decoder<OpenRefusal>& refusal) const {
         if (refusal.get<"clusterSessionId">() == writer->session_->id() &&
             refusal.get<"openId">() == writer->open_id_) {
@@ -200,7 +206,8 @@ void SourceWriter::on_session_end() {
 
 void SourceWriter::on_message(std::span<const std::byte> message) {
     // Unknown messages are ignored. They may come from a later version.
-    (void)sbe::dispatch<sbe::Messages<OpenAnswer, Progress, OpenRefusal, Denial>>(message, Receiver{this});
+    (void)sbe::dispatch<sbe::Messages<OpenAnswer, Progress, OpenRefusal, Denial, OpenHistory>>(
+        message, Receiver{this});
 }
 
 void SourceWriter::on_denial(DenialCause cause) {
@@ -229,9 +236,12 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
         return end(given_up(options_.name));
     }
     const std::uint64_t sequence = answer.get<"sequence">();
+    if (end_if_lost(sequence + 1)) {
+        return;
+    }
     if (!opening_) {
         opening_ = Opening{answer.get<"source">(), epoch, sequence, answer.get<"previous">(),
-            answer.get<"previousIndex">(), answer.get<"index">(), answer.get<"position">()};
+            answer.get<"previousIndex">(), answer.get<"index">(), answer.get<"position">(), history_};
     }
     if (max_length_ == 0) {
         max_length_ = session_->message_length() - length_in_batch(0) - kBatchHeader;
@@ -253,12 +263,26 @@ void SourceWriter::on_progress(const sbe::Decoder<Progress>& progress) {
     if (progress.get<"epoch">() != opening_->epoch) {
         return end(fenced(options_.name));
     }
+    if (end_if_lost(progress.get<"next">())) {
+        return;
+    }
     sender_->on_progress(progress.get<"next">(), progress.get<"sequenced">(), now_);
     if (term > progress_term_) {
         progress_term_ = term;
         catch_up_to_ = progress.get<"sequenced">();
     }
     sequenced_ = std::max(sequenced_, progress.get<"sequenced">());
+}
+
+bool SourceWriter::end_if_lost(std::uint64_t next) {
+    if (next > sequenced_ || options_.kind != SourceKind::kGateway) [[likely]] {
+        return false;
+    }
+    end({EndReason::kOtherHistory,
+        "the order had the messages of '" + options_.name + "' up to number " + std::to_string(sequenced_) +
+            ", and now lacks them from number " + std::to_string(next) +
+            " on: the cluster was recovered or restored; open the gateway again with its bookmark"});
+    return true;
 }
 
 void SourceWriter::on_new_leader() {

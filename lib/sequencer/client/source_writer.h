@@ -15,6 +15,7 @@
 #include <span>
 #include <string>
 
+#include "cluster/history.h"
 #include "cluster_client/connector.h"
 #include "fulmar/sequencer.h"
 #include "sequencer/application/ending.h"
@@ -44,7 +45,8 @@ class SourceWriter final : private cluster_client::Companion {
         std::uint64_t previous = 0;  ///< its last message in the previous epoch
         std::uint64_t previous_index = 0;
         std::uint64_t index = 0;
-        std::int64_t position = 0;  ///< the log position before the opening
+        std::int64_t position = 0;     ///< the log position before the opening
+        cluster::HistoryId history{};  ///< Only a gateway is told, and only from Level::kHistory on.
     };
 
     /// outbox: its owner releases the messages that it has seen in the log.
@@ -106,6 +108,8 @@ class SourceWriter final : private cluster_client::Companion {
     void on_answer(const sbe::Decoder<OpenAnswer>& answer);
     void on_progress(const sbe::Decoder<Progress>& progress);
     void on_denial(DenialCause cause);
+    /// Ends a gateway if the leader expects a message again that was committed. Returns whether it has.
+    [[nodiscard]] bool end_if_lost(std::uint64_t next);
     [[nodiscard]] int connect();
     void on_connect_failure(const ClusterError& why);
     void on_session_end();
@@ -130,6 +134,7 @@ class SourceWriter final : private cluster_client::Companion {
     std::uint64_t unanswered_ = 0;
     Confirmation confirmation_ = Confirmation::kNotRequested;
     EndReason refusal_reason_ = EndReason::kRefused;
+    cluster::HistoryId history_;  ///< what precedes the leader's answer
     std::optional<Opening> opening_;
     std::optional<BatchSender> sender_;
     std::int64_t progress_term_ = 0;            ///< the term of the latest progress report

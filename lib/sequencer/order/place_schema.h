@@ -62,10 +62,8 @@ struct CheckHistory : sbe::Message<PlaceSchema, "CheckHistory", 4, HistoryHighFi
 
 /// history: the one that the log has at the reader's position.
 /// newestTerm: the term up to which the member has applied the log.
-/// oldestIndex: the first index that the member can find, or 0 if it does not know that yet.
-struct HistoryChecked
-    : sbe::Message<PlaceSchema, "HistoryChecked", 5, HistoryHighField, HistoryLowField,
-          sbe::Field<"newestTerm", 1, std::int64_t>, sbe::Field<"oldestIndex", 2, std::uint64_t>> {};
+struct HistoryChecked : sbe::Message<PlaceSchema, "HistoryChecked", 5, HistoryHighField, HistoryLowField,
+                            sbe::Field<"newestTerm", 1, std::int64_t>> {};
 
 /// Asks what is left of a gateway's earlier run. It is answered by a BookmarkChecked, or with
 /// VisitFault::kOtherHistory or kGone.

@@ -1,8 +1,8 @@
 /// A member's knowledge of where indexes and times lie in its log (lib/decisions/0052). It answers the
 /// requests of order/place_schema.h, and tells the retention where the log can be cut.
 ///
-/// It keeps a checkpoint about every MiB, as entries are applied. After a start it rebuilds the older ones in
-/// the background, from the member's snapshots and its log. Nothing of it is stored or replicated.
+/// It keeps a checkpoint about every 512 KiB, as entries are applied. After a start it rebuilds the older
+/// ones in the background, from the member's snapshots and its log. Nothing of it is stored or replicated.
 /// threads: the member's.  errors: a file that cannot be read goes to on_error. The places in it are then
 /// found from an earlier checkpoint.
 #pragma once
@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <string_view>
 
 #include "cluster_member/layer.h"
 #include "fulmar/time.h"
@@ -36,8 +35,8 @@ class Places {
     /// Call it before an event is applied that begins at or after the position that the last call returned.
     /// That is 0 at first.
     [[nodiscard]] std::int64_t mark(std::int64_t position);
-    /// Call it before an Opened event of this name is applied.
-    void before_opening(std::string_view name, std::int64_t position);
+    /// Call it before an Opened event is applied.
+    void before_opening(const sbe::Decoder<Opened>& event, std::int64_t position);
     /// Call it with the chores. Returns the work done.
     int poll(Instant now);
     /// Answers a request of PlaceSchema.

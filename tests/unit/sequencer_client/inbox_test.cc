@@ -175,3 +175,17 @@ TEST_CASE("inbox: a gateway that the log has given up hears so") {
     REQUIRE(at.inbox.error());
     CHECK(at.inbox.error()->message.find("'desk'") != std::string::npos);
 }
+
+TEST_CASE("inbox: goes back for the cause of an answer, and delivers nothing twice") {
+    Reading at(12);
+    at.index = 12;
+    at.write(kOther, 1, {{"news"}});
+    CHECK(at.inbox.handled() == 12);
+    at.inbox.rewind();
+    at.index = 10;
+    at.write(kOwn, 7, {{"buy"}, {"sell"}});
+    CHECK(at.inbox.handled() == 12);
+    at.write(kOther, 1, {{"news"}});
+    at.write(kOther, 2, {{"done", kOwn, 11}});
+    CHECK(at.take_heard() == "12 news\n13 done answers 8\n");
+}

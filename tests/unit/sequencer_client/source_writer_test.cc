@@ -265,3 +265,19 @@ TEST_CASE("source writer: a name that the log does not take is refused at once")
     REQUIRE(at.writer->error());
     CHECK(at.writer->error()->message.find("1 to 255") != std::string::npos);
 }
+
+TEST_CASE("source writer: a gateway ends when the order has lost messages that it had") {
+    Writing at;
+    at.open();
+    at.add(3);
+    REQUIRE(at.is_sequenced());
+    const OrderState earlier = at.sequencer.order;
+    at.add(3);
+    REQUIRE(at.is_sequenced());
+    at.sequencer.order = earlier;
+    at.sequencer.elect(1);
+    at.add(1);
+    REQUIRE(at.run_until([&] { return at.writer->error().has_value(); }));
+    CHECK(at.writer->end_reason() == EndReason::kOtherHistory);
+    CHECK(at.writer->error()->message.find("lacks them from number 4 on") != std::string::npos);
+}

@@ -1,0 +1,69 @@
+/// Reads the order into a gateway's inbox.
+///
+/// An answer is delivered with the number of the message that it answers, which the inbox learns by reading
+/// that message. A replay begins shortly before its first index, so it may meet an answer to a message before
+/// that. The feed then goes back to that message, and delivers nothing twice.
+/// threads: one.  errors: error() is permanent.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "fulmar/sequencer.h"
+#include "sequencer/client/feed_reader.h"
+#include "sequencer/client/gateway_start.h"
+#include "sequencer/client/inbox.h"
+#include "sequencer/client/locator.h"
+
+namespace fulmar::sequencer {
+
+class GatewayFeed {
+  public:
+    /// The client, the visitor and the options outlive it. The writer has opened, and `start` is finished.
+    GatewayFeed(Client& client, cluster_client::Visitor& visitor, const GatewayOptions& options,
+        const SourceWriter& writer, const GatewayStart& start);
+
+    /// Returns true once the first message is there. It stays in the feed.
+    [[nodiscard]] bool await(Instant now);
+    /// Reads up to `messages_max` messages of the log, and returns how many.
+    int poll(Instant now, const Gateway::Handler& handler, int messages_max) {
+        if (causes_until_ != 0) [[unlikely]] {
+            return poll_for_causes(now, handler, messages_max);
+        }
+        return reader_->poll(
+            now,
+            [this, &handler](std::span<const std::byte> message, std::int64_t) {
+                (void)inbox_.take(message, handler);
+                return true;
+            },
+            messages_max);
+    }
+
+    [[nodiscard]] const Inbox& inbox() const { return inbox_; }
+    [[nodiscard]] const FeedReader& reader() const { return *reader_; }
+    [[nodiscard]] Bookmark bookmark() const;
+    [[nodiscard]] const std::optional<Ending>& error() const {
+        return inbox_.error() ? inbox_.error() : reader_->error();
+    }
+
+  private:
+    void read_from(const Trace& trace, std::uint64_t index);
+    int poll_for_causes(Instant now, const Gateway::Handler& handler, int messages_max);
+    void go_back();
+
+    Client& client_;
+    cluster_client::Visitor& visitor_;
+    const GatewayOptions& options_;
+    const SourceWriter::Opening opening_;
+    std::uint64_t seed_;
+    const std::int64_t first_position_;
+    Inbox inbox_;
+    std::optional<FeedReader> reader_;
+    /// The gateway's earlier runs may have messages up to this index that the inbox has not read. It is 0 if
+    /// they have none, or if the feed does not go back any more.
+    std::uint64_t causes_until_ = 0;
+    std::optional<Locator> locator_;
+    bool is_locating_oldest_ = false;
+};
+
+}  // namespace fulmar::sequencer
