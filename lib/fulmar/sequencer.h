@@ -52,7 +52,8 @@ struct GatewayOptions {
     /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
     std::uint64_t from = 0;
     /// What Gateway::bookmark() returned in an earlier run. Gateway::survived() then says what is left of
-    /// that run. Unless `from` is set, the replay begins after the last index that has survived.
+    /// that run. Unless `from` is set, the replay begins after the bookmark, or after the cut if that is
+    /// earlier.
     std::optional<Bookmark> bookmark{};
 };
 
@@ -66,8 +67,8 @@ class Gateway {
     };
     /// What is left of the run that GatewayOptions::bookmark describes.
     struct Survived {
-        /// The bookmark's index, or the last one before the history was cut if that is less. Answers after it
-        /// may come again.
+        /// If the history has changed, this is the last index before the cut, and all that followed is lost.
+        /// Otherwise it is the bookmark's index. Answers after it may come again.
         std::uint64_t index = 0;
         /// The last message of the bookmark's epoch that is in the order. It is 0 if the epoch is lost.
         std::uint64_t sequence = 0;
