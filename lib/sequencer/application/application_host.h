@@ -26,6 +26,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/plant.h"
 #include "fulmar/application.h"
 #include "fulmar/result.h"
 #include "sequencer/application/replica.h"
@@ -74,7 +75,8 @@ class ApplicationHost {
     }
     /// A snapshot of a failed or diverged replica would preserve its wrong state.
     [[nodiscard]] bool may_snapshot(const Replica& replica) const {
-        return replica.may_write() && is_running(replica);
+        return (FULMAR_PLANTED(kDivergedKept) ? !replica.error() : replica.may_write()) &&
+               is_running(replica);
     }
     /// True if that holds for all replicas.
     [[nodiscard]] bool may_snapshot() const {

@@ -246,7 +246,8 @@ void HostSnapshot::write_group() {
     const Replica& replica = *replicas_[group_];
     FULMAR_ASSERT(!replica.has_unfinished_snapshot_, "the application starts at the beginning of its state");
     const SourceState* source = host_.order_.find(replica.source_);
-    FULMAR_SIM_ASSERT(replica.outbox_.first() == (source == nullptr ? 0 : source->sequence) + 1,
+    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kDivergedKept) ||
+                          replica.outbox_.first() == (source == nullptr ? 0 : source->sequence) + 1,
         "the outbox begins where the order ends, or the snapshot could not be loaded");
     write<SnapshotGroup>([&](auto& to) {
         to.template set<"version">(replica.version_)

@@ -15,6 +15,9 @@ void Follower::Core::attend(Hosted& hosted, Instant now) {
         hosted.attendant.reset();
         return;
     }
+    if (std::exchange(hosted.was_live, is_live()) != is_live()) {
+        hosted.attendant->hurry();
+    }
     if (hosted.attendant->is_due(now)) {
         hosted.attendant->send(now, attendance_of(hosted));
     }

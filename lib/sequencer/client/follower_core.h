@@ -60,6 +60,8 @@ class Follower::Core {
     /// How often a follower attends and looks for due snapshots, while it has none under way.
     static constexpr Duration kChoresInterval = milliseconds(2);
     static constexpr Duration kProgressInterval = seconds(2);
+    /// The order never confirms a standby's output while its application has no writer.
+    static constexpr Duration kConfirmTimeout = seconds(2);
 
     /// The leader's asks for snapshots (order/attend.h).
     struct Asks {
@@ -82,6 +84,7 @@ class Follower::Core {
         std::unique_ptr<sequencer::Attendant> attendant{};  ///< null if the replica does not attend
         bool is_answered = false;                           ///< the leader has said where it begins
         bool has_reported_refusal = false;
+        bool was_live = false;  ///< at its last attendance
         sequencer::Registration registration{};
         bool is_from_zero = false;  ///< its state is known to begin with the order
         std::string origin{};
@@ -93,6 +96,10 @@ class Follower::Core {
         bool is_doubted = false;
         Asks asks{};
         std::unique_ptr<sequencer::SnapshotUpload> upload{};
+        /// The upload waits until the order has confirmed the output before this number, or until the
+        /// deadline.
+        std::uint64_t unconfirmed = 0;
+        Instant confirm_by{};
     };
 
     /// A snapshot that is being written.

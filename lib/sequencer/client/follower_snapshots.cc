@@ -104,6 +104,8 @@ void Follower::Core::step_taking() {
     } else if (taking.is_asked) {
         hosted.upload = std::make_unique<sequencer::SnapshotUpload>(
             *bulk_visitor_, taking.file, described, attendance_of(hosted).replica);
+        hosted.unconfirmed = hosted.replica->source() == 0 ? 0 : hosted.replica->outbox().next();
+        hosted.confirm_by = client_.now() + kConfirmTimeout;
     }
     taking_.reset();
 }
@@ -137,7 +139,11 @@ void Follower::Core::announce_stored(const Hosted& hosted) const {
 }
 
 int Follower::Core::step_upload(Hosted& hosted, Instant now) {
-    const bool has_diverged = hosted.replica->divergence().has_value();
+    const bool has_diverged = hosted.replica->divergence() && !FULMAR_PLANTED(kDivergedKept);
+    // The comparison of the snapshot's output may still show that the replica had diverged.
+    if (!has_diverged && hosted.replica->outbox().first() < hosted.unconfirmed && now < hosted.confirm_by) {
+        return 0;
+    }
     const int work = has_diverged ? 0 : hosted.upload->poll(now);
     const auto& result = hosted.upload->result();
     if (!has_diverged && !result) {
