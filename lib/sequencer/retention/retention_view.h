@@ -3,9 +3,11 @@
 /// threads: values.  units: bytes, and ns since 1970.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "fulmar/time.h"
@@ -59,7 +61,9 @@ struct ApplicationRetention {
     std::string name;
     ReplicaRole role = ReplicaRole::kObserver;
     bool is_required = false;
-    std::uint64_t first_index = 0;          ///< the first index that it handles
+    bool sends_snapshots = false;   ///< It is false if all its replicas use `--from-start`, or have stubs.
+    std::int64_t starts_from = 0;   ///< A replica that starts now needs the log from this position on.
+    std::uint64_t first_index = 0;  ///< the first index that it handles
     std::vector<KeptSnapshot> snapshots{};  ///< The newest comes first. Its age is from `place.time_ns`.
 };
 
@@ -78,6 +82,12 @@ struct RetentionView {
     std::vector<LogHolder> holders{};  ///< Who holds most comes first, and the lost ones come last.
     std::vector<ApplicationRetention> applications{};
     std::vector<RetentionAlarm> alarms{};
+
+    /// Returns null if no application of this name is registered.
+    [[nodiscard]] const ApplicationRetention* find(std::string_view name) const {
+        const auto found = std::ranges::find(applications, name, &ApplicationRetention::name);
+        return found == applications.end() ? nullptr : &*found;
+    }
 };
 
 }  // namespace fulmar::sequencer

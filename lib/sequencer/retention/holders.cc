@@ -1,0 +1,183 @@
+#include "sequencer/retention/holders.h"
+
+#include <algorithm>
+
+#include "sequencer/retention/starts.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// A replica whose position has stood still for this long holds nothing.
+constexpr Duration kStandstillMax = seconds(60);
+
+class ClaimFinder {
+  public:
+    ClaimFinder(const Situation& at, const OldReplicas& old_replicas)
+        : at_(at), old_replicas_(old_replicas) {}
+
+    std::vector<Claim> find() && {
+        for (const ClaimedApplication& application : at_.claims.applications()) {
+            add_application(application);
+        }
+        for (const SourceState& source : at_.order.sources()) {
+            if (source.kind == SourceKind::kGroup && !at_.claims.is_retired(source.name)) {
+                add_old_replicas(source);
+            }
+        }
+        for (const cluster::BackupClaim& backup : at_.backups) {
+            add(HolderKind::kBackup, backup.name, "", backup.position);
+        }
+        std::ranges::stable_sort(claims_, {},
+            [](const Claim& claim) { return std::pair(claim.holder.is_lost, claim.holder.position); });
+        return std::move(claims_);
+    }
+
+  private:
+    Claim& add(HolderKind kind, const std::string& name, std::string detail, std::int64_t position) {
+        const bool is_lost = position < at_.begin;
+        const std::int64_t bytes = is_lost ? 0 : std::max(at_.end - position, std::int64_t{0});
+        return claims_.emplace_back(Claim{.holder = {kind, name, std::move(detail), position, bytes, is_lost},
+            .limit = at_.limits.claims,
+            .watched = position});
+    }
+
+    template <class Test>
+    [[nodiscard]] bool attends(
+        const ClaimedApplication& application, std::uint32_t version, Test&& test) const {
+        return std::ranges::any_of(at_.attendees.of(application.id), [&](const Attendee& replica) {
+            return replica.said.version == version && replica.is_present(at_.now) && test(replica);
+        });
+    }
+
+    void add_application(const ClaimedApplication& application) {
+        const std::size_t first = claims_.size();
+        const std::optional<std::uint32_t> required = required_version(at_, application);
+        for (const VersionUse& use : application.versions) {
+            const auto uses_snapshots = [](const Attendee& replica) { return !replica.said.from_start; };
+            const auto is_from_start = [](const Attendee& replica) { return replica.said.from_start; };
+            if (use.version == required || at_.is_recent(use.seen_ns) ||
+                attends(application, use.version, uses_snapshots)) {
+                add_version(application, use, use.version == required);
+            }
+            if (at_.is_recent(use.from_start_ns) || attends(application, use.version, is_from_start)) {
+                add(HolderKind::kOldReplica, application.name, "--from-start", application.first.position);
+            }
+        }
+        std::int64_t covered = INT64_MAX;
+        for (const Claim& claim : std::span(claims_).subspan(first)) {
+            covered = claim.holder.is_lost ? covered : std::min(covered, claim.holder.position);
+        }
+        add_readers(application, covered);
+    }
+
+    void add_version(const ClaimedApplication& application, const VersionUse& use, bool is_required) {
+        const LastSnapshots last = last_snapshots(at_, application, use.version);
+        const std::int64_t start = start_of(at_, application, use.version);
+        const bool is_attended = attends(application, use.version, [](const Attendee&) { return true; });
+        const auto is_usable = [this](const KeptSnapshot& each) { return each.place.position >= at_.begin; };
+        const auto is_own_usable = [&](const KeptSnapshot& each) {
+            return each.version <= use.version && is_usable(each);
+        };
+        // A former version that has given way is no loss while its successor can start.
+        if (!is_required && !is_attended && application.first.position < at_.begin &&
+            std::ranges::any_of(application.snapshots, is_usable) &&
+            std::ranges::none_of(application.snapshots, is_own_usable)) {
+            return;
+        }
+        const HolderKind kind = is_required                                  ? HolderKind::kRequired
+                                : !use.unusable.empty()                      ? HolderKind::kOldReplica
+                                : application.role == ReplicaRole::kObserver ? HolderKind::kObserver
+                                                                             : HolderKind::kOptional;
+        const std::int64_t position = last.older.value_or(last.newest.value_or(start));
+        Claim& claim = add(kind, application.name, "version " + std::to_string(use.version), position);
+        if (is_attended) {
+            claim.watched = last.newest.value_or(start);
+        }
+        // An application that has just joined a full log needs time for its first snapshot.
+        if (is_attended && application.snapshots.empty() && use.unusable.empty() &&
+            application.first.position > 0) {
+            claim.limit = at_.limits.readers();
+        }
+        if (is_required && start >= at_.safe_from()) {
+            // In a dispute the last snapshot may be the wrong side's.
+            claim.firm = at_.is_disputed(application) && position >= at_.safe_from() ? position : start;
+        }
+    }
+
+    void add_readers(const ClaimedApplication& application, std::int64_t covered) {
+        for (const Attendee& replica : at_.attendees.of(application.id)) {
+            const std::int64_t position = replica.said.needs_from;
+            const bool is_working =
+                replica.said.is_taking ||
+                (replica.is_present(at_.now) && at_.now - replica.moved_at < kStandstillMax);
+            const bool is_covered = position >= covered && at_.end - position < at_.limits.claims / 2;
+            if (is_working && position >= at_.begin && !is_covered) {
+                add(HolderKind::kReader, application.name, "replica '" + replica.said.replica + "'", position)
+                    .limit = at_.limits.readers();
+            }
+        }
+    }
+
+    void add_old_replicas(const SourceState& source) {
+        const ClaimedApplication* application = at_.claims.find(source.name);
+        const bool has_kept = application != nullptr && !application->snapshots.empty();
+        bool has_snapshot = false;
+        for (const ReplicaSnapshot& snapshot : source.snapshots) {
+            if (!is_unretired(at_.claims, source, snapshot)) {
+                continue;
+            }
+            has_snapshot = true;
+            const Attendee* upgraded =
+                application == nullptr ? nullptr : at_.attendees.find(application->id, snapshot.replica);
+            const bool is_replaced = has_kept && (snapshot.position < at_.begin ||
+                                                     (upgraded != nullptr && !upgraded->said.from_start));
+            const std::int64_t seen_ns =
+                std::max(snapshot.time_ns, old_replicas_.seen_ns(source.id, snapshot.replica));
+            if (!is_replaced && at_.is_recent(seen_ns)) {
+                add(HolderKind::kOldReplica, source.name, "replica '" + snapshot.replica + "'",
+                    snapshot.position);
+            }
+        }
+        if (application == nullptr && !has_snapshot && at_.is_recent(old_replicas_.seen_ns(source.id, ""))) {
+            add(HolderKind::kOldReplica, source.name, "no snapshot", 0);
+        }
+    }
+
+    const Situation& at_;
+    const OldReplicas& old_replicas_;
+    std::vector<Claim> claims_;
+};
+
+}  // namespace
+
+void OldReplicas::observe(const OrderState& order) {
+    for (const SourceState& source : order.sources()) {
+        if (source.kind != SourceKind::kGroup) {
+            continue;
+        }
+        auto& replicas = seen_[source.id];
+        if (replicas.empty() || !source.writers.empty()) {
+            replicas[""] = order.time_ns();
+        }
+        for (const Writer& writer : source.writers) {
+            if (std::ranges::count(source.snapshots, writer.replica, &ReplicaSnapshot::replica) > 0) {
+                replicas[writer.replica] = order.time_ns();
+            }
+        }
+    }
+}
+
+std::int64_t OldReplicas::seen_ns(SourceId source, std::string_view replica) const {
+    const auto replicas = seen_.find(source);
+    if (replicas == seen_.end()) {
+        return 0;
+    }
+    const auto found = replicas->second.find(replica);
+    return found == replicas->second.end() ? 0 : found->second;
+}
+
+std::vector<Claim> find_claims(const Situation& at, const OldReplicas& old_replicas) {
+    return ClaimFinder(at, old_replicas).find();
+}
+
+}  // namespace fulmar::sequencer

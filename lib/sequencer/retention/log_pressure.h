@@ -1,0 +1,14 @@
+/// Why gateways must wait for room in the log. threads: values.
+#pragma once
+
+#include <cstdint>
+
+namespace fulmar::sequencer {
+
+enum class LogPressure : std::uint8_t {
+    kNone,
+    kFull,     ///< A required application has filled the limit.
+    kReserve,  ///< Only the disks' reserve is left, so not even refusals are logged.
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,159 @@
+#include "sequencer/retention/registrar.h"
+
+#include <algorithm>
+#include <string>
+
+#include "sequencer/retention/snapshot_asks.h"
+#include "sequencer/retention/starts.h"
+#include "sequencer/retention/thinning.h"
+#include "sequencer/retention/wording.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+Unexpected<Error> deny(std::string why) {
+    return fail(ErrorCode::kGeneric, std::move(why));
+}
+
+/// A source's principal counts if it has one, because `halt` frees the name.
+Status check_principal(const Situation& at, std::string_view name, Principal principal) {
+    if (principal.empty()) {
+        return Done{};
+    }
+    const SourceState* source = at.order.find(name);
+    if (source != nullptr && source->kind == SourceKind::kGroup && !source->principal.empty()) {
+        return source->may_open(principal)
+                   ? Status(Done{})
+                   : deny(
+                         "the name belongs to another principal: log in as that one, or have an admin free it with "
+                         "`fulmar sequencer halt`");
+    }
+    const ClaimedApplication* application = at.claims.find(name);
+    return application == nullptr || application->principal.empty() ||
+                   std::ranges::equal(application->principal, principal)
+               ? Status(Done{})
+               : deny(
+                     "the name belongs to another principal: log in as that one, or have an admin free it with "
+                     "`fulmar sequencer retire`");
+}
+
+std::string why_disputed(const ClaimedApplication& application) {
+    return "the replicas of " + quote(application.name) +
+           " differ, so its snapshots stay as they are: " + dispute_advice(application.name);
+}
+
+}  // namespace
+
+Status check_attendance(const Situation& at, const Attendance& attendance, Principal principal) {
+    if (attendance.name.empty() ||
+        std::max(attendance.name.size(), attendance.replica.size()) > kAttendNameMax) {
+        return deny("an application needs a name, and names have at most 255 characters");
+    }
+    const bool is_registered = at.claims.find(attendance.name) != nullptr;
+    const SourceState* source = at.order.find(attendance.name);
+    if (!is_registered && source != nullptr && source->kind == SourceKind::kGateway) {
+        return deny("the name belongs to a gateway: choose another one");
+    }
+    if (!is_registered && at.claims.applications().size() >= Claims::kApplicationsMax) {
+        return deny(
+            "the cluster already has 1,024 applications, which is its limit: retire one with `fulmar "
+            "sequencer retire`");
+    }
+    return check_principal(at, attendance.name, principal);
+}
+
+std::optional<Place> first_place(
+    const Situation& at, const Attendance& attendance, const std::optional<Place>& oldest) {
+    const Retirement* retirement = at.claims.find_retirement(attendance.name);
+    const bool is_retired = at.claims.is_retired(attendance.name);
+    // Replicas that never registered have read the order from its beginning.
+    if (!is_retired && (attendance.has_begun || at.order.find(attendance.name) != nullptr)) {
+        return Place{};
+    }
+    if (attendance.starts_now) {
+        return Place{at.end, at.order.index(), at.order.time_ns()};
+    }
+    return is_retired && oldest && retirement->place.position > oldest->position ? retirement->place : oldest;
+}
+
+bool is_record_due(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
+    const VersionUse* use = application.find_version(replica.said.version);
+    if (use == nullptr || replica.said.role > application.role) {
+        return true;
+    }
+    const bool writes = replica.said.role == ReplicaRole::kWriter && !replica.said.from_start;
+    const std::int64_t seen_ns = replica.said.from_start ? use->from_start_ns
+                                 : writes                ? use->writer_ns
+                                                         : use->seen_ns;
+    // After a roll-back, the log must show which version has written last.
+    const bool is_overtaken = writes && replica.is_new &&
+                              std::ranges::any_of(application.versions,
+                                  [seen_ns](const VersionUse& other) { return other.writer_ns > seen_ns; });
+    return seen_ns == 0 || is_overtaken || at.order.time_ns() - seen_ns >= at.seen_interval().ns;
+}
+
+Status check_snapshot(const Situation& at, const cluster::History& history, const KeptSnapshot& snapshot,
+    std::string_view replica, Principal principal) {
+    const ClaimedApplication* application = at.claims.find(snapshot.application);
+    if (application == nullptr) {
+        return deny(
+            "its application is retired, or is registered in another cluster: start the replica again");
+    }
+    FULMAR_TRY_VOID(check_principal(at, application->name, principal));
+    if (const KeptSnapshot* kept = application->find_snapshot(snapshot.version, snapshot.place.index)) {
+        return *kept == snapshot ? Status(Done{})
+                                 : deny("the members already have another snapshot of this index");
+    }
+    const auto shared = history.shared_until({snapshot.history_high, snapshot.history_low});
+    if (!shared || snapshot.place.position > *shared) {
+        return deny("it belongs to another history than the cluster's: start the replica again");
+    }
+    if (at.is_disputed(*application)) {
+        return deny(why_disputed(*application));
+    }
+    if (has_diverged(at, *application, replica)) {
+        return deny("the replica has diverged: start it again");
+    }
+    if (snapshot.place.position < std::max(at.safe_from(), application->first.position)) {
+        return deny(
+            "the log after it is already released: the replica must catch up, or `sequencer.log-max` must be larger");
+    }
+    if (snapshot.place.position > at.end || snapshot.place.index > at.order.index()) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable, "the leader has not reached its index");
+    }
+    if (application->snapshots.size() > kApplicationSnapshotsMax) {
+        return fail(
+            ErrorCode::kResourceTemporarilyUnavailable, "the leader is still dropping older snapshots");
+    }
+    return Done{};
+}
+
+Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name, std::uint64_t index) {
+    const ClaimedApplication* application = at.claims.find(name);
+    if (application == nullptr) {
+        return deny("the members keep no snapshots of " + quote(name) +
+                    ": `fulmar sequencer status` lists what they keep");
+    }
+    const auto index_of = [](const KeptSnapshot& each) { return each.place.index; };
+    const auto found = std::ranges::find(application->snapshots, index, index_of);
+    if (found == application->snapshots.end()) {
+        return deny(quote(name) + " has no snapshot at index " + std::to_string(index) +
+                    ": `fulmar sequencer status` lists its snapshots");
+    }
+    if (at.is_disputed(*application)) {
+        return deny(why_disputed(*application));
+    }
+    if (const auto required = required_version(at, *application)) {
+        ClaimedApplication without = *application;
+        std::erase(without.snapshots, *found);
+        if (start_of(at, without, *required) < at.safe_from()) {
+            return deny(
+                quote(name) +
+                " could not start again without that snapshot: first take another with `fulmar sequencer snapshot " +
+                quote(name) + "`, or give up its state with `fulmar sequencer retire " + quote(name) + "`");
+        }
+    }
+    return *found;
+}
+
+}  // namespace fulmar::sequencer

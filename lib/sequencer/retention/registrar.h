@@ -1,0 +1,39 @@
+/// The rules by which the leader registers applications and accepts their snapshots.
+/// threads: pure functions.
+/// errors: one line for the replica's user. kResourceTemporarilyUnavailable means that it should ask again.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "cluster/history.h"
+#include "fulmar/result.h"
+#include "sequencer/retention/situation.h"
+
+namespace fulmar::sequencer {
+
+/// Who has logged in. It is empty at a member without an authenticator, where all clients are alike.
+using Principal = std::span<const std::byte>;
+
+/// Checks the names in the request, and that the caller may use them.
+[[nodiscard]] Status check_attendance(const Situation& at, const Attendance& attendance, Principal principal);
+
+/// Returns the first place of an application that registers now. `oldest` is the oldest place that every
+/// member has. The result is empty if it is needed but not known yet.
+[[nodiscard]] std::optional<Place> first_place(
+    const Situation& at, const Attendance& attendance, const std::optional<Place>& oldest);
+
+/// Whether the log should record this replica's version and role now.
+[[nodiscard]] bool is_record_due(
+    const Situation& at, const ClaimedApplication& application, const Attendee& replica);
+
+[[nodiscard]] Status check_snapshot(const Situation& at, const cluster::History& history,
+    const KeptSnapshot& snapshot, std::string_view replica, Principal principal);
+
+/// Returns the snapshot that an operator wants to withdraw, if it may go.
+[[nodiscard]] Result<KeptSnapshot> check_withdrawal(
+    const Situation& at, std::string_view name, std::uint64_t index);
+
+}  // namespace fulmar::sequencer

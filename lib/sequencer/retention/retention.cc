@@ -1,0 +1,342 @@
+#include "sequencer/retention/retention.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/plant.h"
+#include "sequencer/retention/starts.h"
+#include "sequencer/retention/thinning.h"
+#include "sequencer/retention/wording.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// The plan is made again after this time, after each change of the claims, and after this share of the
+/// limit.
+constexpr Duration kPlanInterval = milliseconds(200);
+constexpr std::int64_t kPlansInLimit = 32;
+/// A release of less than this share of the limit waits for the interval.
+constexpr std::int64_t kReleasesInLimit = 16;
+constexpr Duration kReleaseInterval = seconds(1);
+/// Replicas find a new leader within this time.
+constexpr Duration kRollCall = seconds(1);
+constexpr std::size_t kSendersMax = 1024;
+
+Error try_again(std::string why) {
+    return {ErrorCode::kResourceTemporarilyUnavailable, std::move(why)};
+}
+
+}  // namespace
+
+Situation Retention::situation() const {
+    const RetentionHost::Positions positions = host_.positions();
+    return {.order = order_,
+        .claims = claims_,
+        .attendees = attendees_,
+        .backups = host_.backups(),
+        .now = now_,
+        .begin = positions.begin,
+        .released = std::max(released_, claims_.released().position),
+        .end = positions.applied,
+        .limits = limits_,
+        .retention = retention_.value_or(kDefaultRetention)};
+}
+
+// ---- the plan
+
+void Retention::poll(Instant now) {
+    now_ = now;
+    if (!is_active()) {
+        return;
+    }
+    follow_leadership();
+    const std::int64_t applied = host_.positions().applied;
+    if (now >= plan_due_ || applied >= plan_due_position_ || claims_.changes() != planned_changes_) {
+        plan();
+    }
+    pressure_ = !term_                     ? LogPressure::kNone
+                : limits_.holds_gateways   ? LogPressure::kReserve
+                : applied >= plan_.full_at ? LogPressure::kFull
+                                           : LogPressure::kNone;
+}
+
+void Retention::follow_leadership() {
+    const std::optional<std::int64_t> term = host_.leading_term();
+    if (term == term_) {
+        return;
+    }
+    term_ = term;
+    elected_at_ = plan_due_ = now_;
+    attendees_.clear();
+    asks_.clear();
+    senders_.clear();
+    limits_ = host_.limits();
+    // What a former term has appended is either applied or lost.
+    appended_until_ = released_ = members_asked_at_ = 0;
+}
+
+bool Retention::knows_replicas() const {
+    return term_ && now_ - elected_at_ >= kRollCall;
+}
+
+void Retention::plan() {
+    limits_ = host_.limits();
+    attendees_.forget_silent(now_);
+    asks_.keep(claims_);
+    old_replicas_.observe(order_);
+    const Situation at = situation();
+    plan_due_ = now_ + kPlanInterval;
+    plan_due_position_ = at.end + limits_.claims / kPlansInLimit;
+    planned_changes_ = claims_.changes();
+
+    const std::vector<Claim> claims = find_claims(at, old_replicas_);
+    const std::int64_t since_ns = order_.time_ns() - std::min(at.retention.ns, order_.time_ns());
+    const std::optional<Place> recent = host_.place_before_time(since_ns);
+    plan_ = plan_release(claims, at.end, recent ? recent->position : 0, limits_);
+
+    Place oldest = host_.oldest_place().value_or(claims_.released());
+    if (oldest.index == 0) {
+        oldest.time_ns = first_time_ns_ = first_time_ns_ == 0 ? order_.time_ns() : first_time_ns_;
+    }
+    view_ = describe_retention(at, {claims, plan_, asks_, oldest, retention_.has_value()});
+    if (const std::string_view trouble = host_.snapshots_trouble(); !trouble.empty()) {
+        view_.alarms.push_back({RetentionAlarmKind::kSnapshotsLacking, "", std::string(trouble)});
+    }
+    if (!term_) {
+        return;
+    }
+    if (knows_replicas()) {
+        printer_.print_new(view_.alarms, now_, [this](const std::string& line) { host_.warn(line); });
+    }
+    ask_members(at);
+    if (is_settled() && !release(at)) {
+        drop_one(at);
+    }
+}
+
+bool Retention::append(std::span<const std::byte> entry) {
+    const std::optional<std::int64_t> end = host_.append(entry);
+    appended_until_ = end.value_or(appended_until_);
+    return end.has_value();
+}
+
+void Retention::ask_members(const Situation& at) {
+    const std::int64_t last = std::max({members_asked_at_, host_.positions().own_snapshot, at.begin});
+    if (at.end - last >= limits_.members_interval() && host_.ask_members_for_snapshot()) {
+        members_asked_at_ = at.end;
+    }
+}
+
+bool Retention::release(const Situation& at) {
+    // Until the replicas have attended, one of them may read anywhere.
+    const std::int64_t position =
+        knows_replicas() ? plan_.release : std::min(plan_.release, at.end - limits_.readers());
+    const std::optional<Place> place =
+        position > at.released ? host_.place_at_or_before(position) : std::nullopt;
+    if (!place || place->position <= at.released) {
+        return false;
+    }
+    const bool is_worth_it = place->position - at.released >= limits_.claims / kReleasesInLimit ||
+                             now_ - released_at_ >= kReleaseInterval;
+    if (!is_worth_it || !append(released_entry(host_.stamp(), *place))) {
+        return false;
+    }
+    released_ = place->position;
+    released_at_ = now_;
+    return true;
+}
+
+bool Retention::drop_one(const Situation& at) {
+    for (const ClaimedApplication& application : claims_.applications()) {
+        const auto suspect = std::ranges::find_if(
+            application.snapshots, [this](const KeptSnapshot& each) { return is_suspect(each); });
+        if (suspect != application.snapshots.end() && !at.is_disputed(application)) {
+            return append(dropped_entry(host_.stamp(), *suspect, DropCause::kWithdrawn));
+        }
+        if (const KeptSnapshot* snapshot = next_to_drop(at, application)) {
+            return append(dropped_entry(host_.stamp(), *snapshot, DropCause::kThinned));
+        }
+    }
+    return false;
+}
+
+// ---- replicas
+
+Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principal) {
+    if (!is_active()) {
+        return AttendAnswer{.standing = Standing::kFirstLevel};
+    }
+    follow_leadership();
+    const ClaimedApplication* application = claims_.find(attendance.name);
+    // An id that the log never had is of another history. The replica finds that out by itself.
+    if (attendance.application != 0 && attendance.application <= claims_.last_id() &&
+        claims_.find(attendance.application) == nullptr) {
+        return AttendAnswer{.standing = Standing::kRetired};
+    }
+    const Situation at = situation();
+    FULMAR_TRY_VOID(check_attendance(at, attendance, principal));
+    if (application == nullptr) {
+        return Unexpected{register_application(attendance, principal)};
+    }
+    attendance.application = application->id;
+    Attendee* replica = attendees_.take(attendance, now_);
+    if (replica == nullptr) {
+        return fail(ErrorCode::kGeneric,
+            "4,096 replicas already attend this cluster, which is its limit: stop some of them");
+    }
+    // A replica learns of its divergence only when the order's output arrives, which may be after its
+    // snapshot.
+    for (Sender& sender : senders_) {
+        sender.has_diverged |=
+            sender.instance == attendance.instance && sender.snapshot.application == application->id &&
+            attendance.diverged_at != 0 && attendance.diverged_at <= sender.snapshot.place.index;
+    }
+    record(*application, *replica, principal);
+    if (knows_replicas() || at.end >= plan_.full_at) {
+        asks_.update(at, *application);
+    }
+    return answer_to(*application, *replica);
+}
+
+std::optional<Place> Retention::oldest_for_all() const {
+    if (host_.positions().begin == 0 && claims_.released().position == 0) {
+        return Place{};
+    }
+    const std::optional<Place> own = host_.oldest_place();
+    const Place& released = claims_.released();
+    if (own && own->position > released.position) {
+        return own;  // The log was purged before the upgrade.
+    }
+    return own || released.position >= host_.positions().begin ? std::optional(released) : std::nullopt;
+}
+
+/// The replica gets its answer when the entry is applied.
+Error Retention::register_application(const Attendance& attendance, Principal principal) {
+    // An entry that is not applied yet may assign the next id, or release the first place.
+    if (!is_settled()) {
+        return try_again("the registration waits for the log");
+    }
+    const std::optional<Place> first = first_place(situation(), attendance, oldest_for_all());
+    if (!first) {
+        return try_again("the leader is still reading its oldest snapshot");
+    }
+    append(registered_entry(
+        host_.stamp(), {claims_.last_id() + 1, attendance.name, attendance.replica, attendance.version,
+                           attendance.role, attendance.from_start, *first, principal}));
+    return try_again("the registration waits for the log");
+}
+
+void Retention::record(const ClaimedApplication& application, Attendee& replica, Principal principal) {
+    if (!is_settled()) {
+        return;
+    }
+    const Situation at = situation();
+    const Attendance& said = replica.said;
+    const VersionUse* use = application.find_version(said.version);
+    if (is_record_due(at, application, replica)) {
+        const bool is_logged = append(
+            registered_entry(host_.stamp(), {application.id, application.name, said.replica, said.version,
+                                                said.role, said.from_start, application.first, principal}));
+        replica.is_new = replica.is_new && !is_logged;
+    } else if (said.is_stub && !said.failure.empty() && use->unusable.empty() &&
+               std::ranges::count(application.snapshots, said.version, &KeptSnapshot::version) == 0) {
+        append(unusable_entry(host_.stamp(), application.id, said.version, said.failure));
+    }
+}
+
+AttendAnswer Retention::answer_to(const ClaimedApplication& application, const Attendee& replica) const {
+    const Situation at = situation();
+    const cluster::HistoryId history = host_.history().id();
+    AttendAnswer answer{.application = application.id,
+        .first = application.first,
+        .history_high = history.high,
+        .history_low = history.low,
+        .log_begin = at.begin,
+        .withdrawn_at = application.withdrawn_at,
+        .is_forbidden = at.is_disputed(application)};
+    std::copy_if(application.snapshots.rbegin(), application.snapshots.rend(),
+        std::back_inserter(answer.snapshots),
+        [&](const KeptSnapshot& each) { return each.place.position >= at.begin && !is_suspect(each); });
+    if (const SnapshotAsks::Ask* ask = asks_.ask_of(application.id);
+        ask != nullptr && ask->instance == replica.said.instance) {
+        answer.ask = ask->number;
+        answer.ask_index = ask->index;
+    }
+    return answer;
+}
+
+bool Retention::is_suspect(const KeptSnapshot& snapshot) const {
+    const auto is_its = [&snapshot](
+                            const Sender& each) { return each.has_diverged && each.snapshot == snapshot; };
+    return std::ranges::any_of(senders_, is_its) && !FULMAR_PLANTED(kDivergedKept);
+}
+
+Status Retention::may_keep(const KeptSnapshot& snapshot, std::string_view replica, Principal principal) {
+    follow_leadership();
+    FULMAR_TRY_VOID(check_snapshot(situation(), host_.history(), snapshot, replica, principal));
+    const Attendee* sender = attendees_.find(snapshot.application, replica);
+    if (sender != nullptr && std::ranges::count(senders_, snapshot, &Sender::snapshot) == 0) {
+        if (senders_.size() == kSendersMax) {
+            senders_.erase(senders_.begin());
+        }
+        senders_.push_back({snapshot, sender->said.instance});
+    }
+    return Done{};
+}
+
+bool Retention::log_kept(const KeptSnapshot& snapshot) {
+    const ClaimedApplication* application = claims_.find(snapshot.application);
+    const bool is_listed = application != nullptr &&
+                           application->find_snapshot(snapshot.version, snapshot.place.index) != nullptr;
+    return is_listed || append(kept_entry(host_.stamp(), snapshot));
+}
+
+// ---- operators
+
+bool Retention::log_retired(std::string_view name) {
+    follow_leadership();
+    return append(retired_entry(host_.stamp(), name));
+}
+
+Status Retention::withdraw(std::string_view name, std::uint64_t index) {
+    follow_leadership();
+    if (!is_settled()) {
+        return Unexpected{try_again("the command waits for the log")};
+    }
+    FULMAR_TRY(snapshot, check_withdrawal(situation(), name, index));
+    return append(dropped_entry(host_.stamp(), snapshot, DropCause::kWithdrawn))
+               ? Status(Done{})
+               : Unexpected{try_again("the log has no room")};
+}
+
+std::optional<std::string> Retention::demand_snapshot(
+    ApplicationId id, std::uint64_t instance, std::uint64_t after) {
+    const ClaimedApplication* application = claims_.find(id);
+    Attendee* replica = attendees_.find(id, instance);
+    if (application == nullptr || replica == nullptr) {
+        return instance == 0 ? "no replica is running, so start one"
+                             : "it is not connected, so start it, or name the other replicas one by one";
+    }
+    if (replica->last_ask > after) {
+        replica->is_wanted = false;
+        return replica->last_failure;
+    }
+    const Situation at = situation();
+    const SnapshotAsks::Ask* ask = asks_.ask_of(id);
+    const bool is_asked = ask != nullptr && ask->instance == instance;
+    if (has_diverged(at, *application, replica->said.replica)) {
+        return "it has diverged, so start it again";
+    }
+    if (at.is_disputed(*application)) {
+        return "the replicas differ, so " + dispute_advice(application->name);
+    }
+    if (!is_asked && !replica->is_present(now_)) {
+        return "it has been silent for seconds, so see whether it hangs or is cut off";
+    }
+    replica->is_wanted = !is_asked || ask->number <= after;
+    asks_.update(at, *application);
+    return std::nullopt;
+}
+
+}  // namespace fulmar::sequencer

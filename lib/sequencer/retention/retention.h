@@ -1,0 +1,164 @@
+/// Decides what a sequencer's members keep (lib/decisions/0050). The leader logs each decision, and all
+/// members follow the log. A follower only works out what operators are shown.
+///
+/// It does nothing at the first level.
+/// threads: the member's. A turn without a decision costs a few comparisons, and allocates nothing.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/history.h"
+#include "sequencer/order/keeping_entries.h"
+#include "sequencer/retention/log_pressure.h"
+#include "sequencer/retention/registrar.h"
+#include "sequencer/retention/retention_alarms.h"
+
+namespace fulmar::sequencer {
+
+/// What Retention needs of its member.
+class RetentionHost {
+  public:
+    struct Positions {
+        std::int64_t begin = 0;  ///< of the member's log
+        std::int64_t applied = 0;
+        std::int64_t own_snapshot = -1;  ///< the member's newest, or -1
+    };
+
+    [[nodiscard]] virtual const cluster::History& history() const = 0;
+    [[nodiscard]] virtual std::span<const cluster::BackupClaim> backups() const = 0;
+    [[nodiscard]] virtual Positions positions() const = 0;
+    [[nodiscard]] virtual LogLimits limits() const = 0;
+    // These three are those of Places.
+    [[nodiscard]] virtual std::optional<Place> place_at_or_before(std::int64_t position) const = 0;
+    [[nodiscard]] virtual std::optional<Place> place_before_time(std::int64_t time_ns) const = 0;
+    [[nodiscard]] virtual std::optional<Place> oldest_place() const = 0;
+    /// Returns a line that says why this member lacks snapshots, or nothing.
+    [[nodiscard]] virtual std::string_view snapshots_trouble() const = 0;
+    virtual void warn(const std::string& line) = 0;
+
+    /// Returns the term if this member leads and serves.
+    [[nodiscard]] virtual std::optional<std::int64_t> leading_term() const = 0;
+    // The rest is called only while it does.
+    [[nodiscard]] virtual EntryStamp stamp() const = 0;
+    /// Appends an entry and its Tick. Returns the position after the entry, or nothing if the log has no
+    /// room.
+    [[nodiscard]] virtual std::optional<std::int64_t> append(std::span<const std::byte> entry) = 0;
+    /// Has the members take their own snapshots. Returns false if the log has no room.
+    [[nodiscard]] virtual bool ask_members_for_snapshot() = 0;
+
+  protected:
+    ~RetentionHost() = default;
+};
+
+class Retention {
+  public:
+    /// All three outlive it. retention: empty unless an operator has set it.
+    Retention(RetentionHost& host, const OrderState& order, const Claims& claims,
+        std::optional<Duration> retention, std::uint64_t seed)
+        : host_(host), order_(order), claims_(claims), retention_(retention), asks_(attendees_, seed) {}
+
+    /// Call it with the chores, on every member.
+    void poll(Instant now);
+
+    [[nodiscard]] bool is_active() const { return host_.history().level >= cluster::Level::kHistory; }
+    [[nodiscard]] const RetentionView& view() const { return view_; }
+    [[nodiscard]] LogPressure pressure() const { return pressure_; }
+    /// The application that causes LogPressure::kFull.
+    [[nodiscard]] const std::string& filled_by() const { return plan_.filled_by; }
+    /// The lowest position that a claim covers, or INT64_MAX.
+    [[nodiscard]] std::int64_t claimed_from() const {
+        return std::max({plan_.claimed_from, released_, claims_.released().position});
+    }
+
+    // The rest is only for the leader. kResourceTemporarilyUnavailable means that the caller should try
+    // again.
+
+    // ---- replicas
+
+    [[nodiscard]] Result<AttendAnswer> attend(Attendance attendance, Principal principal);
+    [[nodiscard]] Status may_keep(
+        const KeptSnapshot& snapshot, std::string_view replica, Principal principal);
+    /// Returns false if the log has no room now.
+    [[nodiscard]] bool log_kept(const KeptSnapshot& snapshot);
+
+    // ---- operators
+
+    /// Logs that a name is retired. Its writers must be halted. Returns false if the log has no room now.
+    [[nodiscard]] bool log_retired(std::string_view name);
+    [[nodiscard]] Status withdraw(std::string_view name, std::uint64_t index);
+
+    /// Whether every running replica has had the time to attend this leader.
+    [[nodiscard]] bool knows_replicas() const;
+    [[nodiscard]] const Claims& claims() const { return claims_; }
+    [[nodiscard]] const Attendees& attendees() const { return attendees_; }
+    /// Asks for snapshots that are made from now on have higher numbers than this.
+    [[nodiscard]] std::uint64_t last_ask() const { return asks_.last_number(); }
+    /// Has a replica take a snapshot for an ask after number `after`. Call it until it returns a result: an
+    /// empty text, or why there is no snapshot.
+    [[nodiscard]] std::optional<std::string> demand_snapshot(
+        ApplicationId application, std::uint64_t instance, std::uint64_t after);
+
+  private:
+    /// Who has sent a snapshot that this leader has accepted.
+    struct Sender {
+        KeptSnapshot snapshot;
+        std::uint64_t instance = 0;
+        bool has_diverged = false;  ///< before the snapshot's index
+    };
+
+    [[nodiscard]] Situation situation() const;
+    void follow_leadership();
+    void plan();
+    [[nodiscard]] std::optional<Place> oldest_for_all() const;
+    [[nodiscard]] Error register_application(const Attendance& attendance, Principal principal);
+    void record(const ClaimedApplication& application, Attendee& replica, Principal principal);
+    [[nodiscard]] AttendAnswer answer_to(
+        const ClaimedApplication& application, const Attendee& replica) const;
+    [[nodiscard]] bool is_suspect(const KeptSnapshot& snapshot) const;
+
+    // Each of these three returns whether it has appended an entry.
+    bool drop_one(const Situation& at);
+    bool release(const Situation& at);
+    bool append(std::span<const std::byte> entry);
+    void ask_members(const Situation& at);
+    /// Whether the claims show every entry that this leader has appended.
+    [[nodiscard]] bool is_settled() const { return host_.positions().applied >= appended_until_; }
+
+    RetentionHost& host_;
+    const OrderState& order_;
+    const Claims& claims_;
+    const std::optional<Duration> retention_;
+    Instant now_;
+
+    // Every member
+    OldReplicas old_replicas_;
+    LogLimits limits_;
+    ReleasePlan plan_;
+    RetentionView view_;
+    LogPressure pressure_ = LogPressure::kNone;
+    std::int64_t first_time_ns_ = 0;  ///< stands for the time of the first index while the log is whole
+    Instant plan_due_;
+    std::int64_t plan_due_position_ = 0;
+    std::uint64_t planned_changes_ = 0;
+
+    // The leader
+    std::optional<std::int64_t> term_;
+    Instant elected_at_;
+    Attendees attendees_;
+    SnapshotAsks asks_;
+    AlarmPrinter printer_;
+    std::vector<Sender> senders_;
+    std::int64_t appended_until_ = 0;
+    std::int64_t released_ = 0;  ///< by this leader, applied or not
+    Instant released_at_;
+    std::int64_t members_asked_at_ = 0;  ///< a position
+};
+
+}  // namespace fulmar::sequencer

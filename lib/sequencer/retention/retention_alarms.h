@@ -1,0 +1,35 @@
+/// Describes the retention for operators, and raises its alarms.
+/// threads: the member's.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "sequencer/retention/release.h"
+#include "sequencer/retention/snapshot_asks.h"
+
+namespace fulmar::sequencer {
+
+struct ViewFacts {
+    std::span<const Claim> claims;
+    const ReleasePlan& plan;
+    const SnapshotAsks& asks;
+    Place oldest;
+    bool is_retention_set = false;
+};
+[[nodiscard]] RetentionView describe_retention(const Situation& at, const ViewFacts& facts);
+
+/// Prints each alarm once. One that ends and soon returns is not printed again.
+class AlarmPrinter {
+  public:
+    void print_new(std::span<const RetentionAlarm> alarms, Instant now,
+        const std::function<void(const std::string&)>& print);
+
+  private:
+    std::map<std::pair<RetentionAlarmKind, std::string>, Instant> raised_at_;
+};
+
+}  // namespace fulmar::sequencer

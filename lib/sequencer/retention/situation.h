@@ -1,0 +1,54 @@
+/// All that the decisions about retention depend on, at one moment.
+/// threads: values. It refers to the member's state, so it lasts for one call.  units: bytes, ns since 1970
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "cluster/backup_claims.h"
+#include "fulmar/time.h"
+#include "sequencer/order/claims.h"
+#include "sequencer/retention/attendees.h"
+#include "sequencer/retention/log_limits.h"
+
+namespace fulmar::sequencer {
+
+inline constexpr Duration kDefaultRetention = seconds(24 * 3600);
+
+struct Situation {
+    const OrderState& order;
+    const Claims& claims;
+    const Attendees& attendees;
+    std::span<const cluster::BackupClaim> backups{};
+    Instant now{};
+    std::int64_t begin = 0;     ///< where this member's log begins
+    std::int64_t released = 0;  ///< the released position, counting an entry that is not applied yet
+    std::int64_t end = 0;       ///< how far the log is applied
+    LogLimits limits{};
+    Duration retention = kDefaultRetention;
+
+    /// Every member keeps the log from this position on.
+    [[nodiscard]] std::int64_t safe_from() const { return std::max(begin, released); }
+    /// How often the leader records in the log that a version is in use.
+    [[nodiscard]] Duration seen_interval() const {
+        return std::clamp(nanoseconds(retention.ns / 8), seconds(1), seconds(3600));
+    }
+    /// Whether something that was last recorded at this time may have been seen within `retention`.
+    [[nodiscard]] bool is_recent(std::int64_t seen_ns) const {
+        return seen_ns != 0 && order.time_ns() - seen_ns - seen_interval().ns <= retention.ns;
+    }
+    /// Returns the source under which the application writes, or null.
+    [[nodiscard]] const SourceState* source_of(const ClaimedApplication& application) const {
+        const SourceState* source = order.find(application.name);
+        return source != nullptr && source->kind == SourceKind::kGroup ? source : nullptr;
+    }
+    /// Whether the application is held or evenly disputed. Nobody knows then which replica is right.
+    [[nodiscard]] bool is_disputed(const ClaimedApplication& application) const {
+        const SourceState* source = source_of(application);
+        return source != nullptr && source->dispute.verdict() != Dispute::Verdict::kNone;
+    }
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,162 @@
+#include "sequencer/retention/snapshot_asks.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/backoff.h"
+#include "base/plant.h"
+#include "base/printable.h"
+#include "sequencer/retention/starts.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// A replica is spared for this long after a failure.
+constexpr base::Backoff kFailureBackoff(milliseconds(500), seconds(32));
+constexpr Duration kStubPause = seconds(600);
+/// Only a replica that was heard this recently is asked.
+constexpr Duration kFreshMax = seconds(1);
+/// A replica must begin its snapshot within this time.
+constexpr Duration kBeginPatience = seconds(10);
+/// One call of take_snapshot may silence a writer. Asking the next one meanwhile would stop the application.
+constexpr Duration kWriterSilenceMax = seconds(10);
+/// A snapshot keeps the other replicas from being asked for this long, and for the shorter time if the log is
+/// filling up.
+constexpr Duration kTakingPatience = seconds(600);
+constexpr Duration kUrgentPatience = seconds(60);
+
+const Writer* writer_of(
+    const Situation& at, const ClaimedApplication& application, std::string_view replica) {
+    const SourceState* source = at.source_of(application);
+    if (source == nullptr) {
+        return nullptr;
+    }
+    const auto found = std::ranges::find(source->writers, replica, &Writer::replica);
+    return found == source->writers.end() ? nullptr : &*found;
+}
+
+/// Returns the log that a replica of this version would replay, or INT64_MAX if it needs a snapshot at once.
+std::int64_t backlog_of(const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
+    const LastSnapshots last = last_snapshots(at, application, version);
+    const std::int64_t start = last.newest.value_or(application.first.position);
+    return start < at.safe_from() ? INT64_MAX : at.end - start;
+}
+
+/// Whether the replica may still finish the snapshot that it takes or was asked for.
+bool is_awaited(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
+    const bool is_urgent = backlog_of(at, application, replica.said.version) >= at.limits.claims / 2;
+    if (replica.said.is_taking &&
+        at.now - replica.taking_since > (is_urgent ? kUrgentPatience : kTakingPatience)) {
+        return false;
+    }
+    const bool is_connected = writer_of(at, application, replica.said.replica) != nullptr &&
+                              at.attendees.find(application.id, replica.said.replica) == &replica;
+    return replica.is_present(at.now) ||
+           (is_connected && !is_urgent && at.now - replica.heard <= kWriterSilenceMax);
+}
+
+}  // namespace
+
+bool has_diverged(const Situation& at, const ClaimedApplication& application, std::string_view replica) {
+    const Attendee* attendee = at.attendees.find(application.id, replica);
+    const Writer* writer = writer_of(at, application, replica);
+    const bool is_logged =
+        writer != nullptr && at.source_of(application)->dispute.find(writer->session) != nullptr;
+    return (is_logged || (attendee != nullptr && attendee->said.diverged_at != 0)) &&
+           !FULMAR_PLANTED(kDivergedKept);
+}
+
+void SnapshotAsks::update(const Situation& at, const ClaimedApplication& application) {
+    State& state = states_[application.id];
+    if ((state.ask && !settle(at, application, state)) || at.is_disputed(application)) {
+        return;
+    }
+    if (Attendee* replica = choose(at, application)) {
+        replica->is_wanted = false;
+        state.ask = {++last_number_, at.order.index(), replica->said.instance, at.now};
+    }
+}
+
+bool SnapshotAsks::settle(const Situation& at, const ClaimedApplication& application, State& state) {
+    Attendee* replica = attendees_.find(application.id, state.ask->instance);
+    if (replica == nullptr) {
+        state.ask.reset();
+        return true;
+    }
+    const bool is_finished = replica->said.finished_ask == state.ask->number;
+    std::string failure;
+    if (is_finished) {
+        failure = base::printable(replica->said.failure);
+    } else if (at.is_disputed(application)) {
+        failure = "the replicas differ";
+    } else if (has_diverged(at, application, replica->said.replica)) {
+        failure = "it has diverged, so start it again";
+    } else if (!is_awaited(at, application, *replica)) {
+        failure = replica->is_present(at.now)
+                      ? "it takes too long"
+                      : "it has been silent for seconds, so see whether it hangs or is cut off";
+    } else if (!replica->said.is_taking && at.now - state.ask->since > kBeginPatience) {
+        failure = "it has not begun for seconds, so see whether it has caught up";
+    } else {
+        return false;
+    }
+    replica->last_ask = state.ask->number;
+    replica->failures = failure.empty() ? 0 : replica->failures + 1;
+    if (!failure.empty()) {
+        const bool is_stub = is_finished && replica->said.is_stub &&
+                             !last_snapshots(at, application, replica->said.version).newest;
+        replica->spared_until =
+            at.now + (is_stub ? kStubPause : kFailureBackoff.wait_after(replica->failures - 1));
+    }
+    // A replica that has left or has diverged has alarms of its own.
+    if (is_finished) {
+        state.failure =
+            failure.empty() ? "" : "replica '" + base::printable(replica->said.replica) + "': " + failure;
+    }
+    replica->last_failure = std::move(failure);
+    state.ask.reset();
+    return true;
+}
+
+Attendee* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& application) {
+    Attendee* best = nullptr;
+    const auto rank = [](const Attendee& replica) {
+        return std::tuple(!replica.is_wanted, replica.failures, replica.said.role == ReplicaRole::kWriter,
+            replica.last_ask);
+    };
+    for (Attendee& replica : attendees_.of(application.id)) {
+        // A former leader may have asked it.
+        if (replica.said.is_taking && is_awaited(at, application, replica)) {
+            return nullptr;
+        }
+        const bool is_able = at.now - replica.heard <= kFreshMax && !replica.said.from_start &&
+                             !replica.said.is_taking && !has_diverged(at, application, replica.said.replica);
+        const bool is_due =
+            replica.said.is_live && at.now >= replica.spared_until &&
+            backlog_of(at, application, replica.said.version) >= at.limits.applications_interval();
+        if (is_able && (replica.is_wanted || is_due) && (best == nullptr || rank(replica) < rank(*best))) {
+            best = &replica;
+        }
+    }
+    return best;
+}
+
+void SnapshotAsks::keep(const Claims& claims) {
+    std::erase_if(states_, [&claims](const auto& each) { return claims.find(each.first) == nullptr; });
+}
+
+const SnapshotAsks::Ask* SnapshotAsks::ask_of(ApplicationId application) const {
+    const auto found = states_.find(application);
+    if (found == states_.end()) {
+        return nullptr;
+    }
+    const std::optional<Ask>& ask = found->second.ask;
+    return ask ? &*ask : nullptr;
+}
+
+std::string_view SnapshotAsks::failure_of(ApplicationId application) const {
+    const auto found = states_.find(application);
+    return found == states_.end() ? std::string_view() : found->second.failure;
+}
+
+}  // namespace fulmar::sequencer

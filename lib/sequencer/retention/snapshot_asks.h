@@ -1,0 +1,63 @@
+/// Decides which replica takes a snapshot, and when.
+///
+/// A version needs one after each interval of log, and at once if it could not start again. A replica handles
+/// no messages during its snapshot. So an application has one ask at a time, and replicas that do not write
+/// are asked first.
+/// threads: the member's.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sequencer/retention/situation.h"
+
+namespace fulmar::sequencer {
+
+class SnapshotAsks {
+  public:
+    struct Ask {
+        std::uint64_t number = 0;
+        std::uint64_t index = 0;     ///< The snapshot is to include this index.
+        std::uint64_t instance = 0;  ///< the replica
+        Instant since;
+    };
+
+    /// The numbers must differ from those of other leaders, so they begin at a random one.
+    SnapshotAsks(Attendees& attendees, std::uint64_t seed) : attendees_(attendees), last_number_(seed >> 1) {}
+
+    /// Ends the application's ask if that is over, and makes the next one if it is due.
+    void update(const Situation& at, const ClaimedApplication& application);
+    /// Forgets the applications that are retired.
+    void keep(const Claims& claims);
+    void clear() { states_.clear(); }
+
+    /// Returns null if no replica of the application is asked.
+    [[nodiscard]] const Ask* ask_of(ApplicationId application) const;
+    /// Says why the application's last ask has failed. It is empty after a success.
+    [[nodiscard]] std::string_view failure_of(ApplicationId application) const;
+    /// Later asks have higher numbers.
+    [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
+
+  private:
+    struct State {
+        std::optional<Ask> ask;
+        std::string failure;
+    };
+
+    /// Returns whether the application's ask has ended.
+    [[nodiscard]] bool settle(const Situation& at, const ClaimedApplication& application, State& state);
+    [[nodiscard]] Attendee* choose(const Situation& at, const ClaimedApplication& application);
+
+    Attendees& attendees_;
+    std::map<ApplicationId, State> states_;
+    std::uint64_t last_number_;
+};
+
+/// Whether the replica's own report or the log says that it has diverged.
+[[nodiscard]] bool has_diverged(
+    const Situation& at, const ClaimedApplication& application, std::string_view replica);
+
+}  // namespace fulmar::sequencer

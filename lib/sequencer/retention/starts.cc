@@ -1,0 +1,83 @@
+#include "sequencer/retention/starts.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace fulmar::sequencer {
+namespace {
+
+/// What was written under the name before a retirement does not count.
+bool has_written(const Situation& at, const ClaimedApplication& application) {
+    const SourceState* source = at.source_of(application);
+    const Retirement* retirement = at.claims.find_retirement(application.name);
+    return source != nullptr && (source->sequence > 0 || source->previous > 0) &&
+           (retirement == nullptr || source->index > retirement->place.index);
+}
+
+}  // namespace
+
+LastSnapshots last_snapshots(
+    const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
+    LastSnapshots last;
+    for (const KeptSnapshot& snapshot : application.snapshots) {
+        if (snapshot.version == version && snapshot.place.position >= at.begin) {
+            last.older = std::exchange(last.newest, snapshot.place.position);
+        }
+    }
+    return last;
+}
+
+std::int64_t start_of(const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
+    std::int64_t start = application.first.position;
+    for (const KeptSnapshot& snapshot : application.snapshots) {
+        start = snapshot.version <= version ? snapshot.place.position : start;
+    }
+    if (start >= at.begin) {
+        return start;
+    }
+    if (!application.snapshots.empty()) {
+        start = application.snapshots.back().place.position;
+    }
+    // After an upgrade, a replica's folder may have the only snapshot.
+    const SourceState* source = at.source_of(application);
+    const ReplicaSnapshot* local = source == nullptr ? nullptr : source->newest_snapshot();
+    const bool is_local = start < at.begin && local != nullptr && is_unretired(at.claims, *source, *local);
+    return is_local ? std::max(start, local->position) : start;
+}
+
+std::optional<std::uint32_t> required_version(const Situation& at, const ClaimedApplication& application) {
+    if (!has_written(at, application)) {
+        return std::nullopt;
+    }
+    std::optional<std::uint32_t> lowest;
+    for (const Attendee& replica : at.attendees.of(application.id)) {
+        const VersionUse* use = application.find_version(replica.said.version);
+        if (replica.said.role == ReplicaRole::kWriter && replica.is_sound(at.now) && use != nullptr &&
+            use->unusable.empty()) {
+            lowest = std::min(lowest.value_or(use->version), use->version);
+        }
+    }
+    if (lowest) {
+        return lowest;
+    }
+    const auto last = std::ranges::max_element(application.versions, {}, &VersionUse::writer_ns);
+    if (last == application.versions.end() || last->writer_ns == 0 || !last->unusable.empty()) {
+        return std::nullopt;
+    }
+    // Writers that have all gone over to `--from-start` would never end a hold.
+    const auto is_from_start = [&at](const Attendee& replica) {
+        return replica.said.role == ReplicaRole::kWriter && replica.said.from_start && replica.said.is_live &&
+               replica.is_present(at.now);
+    };
+    return std::ranges::any_of(at.attendees.of(application.id), is_from_start) &&
+                   application.snapshots.empty()
+               ? std::nullopt
+               : std::optional(last->version);
+}
+
+bool is_unretired(const Claims& claims, const SourceState& source, const ReplicaSnapshot& snapshot) {
+    const Retirement* retirement = claims.find_retirement(source.name);
+    return retirement == nullptr || snapshot.position > retirement->place.position;
+}
+
+}  // namespace fulmar::sequencer

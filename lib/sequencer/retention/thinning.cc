@@ -1,0 +1,51 @@
+#include "sequencer/retention/thinning.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "sequencer/retention/starts.h"
+
+namespace fulmar::sequencer {
+
+const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& application) {
+    if (application.snapshots.empty() || at.is_disputed(application)) {
+        return nullptr;
+    }
+    const std::vector<KeptSnapshot>& all = application.snapshots;
+    const std::optional<std::uint32_t> required = required_version(at, application);
+    const std::int64_t start = required ? start_of(at, application, *required) : -1;
+    const auto may_go = [start](const KeptSnapshot& each) { return each.place.position != start; };
+    if (may_go(all.front()) && all.front().place.position < at.begin) {
+        return &all.front();
+    }
+    if (all.size() > kApplicationSnapshotsMax) {
+        const auto oldest = std::ranges::find_if(all, may_go);
+        return oldest == all.end() ? nullptr : &*oldest;
+    }
+    std::vector<std::size_t> older;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        const auto later = std::span(all).subspan(i + 1);
+        if (std::ranges::count(later, all[i].version, &KeptSnapshot::version) >= 2 && may_go(all[i])) {
+            older.push_back(i);
+        }
+    }
+    if (older.empty()) {
+        return nullptr;
+    }
+    const bool is_room_short = at.limits.limited_by || at.limits.at_reserve;
+    if (is_room_short || all[older.front()].place.position < at.released) {
+        return &all[older.front()];
+    }
+    if (older.size() <= kOlderSnapshotsMax) {
+        return nullptr;
+    }
+    // The oldest one stays. Of the others, the one goes that leaves the smallest gap for its age.
+    const auto loss = [&](std::size_t i) {
+        const std::int64_t gap = all[i + 1].place.position - all[i - 1].place.position;
+        return static_cast<double>(gap) /
+               static_cast<double>(std::max(at.end - all[i].place.position, std::int64_t{1}));
+    };
+    return &all[*std::ranges::min_element(older.begin() + 1, older.end(), {}, loss)];
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,21 @@
+/// Chooses the snapshots of an application that the members need not keep.
+///
+/// The last two of each version stay while their log is there. A few older ones stay too, spread over
+/// the kept log, so that an operator can go back when a fault has spoiled the newer ones.
+/// threads: pure functions.
+#pragma once
+
+#include <cstddef>
+
+#include "sequencer/retention/situation.h"
+
+namespace fulmar::sequencer {
+
+inline constexpr std::size_t kOlderSnapshotsMax = 3;
+/// Beyond this many, an application loses its oldest snapshot, whatever its version.
+inline constexpr std::size_t kApplicationSnapshotsMax = 32;
+
+/// Returns the next snapshot to drop, or null.
+[[nodiscard]] const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& application);
+
+}  // namespace fulmar::sequencer

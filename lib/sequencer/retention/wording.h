@@ -1,0 +1,21 @@
+/// Phrases that several messages about retention share. threads: pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/printable.h"
+
+namespace fulmar::sequencer {
+
+/// A name is chosen by a client, and is printed on terminals.
+[[nodiscard]] inline std::string quote(std::string_view name) {
+    return "'" + base::printable(name) + "'";
+}
+
+[[nodiscard]] inline std::string dispute_advice(std::string_view name) {
+    return "decide with `fulmar sequencer continue " + quote(name) + "` or `fulmar sequencer halt " +
+           quote(name) + "`";
+}
+
+}  // namespace fulmar::sequencer

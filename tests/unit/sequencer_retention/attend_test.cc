@@ -1,0 +1,156 @@
+// How replicas register, and which snapshots the leader accepts and withdraws.
+#include "tests/unit/sequencer_retention/retention_scene.h"
+
+namespace fulmar::sequencer::test {
+namespace {
+
+template <class T>
+std::string refusal_of(const Result<T>& result) {
+    return result ? "" : result.error().message;
+}
+
+}  // namespace
+
+TEST_CASE("attend: requests and answers come back as they were sent") {
+    const Attendance request{"engine", "a", 1, 2, 3, ReplicaRole::kStandby, true, false, true, 4, 5, true, 6,
+        true, 7, "why", true};
+    const Bytes bytes = encode_attendance(request);
+    CHECK(decode_attendance(bytes) == request);
+    for (std::size_t length = 0; length < bytes.size(); ++length) {
+        CHECK_FALSE(decode_attendance(std::span(bytes).first(length)));
+    }
+    const AttendAnswer answer{Standing::kRegistered, 1, {2, 3, 4}, 5, 6, 7, 8,
+        {{1, 2, {3, 4, 5}, 6, 7, 8, 9, 10, 11}, {}}, 9, 10, true};
+    CHECK(decode_attend_answer(encode_attend_answer(answer)) == answer);
+    CHECK_FALSE(decode_attend_answer(bytes));
+}
+
+TEST_CASE("attend: the first replica fixes the first place for all") {
+    RetentionScene at;
+    at.grow(100);
+    const Place oldest = at.state.claims().released();
+    REQUIRE(oldest.position > 0);
+    Attendance first{.name = "late", .replica = "a", .instance = 1};
+    Place expected = oldest;
+    SUBCASE("the oldest") {}
+    SUBCASE("now") {
+        first.starts_now = true;
+        expected = at.here();
+    }
+    SUBCASE("the beginning, for a replica that already runs") {
+        first.has_begun = true;
+        expected = {};
+    }
+    SUBCASE("the beginning, for a name that the order has") {
+        at.put(at.log.open("late", SourceKind::kGroup, 9, "old"));
+        first.starts_now = true;
+        expected = {};
+    }
+    CHECK(at.retention.attend(first, {}).error().code == ErrorCode::kResourceTemporarilyUnavailable);
+    at.step();
+    CHECK(at.answer(first).first == expected);
+    CHECK(at.answer({.name = "late", .replica = "b", .instance = 2, .starts_now = true}).first == expected);
+}
+
+TEST_CASE("attend: two names that register together get two ids") {
+    RetentionScene at;
+    at.replicas = {{.name = "one", .instance = 1}, {.name = "two", .instance = 2}};
+    at.run(seconds(1));
+    CHECK(at.answer(at.replicas[0]).application == 1);
+    CHECK(at.answer(at.replicas[1]).application == 2);
+}
+
+TEST_CASE("attend: an application that joins a full log has time for its first snapshot") {
+    RetentionScene at;
+    at.grow(100);
+    Attendance& late = at.start("late", "a");
+    const Place first = at.answer(late).first;
+    at.grow(8);
+    CHECK(at.released() == first.position);
+    CHECK(at.retention.pressure() == LogPressure::kNone);
+    CHECK(at.answer(late).ask != 0);
+}
+
+TEST_CASE("attend: a name is refused if it is a gateway's, another principal's, or too long") {
+    RetentionScene at;
+    CHECK(has(refusal_of(at.retention.attend({.name = "gate"}, {})), "belongs to a gateway"));
+    CHECK(has(refusal_of(at.retention.attend({.name = ""}, {})), "needs a name"));
+    CHECK(has(refusal_of(at.retention.attend({.name = std::string(256, 'x')}, {})), "255"));
+    Attendance feed{.name = "feed", .instance = 1, .application = 1, .role = ReplicaRole::kObserver};
+    (void)at.retention.attend(feed, raw("alice"));
+    at.step();
+    CHECK(at.retention.attend(feed, raw("alice")));
+    CHECK(has(refusal_of(at.retention.attend(feed, raw("bob"))), "another principal"));
+    CHECK(
+        has(refusal_of(at.retention.may_keep(at.snapshot_here(feed), "", raw("bob"))), "another principal"));
+    CHECK(at.retention.may_keep(at.snapshot_here(feed), "", raw("alice")));
+}
+
+TEST_CASE("attend: a retired application's replicas are told, and a new one begins after the retirement") {
+    RetentionScene at;
+    Attendance& former = at.start("engine", "a");
+    const KeptSnapshot snapshot = at.keep(former);
+    at.put(at.log.halted(2));
+    const Place retired = at.here();
+    REQUIRE(at.retention.log_retired("engine"));
+    at.run(seconds(1));
+    CHECK(at.answer(former).standing == Standing::kRetired);
+    CHECK(at.state.claims().is_retired("engine"));
+    CHECK(at.retention.view().holders.empty());
+    CHECK(has(refusal_of(at.retention.may_keep(snapshot, "a", {})), "retired"));
+
+    const AttendAnswer answer = at.answer(at.start("engine", "a", ReplicaRole::kStandby));
+    CHECK(answer.application == former.application + 1);
+    CHECK(answer.first == retired);
+    CHECK(answer.snapshots.empty());
+    CHECK_FALSE(at.state.claims().is_retired("engine"));
+}
+
+TEST_CASE("attend: a snapshot is refused if it is of another history, released, or in conflict") {
+    RetentionScene at(Duration{});
+    Attendance& engine = at.start("engine", "a");
+    KeptSnapshot early = at.snapshot_here(engine);
+    at.serve(engine, 40);
+    CHECK(has(refusal_of(at.retention.may_keep(early, "a", {})), "already released"));
+    KeptSnapshot other = at.snapshot_here(engine);
+    other.history_low = 9;
+    CHECK(has(refusal_of(at.retention.may_keep(other, "a", {})), "another history"));
+    other = at.snapshot_here(engine);
+    ++other.place.index;
+    CHECK(at.retention.may_keep(other, "a", {}).error().code == ErrorCode::kResourceTemporarilyUnavailable);
+    other = at.kept("engine").back();
+    CHECK(at.retention.may_keep(other, "a", {}));
+    ++other.checksum;
+    CHECK(has(refusal_of(at.retention.may_keep(other, "a", {})), "another snapshot of this index"));
+}
+
+TEST_CASE("attend: an operator withdraws a snapshot, but not a required application's only way to start") {
+    RetentionScene at(Duration{});
+    Attendance& engine = at.start("engine", "a");
+    at.serve(engine, 60);
+    at.run(seconds(2));
+    const std::vector<KeptSnapshot> kept = at.kept("engine");
+    REQUIRE(kept.size() == 2);
+    CHECK(has(refusal_of(at.retention.withdraw("engine", 1)), "no snapshot at index 1"));
+    CHECK(has(refusal_of(at.retention.withdraw("gate", 1)), "keep no snapshots"));
+    REQUIRE(at.retention.withdraw("engine", kept[1].place.index));
+    at.step();
+    CHECK(at.answer(engine).snapshots == std::vector{kept[0]});
+    CHECK(at.answer(engine).withdrawn_at > kept[1].place.index);
+    CHECK(has(refusal_of(at.retention.withdraw("engine", kept[0].place.index)), "could not start again"));
+}
+
+TEST_CASE("attend: a snapshot is withdrawn when its replica turns out to have diverged before it") {
+    RetentionScene at;
+    Attendance& standby = at.start("engine", "s", ReplicaRole::kStandby);
+    const KeptSnapshot good = at.keep(standby);
+    at.step();
+    const KeptSnapshot bad = at.keep(standby);
+    standby.diverged_at = bad.place.index;
+    CHECK(at.answer(standby).snapshots == std::vector{good});
+    at.step();
+    CHECK(at.kept("engine") == std::vector{good});
+    CHECK(has(refusal_of(at.retention.may_keep(at.snapshot_here(standby), "s", {})), "diverged"));
+}
+
+}  // namespace fulmar::sequencer::test

@@ -1,0 +1,157 @@
+// Which replica the leader asks for a snapshot, and when.
+#include "tests/unit/sequencer_retention/retention_scene.h"
+
+namespace fulmar::sequencer::test {
+
+TEST_CASE("asks: a snapshot is due after a quarter of the limit, or after 512 MiB") {
+    RetentionScene at;
+    std::int64_t interval = RetentionScene::kLimit / 4;
+    SUBCASE("a small limit") {}
+    SUBCASE("a large limit") {
+        at.room = {.claims = 16'384 * kMiB, .history = 16'384 * kMiB};
+        interval = 512 * kMiB;
+    }
+    Attendance& engine = at.start("engine", "a");
+    at.step(interval - kMiB);
+    CHECK(at.answer(engine).ask == 0);
+    at.step(kMiB);
+    const AttendAnswer asked = at.answer(engine);
+    CHECK(asked.ask != 0);
+    at.step();
+    CHECK(at.answer(engine).ask == asked.ask);
+    at.keep(engine);
+    CHECK(at.answer(engine).ask == 0);
+}
+
+TEST_CASE("asks: a standby is asked first, and writers take turns") {
+    RetentionScene at;
+    Attendance& a = at.start("engine", "a");
+    Attendance& b = at.start("engine", "b");
+    Attendance& standby = at.start("engine", "s", ReplicaRole::kStandby);
+    std::string order;
+    for (int i = 0; i < 4; ++i) {
+        standby.is_live = i < 2;
+        at.grow(17);
+        for (Attendance* replica : {&a, &b, &standby}) {
+            if (at.answer(*replica).ask != 0) {
+                order += replica->replica;
+                at.keep(*replica);
+            }
+        }
+    }
+    CHECK(order == "ssab");
+}
+
+TEST_CASE("asks: the next replica is asked only when the first one has failed or fallen silent") {
+    RetentionScene at;
+    Attendance& a = at.start("engine", "a");
+    Attendance& b = at.start("engine", "b");
+    at.grow(17);
+    const std::uint64_t ask = at.answer(a).ask;
+    REQUIRE(ask != 0);
+    a.is_taking = true;
+    at.run(seconds(30));
+    CHECK(at.answer(b).ask == 0);
+    SUBCASE("a failure") {
+        a.is_taking = false;
+        a.finished_ask = ask;
+        a.failure = "the disk is full";
+        at.step();
+        CHECK(has(at.alarm(RetentionAlarmKind::kSnapshotFailed), "replica 'a': the disk is full"));
+    }
+    SUBCASE("silence") {
+        at.stop(a);
+        at.run(seconds(5));
+        CHECK(at.answer(b).ask == 0);
+        at.run(seconds(6));
+    }
+    SUBCASE("a new leader waits too") {
+        ++at.term;
+        at.run(seconds(5));
+        CHECK(at.answer(b).ask == 0);
+        at.stop(a);
+        at.run(seconds(11));
+    }
+    CHECK(at.answer(b).ask != 0);
+    at.keep(b);
+    CHECK(at.retention.view().alarms.empty());
+}
+
+TEST_CASE("asks: an application with a stub is treated as an old one, until it has a snapshot") {
+    RetentionScene at;
+    Attendance& engine = at.start("engine", "a");
+    at.grow(17);
+    engine.finished_ask = at.answer(engine).ask;
+    engine.failure = "take_snapshot threw";
+    engine.is_stub = true;
+    at.grow(70);
+    CHECK(at.answer(engine).ask == 0);
+    CHECK(has(at.alarm(RetentionAlarmKind::kUnusable), "take_snapshot threw"));
+    CHECK(at.retention.pressure() == LogPressure::kNone);
+    CHECK(at.released() > 0);
+
+    at.stop(engine);
+    Attendance& mended = at.start("engine", "a");
+    at.step();
+    CHECK(at.answer(mended).ask != 0);
+    at.keep(mended);
+    CHECK(at.retention.view().alarms.empty());
+    CHECK(at.retention.view().applications.front().is_required);
+}
+
+TEST_CASE("asks: a replica with --from-start is never asked, and holds no gateway") {
+    RetentionScene at;
+    at.replicas.push_back(
+        {.name = "engine", .replica = "a", .instance = 1, .from_start = true, .is_live = true});
+    at.step();
+    at.put(at.log.open("engine", SourceKind::kGroup, 1, "a"));
+    at.put(at.log.batch(2, 1, {{"answer"}}));
+    at.grow(100);
+    CHECK(at.answer(at.replicas[0]).ask == 0);
+    CHECK(at.retention.pressure() == LogPressure::kNone);
+    CHECK(has(at.alarm(RetentionAlarmKind::kLost), "--from-start"));
+}
+
+TEST_CASE("asks: no snapshot is taken or dropped while the replicas are evenly split") {
+    RetentionScene at;
+    Attendance& a = at.start("engine", "a");
+    Attendance& b = at.start("engine", "b");
+    const KeptSnapshot older = at.keep(a);
+    at.grow(10);
+    at.keep(a);
+    at.put(at.log.diverged(2, static_cast<std::int64_t>(b.instance), at.log.index, 1, 2));
+    at.grow(60);
+    CHECK(at.answer(a).is_forbidden);
+    CHECK(at.answer(a).ask == 0);
+    CHECK_FALSE(at.retention.may_keep(at.snapshot_here(a), "a", {}));
+    CHECK_FALSE(at.retention.withdraw("engine", older.place.index));
+    CHECK(at.released() <= older.place.position);
+    CHECK(has(at.alarm(RetentionAlarmKind::kDisputed), "fulmar sequencer continue 'engine'"));
+
+    at.put(at.log.instruct(ControlVerb::kContinue, "engine"));
+    at.step();
+    CHECK(at.answer(b).ask == 0);
+    CHECK(at.answer(a).ask != 0);
+}
+
+TEST_CASE("asks: an operator's demand is met only by a snapshot that is asked after it") {
+    RetentionScene at;
+    Attendance& engine = at.start("engine", "a");
+    at.grow(17);
+    REQUIRE(at.answer(engine).ask != 0);
+    const std::uint64_t after = at.retention.last_ask();
+    const auto demand = [&] {
+        return at.retention.demand_snapshot(engine.application, engine.instance, after);
+    };
+    CHECK_FALSE(demand());
+    at.keep(engine);
+    CHECK_FALSE(demand());
+    CHECK(at.answer(engine).ask > after);
+    at.keep(engine);
+    CHECK(demand() == "");
+    CHECK(at.answer(engine).ask == 0);
+    CHECK(
+        at.retention.demand_snapshot(engine.application, 0, after) == "no replica is running, so start one");
+}
+
+}  // namespace fulmar::sequencer::test
