@@ -10,7 +10,7 @@ if with_drivers
 endif
 if with_apps
     foreach module : ['archive', 'archive_streams', 'raft', 'cluster', 'cluster_services', 'archive_server', 'cluster_log', 'cluster_member',
-            'sequencer/state', 'sequencer/snapshots', 'sequencer/places', 'sequencer/leader', 'backup', 'metrics']
+            'sequencer/state', 'sequencer/snapshots', 'sequencer/places', 'sequencer/retention', 'sequencer/leader', 'backup', 'metrics']
         subdir(module)
     endforeach
 endif
