@@ -5,6 +5,8 @@
 
 #include "apps/fulmar/backup_verbs.h"
 #include "apps/fulmar/work_progress.h"
+#include "backup/new_file.h"
+#include "backup/prune.h"
 
 namespace fulmar::cli {
 
@@ -21,14 +23,28 @@ Result<BackupDirectory> BackupDirectory::open(const std::string& dir, Access acc
     }
     FULMAR_TRY(storage, ArchiveStorage::open(dir, access == Access::kRead));
     BackupDirectory directory(std::move(storage));
-    backup::CatalogLoad& load = directory.load();
-    WorkProgress progress;
-    run_backup_job(directory.storage(), load,
-        [&] { progress.show("reading manifests", load.length_read(), load.length_listed()); });
-    if (access != Access::kFill && load.catalog().is_empty() && !load.error()) {
+    directory.read_manifests();
+    if (directory.fault()) {
+        directory.read_manifests();  // `prune` may have removed some between the listing and the reading.
+    }
+    if (access != Access::kFill && directory.catalog().is_empty() && !directory.fault()) {
         return fail(ErrorCode::kGeneric, dir + " holds no backup, since it has no manifest" + advice);
     }
     return directory;
+}
+
+void BackupDirectory::keep_reserve() {
+    const std::vector<std::byte> zeros(backup::kReserveLength);
+    backup::NewFile file(storage_.hub(), "reserve.new", zeros.size(), backup::NewFile::IfExists::kKeep);
+    file.complete(backup::kReserveName, zeros);
+    run_backup_job(storage_, file, [] {});
+}
+
+void BackupDirectory::read_manifests() {
+    load_ = std::make_unique<backup::CatalogLoad>(storage_.hub());
+    WorkProgress progress;
+    run_backup_job(storage_, *load_,
+        [&] { progress.show("reading manifests", load_->length_read(), load_->length_listed()); });
 }
 
 }  // namespace fulmar::cli

@@ -27,9 +27,13 @@ class BackupDirectory {
     [[nodiscard]] const std::optional<Error>& fault() const { return load_->error(); }
     [[nodiscard]] backup::CatalogLoad& load() { return *load_; }
 
+    /// Makes sure that the directory has the reserve by which `prune` works on a full disk, if there is room.
+    void keep_reserve();
+
   private:
-    explicit BackupDirectory(ArchiveStorage storage)
-        : storage_(std::move(storage)), load_(std::make_unique<backup::CatalogLoad>(storage_.hub())) {}
+    void read_manifests();
+
+    explicit BackupDirectory(ArchiveStorage storage) : storage_(std::move(storage)) {}
 
     ArchiveStorage storage_;
     std::unique_ptr<backup::CatalogLoad> load_;

@@ -7,6 +7,9 @@
 
 namespace fulmar::cli {
 
+/// Adds `fulmar backup` with all its verbs.
+Run add_backup(CLI::App& app);
+
 /// Adds DIR and --json.
 void add_backup_directory(CLI::App& verb, std::string& dir, bool& json);
 

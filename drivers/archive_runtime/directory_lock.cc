@@ -12,8 +12,8 @@
 
 namespace fulmar::drivers {
 
-Result<DirectoryLock> DirectoryLock::take(const std::string& directory) {
-    const std::string path = directory + "/" + kFileName;
+Result<DirectoryLock> DirectoryLock::take(const std::string& directory, const std::string& file_name) {
+    const std::string path = directory + "/" + file_name;
     const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     if (fd < 0) {
         return fail(ErrorCode::kGeneric, "cannot write " + path + ": " +
@@ -35,13 +35,13 @@ Result<DirectoryLock> DirectoryLock::take(const std::string& directory) {
     }
     std::error_code failed;
     const std::filesystem::path absolute = std::filesystem::absolute(directory, failed);
-    return DirectoryLock(failed ? directory : absolute.string(), fd);
+    return DirectoryLock(failed ? directory : absolute.string(), file_name, fd);
 }
 
 bool DirectoryLock::is_lost() const {
     struct stat named {};
     struct stat locked {};
-    if (::stat((directory_ + "/" + kFileName).c_str(), &named) != 0 || ::fstat(fd_, &locked) != 0) {
+    if (::stat((directory_ + "/" + file_name_).c_str(), &named) != 0 || ::fstat(fd_, &locked) != 0) {
         // Other errors do not say that the file is gone. A disk that fails shows when it is written.
         return errno == ENOENT || errno == ENOTDIR || errno == ESTALE;
     }

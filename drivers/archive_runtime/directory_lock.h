@@ -14,10 +14,13 @@ class DirectoryLock {
     static constexpr const char* kFileName = "archive.lock";
 
     /// errors: kGeneric when another process has it, naming it, or when the directory cannot be written.
-    [[nodiscard]] static Result<DirectoryLock> take(const std::string& directory);
+    [[nodiscard]] static Result<DirectoryLock> take(
+        const std::string& directory, const std::string& file_name = kFileName);
     ~DirectoryLock();
     DirectoryLock(DirectoryLock&& other) noexcept
-        : directory_(std::move(other.directory_)), fd_(std::exchange(other.fd_, -1)) {}
+        : directory_(std::move(other.directory_)),
+          file_name_(std::move(other.file_name_)),
+          fd_(std::exchange(other.fd_, -1)) {}
     DirectoryLock& operator=(DirectoryLock&&) = delete;
 
     /// An absolute path, so that it stays valid if the process changes its working directory.
@@ -26,8 +29,10 @@ class DirectoryLock {
     [[nodiscard]] bool is_lost() const;
 
   private:
-    DirectoryLock(std::string directory, int fd) : directory_(std::move(directory)), fd_(fd) {}
+    DirectoryLock(std::string directory, std::string file_name, int fd)
+        : directory_(std::move(directory)), file_name_(std::move(file_name)), fd_(fd) {}
     std::string directory_;
+    std::string file_name_;
     int fd_;
 };
 

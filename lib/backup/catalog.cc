@@ -116,6 +116,18 @@ const Piece* Catalog::piece_from_time(std::int64_t time_ns) const {
     return found != pieces_.end() ? &*found : nullptr;
 }
 
+const MemberSnapshot* Catalog::member_snapshot_from(std::int64_t position) const {
+    const auto found = first_from(members_, position);
+    return found != members_.end() ? &*found : nullptr;
+}
+
+bool Catalog::has(const sequencer::KeptSnapshot& snapshot) const {
+    return std::any_of(first_from(applications_, snapshot.place.position),
+        first_from(applications_, snapshot.place.position + 1), [&](const ApplicationSnapshot& each) {
+            return SnapshotKey::of(each.kept) == SnapshotKey::of(snapshot);
+        });
+}
+
 std::vector<Stretch> Catalog::stretches() const {
     std::vector<Stretch> stretches;
     for (const Piece& piece : pieces_) {

@@ -43,6 +43,9 @@ class Catalog {
     /// errors: why it cannot follow the last one: "it ...". The catalog is unchanged then.
     [[nodiscard]] Status add(const Manifest& manifest, const Hash& hash, std::uint64_t length);
 
+    /// Takes out the manifests before this one.
+    void forget_before(std::uint64_t manifest);
+
     [[nodiscard]] bool is_empty() const { return links_.empty(); }
     [[nodiscard]] const std::vector<Link>& links() const { return links_; }
     /// Returns the last manifest's link, or zeros if there is none.
@@ -75,6 +78,10 @@ class Catalog {
     /// Returns the first piece that ends at or after this time, or null.
     [[nodiscard]] const Piece* piece_from_time(std::int64_t time_ns) const;
 
+    /// Returns the first member's snapshot at or after this position, or null.
+    [[nodiscard]] const MemberSnapshot* member_snapshot_from(std::int64_t position) const;
+    [[nodiscard]] bool has(const sequencer::KeptSnapshot& snapshot) const;
+
     /// The oldest comes first.
     [[nodiscard]] std::vector<Stretch> stretches() const;
     /// Returns what would be left of `stretch` without the log and the snapshots before `position`.
@@ -88,7 +95,6 @@ class Catalog {
 
     [[nodiscard]] Status check(const Manifest& manifest) const;
     void learn(const ClusterFacts& facts);
-    void forget_before(std::uint64_t manifest);
 
     std::vector<Link> links_;
     cluster::HistoryId history_;

@@ -1,7 +1,9 @@
 backup_deps = [cluster_client_dep, cluster_dep, archive_dep, wire_dep, base_dep, crypto_dep]
 backup_sources = files(
-    'backup_reader.cc', 'catalog.cc', 'catalog_load.cc', 'file_read.cc', 'manifest.cc', 'manifest_json.cc',
-    'piece_messages.cc', 'sha256.cc', 'utc_text.cc')
+    'backup_reader.cc', 'backup_run.cc', 'catalog.cc', 'catalog_load.cc', 'chain_writer.cc', 'claim_report.cc',
+    'cluster_survey.cc', 'file_read.cc', 'log_copy.cc', 'manifest.cc', 'manifest_json.cc', 'member_snapshot_scan.cc',
+    'new_file.cc', 'piece_messages.cc', 'piece_scan.cc', 'piece_writer.cc', 'prune.cc', 'prune_plan.cc', 'sha256.cc',
+    'snapshot_copy.cc', 'utc_text.cc', 'verification.cc')
 backup_lib = static_library('fulmar_backup', backup_sources,
     include_directories: lib_inc,
     dependencies: [backup_deps, json_dep])

@@ -1,5 +1,5 @@
 metrics_lib = static_library('fulmar_metrics',
-    'application_watch.cc', 'archive_rows.cc', 'cluster_watch.cc', 'delay_probe.cc', 'exposition.cc', 'families.cc', 'look.cc',
+    'application_watch.cc', 'archive_rows.cc', 'backup_exposition.cc', 'cluster_watch.cc', 'delay_probe.cc', 'exposition.cc', 'families.cc', 'look.cc',
     'member_reading.cc', 'member_watch.cc', 'own_streams.cc', 'port_rows.cc', 'recording_watch.cc', 'service_families.cc',
     'source_rows.cc', 'stream_watch.cc', 'units.cc',
     include_directories: lib_inc,

@@ -1,0 +1,153 @@
+// fulmar backup prune: removes the oldest part of a backup.
+#include <filesystem>
+#include <fmt/core.h>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <string>
+
+#include "apps/fulmar/backup_directory.h"
+#include "apps/fulmar/backup_text.h"
+#include "apps/fulmar/backup_verbs.h"
+#include "apps/fulmar/work_progress.h"
+#include "backup/prune.h"
+#include "base/printable.h"
+#include "config/text.h"
+#include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/flags/number_flags.h"
+#include "metrics/units.h"
+
+namespace fulmar::cli {
+namespace {
+
+struct BackupPruneOptions {
+    std::string dir;
+    bool json = false;
+    std::string age;
+    std::optional<std::uint64_t> length_max;
+    bool is_confirmed = false;
+};
+
+/// Takes the times of other flags, and also hours and days.
+std::optional<Duration> parse_age(const std::string& text) {
+    const std::int64_t unit_s = text.ends_with('d') ? 86'400 : text.ends_with('h') ? 3600 : 0;
+    if (unit_s == 0) {
+        return drivers::parse_flag_time(text);
+    }
+    const auto count = config::parse_int64(text.substr(0, text.size() - 1));
+    const bool is_sound = count && *count >= 0 && *count <= INT64_MAX / seconds(unit_s).ns;
+    return is_sound ? std::optional(seconds(*count * unit_s)) : std::nullopt;
+}
+
+void print_plan_text(
+    const backup::Catalog& catalog, const backup::PrunePlan& plan, const BackupPruneOptions& options) {
+    if (const auto& pruning = plan.pruning) {
+        fmt::print("{} manifests {} to {} and their {}, with {}\n",
+            options.is_confirmed ? "removing" : "would remove", pruning->first_removed,
+            pruning->first_kept - 1, metrics::count_text(pruning->files, "file"),
+            backup_size_text(pruning->length));
+        if (pruning->end != pruning->begin) {
+            fmt::print("that is the log from {} to {}\n", backup_place_text(catalog, pruning->begin),
+                backup_place_text(catalog, pruning->end));
+        }
+    } else {
+        fmt::print("nothing to remove\n");
+    }
+    fmt::print("{} are left{}\n", backup_size_text(plan.length_left),
+        plan.restorable_from ? ", restorable from " + backup_place_text(catalog, *plan.restorable_from) : "");
+    if (!plan.held_by.empty()) {
+        fmt::print(
+            "{0} needs older log: take a snapshot with `fulmar sequencer snapshot {0}`, or retire it\n",
+            base::printable(plan.held_by));
+    } else if (options.length_max && plan.length_left > *options.length_max) {
+        fmt::print("that is more than --max-size, since a restore from the newest snapshots needs it\n");
+    }
+    if (plan.pruning && !options.is_confirmed) {
+        fmt::print("nothing was removed: add --yes to do it\n");
+    }
+}
+
+void print_plan_json(const backup::PrunePlan& plan, bool is_removed) {
+    using Json = nlohmann::ordered_json;
+    const backup::Pruning pruning = plan.pruning.value_or(backup::Pruning{});
+    print_json({{"removed", is_removed && plan.pruning.has_value()},
+        {"manifests", pruning.first_kept - pruning.first_removed}, {"files", pruning.files},
+        {"bytes", pruning.length}, {"until", plan.pruning ? backup_place_json(pruning.end) : Json()},
+        {"bytes_left", plan.length_left},
+        {"restorable_from", plan.restorable_from ? backup_place_json(*plan.restorable_from) : Json()},
+        {"held_by", plan.held_by}, {"names", plan.names}});
+}
+
+Status carry_out(BackupDirectory& directory, const backup::PrunePlan& plan) {
+    const std::uint64_t length = plan.pruning ? plan.pruning->length : 0;
+    backup::Prune prune(directory.storage().hub(), directory.catalog(), plan, directory.load().pruned_names(),
+        drivers::SystemClock().epoch_ns());
+    WorkProgress progress;
+    run_backup_job(directory.storage(), prune, [&] {
+        progress.show("removing", length / std::max<std::size_t>(1, prune.names()) * prune.removed(), length);
+    });
+    if (const auto& error = prune.error()) {
+        return Unexpected{*error};
+    }
+    directory.keep_reserve();
+    return Done{};
+}
+
+Status prune_backup(const BackupPruneOptions& options) {
+    std::optional<drivers::DirectoryLock> lock;
+    if (std::error_code failed; options.is_confirmed && std::filesystem::is_directory(options.dir, failed)) {
+        FULMAR_TRY(taken, drivers::DirectoryLock::take(options.dir, "prune.lock"));
+        lock.emplace(std::move(taken));
+    }
+    using enum BackupDirectory::Access;
+    FULMAR_TRY(directory, BackupDirectory::open(options.dir, options.is_confirmed ? kChange : kRead));
+    if (const auto& fault = directory.fault()) {
+        return fail(fault->code, fault->message + "; a damaged backup is not pruned");
+    }
+    backup::PruneLimits limits{.length_max = options.length_max};
+    if (const auto age = parse_age(options.age)) {
+        limits.keep_from_ns = drivers::SystemClock().epoch_ns() - age->ns;
+    }
+    const backup::PrunePlan plan = backup::plan_prune(directory.catalog(), limits);
+    if (!options.json) {
+        print_plan_text(directory.catalog(), plan, options);
+        std::fflush(stdout);
+    }
+    if (options.is_confirmed) {
+        FULMAR_TRY_VOID(carry_out(directory, plan));
+    }
+    if (options.json) {
+        print_plan_json(plan, options.is_confirmed);
+    }
+    return Done{};
+}
+
+}  // namespace
+
+Run add_backup_prune(CLI::App& backup) {
+    auto options = std::make_shared<BackupPruneOptions>();
+    auto* verb = backup.add_subcommand("prune",
+        "show which old part of a backup can go, and remove it with --yes; the backup may be running");
+    add_backup_directory(*verb, options->dir, options->json);
+    const auto check_age = [](const std::string& text) -> std::string {
+        return parse_age(text)
+                   ? ""
+                   : config::quoted(text) + " is not an age: write a whole number with s, m, h or d";
+    };
+    verb->add_option("--keep", options->age, "every place of this age or less stays restorable, such as 30d")
+        ->type_name("AGE")
+        ->check(CLI::Validator(check_age, ""));
+    verb->add_option("--max-size", options->length_max, "remove until the backup is no larger, such as 500g")
+        ->type_name("SIZE")
+        ->transform(size_within(0, INT64_MAX));
+    verb->add_flag("--yes", options->is_confirmed, "remove it; without this, nothing is changed");
+    return [options] {
+        if (options->age.empty() && !options->length_max) {
+            return report("backup prune",
+                {ErrorCode::kGeneric, "say what to keep, with --keep AGE or --max-size SIZE"}, kExitUsage);
+        }
+        const Status pruned = prune_backup(*options);
+        return pruned ? kExitPass : report("backup prune", pruned.error());
+    };
+}
+
+}  // namespace fulmar::cli

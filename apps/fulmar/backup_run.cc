@@ -1,0 +1,188 @@
+// fulmar backup run: follows a cluster's log and snapshots into a directory.
+#include "backup/backup_run.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <system_error>
+
+#include "apps/daemon/supervisor.h"
+#include "apps/fulmar/backup_directory.h"
+#include "apps/fulmar/backup_members.h"
+#include "apps/fulmar/backup_reporter.h"
+#include "apps/fulmar/backup_text.h"
+#include "apps/fulmar/backup_verbs.h"
+#include "apps/fulmar/stream_options.h"
+#include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/flags/number_flags.h"
+
+namespace fulmar::cli {
+namespace {
+
+constexpr const char* kRunVerb = "backup run";
+
+struct BackupRunFlags {
+    std::string dir;
+    Common common;
+    MemberLogin login;
+    backup::RunOptions run;
+    double piece_interval_s = 5;
+    double status_interval_s = 60;
+    watch::HttpOptions http;
+};
+
+/// Polls a backup until it is done, and watches what it stands on.
+class BackupLoop {
+  public:
+    struct Parts {
+        const BackupRunFlags& flags;
+        const drivers::DirectoryLock& lock;
+        Client& client;
+        BackupReporter& reporter;
+        backup::BackupRun& run;
+    };
+
+    explicit BackupLoop(const Parts& parts) : parts_(parts) {}
+
+    /// Returns the exit status.
+    int run() {
+        supervisor_.tell_ready();
+        for (int idle = 0; !parts_.run.is_done();) {
+            const Instant now = clock_.now();
+            idle = parts_.run.poll(now) > 0 ? 0 : std::min(idle + 1, kRestSteps);
+            if (now >= look_at_) {
+                look(now);
+                look_at_ = now + kLookInterval;
+            }
+            if (idle > 0) {
+                std::this_thread::sleep_for(std::chrono::microseconds(kRestStep_us * idle));
+            }
+        }
+        supervisor_.tell_ending();
+        const backup::RunStatus status = parts_.run.status(clock_.now());
+        if (const auto& error = parts_.run.error()) {
+            return report(kRunVerb, *error, kExitUsage);
+        }
+        if (failure_) {
+            return report(kRunVerb, *failure_);
+        }
+        parts_.reporter.print_status("ended", status, parts_.run.catalog());
+        return kExitPass;
+    }
+
+  private:
+    static constexpr Duration kLookInterval = milliseconds(50);
+    /// Each turn without work sleeps one step longer.
+    static constexpr int kRestStep_us = 25;
+    static constexpr int kRestSteps = 80;
+
+    void look(Instant now) {
+        supervisor_.tell_alive();
+        const backup::RunStatus status = parts_.run.status(now);
+        parts_.reporter.update(status, parts_.run.catalog(), now);
+        troubled_since_ = status.trouble ? earlier(troubled_since_, now) : Instant::never();
+        if (const Status alive = check_client(parts_.client); !alive) {
+            fail(alive.error());
+        } else if (parts_.lock.is_lost()) {
+            fail({ErrorCode::kGeneric, parts_.flags.dir +
+                                           " or its lock file was removed or replaced while the " +
+                                           "backup ran: put the directory back, and start the backup again"});
+        } else if (parts_.flags.run.is_once && status.trouble &&
+                   now - troubled_since_ >= parts_.flags.login.timeout()) {
+            fail(*status.trouble);
+        } else if (stop_requested() && parts_.flags.run.is_once) {
+            fail({ErrorCode::kGeneric, "interrupted before the backup was complete: run it again to go on"});
+        } else if (stop_requested()) {
+            parts_.run.stop();
+        }
+    }
+
+    void fail(const Error& error) {
+        failure_ = failure_.value_or(error);
+        parts_.run.stop();
+    }
+
+    const Parts parts_;
+    drivers::SystemClock clock_;
+    daemon::Supervisor supervisor_;
+    Instant look_at_{};
+    Instant troubled_since_ = Instant::never();
+    std::optional<Error> failure_;
+};
+
+Result<drivers::DirectoryLock> lock_backup(const std::string& dir) {
+    std::error_code failed;
+    std::filesystem::create_directories(dir, failed);
+    if (failed) {
+        return fail(ErrorCode::kGeneric,
+            "cannot create " + dir + ": " + failed.message() + ": name a directory that this user may write");
+    }
+    return drivers::DirectoryLock::take(dir, "backup.lock");
+}
+
+Result<int> run_backup(BackupRunFlags& flags) {
+    watch_signals();
+    FULMAR_TRY_VOID(watch::read_token(flags.http));
+    FULMAR_TRY(lock, lock_backup(flags.dir));
+    FULMAR_TRY(directory, BackupDirectory::open(flags.dir, BackupDirectory::Access::kFill));
+    if (const auto& fault = directory.fault()) {
+        return report(
+            kRunVerb, {fault->code, fault->message + ", or run the backup into a new directory"}, kExitUsage);
+    }
+    directory.keep_reserve();
+    BackupReporter reporter(
+        {flags.dir, flags.run.name, flags.common.json, timeout_of(flags.status_interval_s)});
+    FULMAR_TRY_VOID(reporter.serve(flags.http));
+    FULMAR_TRY(members, BackupMembers::open(flags.common, flags.login, true));
+
+    backup::RunOptions options = flags.run;
+    options.piece_interval = timeout_of(flags.piece_interval_s);
+    options.on_notice = [&](const std::string& text) { reporter.notice(text); };
+    drivers::SystemClock clock;
+    backup::BackupRun run(std::move(options), {members.visitor(), directory.storage().hub(), clock},
+        std::move(directory.catalog()));
+    return BackupLoop({flags, lock, members.client(), reporter, run}).run();
+}
+
+}  // namespace
+
+Run add_backup_run(CLI::App& backup) {
+    auto flags = std::make_shared<BackupRunFlags>();
+    auto* verb = backup.add_subcommand(
+        "run", "copy the committed log and the snapshots into a directory, and keep following them");
+    add_backup_directory(*verb, flags->dir, flags->common.json);
+    add_backup_members(*verb, flags->common, flags->login);
+    verb->get_option("--timeout")
+        ->description("with --once: give up when a trouble has lasted so many seconds");
+    verb->add_option(
+            "--name", flags->run.name, "the name by which the members know this backup; each needs its own")
+        ->capture_default_str()
+        ->check(backup_name_check());
+    verb->add_flag("--once", flags->run.is_once, "end when the backup has all that is committed now");
+    verb->add_option("--piece-size", flags->run.piece_size, "cut a piece of the log at this size")
+        ->type_name("SIZE")
+        ->default_str("16m")
+        ->transform(size_within(backup::RunOptions::kPieceSizeMin, backup::RunOptions::kPieceSizeMax));
+    drivers::add_time(*verb, "--piece-interval", flags->piece_interval_s,
+        "cut a piece when its first message has waited so many seconds")
+        ->capture_default_str()
+        ->check(drivers::positive());
+    drivers::add_time(
+        *verb, "--status-interval", flags->status_interval_s, "seconds between two lines of status")
+        ->capture_default_str()
+        ->check(drivers::positive());
+    auto* http = verb->add_option("--http", flags->http.address,
+        "serve /metrics, /healthz and /readyz at this host:port; a port alone, such as 9470, listens on loopback");
+    verb->add_option("--token-file", flags->http.token_file,
+            "file with the token that readers have to send as `Authorization: Bearer TOKEN`")
+        ->needs(http);
+    verb->footer(
+        "It ends with status 2 if starting it again cannot help, as after a restore or a retirement.");
+    return [flags] {
+        const Result<int> status = run_backup(*flags);
+        return status ? *status : report(kRunVerb, status.error());
+    };
+}
+
+}  // namespace fulmar::cli

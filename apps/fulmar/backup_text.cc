@@ -1,0 +1,46 @@
+#include "apps/fulmar/backup_text.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "backup/utc_text.h"
+#include "config/size.h"
+#include "config/text.h"
+#include "metrics/units.h"
+
+namespace fulmar::cli {
+
+std::string backup_place_text(const backup::Catalog& catalog, const backup::Place& place) {
+    const auto& cluster = catalog.cluster();
+    const std::string text = cluster && cluster->is_sequencer ? fmt::format("index {}", place.index)
+                                                              : fmt::format("position {}", place.position);
+    return place.time_ns == 0 ? text : text + " (" + backup::utc_text(place.time_ns) + ")";
+}
+
+nlohmann::ordered_json backup_place_json(const backup::Place& place) {
+    return {{"position", place.position}, {"index", place.index}, {"time", backup::utc_text(place.time_ns)},
+        {"time_ns", place.time_ns}};
+}
+
+std::string backup_size_text(std::uint64_t length) {
+    return metrics::size_text(static_cast<double>(length));
+}
+
+CLI::Validator size_within(std::uint64_t min, std::uint64_t max) {
+    const auto convert = [min, max](std::string& text) -> std::string {
+        const auto size = config::parse_size(text);
+        if (!size) {
+            return size.error().message;
+        }
+        if (std::cmp_less(*size, min) || std::cmp_greater(*size, max)) {
+            return fmt::format(
+                "{} is out of range: give from {} to {} bytes", config::quoted(text), min, max);
+        }
+        text = std::to_string(*size);
+        return {};
+    };
+    return {convert, ""};
+}
+
+}  // namespace fulmar::cli

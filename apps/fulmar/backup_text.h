@@ -1,0 +1,21 @@
+/// How the verbs of `fulmar backup` show places, and read sizes.
+#pragma once
+
+#include <cstdint>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+
+#include "apps/fulmar/command.h"
+#include "backup/catalog.h"
+
+namespace fulmar::cli {
+
+/// Returns `index 7 (TIME)`, or for a plain cluster `position 4096 (TIME)`.
+[[nodiscard]] std::string backup_place_text(const backup::Catalog& catalog, const backup::Place& place);
+[[nodiscard]] nlohmann::ordered_json backup_place_json(const backup::Place& place);
+[[nodiscard]] std::string backup_size_text(std::uint64_t length);
+
+/// Lets an option take a size such as `16m`, and checks it.  units: bytes
+[[nodiscard]] CLI::Validator size_within(std::uint64_t min, std::uint64_t max);
+
+}  // namespace fulmar::cli

@@ -1,0 +1,80 @@
+#include "backup/claim_report.h"
+
+#include <string>
+
+namespace fulmar::backup {
+
+int ClaimReport::poll(Instant now, std::int64_t position) {
+    if (visit_ == 0) {
+        const Duration interval = trouble_ || is_logged(position) ? kIdleInterval : kBusyInterval;
+        if (!error_ && (!answered_at_ || now - *answered_at_ >= interval)) {
+            ask(position);
+        }
+        return 0;
+    }
+    const auto result = parts_.visitor.take(visit_);
+    if (!result) {
+        return 0;
+    }
+    visit_ = 0;
+    answered_at_ = now;
+    has_met_other_history_ = result->fault == cluster::VisitFault::kOtherHistory;
+    const Result<ClaimList> list =
+        result->is_ok() ? decode_claim_list(result->bytes) : Result<ClaimList>(Unexpected{error_of(*result)});
+    trouble_ = list ? std::nullopt : std::optional(list.error());
+    if (list) {
+        take(*list);
+    }
+    return 1;
+}
+
+bool ClaimReport::is_logged(std::int64_t position) const {
+    return logged_ && logged_->position == position && logged_->head == parts_.chain.catalog().head().hash;
+}
+
+void ClaimReport::ask(std::int64_t position) {
+    const Hash head = parts_.chain.catalog().head().hash;
+    const auto fill = [&](sbe::Encoder<cluster::ReportBackup>& report) {
+        report.set<"historyHigh">(branch_.id.high)
+            .set<"historyLow">(branch_.id.low)
+            .set<"position">(position);
+        report.data<"name">(parts_.options.name);
+        report.data<"head">(std::span<const std::byte>(head));
+        report.data<"expected">(
+            logged_ ? std::span<const std::byte>(logged_->head) : std::span<const std::byte>());
+    };
+    visit_ = parts_.visitor.ask(
+        cluster_client::VisitTarget::leader(), cluster::encode_visit<cluster::ReportBackup>(fill));
+}
+
+void ClaimReport::take(const ClaimList& list) {
+    first_end_ = first_end_.value_or(list.applied_position);
+    const std::string& name = parts_.options.name;
+    const cluster::BackupClaim* claim = list.find(name);
+    if (claim == nullptr) {
+        if (logged_) {
+            error_ = Error{ErrorCode::kGeneric,
+                "an operator has retired the backup '" + name + "': start it again if it should go on"};
+        }
+        return;
+    }
+    // `recover` leaves the claim of the backup that followed the previous history.
+    const bool is_inherited = !is_registered_ && branch_.has_cut() && claim->time_ns <= branch_.time_ns;
+    const bool is_known = (logged_ && logged_->head == claim->head) || is_own(*claim);
+    if (!is_known && !is_inherited) {
+        error_ = Error{ErrorCode::kGeneric,
+            "the members know a backup '" + name + "' whose head " + to_hex(claim->head) +
+                " is not in this directory, so it is another backup or this one has lost its end: choose another "
+                "--name, or end that claim with `fulmar backup retire " +
+                name + "`"};
+        return;
+    }
+    logged_ = *claim;
+    is_registered_ = is_registered_ || is_own(*claim);
+}
+
+bool ClaimReport::is_own(const cluster::BackupClaim& claim) const {
+    return claim.head == Hash{} || parts_.chain.catalog().find(claim.head).has_value();
+}
+
+}  // namespace fulmar::backup
