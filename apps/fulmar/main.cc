@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/fulmar/backup_verbs.h"
 #include "apps/fulmar/command.h"
 #include "config/text.h"
 #include "drivers/memory_map/user_path.h"
@@ -95,7 +96,7 @@ int main(int argc, char** argv) {
         {"history", add_history(app)}, {"doctor", add_doctor(app)}, {"fault", add_fault(app)},
         {"pub", add_pub(app)}, {"sub", add_sub(app)}, {"ping", add_ping(app)}, {"pong", add_pong(app)},
         {"sbe", add_sbe(app)}, {"archive", add_archive(app)}, {"cluster", add_cluster(app)},
-        {"sequencer", add_sequencer(app)}};
+        {"sequencer", add_sequencer(app)}, {"backup", add_backup(app)}};
     expand_home_in_paths(app);
     try {
         app.parse(argc, argv);

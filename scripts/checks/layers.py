@@ -40,7 +40,7 @@ ALLOWED = {
     'sequencer/places': ON_MEMBER,
     'sequencer/retention': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places'},
     'sequencer/leader': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places', 'sequencer/retention'},
-    'backup': {'sequencer/order', 'cluster_client', 'cluster_log', 'cluster', 'archive', 'raft', 'client', 'port', 'wire', 'base', 'fulmar'},
+    'backup': {'sequencer/order', 'sequencer/state', 'cluster_client', 'cluster_log', 'cluster', 'archive', 'raft', 'client', 'port', 'wire', 'base', 'fulmar'},
     'archive_streams': {'archive', 'client', 'wire', 'base', 'fulmar'},
     'archive_client': {'archive', 'connecting', 'client', 'config', 'base', 'fulmar'},
     'archive_server': {'archive', 'archive_client', 'archive_streams', 'client', 'config', 'layout', 'observe', 'port', 'ring',
