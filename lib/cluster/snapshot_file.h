@@ -26,6 +26,9 @@
 
 namespace fulmar::cluster {
 
+/// A restore keeps a file of this name in a directory until that is whole. No member starts there.
+inline constexpr std::string_view kUnfinishedRestoreName = "restore.unfinished";
+
 [[nodiscard]] std::string snapshot_name(std::int64_t position);
 /// Nothing: the name of something else.
 [[nodiscard]] std::optional<std::int64_t> snapshot_position(std::string_view name);

@@ -28,6 +28,7 @@ void SnapshotOutput::step() {
         case State::kRemoveOlder: return ask({.op = Op::kRemove, .name = name_});
         case State::kCreate: return ask({.op = Op::kCreate, .name = name_});
         case State::kWrite: return write_next();
+        case State::kSyncPart:
         case State::kSync: return ask({.op = Op::kSync, .file = file_});
         case State::kClose: return ask({.op = Op::kClose, .file = file_});
         case State::kRemove: return ask({.op = Op::kRemove, .name = name_});
@@ -56,7 +57,14 @@ void SnapshotOutput::on_answer(port::StorageCompletion& completion) {
             file_ = completion.ok() ? completion.file : port::FileHandle::kNone;
             state_ = State::kWrite;
             return;
-        case State::kWrite: written_ += writing_.size(); return;
+        case State::kWrite:
+            written_ += writing_.size();
+            state_ = written_ - synced_ >= kUnsyncedMax ? State::kSyncPart : state_;
+            return;
+        case State::kSyncPart:
+            synced_ = written_;
+            state_ = State::kWrite;
+            return;
         case State::kSync: state_ = State::kClose; return;
         case State::kClose: file_ = port::FileHandle::kNone; return failure_ ? void() : finish();
         case State::kRemove: return fail(failure_.value_or(Error{}));

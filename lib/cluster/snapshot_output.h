@@ -20,7 +20,8 @@ class SnapshotOutput final : public archive::StorageTask {
     SnapshotOutput(archive::StorageHub& hub, std::string name) : StorageTask(hub), name_(std::move(name)) {}
 
     /// Whether more should come now: what has come and is not written waits in memory.
-    [[nodiscard]] bool has_room() const { return coming_.size() < kWaitingMax; }
+    [[nodiscard]] bool has_room() const { return waiting() < kWaitingMax; }
+    [[nodiscard]] std::size_t waiting() const { return coming_.size(); }
     void write(std::span<const std::byte> bytes);
     /// That was all.
     void end() { is_ended_ = true; }
@@ -30,8 +31,10 @@ class SnapshotOutput final : public archive::StorageTask {
     [[nodiscard]] const std::string& name() const { return name_; }
 
   private:
-    enum class State : std::uint8_t { kRemoveOlder, kCreate, kWrite, kSync, kClose, kRemove };
+    enum class State : std::uint8_t { kRemoveOlder, kCreate, kWrite, kSyncPart, kSync, kClose, kRemove };
     static constexpr std::size_t kWaitingMax = 256 * 1024;
+    /// The log shares the disk, and its syncs would wait for one long sync at the end.
+    static constexpr std::uint64_t kUnsyncedMax = 8 * 1024 * 1024;
 
     void step() override;
     void on_answer(port::StorageCompletion& completion) override;
@@ -43,6 +46,7 @@ class SnapshotOutput final : public archive::StorageTask {
     std::vector<std::byte> coming_;
     std::vector<std::byte> writing_;
     std::uint64_t written_ = 0;
+    std::uint64_t synced_ = 0;
     bool is_ended_ = false;
     std::optional<Error> failure_;
 };

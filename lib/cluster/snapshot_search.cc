@@ -72,6 +72,10 @@ void SnapshotSearch::on_answer(port::StorageCompletion& completion) {
 
 void SnapshotSearch::sort_out(const std::vector<port::DirectoryEntry>& entries) {
     for (const port::DirectoryEntry& entry : entries) {
+        if (entry.name == kUnfinishedRestoreName) {
+            return fail({ErrorCode::kGeneric,
+                "a restore into this directory has not finished: run `fulmar backup restore` again"});
+        }
         if (const auto position = snapshot_position(entry.name)) {
             files_.push_back({*position, false, entry.name, entry.length});
         } else if (const auto aside = set_aside_position(entry.name)) {

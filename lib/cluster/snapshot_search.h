@@ -3,7 +3,7 @@
 /// A file that cannot be read is kept, under the name of one that is set aside (snapshot_file.h): the program
 /// of another version may read it. Each search tries those that are newer than all others again, and gives
 /// one that can be read its name back. What was begun and never finished is removed.
-/// threads: as StorageTask.  errors: the storage's.
+/// threads: as StorageTask.  errors: the storage's, and a directory whose restore has not finished.
 #pragma once
 
 #include <cstddef>

@@ -9,7 +9,6 @@
 namespace fulmar::cluster {
 
 using Op = port::StorageRequest::Op;
-using Code = port::StorageCompletion::Code;
 
 namespace {
 
@@ -17,26 +16,6 @@ namespace {
 constexpr std::ptrdiff_t kKept = 2;
 
 }  // namespace
-
-/// Requests that are carried out one after the other.
-class SnapshotShelf::Changes final : public archive::StorageTask {
-  public:
-    Changes(archive::StorageHub& hub, std::vector<port::StorageRequest> requests)
-        : StorageTask(hub), requests_(std::move(requests)) {}
-
-  private:
-    void step() override { next_ == requests_.size() ? finish() : ask(requests_[next_]); }
-    void on_answer(port::StorageCompletion& completion) override {
-        const bool is_gone = completion.op == Op::kRemove && completion.code == Code::kNotFound;
-        if (!completion.ok() && !is_gone) {
-            return fail(archive::storage_error(completion, "cannot change the names of snapshots"));
-        }
-        ++next_;
-    }
-
-    const std::vector<port::StorageRequest> requests_;
-    std::size_t next_ = 0;
-};
 
 SnapshotShelf::SnapshotShelf(archive::StorageHub& hub, std::vector<std::int64_t> positions)
     : hub_(hub), positions_(std::move(positions)) {}
@@ -46,7 +25,7 @@ SnapshotShelf::~SnapshotShelf() = default;
 void SnapshotShelf::put(const std::string& unfinished_name, std::int64_t position) {
     FULMAR_ASSERT(!is_busy(), "one change at a time");
     coming_ = position;
-    changes_ = std::make_unique<Changes>(
+    changes_ = std::make_unique<NameChanges>(
         hub_, std::vector<port::StorageRequest>{
                   {.op = Op::kReplace, .name = unfinished_name, .new_name = snapshot_name(position)},
                   {.op = Op::kSyncDirectory}});
@@ -57,17 +36,44 @@ std::size_t SnapshotShelf::first_kept(std::int64_t counted) const {
     return static_cast<std::size_t>(std::max<std::ptrdiff_t>(end - positions_.begin() - kKept, 0));
 }
 
-void SnapshotShelf::tidy(std::int64_t counted) {
-    const std::size_t useless = first_kept(counted);
-    if (is_busy() || useless == 0) {
+void SnapshotShelf::tidy(std::int64_t counted, std::int64_t start, std::size_t between_max) {
+    if (is_busy()) {
         return;
     }
     std::vector<port::StorageRequest> removals;
-    for (std::size_t i = 0; i < useless; ++i) {
+    std::size_t older = first_kept(counted);
+    const auto remove = [&](std::size_t i) {
         removals.push_back({.op = Op::kRemove, .name = snapshot_name(positions_[i])});
+        positions_.erase(positions_.begin() + static_cast<std::ptrdiff_t>(i));
+        --older;
+    };
+    while (older > 0 && positions_.front() < start) {
+        remove(0);
     }
-    positions_.erase(positions_.begin(), positions_.begin() + static_cast<std::ptrdiff_t>(useless));
-    changes_ = std::make_unique<Changes>(hub_, std::move(removals));
+    const std::size_t first = older > 0 && positions_.front() == start ? 1 : 0;
+    const auto gap_without = [&](std::size_t i) {
+        return positions_[i + 1] - (i > 0 ? positions_[i - 1] : start);
+    };
+    while (older - first > between_max) {
+        std::size_t thinned = first;
+        for (std::size_t i = first + 1; i < older; ++i) {
+            thinned = gap_without(i) < gap_without(thinned) ? i : thinned;
+        }
+        remove(thinned);
+    }
+    if (!removals.empty()) {
+        changes_ = std::make_unique<NameChanges>(hub_, std::move(removals));
+    }
+}
+
+std::int64_t SnapshotShelf::at_or_before(std::int64_t position) const {
+    const auto after = std::upper_bound(positions_.begin(), positions_.end(), position);
+    return after == positions_.begin() ? -1 : *(after - 1);
+}
+
+std::int64_t SnapshotShelf::at_or_after(std::int64_t position) const {
+    const auto found = std::lower_bound(positions_.begin(), positions_.end(), position);
+    return found == positions_.end() ? -1 : *found;
 }
 
 std::int64_t SnapshotShelf::log_begin(std::int64_t counted) const {

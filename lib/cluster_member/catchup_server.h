@@ -3,9 +3,11 @@
 /// told to on_error; the follower asks again.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,8 +34,19 @@ class CatchupServer {
 
     /// Reads where terms begin in the log before `until`, one turn at a time. Nothing: not yet.
     [[nodiscard]] const OlderTerms* read_terms(const LogStore& log, std::int64_t until, Instant now);
+    /// Returns whether read_terms() has found every term that begins at or after `position`.
+    [[nodiscard]] bool has_read_terms_from(std::int64_t position) const { return terms_from_ <= position; }
+    /// A member joins at `start.base`, behind what `start.term` wrote, so the consensus must know the terms
+    /// from there on. Nothing: it knows them.
+    void want_terms_from(std::optional<raft::TermEntry> start) { wanted_start_ = start; }
+    [[nodiscard]] const std::optional<raft::TermEntry>& terms_wanted_from() const { return wanted_start_; }
 
-    [[nodiscard]] std::size_t size() const { return replays_.size(); }
+    /// Returns where the follower's latest replay began, or nothing if it has none.
+    [[nodiscard]] std::optional<std::int64_t> replay_begin(raft::MemberId follower) const {
+        const auto found = std::find_if(replays_.rbegin(), replays_.rend(),
+            [follower](const Replay& replay) { return replay.follower == follower; });
+        return found == replays_.rend() ? std::nullopt : std::optional(found->replay->begin_position());
+    }
 
   private:
     struct Replay {
@@ -51,6 +64,7 @@ class CatchupServer {
     std::unique_ptr<OlderTerms> terms_;
     std::int64_t terms_from_ = INT64_MAX;  // they were read from here on
     Instant read_terms_at_{};
+    std::optional<raft::TermEntry> wanted_start_;
 };
 
 }  // namespace fulmar::cluster

@@ -1,5 +1,7 @@
 #include "cluster_member/log_streams.h"
 
+#include <algorithm>
+
 #include "wire/frame.h"
 
 namespace fulmar::cluster {
@@ -72,11 +74,30 @@ void LogStreams::watch_disk() {
 }
 
 void LogStreams::read_older_terms(Instant now) {
-    if (node_.lacks_terms()) [[unlikely]] {
+    const std::optional<raft::TermEntry>& wanted = catchup_.terms_wanted_from();
+    if (node_.lacks_terms() || wanted) [[unlikely]] {
         if (const OlderTerms* older = catchup_.read_terms(log_, node_.terms().first().base, now)) {
             node_.on_older_terms(older->begin(), older->terms());
         }
+        if (wanted) {
+            add_first_term(*wanted);
+        }
     }
+}
+
+/// The files say where terms begin, but not which term wrote the bytes before the first of them. The head of
+/// a snapshot says that.
+void LogStreams::add_first_term(raft::TermEntry start) {
+    const raft::TermEntry first = node_.terms().first();
+    if (first.term > start.term && start.base >= log_.begin_position()) {
+        if (!catchup_.has_read_terms_from(start.base)) {
+            return;
+        }
+        // The next term may begin right at the snapshot.
+        const std::int64_t begin = std::min(start.base, first.base - 1);
+        node_.on_older_terms(begin, {{start.term, begin}, first});
+    }
+    catchup_.want_terms_from({});
 }
 
 void LogStreams::on_catchup(

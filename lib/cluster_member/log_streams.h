@@ -71,6 +71,7 @@ class LogStreams {
 
   private:
     void finish_order();
+    void add_first_term(raft::TermEntry start);
 
     ConsensusLinks& links_;
     raft::Node& node_;

@@ -4,18 +4,22 @@
 /// - At a SNAPSHOT action whoever does not lead stops applying the log, never recording it, and writes its
 ///   state to a file, a part in each turn. The leader goes on, and fetches a copy.
 /// - Each tells the others of its newest one. What a quorum of voters holds counts: the log before the last
-///   two that count is removed, and so are older ones.
+///   two that count is removed, and so are older ones. Where claims keep older log (keeps_history), it is
+///   removed only up to a snapshot, and that snapshot stays.
 /// - Whose log ends before the leader's begins fetches one, too, and installs it: its own log goes, and the
-///   member is opened again from its directory (is_installed).
+///   member is opened again from its directory (is_installed). Where claims keep older log, it fetches the
+///   snapshot at the start of that log, and catches up from there.
 ///
 /// threads: the member's.  errors: error(), which stays: the state is of no use any more. What else fails is
 /// told to on_error and done again.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,12 +30,13 @@
 #include "cluster/snapshot_shelf.h"
 #include "cluster/state_machine.h"
 #include "cluster_log/log_store.h"
+#include "cluster_member/catchup_holds.h"
 #include "cluster_member/catchup_server.h"
 #include "cluster_member/consensus_links.h"
+#include "cluster_member/file_server.h"
 #include "cluster_member/member_opening.h"
 #include "cluster_member/options.h"
 #include "cluster_member/snapshot_fetch.h"
-#include "cluster_member/snapshot_server.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {
@@ -45,7 +50,7 @@ class SnapshotKeeper {
         archive::StorageHub& storage;
         ConsensusLinks& links;
         const raft::Node& node;
-        const CatchupServer& catchup;
+        CatchupServer& catchup;
         LogStore& log;
         StateMachine& state;
     };
@@ -72,10 +77,12 @@ class SnapshotKeeper {
     // What others say.
     void on_held(raft::MemberId member, std::int64_t position) { held_[member] = position; }
     void on_request(raft::MemberId from, std::int32_t session_id) {
-        server_.start(from, session_id, shelf_.newest());
+        serve(from, session_id, shelf_.newest());
     }
     /// The leader's log begins at `position`, behind the end of ours.
     void on_refusal(std::int64_t position) { needed_ = position; }
+    /// False: it is none of JoinMessages.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
     /// The log is being begun anew: nobody else may use it, and nothing of the consensus may go on.
     [[nodiscard]] bool is_installing() const { return install_ != Install::kNone; }
@@ -84,12 +91,19 @@ class SnapshotKeeper {
 
     /// Of the newest on disk; -1: there is none.
     [[nodiscard]] std::int64_t newest() const { return shelf_.newest(); }
+    /// Returns the position of the oldest snapshot from which the log goes on, or -1. A log that begins at 0
+    /// needs none.
+    [[nodiscard]] std::int64_t oldest() const { return shelf_.at_or_after(log_.begin_position()); }
+    /// Of all on disk, in order. The first ones may lie before the log.
+    [[nodiscard]] const std::vector<std::int64_t>& positions() const { return shelf_.positions(); }
     /// Returns the cluster's time at the newest snapshot, or 0.  units: ns since 1970
     [[nodiscard]] std::int64_t newest_time_ns() const { return newest_time_ns_; }
     /// Says why the last snapshot failed. It is empty if none has, or a later one is on the disk.
     [[nodiscard]] const std::string& failure() const { return failure_; }
     /// Returns how much log is kept for the layer at most: log-max, or less if the disk lacks the room.
-    [[nodiscard]] std::int64_t log_allowed() const;
+    [[nodiscard]] std::int64_t log_allowed() const { return std::min(options_.layer.log_max, log_room()); }
+    /// Returns how much log the disk has room for besides its reserve, or INT64_MAX while that is not known.
+    [[nodiscard]] std::int64_t log_room() const;
     /// The log is kept for the layer only while the disk has its reserve. -1: the space is not known.
     void set_disk_free(std::int64_t bytes) {
         if (std::exchange(disk_free_, bytes) != bytes) {
@@ -108,24 +122,50 @@ class SnapshotKeeper {
     void note_failure(const Error& error);
     void poll_shelf();
     void tell(Instant now);
+
+    // snapshot_keeper_purge.cc
+    /// Whether claims may keep log from before the last two snapshots, and snapshots with it.
+    [[nodiscard]] bool keeps_history() const { return state_.limits_own_log() || !state_.backups().empty(); }
     [[nodiscard]] std::int64_t counted();
-    void tidy();
+    [[nodiscard]] std::int64_t backups_need_from() const;
+    [[nodiscard]] std::int64_t backups_floor() const;
+    [[nodiscard]] std::int64_t claimed_from() const;
+    [[nodiscard]] std::int64_t start_for(std::int64_t position) const;
+    /// Returns what this member says in JoinAt, or nothing if it does not lead or has no state yet.
+    [[nodiscard]] std::optional<std::int64_t> join_position() const;
+    [[nodiscard]] bool knows_claims() const;
+    void tidy(Instant now);
+    [[nodiscard]] std::int64_t catchups_need_from(Instant now);
+    void purge(std::int64_t position, Instant now);
+
+    // snapshot_keeper_fetch.cc
+    void serve(raft::MemberId to, std::int32_t session_id, std::int64_t position);
+    void on(raft::MemberId from, const sbe::Decoder<JoinAt>& at);
+    void on(raft::MemberId from, const sbe::Decoder<Joining>& joining);
+    void on(raft::MemberId from, const sbe::Decoder<OlderSnapshotRequest>& request);
+    void read_join_head();
     [[nodiscard]] bool lacks(std::int64_t position) const;
     void fetch(Instant now, const raft::Order& order);
+    template <class HasIt>
+    [[nodiscard]] raft::MemberId next_holder(HasIt has_it) const;
+    [[nodiscard]] raft::MemberId next_source() const;
+    [[nodiscard]] raft::MemberId next_source_of_older(std::int64_t position, raft::MemberId leader);
     [[nodiscard]] bool is_of_this_log(const SnapshotHead& head) const;
     void use_fetched(const SnapshotHead& head, bool is_ordered);
     void install();
+
     void fail(const Error& error) { error_ = error_ ? error_ : error; }
 
     const MemberOptions& options_;
     archive::StorageHub& storage_;
     ConsensusLinks& links_;
     const raft::Node& node_;
-    const CatchupServer& catchup_;
+    CatchupServer& catchup_;
     LogStore& log_;
     StateMachine& state_;
     const raft::Membership first_membership_;  // until the log names one
     std::optional<Error> error_;
+    Instant now_;
 
     SnapshotShelf shelf_;
     std::unique_ptr<SnapshotInput> loading_;
@@ -145,12 +185,21 @@ class SnapshotKeeper {
     std::vector<std::int64_t> positions_;          // room for counted()
     Instant tell_at_;
     std::int64_t told_ = -1;
+    const std::int64_t end_at_opening_;
+    CatchupHolds holds_;
 
-    SnapshotServer server_;
+    // As a leader, of the snapshot that members join with
+    std::unique_ptr<SnapshotInput> join_head_;
+    raft::TermEntry join_term_;
+
+    FileServer server_;
     SnapshotFetch fetch_;
     Instant fetch_at_;
     raft::MemberId asked_ = raft::kNobody;
+    std::int64_t older_asked_ = -1;
     std::int64_t needed_ = -1;
+    std::int64_t join_at_ = -1;  // as the leader has told it
+    raft::MemberId join_told_by_ = raft::kNobody;
     Install install_ = Install::kNone;
     std::int64_t installing_ = -1;
 };

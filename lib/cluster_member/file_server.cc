@@ -1,4 +1,4 @@
-#include "cluster_member/snapshot_server.h"
+#include "cluster_member/file_server.h"
 
 #include <algorithm>
 #include <array>
@@ -9,7 +9,6 @@
 #include "base/bytes.h"
 #include "client/offer_again.h"
 #include "client/requested.h"
-#include "cluster/snapshot_file.h"
 #include "cluster_member/channels.h"
 
 namespace fulmar::cluster {
@@ -20,21 +19,19 @@ namespace {
 
 constexpr std::size_t kChunkRead = 256 * 1024;
 constexpr std::size_t kMessageLength = 16 * 1024;
-/// In one turn, so that a snapshot holds up no heartbeat.
+/// In one turn, so that a file holds up no heartbeat.
 constexpr int kChunksPerPoll = 4;
-/// For who asked to take something.
-constexpr Duration kReaderPatience = seconds(2);
 
 }  // namespace
 
-class SnapshotServer::Transfer final : public archive::StorageTask {
+class FileServer::Transfer final : public archive::StorageTask {
   public:
-    Transfer(archive::StorageHub& hub, raft::MemberId to, std::int32_t session_id, std::int64_t position,
+    Transfer(archive::StorageHub& hub, raft::MemberId to, std::int32_t session_id, std::string name, Duration patience,
         client::Requested<ExclusivePublication> publication)
         : StorageTask(hub),
           to_(to),
           session_id_(session_id),
-          name_(snapshot_name(position)),
+          name_(std::move(name)), patience_(patience),
           publication_(std::move(publication)) {}
 
     int turn(Instant now) {
@@ -60,6 +57,7 @@ class SnapshotServer::Transfer final : public archive::StorageTask {
     const raft::MemberId to_;
     const std::int32_t session_id_;
     const std::string name_;
+    const Duration patience_;
     client::Requested<ExclusivePublication> publication_;
     bool is_stopping_ = false;
     Instant now_;
@@ -73,9 +71,9 @@ class SnapshotServer::Transfer final : public archive::StorageTask {
     std::span<const std::byte> left_;  // of them
 };
 
-void SnapshotServer::Transfer::step() {
+void FileServer::Transfer::step() {
     if (state_ != State::kOpen && state_ != State::kClose &&
-        (is_stopping_ || now_ - moved_ > kReaderPatience)) {
+        (is_stopping_ || now_ - moved_ > patience_)) {
         state_ = State::kClose;
     }
     switch (state_) {
@@ -91,7 +89,7 @@ void SnapshotServer::Transfer::step() {
     }
 }
 
-void SnapshotServer::Transfer::send() {
+void FileServer::Transfer::send() {
     for (int i = 0; i < kChunksPerPoll && !left_.empty(); ++i) {
         const auto message = left_.first(std::min(kMessageLength, left_.size()));
         if (!offer(message)) {
@@ -108,7 +106,7 @@ void SnapshotServer::Transfer::send() {
     }
 }
 
-bool SnapshotServer::Transfer::offer(std::span<const std::byte> bytes) {
+bool FileServer::Transfer::offer(std::span<const std::byte> bytes) {
     if (publication_ == nullptr) {
         return false;
     }
@@ -117,7 +115,7 @@ bool SnapshotServer::Transfer::offer(std::span<const std::byte> bytes) {
     return result.is_ok();
 }
 
-void SnapshotServer::Transfer::on_answer(port::StorageCompletion& completion) {
+void FileServer::Transfer::on_answer(port::StorageCompletion& completion) {
     if (!completion.ok()) {
         return fail(archive::storage_error(completion, "cannot read " + name_));
     }
@@ -139,14 +137,14 @@ void SnapshotServer::Transfer::on_answer(port::StorageCompletion& completion) {
     }
 }
 
-SnapshotServer::SnapshotServer(const MemberOptions& options, Client& client, archive::StorageHub& storage)
-    : options_(options), client_(client), storage_(storage) {}
+FileServer::FileServer(const MemberOptions& options, Client& client, archive::StorageHub& storage, std::int32_t stream_id, Duration patience)
+    : options_(options), client_(client), storage_(storage), stream_id_(stream_id), patience_(patience) {}
 
-SnapshotServer::~SnapshotServer() = default;
+FileServer::~FileServer() = default;
 
-void SnapshotServer::start(raft::MemberId to, std::int32_t session_id, std::int64_t position) {
+void FileServer::start(raft::MemberId to, std::int32_t session_id, const std::string& name) {
     const MemberAddress* address = options_.find(to);
-    if (address == nullptr || position < 0) {
+    if (address == nullptr) {
         return;
     }
     for (const auto& transfer : transfers_) {
@@ -159,16 +157,16 @@ void SnapshotServer::start(raft::MemberId to, std::int32_t session_id, std::int6
     }
     client::Requested<ExclusivePublication> publication;
     const Status asked = publication.ask(
-        client_, snapshot_channel(options_, address->catchup, session_id), options_.snapshot_stream_id);
+        client_, snapshot_channel(options_, address->catchup, session_id), stream_id_);
     if (asked) {
         transfers_.push_back(
-            std::make_unique<Transfer>(storage_, to, session_id, position, std::move(publication)));
+            std::make_unique<Transfer>(storage_, to, session_id, name, patience_, std::move(publication)));
     } else if (options_.on_error) {
         options_.on_error(asked.error());
     }
 }
 
-int SnapshotServer::poll(Instant now) {
+int FileServer::poll(Instant now) {
     int work = 0;
     for (const auto& transfer : transfers_) {
         work += transfer->turn(now);

@@ -1,0 +1,55 @@
+/// The log that a leader keeps for followers that are catching up. Each holds the log from its own position
+/// on, and only while that position moves.
+/// threads: the member's.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "fulmar/time.h"
+#include "raft/types.h"
+
+namespace fulmar::cluster {
+
+class CatchupHolds {
+  public:
+    /// It covers a follower that installs a snapshot and opens its directory again.
+    static constexpr Duration kPatience = seconds(5);
+
+    /// A follower needs the log from `position` on.
+    void note(raft::MemberId follower, std::int64_t position, Instant now) {
+        Hold& hold = holds_[follower];
+        if (hold.position != position) {
+            hold = {position, now};
+        }
+    }
+    /// The follower has caught up, and holds nothing until it is noted at another position.
+    void release(raft::MemberId follower) {
+        if (const auto found = holds_.find(follower); found != holds_.end()) {
+            found->second.is_released = true;
+        }
+    }
+
+    /// Returns the lowest position that is held, or INT64_MAX. A follower before `floor` holds nothing.
+    [[nodiscard]] std::int64_t held_from(std::int64_t floor, Instant now) const {
+        std::int64_t lowest = INT64_MAX;
+        for (const auto& [follower, hold] : holds_) {
+            if (!hold.is_released && hold.position >= floor && now - hold.moved < kPatience) {
+                lowest = std::min(lowest, hold.position);
+            }
+        }
+        return lowest;
+    }
+
+  private:
+    struct Hold {
+        std::int64_t position = -1;
+        Instant moved{};
+        bool is_released = false;
+    };
+
+    std::map<raft::MemberId, Hold> holds_;
+};
+
+}  // namespace fulmar::cluster

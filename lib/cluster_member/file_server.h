@@ -1,0 +1,39 @@
+/// Sends files of the member's directory to other members that ask. Each file is a stream of its own: the
+/// length (i64) and then the bytes, however they are cut into messages. FileFetch is the other end.
+/// threads: the member's.  errors: told to on_error; who asked asks again.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "archive/storage_hub.h"
+#include "cluster_member/options.h"
+#include "fulmar/client.h"
+
+namespace fulmar::cluster {
+
+class FileServer {
+  public:
+    /// A transfer ends when it has not moved for `patience`.
+    FileServer(const MemberOptions& options, Client& client, archive::StorageHub& storage,
+        std::int32_t stream_id, Duration patience);
+    ~FileServer();
+
+    /// A member has one transfer at a time, so the one before ends.
+    void start(raft::MemberId to, std::int32_t session_id, const std::string& name);
+    int poll(Instant now);
+
+  private:
+    class Transfer;
+
+    const MemberOptions& options_;
+    Client& client_;
+    archive::StorageHub& storage_;
+    const std::int32_t stream_id_;
+    const Duration patience_;
+    std::vector<std::unique_ptr<Transfer>> transfers_;
+};
+
+}  // namespace fulmar::cluster
