@@ -1,7 +1,7 @@
 /// The whole snapshots in a member's directory: new ones get their names, those that nobody needs go.
 ///
-/// Of those that count, for a quorum holds them or later ones, the last two stay, and whatever is newer. Where
-/// claims keep older log, the snapshot at its start stays too, and a few between.
+/// Of those that count, for a quorum holds them or later ones, the last two stay, and whatever is newer.
+/// Where claims keep older log, the snapshot at its start stays too, and a few between.
 /// threads: one owner, which polls the hub too.  errors: error(): of the last change; the directory is what
 /// it was, or what it was to be.
 #pragma once

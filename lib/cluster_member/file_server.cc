@@ -26,12 +26,13 @@ constexpr int kChunksPerPoll = 4;
 
 class FileServer::Transfer final : public archive::StorageTask {
   public:
-    Transfer(archive::StorageHub& hub, raft::MemberId to, std::int32_t session_id, std::string name, Duration patience,
-        client::Requested<ExclusivePublication> publication)
+    Transfer(archive::StorageHub& hub, raft::MemberId to, std::int32_t session_id, std::string name,
+        Duration patience, client::Requested<ExclusivePublication> publication)
         : StorageTask(hub),
           to_(to),
           session_id_(session_id),
-          name_(std::move(name)), patience_(patience),
+          name_(std::move(name)),
+          patience_(patience),
           publication_(std::move(publication)) {}
 
     int turn(Instant now) {
@@ -72,8 +73,7 @@ class FileServer::Transfer final : public archive::StorageTask {
 };
 
 void FileServer::Transfer::step() {
-    if (state_ != State::kOpen && state_ != State::kClose &&
-        (is_stopping_ || now_ - moved_ > patience_)) {
+    if (state_ != State::kOpen && state_ != State::kClose && (is_stopping_ || now_ - moved_ > patience_)) {
         state_ = State::kClose;
     }
     switch (state_) {
@@ -137,7 +137,8 @@ void FileServer::Transfer::on_answer(port::StorageCompletion& completion) {
     }
 }
 
-FileServer::FileServer(const MemberOptions& options, Client& client, archive::StorageHub& storage, std::int32_t stream_id, Duration patience)
+FileServer::FileServer(const MemberOptions& options, Client& client, archive::StorageHub& storage,
+    std::int32_t stream_id, Duration patience)
     : options_(options), client_(client), storage_(storage), stream_id_(stream_id), patience_(patience) {}
 
 FileServer::~FileServer() = default;
@@ -156,8 +157,8 @@ void FileServer::start(raft::MemberId to, std::int32_t session_id, const std::st
         }
     }
     client::Requested<ExclusivePublication> publication;
-    const Status asked = publication.ask(
-        client_, snapshot_channel(options_, address->catchup, session_id), stream_id_);
+    const Status asked =
+        publication.ask(client_, snapshot_channel(options_, address->catchup, session_id), stream_id_);
     if (asked) {
         transfers_.push_back(
             std::make_unique<Transfer>(storage_, to, session_id, name, patience_, std::move(publication)));

@@ -116,7 +116,9 @@ void SnapshotKeeper::fetch(Instant now, const raft::Order& order) {
 /// Another one each time: who was asked last may have been silent.
 template <class HasIt>
 raft::MemberId SnapshotKeeper::next_holder(HasIt has_it) const {
-    const auto fits = [&](const auto& held) { return has_it(held.second) && links_.is_connected(held.first); };
+    const auto fits = [&](const auto& held) {
+        return has_it(held.second) && links_.is_connected(held.first);
+    };
     auto next = std::find_if(held_.upper_bound(asked_), held_.end(), fits);
     next = next != held_.end() ? next : std::find_if(held_.begin(), held_.end(), fits);
     return next != held_.end() ? next->first : raft::kNobody;

@@ -133,9 +133,9 @@ void SnapshotKeeper::purge(std::int64_t position, Instant now) {
     log_.purge(position);
     if (const std::int64_t begin = log_.begin_position(); begin > before && options_.on_notice) {
         options_.on_notice("member " + std::to_string(options_.id) + " purged " +
-                           std::to_string(begin - before) + " bytes of its log, which now begins at position " +
-                           std::to_string(begin) + " and holds " + std::to_string(log_.end() - begin) +
-                           " bytes");
+                           std::to_string(begin - before) +
+                           " bytes of its log, which now begins at position " + std::to_string(begin) +
+                           " and holds " + std::to_string(log_.end() - begin) + " bytes");
     }
 }
 

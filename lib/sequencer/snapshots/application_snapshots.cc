@@ -1,3 +1,437 @@
 #include "sequencer/snapshots/application_snapshots.h"
 
-#include "sequencer/order/transfer_schema.h"
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/plant.h"
+#include "cluster/state_machine.h"
+#include "cluster_member/client_connects.h"
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/health_watch.h"
+#include "cluster_member/log_appender.h"
+#include "cluster_member/snapshot_keeper.h"
+#include "fulmar/sbe/dispatch.h"
+#include "sequencer/snapshots/copies.h"
+#include "sequencer/snapshots/listed_snapshots.h"
+#include "sequencer/snapshots/transfer_requests.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// How often the list is read and compared with the files.
+constexpr Duration kReviewInterval = milliseconds(20);
+/// How often the others hear of this member although nothing has changed.
+constexpr Duration kTellInterval = milliseconds(200);
+/// A snapshot that is missing for so long, while none arrives, is an alarm.
+constexpr Duration kLackingMax = seconds(20);
+/// Snapshots leave so many segments free, because a member ends when its log has no room.
+constexpr std::int64_t kSegmentsLeftFree = 3;
+
+static_assert(ApplicationSnapshots::kMemberSchemaId == cluster::FilesSchema::kId);
+
+}  // namespace
+
+class ApplicationSnapshots::Parts final : private Uploads::Host {
+  public:
+    Parts(const cluster::LayerPorts& member, SnapshotLedger& ledger)
+        : member_(member),
+          ledger_(ledger),
+          chunks_(member.storage),
+          files_(member.storage,
+              {member.options.on_error, [this](const std::string& name) { chunks_.forget(name); }}),
+          uploads_(member.storage, files_, ledger, *this) {}
+
+    int poll(Instant now);
+    void on_visit(cluster::Visit& visit);
+    void on(raft::MemberId from, const sbe::Decoder<PendingSnapshots>& pending);
+    void on(raft::MemberId from, const sbe::Decoder<Holdings>& holdings);
+    void on(raft::MemberId from, const sbe::Decoder<CopyRequest>& request) {
+        if (copies_) {
+            copies_->on(from, request, now_);
+        }
+    }
+    void on(raft::MemberId from, const sbe::Decoder<CopyRefusal>& refusal) {
+        if (copies_) {
+            copies_->on(from, refusal);
+        }
+    }
+
+    [[nodiscard]] std::int64_t needed_from() const {
+        return listed().needed_from(files_, member_.log.begin_position());
+    }
+    [[nodiscard]] bool is_complete(raft::MemberId member) const;
+    [[nodiscard]] LogAllowance own_allowance() const;
+    [[nodiscard]] std::vector<LogAllowance> allowances() const;
+    [[nodiscard]] std::size_t complete_members() const;
+    [[nodiscard]] std::size_t lacking() const { return listed().lacking(files_); }
+    [[nodiscard]] const ListedSnapshots& listed() const {
+        listed_.read(ledger_);
+        return listed_;
+    }
+    [[nodiscard]] const Uploads& uploads() const { return uploads_; }
+    [[nodiscard]] std::string_view trouble() const { return trouble_; }
+
+  private:
+    [[nodiscard]] bool is_listed(const SnapshotKey& key) const override { return listed().contains(key); }
+    [[nodiscard]] std::int64_t room() const override;
+    [[nodiscard]] PeerHoldings::Spread spread(std::uint64_t number) const override {
+        return peers_.spread(number, led_term_, member_.options.id, member_.consensus.membership(), now_);
+    }
+    [[nodiscard]] std::int64_t appended() const override { return member_.appender.position(); }
+    [[nodiscard]] std::int64_t applied() const override { return member_.state.position(); }
+
+    [[nodiscard]] bool keeps_snapshots() const {
+        return member_.state.history().level >= cluster::Level::kHistory;
+    }
+    [[nodiscard]] bool leads() const { return member_.leadership.is_ours && member_.appender.is_open(); }
+    void follow_leadership();
+    void want();
+    void review();
+    void tell_pending();
+    void tell_holdings();
+    [[nodiscard]] bool has_claimed_log(const MemberHoldings& holdings) const;
+    void look_for_trouble();
+
+    const cluster::LayerPorts member_;
+    SnapshotLedger& ledger_;
+    cluster::FileChunks chunks_;
+    KeptFiles files_;
+    Uploads uploads_;
+    PeerHoldings peers_;
+    std::optional<Copies> copies_;  // from when the cluster is known to keep snapshots
+    mutable ListedSnapshots listed_;
+
+    Instant now_{};
+    raft::Term led_term_ = 0;  // 0: this member does not lead
+    raft::Term pending_term_ = 0;
+    std::vector<PendingSnapshot> pending_;  // as the leader of that term has told them
+    std::vector<PendingSnapshot> own_pending_;
+    std::vector<KeptSnapshot> wanted_;
+
+    Instant review_at_{};
+    std::uint64_t reviewed_revision_ = 0;
+    Instant tell_at_{};
+    MemberHoldings own_;
+    MemberHoldings told_;
+    Instant supplied_at_{};  // when nothing was missing, or something was arriving
+    std::string trouble_;
+};
+
+// ---- a turn
+
+int ApplicationSnapshots::Parts::poll(Instant now) {
+    now_ = now;
+    if (!copies_) {
+        if (!keeps_snapshots() && pending_term_ == 0) {
+            return 0;
+        }
+        copies_.emplace(member_, files_, peers_);
+        supplied_at_ = now;
+    }
+    follow_leadership();
+    files_.poll(now);
+    uploads_.poll(now);
+    const int work = copies_->poll(now) + chunks_.poll(now);
+    if (led_term_ != 0) {
+        own_pending_.clear();
+        uploads_.list_pending(own_pending_);
+        if (own_pending_ != pending_ || pending_term_ != led_term_ || now >= tell_at_) {
+            tell_pending();
+        }
+    }
+    if (now >= review_at_ || now >= tell_at_ || files_.revision() != reviewed_revision_) {
+        review();
+    }
+    return work;
+}
+
+void ApplicationSnapshots::Parts::follow_leadership() {
+    const raft::Term term = leads() ? member_.leadership.term : 0;
+    if (std::exchange(led_term_, term) != term) {
+        uploads_.abandon_all();
+    }
+}
+
+/// Pending snapshots come first, because a replica waits for them.
+void ApplicationSnapshots::Parts::want() {
+    wanted_.clear();
+    for (const PendingSnapshot& pending : pending_) {
+        wanted_.push_back(pending.snapshot);
+    }
+    const std::span<const KeptSnapshot> all = listed().all();
+    wanted_.insert(wanted_.end(), all.begin(), all.end());
+    files_.want(wanted_);
+}
+
+void ApplicationSnapshots::Parts::review() {
+    review_at_ = now_ + kReviewInterval;
+    if (pending_term_ != member_.consensus.term()) {
+        pending_.clear();
+    }
+    want();
+    // The list is partial while the state is being loaded.
+    if (!member_.snapshots.holds_state()) {
+        files_.remove_condemned(applied(), now_);
+    }
+    reviewed_revision_ = files_.revision();
+    copies_->fetch(wanted_, room(), now_);
+    if (now_ >= tell_at_) {
+        look_for_trouble();
+    }
+    tell_holdings();
+}
+
+void ApplicationSnapshots::Parts::on_visit(cluster::Visit& visit) {
+    follow_leadership();
+    answer_transfer(visit, {uploads_, files_, chunks_, leads(), keeps_snapshots(), now_});
+}
+
+// ---- between members
+
+void ApplicationSnapshots::Parts::tell_pending() {
+    pending_ = own_pending_;
+    pending_term_ = led_term_;
+    want();
+    files_.condemn_unwanted(appended());
+    for (const cluster::MemberAddress& other : member_.options.members) {
+        member_.links.send<PendingSnapshots>(other.id, [this](sbe::Encoder<PendingSnapshots>& message) {
+            message.set<"term">(led_term_).set<"logPosition">(appended());
+            auto uploads = message.group<"uploads">();
+            for (const PendingSnapshot& pending : pending_) {
+                put_snapshot(uploads.add().set<"number">(pending.number), pending.snapshot);
+            }
+        });
+    }
+}
+
+void ApplicationSnapshots::Parts::on(raft::MemberId from, const sbe::Decoder<PendingSnapshots>& pending) {
+    if (from != member_.consensus.leader() || pending.get<"term">() != member_.consensus.term()) {
+        return;
+    }
+    pending_term_ = pending.get<"term">();
+    pending_.clear();
+    for (const auto& upload : pending.group<"uploads">()) {
+        if (pending_.size() < kUploadsMax) {
+            pending_.push_back({upload.get<"number">(), snapshot_of(upload)});
+        }
+    }
+    want();
+    files_.condemn_unwanted(pending.get<"logPosition">());
+    review_at_ = {};
+}
+
+void ApplicationSnapshots::Parts::tell_holdings() {
+    own_.held_digest = listed_.held_digest(files_);
+    own_.term = pending_term_;
+    own_.uploads.clear();
+    for (const PendingSnapshot& pending : pending_) {
+        const bool is_held = files_.holds(pending.snapshot);
+        if (is_held || copies_->lacks_room_for(pending.snapshot)) {
+            own_.uploads.push_back({pending.number, is_held});
+        }
+    }
+    if (now_ < tell_at_ && own_.held_digest == told_.held_digest && own_.uploads == told_.uploads) {
+        return;
+    }
+    tell_at_ = now_ >= tell_at_ ? now_ + kTellInterval : tell_at_;
+    told_ = own_;
+    const LogAllowance allowance = own_allowance();
+    for (const cluster::MemberAddress& other : member_.options.members) {
+        member_.links.send<Holdings>(other.id, [&](sbe::Encoder<Holdings>& message) {
+            message.set<"diskHigh">(member_.consensus.disk().high)
+                .set<"diskLow">(member_.consensus.disk().low)
+                .set<"allowed">(allowance.bytes)
+                .set<"diskAllowed">(allowance.disk_bytes)
+                .set<"logBegin">(member_.log.begin_position())
+                .set<"heldDigest">(own_.held_digest)
+                .set<"term">(own_.term)
+                .set<"isAtReserve">(allowance.is_at_reserve ? 1 : 0)
+                .set<"isTroubled">(own_.is_troubled ? 1 : 0);
+            auto uploads = message.group<"uploads">();
+            for (const MemberHoldings::Upload& upload : own_.uploads) {
+                uploads.add().set<"number">(upload.number).set<"isHeld">(upload.is_held ? 1 : 0);
+            }
+        });
+    }
+}
+
+void ApplicationSnapshots::Parts::on(raft::MemberId from, const sbe::Decoder<Holdings>& holdings) {
+    MemberHoldings& peer = peers_.on_heard(from, now_);
+    peer.disk = {holdings.get<"diskHigh">(), holdings.get<"diskLow">()};
+    peer.allowance = {std::max<std::int64_t>(holdings.get<"allowed">(), 0),
+        std::max<std::int64_t>(holdings.get<"diskAllowed">(), 0), from, holdings.get<"isAtReserve">() != 0};
+    peer.log_begin = holdings.get<"logBegin">();
+    peer.held_digest = holdings.get<"heldDigest">();
+    peer.is_troubled = holdings.get<"isTroubled">() != 0;
+    peer.term = holdings.get<"term">();
+    peer.uploads.clear();
+    for (const auto& upload : holdings.group<"uploads">()) {
+        peer.uploads.push_back({upload.get<"number">(), upload.get<"isHeld">() != 0});
+    }
+}
+
+// ---- room
+
+std::int64_t ApplicationSnapshots::Parts::room() const {
+    const std::int64_t free = member_.health.health().disk_free;
+    return free < 0 ? INT64_MAX : free - kSegmentsLeftFree * member_.options.segment_length;
+}
+
+LogAllowance ApplicationSnapshots::Parts::own_allowance() const {
+    // A snapshot that is arriving, or is about to be removed, uses the reserve that was kept for it.
+    const ListedSnapshots& all = listed();
+    const std::int64_t in_use = std::max<std::int64_t>(files_.bytes() - all.held_bytes(files_), 0) +
+                                uploads_.unnamed_bytes() + (copies_ ? copies_->unnamed_bytes() : 0);
+    const std::int64_t reserve = std::max<std::int64_t>(all.reserve() - in_use, 0);
+    const std::int64_t log_room = member_.snapshots.log_room();
+    const std::int64_t disk_bytes =
+        log_room == INT64_MAX ? log_room : std::max<std::int64_t>(log_room - reserve, 0);
+    const std::int64_t free = member_.health.health().disk_free;
+    return {.bytes = std::min(member_.options.layer.log_max, disk_bytes),
+        .disk_bytes = disk_bytes,
+        .member = member_.options.id,
+        .is_at_reserve = free >= 0 && free - reserve <= member_.options.disk_reserve()};
+}
+
+std::vector<LogAllowance> ApplicationSnapshots::Parts::allowances() const {
+    std::vector<LogAllowance> all{own_allowance()};
+    for (const raft::Member& member : member_.consensus.membership().members) {
+        if (const MemberHoldings* peer = peers_.find(member, now_); peer != nullptr && member.is_voter) {
+            all.push_back(peer->allowance);
+        }
+    }
+    return all;
+}
+
+// ---- who has all
+
+bool ApplicationSnapshots::Parts::has_claimed_log(const MemberHoldings& holdings) const {
+    const std::int64_t claimed = ledger_.claimed_from();
+    // Nobody can get from this member what it has purged.
+    const bool is_purged = claimed < member_.log.begin_position();
+    return holdings.log_begin <= (is_purged ? member_.snapshots.oldest() : claimed) ||
+           holdings.log_begin <= member_.log.begin_position();
+}
+
+bool ApplicationSnapshots::Parts::is_complete(raft::MemberId member) const {
+    if (!keeps_snapshots() || FULMAR_PLANTED(kPromotedWithoutLog)) {
+        return true;
+    }
+    const raft::Member* known = member_.consensus.membership().find(member);
+    const MemberHoldings* peer = known == nullptr ? nullptr : peers_.find(*known, now_);
+    return peer != nullptr && !uploads_.is_logging() && peer->held_digest == listed().digest() &&
+           has_claimed_log(*peer);
+}
+
+std::size_t ApplicationSnapshots::Parts::complete_members() const {
+    std::size_t count = lacking() == 0 ? 1 : 0;
+    for (const raft::Member& member : member_.consensus.membership().members) {
+        const MemberHoldings* peer = peers_.find(member, now_);
+        count += peer != nullptr && peer->held_digest == listed_.digest() ? 1 : 0;
+    }
+    return count;
+}
+
+void ApplicationSnapshots::Parts::look_for_trouble() {
+    const KeptSnapshot* missing = listed_.first_missing(files_);
+    // A member that is far behind has the list of an earlier time.
+    const bool is_behind = member_.health.health().standing == cluster::Standing::kCatchingUp;
+    if (missing == nullptr || copies_->is_moving() || is_behind) {
+        supplied_at_ = now_;
+    }
+    const bool was_troubled = std::exchange(own_.is_troubled, now_ - supplied_at_ > kLackingMax);
+    trouble_.clear();
+    if (own_.is_troubled && missing != nullptr) {
+        trouble_ =
+            "member " + std::to_string(member_.options.id) + " lacks " + missing->file_name() +
+            (copies_->lacks_room_for(*missing)
+                    ? ", and has no room for it: make room on its disk"
+                    : ", and no other member has sent it: start the members that are down, or withdraw it "
+                      "with `fulmar sequencer snapshot NAME --drop " +
+                          std::to_string(missing->place.index) + "`");
+        if (!was_troubled && member_.options.on_error) {
+            member_.options.on_error({ErrorCode::kGeneric, trouble_});
+        }
+        return;
+    }
+    for (const raft::Member& member : member_.consensus.membership().members) {
+        const MemberHoldings* peer = peers_.find(member, now_);
+        if (peer != nullptr && peer->is_troubled) {
+            trouble_ = "member " + std::to_string(member.id) +
+                       " cannot get an application's snapshot: that member's output says why";
+        } else if (peer != nullptr && !member.is_voter && leads() && !has_claimed_log(*peer)) {
+            trouble_ =
+                "member " + std::to_string(member.id) + " gets no vote, because its log begins at position " +
+                std::to_string(peer->log_begin) +
+                " and older log is claimed: run `fulmar sequencer snapshot NAME` twice for the holder that "
+                "the status names";
+        }
+    }
+}
+
+// ---- the interface
+
+ApplicationSnapshots::ApplicationSnapshots(const cluster::LayerPorts& member, SnapshotLedger& ledger)
+    : parts_(std::make_unique<Parts>(member, ledger)) {}
+
+ApplicationSnapshots::~ApplicationSnapshots() = default;
+
+int ApplicationSnapshots::poll(Instant now) {
+    return parts_->poll(now);
+}
+
+void ApplicationSnapshots::on_visit(cluster::Visit& visit) {
+    parts_->on_visit(visit);
+}
+
+bool ApplicationSnapshots::on_member_message(
+    const cluster::Direction& way, std::span<const std::byte> message) {
+    bool is_taken = false;
+    (void)sbe::dispatch<CopyMessages>(message, [&](const auto& each) {
+        if (cluster::direction_of(each) == way) {
+            is_taken = true;
+            parts_->on(way.from, each);
+        }
+    });
+    return is_taken;
+}
+
+std::int64_t ApplicationSnapshots::needed_from() const {
+    return parts_->needed_from();
+}
+
+bool ApplicationSnapshots::is_complete(raft::MemberId member) const {
+    return parts_->is_complete(member);
+}
+
+std::vector<LogAllowance> ApplicationSnapshots::allowances() const {
+    return parts_->allowances();
+}
+
+LogAllowance ApplicationSnapshots::allowance() const {
+    return std::ranges::min(allowances(), {}, &LogAllowance::bytes);
+}
+
+std::int64_t ApplicationSnapshots::reserve() const {
+    return parts_->listed().reserve();
+}
+
+std::size_t ApplicationSnapshots::complete_members() const {
+    return parts_->complete_members();
+}
+
+std::size_t ApplicationSnapshots::lacking() const {
+    return parts_->lacking();
+}
+
+bool ApplicationSnapshots::is_receiving(ApplicationId application) const {
+    return parts_->uploads().is_receiving(application);
+}
+
+std::string_view ApplicationSnapshots::trouble() const {
+    return parts_->trouble();
+}
+
+}  // namespace fulmar::sequencer

@@ -12,9 +12,11 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "cluster/member_schema.h"
 #include "cluster_member/layer.h"
+#include "sequencer/snapshots/log_allowance.h"
 #include "sequencer/snapshots/snapshot_ledger.h"
 
 namespace fulmar::cluster {
@@ -22,17 +24,6 @@ class Visit;
 }
 
 namespace fulmar::sequencer {
-
-/// How much log a member can keep.  units: bytes
-struct LogAllowance {
-    /// It is log-max, or less if the disk would otherwise lose its reserve.
-    std::int64_t bytes = 0;
-    /// What the disk alone allows, besides its reserve. It is INT64_MAX while that is not known.
-    std::int64_t disk_bytes = INT64_MAX;
-    raft::MemberId member = raft::kNobody;
-
-    [[nodiscard]] bool is_limited_by_disk() const { return disk_bytes <= bytes; }
-};
 
 class ApplicationSnapshots {
   public:
@@ -55,7 +46,9 @@ class ApplicationSnapshots {
     [[nodiscard]] std::int64_t needed_from() const;
     /// As a leader: whether that member holds every listed snapshot and the log that claims cover.
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
-    /// Returns the smallest allowance among this member and those that it hears.
+    /// Returns this member's allowance, and then that of each voter that it hears.
+    [[nodiscard]] std::vector<LogAllowance> allowances() const;
+    /// Returns the smallest of them.
     [[nodiscard]] LogAllowance allowance() const;
     /// Returns the room that a disk keeps for one more snapshot of each application.  units: bytes
     [[nodiscard]] std::int64_t reserve() const;

@@ -20,7 +20,8 @@ class SnapshotLedger {
 
     // The rest is called only while this member leads.
 
-    /// Returns the lowest position that a claim covers, or INT64_MAX. `retention` is no claim.
+    /// Returns the lowest position that a claim covers, or INT64_MAX. It is never before the released
+    /// place, and `retention` is no claim.
     [[nodiscard]] virtual std::int64_t claimed_from() const = 0;
     /// It is asked at the offer, and again before the entry is logged.
     /// errors: why not. With kResourceTemporarilyUnavailable the replica repeats its request.

@@ -1,0 +1,51 @@
+/// What members say to each other about applications' snapshots.
+/// threads: values.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "cluster/catchup_messages.h"
+#include "sequencer/order/kept_snapshot_fields.h"
+
+namespace fulmar::sequencer {
+
+/// The files travel on this stream, to a member's catch-up address.
+inline constexpr std::int32_t kCopyStreamId = 7118;
+/// A leader takes so many snapshots at a time. All of them fit into one PendingSnapshots.
+inline constexpr std::size_t kUploadsMax = 8;
+
+template <class... Fields>
+using PendingGroupWith = sbe::Group<"uploads", 6, sbe::Field<"number", 7, std::uint64_t>, Fields...>;
+
+/// Leader to everybody, at intervals: fetch these snapshots, which I will log when a quorum holds them. I log
+/// no other one after `position` unless I name it here first. A number is unique within the term.
+struct PendingSnapshots
+    : sbe::Message<cluster::FilesSchema, "PendingSnapshots", 10, cluster::ClusterIdField, cluster::FromField,
+          cluster::ToField, sbe::Field<"term", 4, std::int64_t>, sbe::Field<"logPosition", 5, std::int64_t>,
+          WithSnapshotFields<PendingGroupWith>> {};
+
+/// To everybody, at intervals. The fields are those of MemberHoldings.
+struct Holdings : sbe::Message<cluster::FilesSchema, "Holdings", 11, cluster::ClusterIdField,
+                      cluster::FromField, cluster::ToField, sbe::Field<"diskHigh", 4, std::uint64_t>,
+                      sbe::Field<"diskLow", 5, std::uint64_t>, sbe::Field<"allowed", 6, std::int64_t>,
+                      sbe::Field<"diskAllowed", 7, std::int64_t>, sbe::Field<"logBegin", 8, std::int64_t>,
+                      sbe::Field<"heldDigest", 9, std::uint64_t>, sbe::Field<"term", 10, std::int64_t>,
+                      sbe::Field<"isAtReserve", 11, std::uint8_t>, sbe::Field<"isTroubled", 12, std::uint8_t>,
+                      sbe::Group<"uploads", 13, sbe::Field<"number", 14, std::uint64_t>,
+                          sbe::Field<"isHeld", 15, std::uint8_t>>> {};
+
+template <class... Fields>
+using CopyRequestWith = sbe::Message<cluster::FilesSchema, "CopyRequest", 12, cluster::ClusterIdField,
+    cluster::FromField, cluster::ToField, Fields..., sbe::Field<"sessionId", 4, std::int32_t>>;
+/// Publish this snapshot to my catch-up address, with this session id.
+struct CopyRequest : WithSnapshotFields<CopyRequestWith> {};
+
+/// I do not hold what that request names.
+struct CopyRefusal : sbe::Message<cluster::FilesSchema, "CopyRefusal", 13, cluster::ClusterIdField,
+                         cluster::FromField, cluster::ToField, sbe::Field<"sessionId", 4, std::int32_t>> {};
+
+/// In the order of their template ids.
+using CopyMessages = sbe::Messages<PendingSnapshots, Holdings, CopyRequest, CopyRefusal>;
+
+}  // namespace fulmar::sequencer

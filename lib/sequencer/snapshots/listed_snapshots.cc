@@ -1,0 +1,85 @@
+#include "sequencer/snapshots/listed_snapshots.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <tuple>
+
+#include "sequencer/snapshots/peer_holdings.h"
+
+namespace fulmar::sequencer {
+
+void ListedSnapshots::read(const SnapshotLedger& ledger) {
+    read_.clear();
+    ledger.list_kept(read_);
+    if (read_ == last_read_) {
+        return;
+    }
+    all_ = last_read_ = read_;
+    std::ranges::sort(all_, std::greater<>(), [](const KeptSnapshot& snapshot) {
+        return std::tuple(snapshot.place.index, snapshot.application, snapshot.version);
+    });
+    digest_ = 0;
+    std::map<ApplicationId, std::uint64_t> longest;
+    for (const KeptSnapshot& snapshot : all_) {
+        digest_ += digest_of(snapshot);
+        longest[snapshot.application] = std::max(longest[snapshot.application], snapshot.length);
+    }
+    reserve_ = 0;
+    for (const auto& [application, length] : longest) {
+        reserve_ +=
+            static_cast<std::int64_t>(std::min(length, static_cast<std::uint64_t>(INT64_MAX - reserve_)));
+    }
+}
+
+bool ListedSnapshots::contains(const SnapshotKey& key) const {
+    return std::ranges::find(all_, key, &SnapshotKey::of) != all_.end();
+}
+
+std::uint64_t ListedSnapshots::held_digest(const KeptFiles& files) const {
+    std::uint64_t sum = 0;
+    for (const KeptSnapshot& snapshot : all_) {
+        sum += files.holds(snapshot) ? digest_of(snapshot) : 0;
+    }
+    return sum;
+}
+
+std::int64_t ListedSnapshots::held_bytes(const KeptFiles& files) const {
+    std::uint64_t sum = 0;
+    for (const KeptSnapshot& snapshot : all_) {
+        sum += files.holding(snapshot) != KeptFiles::Holding::kMissing ? snapshot.length : 0;
+    }
+    return static_cast<std::int64_t>(sum);
+}
+
+std::size_t ListedSnapshots::lacking(const KeptFiles& files) const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(all_, [&](const KeptSnapshot& snapshot) { return !files.holds(snapshot); }));
+}
+
+const KeptSnapshot* ListedSnapshots::first_missing(const KeptFiles& files) const {
+    const auto found = std::ranges::find_if(all_, [&](const KeptSnapshot& snapshot) {
+        return files.holding(snapshot) == KeptFiles::Holding::kMissing;
+    });
+    return found == all_.end() ? nullptr : &*found;
+}
+
+std::int64_t ListedSnapshots::needed_from(const KeptFiles& files, std::int64_t log_begin) const {
+    std::int64_t lowest = INT64_MAX;
+    for (auto lacked = all_.begin(); lacked != all_.end(); ++lacked) {
+        if (files.holds(*lacked) || lacked->place.position < log_begin) {
+            continue;
+        }
+        const auto held = std::ranges::find_if(all_, [&](const KeptSnapshot& other) {
+            return other.application == lacked->application && other.version == lacked->version &&
+                   files.holds(other);
+        });
+        if (held == all_.end()) {
+            return 0;
+        }
+        lowest = held > lacked ? std::min(lowest, held->place.position) : lowest;
+    }
+    return lowest;
+}
+
+}  // namespace fulmar::sequencer

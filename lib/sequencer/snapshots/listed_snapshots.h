@@ -1,0 +1,45 @@
+/// The snapshots that the applied log lists, and what follows from comparing them with a member's files.
+/// threads: one owner.  units: lengths in bytes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "sequencer/snapshots/kept_files.h"
+#include "sequencer/snapshots/snapshot_ledger.h"
+
+namespace fulmar::sequencer {
+
+class ListedSnapshots {
+  public:
+    void read(const SnapshotLedger& ledger);
+
+    /// The newest come first.
+    [[nodiscard]] std::span<const KeptSnapshot> all() const { return all_; }
+    [[nodiscard]] bool contains(const SnapshotKey& key) const;
+    /// Returns the held_digest() of a member that holds all.
+    [[nodiscard]] std::uint64_t digest() const { return digest_; }
+    /// Returns the room for one more snapshot of each application, as long as its longest.
+    [[nodiscard]] std::int64_t reserve() const { return reserve_; }
+
+    [[nodiscard]] std::uint64_t held_digest(const KeptFiles& files) const;
+    [[nodiscard]] std::int64_t held_bytes(const KeptFiles& files) const;
+    /// It counts those too that have not been checked yet.
+    [[nodiscard]] std::size_t lacking(const KeptFiles& files) const;
+    /// Returns the newest one that is known to be missing or damaged, or null.
+    [[nodiscard]] const KeptSnapshot* first_missing(const KeptFiles& files) const;
+    /// Returns the position from which the member needs its log to make up for the newest snapshots that it
+    /// lacks, or INT64_MAX. A snapshot before `log_begin` is of no use anyway.
+    [[nodiscard]] std::int64_t needed_from(const KeptFiles& files, std::int64_t log_begin) const;
+
+  private:
+    std::vector<KeptSnapshot> read_;  // room for read()
+    std::vector<KeptSnapshot> last_read_;
+    std::vector<KeptSnapshot> all_;
+    std::uint64_t digest_ = 0;
+    std::int64_t reserve_ = 0;
+};
+
+}  // namespace fulmar::sequencer

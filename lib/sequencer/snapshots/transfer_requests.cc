@@ -1,0 +1,89 @@
+#include "sequencer/snapshots/transfer_requests.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "fulmar/sbe/dispatch.h"
+#include "sequencer/order/transfer_schema.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+void send_progress(cluster::VisitReply reply, const Uploads::Answer& answer) {
+    if (answer.fault != cluster::VisitFault::kNone) {
+        return reply.refuse(answer.fault, answer.text);
+    }
+    reply.answer(cluster::encode_visit<SnapshotProgress>(
+        [&](auto& progress) {
+            progress.template set<"received">(answer.received).template set<"isKept">(answer.is_kept ? 1 : 0);
+        },
+        sbe::encoded_length<SnapshotProgress>));
+}
+
+/// Refuses the visit if this member takes no snapshots now.
+bool takes_uploads(cluster::Visit& visit, const TransferDesk& desk) {
+    if (!desk.leads) {
+        visit.refuse(cluster::VisitFault::kNotLeader, "only the leader takes snapshots");
+    } else if (!desk.keeps_snapshots) {
+        visit.refuse(cluster::VisitFault::kRefused,
+            "the members keep no snapshots at the cluster's level: run `fulmar cluster upgrade`");
+    }
+    return !visit.is_taken();
+}
+
+Uploads::Sender sender_of(const cluster::Visit& visit, std::string_view replica = {}) {
+    return {visit.visitor_id(), replica, visit.principal()};
+}
+
+void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotOffer>& offer) {
+    if (takes_uploads(visit, desk)) {
+        const Uploads::Sender sender = sender_of(visit, offer.data<"replica">());
+        send_progress(visit.defer(), desk.uploads.offer(snapshot_of(offer), sender, desk.now));
+    }
+}
+
+void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotPart>& part) {
+    if (takes_uploads(visit, desk)) {
+        desk.uploads.part(SnapshotKey::in(part), sender_of(visit), part.get<"offset">(), part.data<"bytes">(),
+            desk.now,
+            [reply = std::make_shared<cluster::VisitReply>(visit.defer())](
+                const Uploads::Answer& answer) { send_progress(std::move(*reply), answer); });
+    }
+}
+
+void on_transfer(
+    cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotFinish>& finish) {
+    if (takes_uploads(visit, desk)) {
+        send_progress(
+            visit.defer(), desk.uploads.finish(SnapshotKey::in(finish), sender_of(visit), desk.now));
+    }
+}
+
+void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotRead>& read) {
+    const SnapshotKey key = SnapshotKey::in(read);
+    switch (desk.keeps_snapshots ? desk.files.use(key, desk.now) : KeptFiles::Holding::kMissing) {
+        case KeptFiles::Holding::kMissing:
+            return visit.refuse(cluster::VisitFault::kGone, "the member does not hold " + key.file_name());
+        case KeptFiles::Holding::kUnknown:
+            return visit.refuse(cluster::VisitFault::kAgain, "the member is checking " + key.file_name());
+        case KeptFiles::Holding::kHeld:
+            return desk.chunks.serve(visit, key.file_name(), static_cast<std::int64_t>(read.get<"offset">()),
+                static_cast<std::int32_t>(std::min<std::uint32_t>(read.get<"max">(), INT32_MAX)));
+    }
+}
+
+/// It is an answer, and no request.
+void on_transfer(cluster::Visit& /*visit*/, const TransferDesk& /*desk*/,
+    const sbe::Decoder<SnapshotProgress>& /*progress*/) {}
+
+}  // namespace
+
+void answer_transfer(cluster::Visit& visit, const TransferDesk& desk) {
+    if (visit.require_login()) {
+        // A request that cannot be decoded stays untouched, and the visitor is told kUnknown.
+        (void)sbe::dispatch<TransferMessages>(
+            visit.request(), [&](const auto& request) { on_transfer(visit, desk, request); });
+    }
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,24 @@
+/// Answers the requests of order/transfer_schema.h: it decodes them, and passes them to Uploads or to the
+/// files.
+/// threads: the member's.  errors: go to the visitor.
+#pragma once
+
+#include "cluster_member/visit.h"
+#include "cluster_member/visit_chunks.h"
+#include "sequencer/snapshots/kept_files.h"
+#include "sequencer/snapshots/uploads.h"
+
+namespace fulmar::sequencer {
+
+struct TransferDesk {
+    Uploads& uploads;
+    KeptFiles& files;
+    cluster::FileChunks& chunks;
+    bool leads = false;
+    bool keeps_snapshots = false;  ///< The cluster's level lets it.
+    Instant now{};
+};
+
+void answer_transfer(cluster::Visit& visit, const TransferDesk& desk);
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,128 @@
+/// A leader's part in keeping a snapshot: it takes the file from a replica, waits until a quorum of voters
+/// holds it, and logs it. There is one upload for each application at a time.
+/// threads: the member's.  errors: go to the replica.
+/// owner: it may be destroyed only together with the storage.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/snapshot_output.h"
+#include "cluster/visit_schema.h"
+#include "sequencer/snapshots/kept_files.h"
+#include "sequencer/snapshots/peer_holdings.h"
+#include "sequencer/snapshots/snapshot_ledger.h"
+
+namespace fulmar::sequencer {
+
+/// A snapshot that the leader holds, and logs when a quorum does.
+struct PendingSnapshot {
+    std::uint64_t number = 0;
+    KeptSnapshot snapshot;
+
+    bool operator==(const PendingSnapshot&) const = default;
+};
+
+class Uploads {
+  public:
+    /// An upload is given up when its replica has been silent for so long.
+    static constexpr Duration kSenderSilenceMax = seconds(10);
+    /// Another replica of the application takes its place after so long.
+    static constexpr Duration kSenderYieldsAfter = seconds(3);
+
+    /// What it needs of the member.
+    class Host {
+      public:
+        [[nodiscard]] virtual bool is_listed(const SnapshotKey& key) const = 0;
+        /// Returns how many more bytes the disk may take for snapshots.
+        [[nodiscard]] virtual std::int64_t room() const = 0;
+        [[nodiscard]] virtual PeerHoldings::Spread spread(std::uint64_t number) const = 0;
+        /// Returns the end of what the leader has appended.
+        [[nodiscard]] virtual std::int64_t appended() const = 0;
+        [[nodiscard]] virtual std::int64_t applied() const = 0;
+
+      protected:
+        ~Host() = default;
+    };
+    struct Sender {
+        std::uint64_t visitor_id = 0;
+        std::string_view replica{};
+        std::span<const std::byte> principal{};
+    };
+    /// A SnapshotProgress, or a fault with its text.
+    struct Answer {
+        cluster::VisitFault fault = cluster::VisitFault::kNone;
+        std::string text{};
+        std::uint64_t received = 0;
+        bool is_kept = false;
+    };
+    using Reply = std::function<void(const Answer&)>;
+
+    Uploads(archive::StorageHub& hub, KeptFiles& files, SnapshotLedger& ledger, const Host& host)
+        : hub_(hub), files_(files), ledger_(ledger), host_(host) {}
+
+    // A replica's requests (order/transfer_schema.h).
+    [[nodiscard]] Answer offer(const KeptSnapshot& snapshot, const Sender& sender, Instant now);
+    /// It calls `reply` once, which may be later.
+    void part(const SnapshotKey& key, const Sender& sender, std::uint64_t offset,
+        std::span<const std::byte> bytes, Instant now, Reply reply);
+    [[nodiscard]] Answer finish(const SnapshotKey& key, const Sender& sender, Instant now);
+
+    void poll(Instant now);
+    /// This member leads no more, or leads in another term.
+    void abandon_all();
+
+    /// Appends what the followers should fetch.
+    void list_pending(std::vector<PendingSnapshot>& into) const;
+    [[nodiscard]] bool is_receiving(ApplicationId application) const;
+    /// Returns whether an entry has been appended, and not been applied yet.
+    [[nodiscard]] bool is_logging() const;
+    /// Returns how much is on the disk without a name yet.  units: bytes
+    [[nodiscard]] std::int64_t unnamed_bytes() const;
+
+  private:
+    enum class Stage : std::uint8_t { kReceiving, kSyncing, kChecking, kSpreading, kLogged, kEnded };
+    struct Upload {
+        std::uint64_t number = 0;
+        KeptSnapshot snapshot{};
+        std::uint64_t visitor_id = 0;
+        std::string replica{};
+        std::vector<std::byte> principal{};
+        Stage stage = Stage::kReceiving;
+        Instant since{};  // the sender was last heard while it sent, or the stage began
+        std::uint64_t received = 0;
+        std::unique_ptr<cluster::SnapshotOutput> output{};
+        std::vector<Reply> waiting{};  // for the disk
+        std::shared_ptr<const KeptFiles::Arrival> arrival{};
+        std::int64_t logged_until = 0;
+        Answer result{};  // with kEnded
+
+        [[nodiscard]] bool is_active() const { return stage != Stage::kEnded; }
+        [[nodiscard]] Answer progress() const { return is_active() ? Answer{.received = received} : result; }
+    };
+
+    [[nodiscard]] Upload* find(const SnapshotKey& key, const Sender& sender);
+    [[nodiscard]] Answer without_upload(const SnapshotKey& key) const;
+    [[nodiscard]] Answer make_way(const KeptSnapshot& snapshot, const Sender& sender, Instant now);
+    void advance(Upload& upload, Instant now);
+    void write(Upload& upload, Instant now);
+    void log(Upload& upload, Instant now);
+    void end(Upload& upload, Answer result);
+
+    archive::StorageHub& hub_;
+    KeptFiles& files_;
+    SnapshotLedger& ledger_;
+    const Host& host_;
+    std::list<Upload> uploads_;  // the newest first
+    std::uint64_t last_number_ = 0;
+    Instant now_{};
+};
+
+}  // namespace fulmar::sequencer
