@@ -263,6 +263,57 @@ TEST_CASE("snapshot shelf: the last two that count stay, with what is newer") {
     CHECK(shelf.log_begin(400) == 300);
 }
 
+TEST_CASE(
+    "snapshot shelf: the one at the start of claimed log stays, and those after it are thinned evenly") {
+    MemoryDisk disk;
+    Process process(disk, 1);
+    SnapshotShelf shelf(process.hub, {100, 200, 210, 300, 390, 400, 500, 600});
+    const auto after_tidy = [&](std::int64_t start, std::size_t between_max) {
+        shelf.tidy(600, start, between_max);
+        process.settle(shelf);
+        return shelf.positions();
+    };
+    CHECK(after_tidy(0, 6).size() == 8);
+    CHECK(after_tidy(200, 4) == std::vector<std::int64_t>{200, 210, 300, 390, 400, 500, 600});
+    CHECK(after_tidy(200, 2) == std::vector<std::int64_t>{200, 300, 400, 500, 600});
+    CHECK(after_tidy(200, 0) == std::vector<std::int64_t>{200, 500, 600});
+    CHECK(shelf.at_or_before(499) == 200);
+    CHECK(shelf.at_or_before(199) == -1);
+    CHECK(shelf.at_or_after(201) == 500);
+    CHECK(after_tidy(600, 8) == std::vector<std::int64_t>{500, 600});
+}
+
+TEST_CASE("snapshot output: a long file is synced in parts") {
+    MemoryDisk disk;
+    Process process(disk, 1);
+    SnapshotOutput output(process.hub, unfinished_snapshot_name("taken"));
+    const std::vector<std::byte> part(256 * 1024);
+    std::uint64_t most_unsynced = 0;
+    for (int written = 0; written < 48;) {
+        if (output.has_room()) {
+            output.write(part);
+            ++written;
+        }
+        output.poll();
+        process.turn();
+        most_unsynced = std::max(most_unsynced, disk.unsynced_bytes());
+    }
+    output.end();
+    process.run(output);
+    CHECK(length_of(disk, output.name()) == 48 * part.size());
+    CHECK(most_unsynced <= 33 * part.size());
+}
+
+TEST_CASE("snapshot search: a directory whose restore has not finished is refused") {
+    MemoryDisk disk;
+    disk.close(disk.create(std::string(kUnfinishedRestoreName), 0).file);
+    Process process(disk, 1);
+    SnapshotSearch search(process.hub);
+    process.run(search);
+    REQUIRE(search.error());
+    CHECK(search.error()->message.find("fulmar backup restore") != std::string::npos);
+}
+
 TEST_CASE("snapshot names: what is none is left alone") {
     CHECK(snapshot_position(snapshot_name(1'234'567'890'123)) == 1'234'567'890'123);
     for (const char* name : {"state-.snapshot", "state-12.snapshot.new", "state--1.snapshot",
