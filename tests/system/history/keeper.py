@@ -1,0 +1,153 @@
+"""Members keep applications' snapshots, and a member that joins gets all that claims cover."""
+import glob
+import json
+import os
+import shutil
+import sys
+
+from harness import FULMAR, SystemTest, await_that, main, run
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
+from cluster import Cluster  # noqa: E402
+from network import Loopback  # noqa: E402
+
+PEER = os.environ['STATE_PEER']
+
+
+def files_of(member, pattern='application-*'):
+    return {os.path.basename(path): path for path in glob.glob(f'{member.dir}/**/{pattern}', recursive=True)}
+
+
+def content(path):
+    with open(path, 'rb') as file:
+        return file.read()
+
+
+class Keeping(SystemTest):
+    def members(self, **sequencer):
+        self.clients = self.driver()
+        self.cluster = Cluster(Loopback(), settings={
+            'services': [], 'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k',
+            'election-timeout': '400ms', 'heartbeat-interval': '40ms', 'sequencer': {'enabled': True, **sequencer}})
+        self.addCleanup(self.cluster.__exit__, AssertionError if os.environ.get('VERBOSE') else None)
+        self.cluster.start_all()
+        self.cluster.leader()
+
+    def peer(self, *args):
+        return self.start([PEER, *args, '--dir', self.dir, '--members', self.cluster.ingress()])
+
+    def replica(self, megabytes=1):
+        process = self.peer('replica', 'tally', megabytes, '--replica', 'a')
+        process.await_line('live', 30)
+        return process
+
+    def send(self, count=1, length=8):
+        """Returns how many messages the application has had."""
+        sender = self.peer('send', '--count', count, '--length', length)
+        self.assertEqual(sender.wait(), 0, sender.output())
+        return json.loads(sender.stdout.splitlines()[-1])['last']
+
+    def attempt(self, *args):
+        return run([FULMAR, *args, '--dir', self.cluster.leader().driver_dir])
+
+    def command(self, *args):
+        await_that(lambda: self.attempt(*args).returncode == 0, ' '.join(args), 30)
+
+    def await_same_files(self, count):
+        def look():
+            first, *others = [set(files_of(member)) for member in self.cluster.members]
+            is_whole = len(first) == count and all(name.endswith('.snapshot') for name in first)
+            return is_whole and all(first == other for other in others) and first
+        return sorted(await_that(look, f'{count} files on every member', 20))
+
+    def take_members_snapshot(self):
+        before = self.cluster.leader().status()['snapshot']
+        self.command('cluster', 'snapshot')
+        await_that(lambda: all(member.status()['snapshot'] > before for member in self.cluster.members), 'snapshots')
+
+    def restart_all(self):
+        for member in self.cluster.members:
+            member.kill()
+        self.cluster.start_all()
+
+    def replace(self, member):
+        member.kill()
+        shutil.rmtree(member.dir)
+        self.cluster.start(member)
+
+        def votes():
+            self.attempt('cluster', 'replace', str(member.id))
+            leader = self.cluster.leader()
+            known = next(each for each in leader.status()['members'] if each['id'] == member.id)
+            return known['voter'] and member.status()['role'] in ('follower', 'leader')
+        await_that(votes, f'member {member.id} to vote again', 30)
+
+    def test_state_outlives_the_replacement_of_every_member(self):
+        self.members(**{'log-max': '4m'})
+        replica = self.replica()
+        for _ in range(20):
+            self.send(1000, 1000)
+            if all(member.status()['log_begin'] > 0 for member in self.cluster.members):
+                break
+        self.assertIn('purged', self.cluster.leader().output())
+        count = self.send(300, 1000)
+        replica.kill()
+        # The claimed log spans several terms, and the members start from snapshots in the last of them.
+        for _ in range(2):
+            self.restart_all()
+            self.take_members_snapshot()
+        self.restart_all()
+        kept = set(files_of(self.cluster.leader()))
+        for member in self.cluster.members:
+            self.replace(member)
+            self.assertEqual(set(files_of(member)), kept)
+        self.assertIn('from member', self.replica().await_line('began with'))
+        self.assertEqual(self.send(), count + 1)
+
+    def test_a_member_joins_at_the_beginning_of_a_log_that_was_never_purged(self):
+        self.members()
+        replica = self.replica()
+        self.send(600, 1000)
+        replica.kill()
+        self.take_members_snapshot()
+        self.restart_all()
+        joiner = next(member for member in self.cluster.members if member is not self.cluster.leader())
+        self.replace(joiner)
+        self.assertEqual(joiner.status()['log_begin'], 0)
+
+    def test_members_repair_their_files_and_survive_a_death_during_a_transfer(self):
+        self.members()
+        replica = self.replica(megabytes=8)
+        for _ in range(3):
+            self.send()
+            self.command('sequencer', 'snapshot', 'tally')
+        names = self.await_same_files(3)
+
+        leader = self.cluster.leader()
+        follower, other = [member for member in self.cluster.members if member is not leader]
+        follower.kill()
+        paths = files_of(follower)
+        with open(paths[names[0]], 'r+b') as file:
+            file.write(b'damaged')
+        os.rename(paths[names[1]], paths[names[1]].replace(names[1], 'application-fetched.new'))
+        shutil.copy(paths[names[2]], paths[names[2]].replace(names[2], 'application-9-v1-9.snapshot'))
+        self.cluster.start(follower)
+        await_that(lambda: f'{names[0]} is damaged' in follower.process.stderr, 'a line about the damage')
+        self.assertEqual(self.await_same_files(3), names)
+        await_that(lambda: content(paths[names[0]]) == content(files_of(leader)[names[0]]), 'a whole copy')
+
+        self.send()
+        asking = self.start([FULMAR, 'sequencer', 'snapshot', 'tally', '--dir', leader.driver_dir])
+        await_that(lambda: set(files_of(leader)) != set(names), 'the transfer to begin')
+        leader.kill()
+        asking.kill()
+        await_that(lambda: len(files_of(other, 'application-*.snapshot')) == 4, 'the next leader to take it', 30)
+        self.cluster.start(leader)
+        self.await_same_files(4)
+        replica.kill()
+        self.replica(megabytes=8)
+        self.assertEqual(self.send(), 5)
+
+
+if __name__ == '__main__':
+    main()
