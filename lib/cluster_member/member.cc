@@ -315,7 +315,7 @@ void Member::fail(const Error& error) {
 bool Member::on_comparison(const Direction& way, std::span<const std::byte> message) {
     if (former_.on_message(way, message) || histories_.on_message(way, message, now_) ||
         comparison_.on_message(way, message) || health_.on_message(way, message) ||
-        desk_.on_message(way, message)) {
+        desk_.on_message(way, message) || (hears(way.from) && snapshots_.on_message(way, message))) {
         return true;
     }
     return layer_ && message.size() >= sbe::header_length<Command> && hears(way.from) &&
