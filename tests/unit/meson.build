@@ -9,12 +9,8 @@ unit_dep = declare_dependency(link_with: unit_main, include_directories: root_in
 unit_groups = {}
 foreach module : ['base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'observe', 'net', 'term', 'transport', 'client', 'agent',
         'drivers', 'archive', 'raft', 'cluster', 'cluster_services', 'archive_client', 'cluster_client', 'archive_server',
-<<<<<<< Updated upstream
         'cluster_log', 'cluster_member', 'exchange', 'sequencer', 'sequencer_leader', 'sequencer_retention',
-        'sequencer_client', 'metrics']
-=======
-        'cluster_log', 'cluster_member', 'exchange', 'sequencer', 'sequencer_leader', 'sequencer_client', 'sequencer_snapshots', 'metrics']
->>>>>>> Stashed changes
+        'sequencer_client', 'sequencer_snapshots', 'metrics']
     subdir(module)
 endforeach
 
