@@ -10,3 +10,5 @@ test('system history replica', system_python, args: files('replica.py'), env: sy
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
 test('system history levels', system_python, args: files('levels.py'), env: system_env,
     depends: [fulmar_exe, fulmar_node_exe], suite: 'system', timeout: 300, is_parallel: true)
+test('system history keeper', system_python, args: files('keeper.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
