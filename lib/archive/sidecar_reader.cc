@@ -1,5 +1,7 @@
 #include "archive/sidecar_reader.h"
 
+#include <utility>
+
 #include "base/assert.h"
 
 namespace fulmar::archive {
@@ -38,6 +40,31 @@ SidecarReader::Next SidecarReader::read_from_here(std::int64_t recorded) {
     return Next::kWait;
 }
 
+SidecarReader::Next SidecarReader::probe(std::int64_t position) {
+    sought_ = position;
+    probed_ = slot_ + (search_end_ - slot_) / 2;
+    first_ = slot_;
+    count_ = 0;
+    ask({.op = Op::kRead,
+        .file = file_,
+        .offset = probed_ * kSidecarSlotLength,
+        .into = std::span(window_).first(kSidecarSlotLength)});
+    return Next::kWait;
+}
+
+/// Only a sound entry lets the reader skip slots. Whatever else it finds is left to the windows.
+void SidecarReader::on_probe(const port::StorageCompletion& completion) {
+    const std::uint64_t number = std::exchange(probed_, 0);
+    if (completion.ok() && completion.value == kSidecarSlotLength) {
+        const SidecarSlot slot = read_sidecar_slot(window_, base_, number, segment_length_);
+        if (is_data(slot) && slot.entry.end() <= sought_) {
+            first_ = slot_ = number + 1;
+            return;
+        }
+    }
+    search_end_ = number;
+}
+
 SidecarSlot SidecarReader::slot_at(std::uint64_t number) const {
     const auto at = static_cast<std::size_t>((number - first_) * kSidecarSlotLength);
     return read_sidecar_slot(std::span<const std::byte>(window_).subspan(at), base_, number, segment_length_);
@@ -68,7 +95,8 @@ SidecarReader::Next SidecarReader::next(std::int64_t position, std::int64_t reco
         if (slot_ == first_ + count_) {
             is_at_end_ = count_ > 0 && count_ < kWindowSlots;
             if (!is_at_end_) {
-                return read_from_here(recorded);
+                const bool is_far = slot_ > 1 && search_end_ > slot_ + kWindowSlots;
+                return is_far ? probe(position) : read_from_here(recorded);
             }
             break;
         }
@@ -77,6 +105,7 @@ SidecarReader::Next SidecarReader::next(std::int64_t position, std::int64_t reco
             attempts_ = 0;
             if (slot.entry.end() > position) {
                 entry_ = slot.entry;
+                search_end_ = 0;
                 return Next::kEntry;
             }
             ++slot_;
@@ -103,6 +132,7 @@ void SidecarReader::on_answer(port::StorageCompletion& completion) {
             if (completion.ok()) {
                 file_ = completion.file;
                 state_ = State::kOpen;
+                search_end_ = completion.value / kSidecarSlotLength;
                 return;
             }
             state_ = State::kMissing;
@@ -111,6 +141,9 @@ void SidecarReader::on_answer(port::StorageCompletion& completion) {
             }
             break;
         case Op::kRead:
+            if (probed_ != 0) {
+                return on_probe(completion);
+            }
             if (completion.ok()) {
                 first_ = slot_;
                 count_ = completion.value / kSidecarSlotLength;

@@ -1,5 +1,5 @@
 /// Reads the entries of a segment's sidecar one after the other, in windows of 32 KiB, while the sidecar may
-/// still grow.
+/// still grow. If the first entry that is wanted lies far into a long sidecar, it is found by bisection.
 ///
 /// Marks and empty slots are where it ends for now; a slot that is bad is read again and, if it stays so,
 /// passed over: what it covered is covered by nothing. threads: as StorageHub. errors: error().
@@ -47,6 +47,8 @@ class SidecarReader final : private StorageTask {
     void step() override {}
     void on_answer(port::StorageCompletion& completion) override;
     Next read_from_here(std::int64_t recorded);
+    Next probe(std::int64_t position);
+    void on_probe(const port::StorageCompletion& completion);
     [[nodiscard]] SidecarSlot slot_at(std::uint64_t number) const;
     [[nodiscard]] static bool is_data(const SidecarSlot& slot);
     [[nodiscard]] bool skip_to_entry();
@@ -63,6 +65,9 @@ class SidecarReader final : private StorageTask {
     std::uint64_t count_ = 0;  // slots in it
     std::uint64_t slot_ = 1;   // the next one
     bool is_at_end_ = false;
+    std::uint64_t search_end_ = 0;    // the bisection looks before this slot; 0 once an entry has been found
+    std::uint64_t probed_ = 0;        // the slot that it is reading, or 0
+    std::int64_t sought_ = 0;         // the position that it looks for
     std::int64_t read_recorded_ = 0;  // `recorded` when the window was asked for
     int attempts_ = 0;
     int read_errors_ = 0;

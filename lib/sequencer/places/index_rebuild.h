@@ -1,0 +1,90 @@
+/// Fills the index in the background. It reads the order from each of the member's snapshots, and then scans
+/// the log between them, the newest part first.
+///
+/// The scan is paced, so that it leaves the disk to the log. A part that a reader waits for comes first, and
+/// is read at full speed.
+/// threads: the member's.  errors: the first failure of a file goes to on_error. The file is tried again
+/// later, and nobody waits for it meanwhile.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "cluster/snapshot_input.h"
+#include "cluster_log/log_store.h"
+#include "cluster_member/options.h"
+#include "sequencer/places/place_index.h"
+#include "sequencer/places/stretch_scan.h"
+#include "sequencer/state/member_order.h"
+
+namespace fulmar::sequencer {
+
+class IndexRebuild {
+  public:
+    /// All of these outlive it.
+    struct Parts {
+        const cluster::MemberOptions& options;
+        archive::StorageHub& storage;
+        const cluster::LogStore& log;
+        const OrderState& applied;
+        PlaceIndex& index;
+    };
+
+    explicit IndexRebuild(const Parts& parts) : parts_(parts) {}
+
+    /// The index has its live run. snapshots: the positions of those that the member holds and has applied
+    /// the log up to, in ascending order. Returns the work done.
+    int poll(Instant now, std::span<const std::int64_t> snapshots);
+
+    /// Whether it has a file open. Otherwise it needs a poll only now and then.
+    [[nodiscard]] bool is_busy() const { return load_ != nullptr || scan_ != nullptr; }
+    /// Whether the index has a checkpoint for each of these snapshots that can be read.
+    [[nodiscard]] bool has_read(std::span<const std::int64_t> snapshots) const {
+        return has_started_ && !next_snapshot(snapshots, Instant{});
+    }
+    /// Asks for a stretch to be scanned now. Returns false if nothing of it is left that can be scanned.
+    [[nodiscard]] bool hurry(std::int64_t stretch);
+    /// The same for the newest stretch that is not finished.
+    [[nodiscard]] bool hurry_newest();
+    /// How much of the log is still to be scanned.  units: bytes
+    [[nodiscard]] std::int64_t bytes_left() const;
+
+  private:
+    struct Load {
+        Load(archive::StorageHub& storage, std::int64_t snapshot);
+
+        const std::int64_t position;
+        MemberOrder state;
+        cluster::SnapshotInput input;
+    };
+    /// The time of the next attempt, by the position of a snapshot or a stretch that has failed.
+    using Failures = std::map<std::int64_t, Instant>;
+
+    void follow_purge();
+    int load_snapshots(std::span<const std::int64_t> snapshots);
+    void finish_load(std::span<const std::int64_t> snapshots);
+    int scan();
+    /// These two leave out what has failed, unless its next attempt is due at `now`.
+    [[nodiscard]] std::optional<std::int64_t> next_snapshot(
+        std::span<const std::int64_t> snapshots, Instant now) const;
+    [[nodiscard]] std::optional<std::int64_t> next_stretch(Instant now) const;
+    void note_failure(Failures& failures, std::int64_t position, const std::string& why);
+
+    const Parts parts_;
+    Instant now_{};
+    bool has_started_ = false;
+    std::int64_t log_begin_ = 0;
+    std::unique_ptr<Load> load_;
+    std::unique_ptr<StretchScan> scan_;
+    Instant scan_at_{};
+    std::optional<std::int64_t> urgent_;  ///< the stretch that somebody waits for
+    Instant urgent_until_{};
+    Failures failed_snapshots_;
+    Failures failed_stretches_;
+};
+
+}  // namespace fulmar::sequencer

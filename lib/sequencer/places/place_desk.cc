@@ -1,0 +1,343 @@
+#include "sequencer/places/place_desk.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "cluster/history_entries.h"
+#include "cluster/state_machine.h"
+#include "cluster_member/client_connects.h"
+#include "fulmar/sbe/decoder.h"
+#include "raft/node.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+using cluster::VisitFault;
+
+/// Of an application's replicas only the newest are listed, so that every source fits into an answer.
+/// Readers decide nothing by them.
+constexpr std::size_t kListedWritersMax = 64;
+
+constexpr std::uint8_t as_flag(bool is_set) {
+    return is_set ? 1 : 0;
+}
+
+/// Returns how long the source is in `buffer`, or 0 if it does not fit.
+std::size_t put_source(const SourceState& source, std::span<std::byte> buffer) {
+    if (buffer.size() < sbe::encoded_length<FoundSource>) {
+        return 0;
+    }
+    sbe::Encoder<FoundSource> to(buffer);
+    to.set<"source">(source.id)
+        .set<"kind">(source.kind)
+        .set<"epoch">(source.epoch)
+        .set<"sequence">(source.sequence)
+        .set<"index">(source.index)
+        .set<"previous">(source.previous)
+        .set<"previousIndex">(source.previous_index)
+        .set<"isGone">(as_flag(source.is_gone))
+        .set<"isHalted">(as_flag(source.is_halted));
+    auto writers = to.group<"writers">();
+    for (const Writer& writer :
+        std::span(source.writers).last(std::min(source.writers.size(), kListedWritersMax))) {
+        writers.add().set<"openId">(writer.open_id).data<"replica">(writer.replica);
+    }
+    to.data<"name">(source.name).data<"fenced">(std::as_bytes(std::span(source.fenced)));
+    const auto encoded = to.finish();
+    return encoded ? encoded->size() : 0;
+}
+
+/// Whether more of the log may bring the member a later place for this request.
+bool is_beyond(const Place& applied, LocateBy by, std::int64_t value) {
+    switch (by) {
+        case LocateBy::kIndex: return static_cast<std::uint64_t>(value) > applied.index;
+        case LocateBy::kTime: return value > applied.time_ns;
+        case LocateBy::kPosition: return value > applied.position;
+        case LocateBy::kEnd: return true;
+        case LocateBy::kOldest: break;
+    }
+    return false;
+}
+
+std::string describe_wanted(LocateBy by, std::int64_t value) {
+    switch (by) {
+        case LocateBy::kIndex: return "index " + std::to_string(std::max<std::int64_t>(value, 1));
+        case LocateBy::kTime: return "the order of that time";
+        default: return "position " + std::to_string(value);
+    }
+}
+
+bool has_snapshot_at(const OrderState& order, std::int64_t position) {
+    return std::ranges::any_of(order.sources(), [position](const SourceState& source) {
+        return std::ranges::find(source.snapshots, position, &ReplicaSnapshot::position) !=
+               source.snapshots.end();
+    });
+}
+
+}  // namespace
+
+void PlaceDesk::answer() {
+    const auto header = sbe::read_header<PlaceSchema>(visit_.request());
+    switch (header ? header->template_id : 0) {
+        case Locate::kId: return answer_as<Locate>();
+        case CheckHistory::kId: return answer_as<CheckHistory>();
+        case CheckBookmark::kId: return answer_as<CheckBookmark>();
+        default: return;
+    }
+}
+
+template <class M>
+void PlaceDesk::answer_as() {
+    const auto request = sbe::Decoder<M>::decode(visit_.request());
+    if (!request) {
+        return visit_.refuse(
+            VisitFault::kRefused, "the request " + std::string(M::kName) +
+                                      " is malformed: " + std::string(sbe::to_string(request.error().fault)));
+    }
+    if (!parts_.index.live_from()) {
+        return visit_.refuse(VisitFault::kAgain, member_name() + " is loading its snapshot");
+    }
+    on(*request);
+}
+
+void PlaceDesk::on(const sbe::Decoder<Locate>& request) {
+    const LocateBy by = request.get<"by">();
+    const std::int64_t value = request.get<"value">();
+    const bool needs_details = request.get<"needsDetails">() != 0;
+    if (!sbe::known<LocateByType>(by)) {
+        return visit_.refuse(
+            VisitFault::kRefused, member_name() + " cannot find a place in that way: upgrade it");
+    }
+    const Place applied{parts_.member.state.position(), parts_.applied.index(), parts_.applied.time_ns()};
+    if (!parts_.has_caught_up && is_beyond(applied, by, value)) {
+        return refuse_for_lag();
+    }
+    const std::optional<PlaceIndex::Hit> hit = parts_.index.find(by, value, needs_details);
+    const bool is_live = hit && by != LocateBy::kOldest && hit->stretch >= parts_.index.live_from();
+    if (!is_live && !parts_.has_read_snapshots) {
+        return refuse_for_rebuild();
+    }
+    if ((!hit || by == LocateBy::kOldest) && !needs_details && hurry(std::nullopt)) {
+        return refuse_for_rebuild();
+    }
+    if (!hit) {
+        return refuse_missing(by, value, needs_details);
+    }
+    const std::int64_t furthest =
+        std::min(hit->unscanned_until.value_or(0), by == LocateBy::kPosition ? value : INT64_MAX);
+    if (furthest - hit->checkpoint->place.position > parts_.index.spacing() && hurry(hit)) {
+        return refuse_for_rebuild();
+    }
+    send_place(*hit, request.get<"firstSource">());
+}
+
+bool PlaceDesk::hurry(const std::optional<PlaceIndex::Hit>& hit) {
+    if (hit) {
+        return hit->unscanned_until && parts_.rebuild.hurry(hit->stretch);
+    }
+    const auto& [begin, first] = *parts_.index.stretches().begin();
+    return first.run.checkpoints().empty() && parts_.rebuild.hurry(begin);
+}
+
+void PlaceDesk::send_place(const PlaceIndex::Hit& hit, std::uint32_t first_source) {
+    const Checkpoint& checkpoint = *hit.checkpoint;
+    const cluster::HistoryId history = history_at(parts_.member.state.history(), checkpoint.place.position);
+    const std::span<const SourceState> now = parts_.applied.sources();
+    const std::size_t sources =
+        hit.run->has_details() ? std::min(checkpoint.sources, now.size()) : now.size();
+    std::vector<std::byte> page(visit_.answer_max());
+    if (page.empty()) {
+        return;  // The visitor has left.
+    }
+    sbe::Encoder<Found>(page)
+        .set<"position">(checkpoint.place.position)
+        .set<"index">(checkpoint.place.index)
+        .set<"time">(checkpoint.place.time_ns)
+        .set<"term">(checkpoint.term)
+        .set<"historyHigh">(history.high)
+        .set<"historyLow">(history.low)
+        .set<"endPosition">(parts_.member.state.position())
+        .set<"endIndex">(parts_.applied.index())
+        .set<"endTime">(parts_.applied.time_ns())
+        .set<"sources">(static_cast<std::uint32_t>(sources))
+        .set<"hasDetails">(as_flag(hit.run->has_details()));
+    std::size_t length = sbe::encoded_length<Found>;
+    for (std::size_t id = first_source; id > 0 && id <= sources; ++id) {
+        const std::size_t more =
+            put_source(hit.run->source_at(checkpoint, now[id - 1]), std::span(page).subspan(length));
+        if (more == 0) {
+            break;
+        }
+        length += more;
+    }
+    visit_.answer(std::span(page).first(length));
+}
+
+void PlaceDesk::refuse_missing(LocateBy by, std::int64_t value, bool needs_details) {
+    const auto oldest = parts_.index.find(LocateBy::kOldest, 0, needs_details);
+    if (!oldest) {
+        return refuse_for_rebuild();  // The log was purged a moment ago, up to a new snapshot.
+    }
+    visit_.refuse(VisitFault::kGone,
+        describe_wanted(by, value) + " is gone from the members' log: the oldest index that is left is " +
+            std::to_string(oldest->checkpoint->place.index + 1) +
+            "; look for older ones in the backup, with `fulmar sequencer log --backup DIR`");
+}
+
+KnownLog PlaceDesk::known_log(std::int64_t position) const {
+    const cluster::LayerPorts& member = parts_.member;
+    KnownLog known{.history = member.state.history(),
+        .applied = member.state.position(),
+        .applied_term = member.state.term(),
+        .is_current = member.consensus.hears_leader() && member.state.term() == member.consensus.term(),
+        .is_durable = member.options.durability != raft::Durability::kMemory};
+    if (known.is_current && member.leadership.is_ours) {
+        known.leaders_end = member.log.end();
+    }
+    // The consensus knows the terms from the snapshot on with which the member has started.
+    const std::vector<raft::TermEntry>& terms = member.consensus.terms().entries();
+    const auto after = std::ranges::lower_bound(terms, position, {}, &raft::TermEntry::base);
+    known.terms = after == terms.begin()
+                      ? parts_.index.terms_before(position)
+                      : PlaceIndex::TermRange{std::prev(after)->term, std::prev(after)->term};
+    return known;
+}
+
+void PlaceDesk::on(const sbe::Decoder<CheckHistory>& request) {
+    const ClaimedLog claimed{.history = {request.get<"historyHigh">(), request.get<"historyLow">()},
+        .term = request.get<"term">(),
+        .position = request.get<"position">()};
+    if (claimed.position < 0 || claimed.term < 0) {
+        return visit_.refuse(VisitFault::kRefused, "the request names a negative position or term");
+    }
+    KnownLog known = known_log(claimed.position);
+    known.learns_terms = true;
+    known.has_snapshot_there = claimed.term == 0 && has_snapshot_at(parts_.applied, claimed.position);
+    HistoryVerdict verdict = judge(claimed, known);
+    if (verdict == HistoryVerdict::kUnscanned && parts_.has_read_snapshots &&
+        !hurry(parts_.index.find(LocateBy::kPosition, claimed.position, false))) {
+        known.learns_terms = false;
+        verdict = judge(claimed, known);
+    }
+    switch (verdict) {
+        case HistoryVerdict::kSame: break;
+        case HistoryVerdict::kBehind: return refuse_for_lag();
+        case HistoryVerdict::kUnscanned: return refuse_for_rebuild();
+        case HistoryVerdict::kForeign:
+            return visit_.refuse(VisitFault::kOtherHistory,
+                "what this process has read " + describe_foreign(claimed.history) +
+                    "; check the members' addresses, or discard its state and start it again");
+        case HistoryVerdict::kCut:
+            return visit_.refuse(VisitFault::kOtherHistory,
+                describe_cut(*first_cut_after(known.history, claimed.history)) +
+                    ", and this process has read further; discard its state and start it again");
+        case HistoryVerdict::kLost:
+            return visit_.refuse(VisitFault::kOtherHistory,
+                "the cluster's log no longer has what this process has read before position " +
+                    std::to_string(claimed.position) + ", in term " + std::to_string(claimed.term) +
+                    ": the cluster was recovered or replaced, or has lost entries that were only in memory; "
+                    "discard this process's state and start it again");
+    }
+    const cluster::HistoryId history = history_at(known.history, claimed.position);
+    visit_.answer(cluster::encode_visit<HistoryChecked>(
+        [&](sbe::Encoder<HistoryChecked>& answer) {
+            answer.set<"historyHigh">(history.high)
+                .set<"historyLow">(history.low)
+                .set<"newestTerm">(known.applied_term);
+        },
+        sbe::encoded_length<HistoryChecked>));
+}
+
+void PlaceDesk::on(const sbe::Decoder<CheckBookmark>& request) {
+    const std::uint64_t opened_at = request.get<"openedAt">();
+    if (parts_.applied.index() < opened_at) {
+        return refuse_for_lag();
+    }
+    const SourceState* gateway = parts_.applied.find(request.get<"source">());
+    if (gateway == nullptr || gateway->kind != SourceKind::kGateway) {
+        return visit_.refuse(VisitFault::kRefused, "the bookmark's source is no gateway");
+    }
+    const cluster::History& history = parts_.member.state.history();
+    const cluster::HistoryId id{request.get<"historyHigh">(), request.get<"historyLow">()};
+    const bool was_created =
+        !history.branches.empty() && history.branches.front().cause == cluster::BranchCause::kCreated;
+    if (!history.shared_until(id) || (!id.is_set() && was_created)) {
+        return visit_.refuse(
+            VisitFault::kOtherHistory, "the bookmark " + describe_foreign(id) +
+                                           "; check the members' addresses, or open the gateway without it");
+    }
+    const std::uint32_t epoch = request.get<"epoch">();
+    std::uint64_t index = request.get<"index">();
+    std::optional<std::uint64_t> sequence = parts_.index.last_sequence(gateway->id, epoch);
+    std::optional<std::uint64_t> sequence_at_cut;
+    const cluster::Branch* cut = first_cut_after(history, id);
+    if (cut != nullptr) {
+        index = index_at(*cut);
+        const OrderAtBranch* order = parts_.claims.find_branch(cut->position);
+        const GatewayAtBranch* then = order == nullptr ? nullptr : order->find(gateway->id);
+        if (then == nullptr || then->epoch < epoch) {
+            sequence = 0;  // An epoch with that number may have begun again since.
+        } else if (then->epoch == epoch) {
+            sequence_at_cut = then->sequence;
+        }
+    } else if (index >= opened_at || epoch >= gateway->epoch) {
+        return visit_.refuse(VisitFault::kOtherHistory,
+            "the bookmark is ahead of the order: it belongs to another gateway, or the cluster has lost entries "
+            "without recording a branch; open the gateway without it");
+    }
+    if (!sequence && epoch > 0 && (!parts_.has_read_snapshots || parts_.rebuild.hurry_newest())) {
+        return refuse_for_rebuild();
+    }
+    sequence = sequence ? sequence : sequence_at_cut;
+    if (!sequence && epoch > 0) {
+        const auto oldest = parts_.index.find(LocateBy::kOldest, 0, true);
+        return visit_.refuse(VisitFault::kGone,
+            "the end of the bookmark's epoch is gone from the members' log: the oldest index that is left is " +
+                std::to_string(oldest ? oldest->checkpoint->place.index + 1 : opened_at) +
+                "; look for it in the backup, and open the gateway without a bookmark");
+    }
+    visit_.answer(cluster::encode_visit<BookmarkChecked>(
+        [&](sbe::Encoder<BookmarkChecked>& answer) {
+            answer.set<"index">(index)
+                .set<"sequence">(sequence.value_or(0))
+                .set<"isHistoryChanged">(as_flag(cut != nullptr));
+        },
+        sbe::encoded_length<BookmarkChecked>));
+}
+
+void PlaceDesk::refuse_for_rebuild() {
+    constexpr std::int64_t kMega = 1'000'000;
+    visit_.refuse(VisitFault::kAgain, member_name() + " is indexing its log, and has at most " +
+                                          std::to_string(parts_.rebuild.bytes_left() / kMega + 1) +
+                                          " MB left to read");
+}
+
+void PlaceDesk::refuse_for_lag() {
+    visit_.refuse(VisitFault::kAgain,
+        member_name() + " has applied the log only up to index " + std::to_string(parts_.applied.index()) +
+            (parts_.member.consensus.hears_leader() ? "" : ", and has no leader"));
+}
+
+std::uint64_t PlaceDesk::index_at(const cluster::Branch& branch) const {
+    const OrderAtBranch* order = parts_.claims.find_branch(branch.position);
+    return order == nullptr ? 0 : order->place.index;
+}
+
+std::string PlaceDesk::describe_cut(const cluster::Branch& cut) const {
+    return "the cluster was " + std::string(cluster::to_string(cut.cause)) + " to index " +
+           std::to_string(index_at(cut));
+}
+
+std::string PlaceDesk::describe_foreign(const cluster::HistoryId& other) const {
+    const auto name = [](const cluster::HistoryId& id) {
+        return id.is_set() ? "history " + cluster::to_string(id) : std::string("a history without an id");
+    };
+    return "belongs to " + name(other) + ", but this cluster has " +
+           name(parts_.member.state.history().id()) + ", which does not descend from it";
+}
+
+std::string PlaceDesk::member_name() const {
+    return "member " + std::to_string(parts_.member.options.id);
+}
+
+}  // namespace fulmar::sequencer

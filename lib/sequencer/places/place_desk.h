@@ -1,0 +1,58 @@
+/// Answers the requests of order/place_schema.h from the index. It reads no file.
+/// threads: the member's.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "cluster_member/layer.h"
+#include "cluster_member/visit.h"
+#include "sequencer/order/claims.h"
+#include "sequencer/places/history_verdict.h"
+#include "sequencer/places/index_rebuild.h"
+
+namespace fulmar::sequencer {
+
+/// It lives for one request.
+class PlaceDesk {
+  public:
+    struct Parts {
+        const cluster::LayerPorts& member;
+        const OrderState& applied;
+        const Claims& claims;
+        const PlaceIndex& index;
+        IndexRebuild& rebuild;
+        bool has_read_snapshots = false;  ///< The index has a checkpoint at each of the member's snapshots.
+        bool has_caught_up = false;       ///< The member has applied the log that it had when it started.
+    };
+
+    PlaceDesk(const Parts& parts, cluster::Visit& visit) : parts_(parts), visit_(visit) {}
+
+    /// Leaves a request of an unknown kind unanswered.
+    void answer();
+
+  private:
+    template <class M>
+    void answer_as();
+    void on(const sbe::Decoder<Locate>& request);
+    void on(const sbe::Decoder<CheckHistory>& request);
+    void on(const sbe::Decoder<CheckBookmark>& request);
+
+    void send_place(const PlaceIndex::Hit& hit, std::uint32_t first_source);
+    void refuse_missing(LocateBy by, std::int64_t value, bool needs_details);
+    /// Has the scan of the log that a place belongs to hurried. Returns false if no scan is left there.
+    [[nodiscard]] bool hurry(const std::optional<PlaceIndex::Hit>& hit);
+    void refuse_for_rebuild();
+    void refuse_for_lag();
+    [[nodiscard]] KnownLog known_log(std::int64_t position) const;
+    [[nodiscard]] std::uint64_t index_at(const cluster::Branch& branch) const;
+    [[nodiscard]] std::string describe_cut(const cluster::Branch& cut) const;
+    [[nodiscard]] std::string describe_foreign(const cluster::HistoryId& other) const;
+    [[nodiscard]] std::string member_name() const;
+
+    const Parts parts_;
+    cluster::Visit& visit_;
+};
+
+}  // namespace fulmar::sequencer

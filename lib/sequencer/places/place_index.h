@@ -1,0 +1,91 @@
+/// All that a member knows about places in its log: runs of checkpoints, the beginnings of terms, and the
+/// ends of gateways' epochs.
+///
+/// The live run grows as entries are applied. Every snapshot begins another run. The log before the live run
+/// is covered once each earlier run has been scanned up to the next one.
+/// threads: one owner.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "sequencer/order/place_schema.h"
+#include "sequencer/places/checkpoint_run.h"
+
+namespace fulmar::sequencer {
+
+class PlaceIndex {
+  public:
+    struct Stretch {
+        CheckpointRun run;
+        std::int64_t scanned_until = 0;  ///< The run has every checkpoint before this position.
+    };
+    /// By the position at which each began. A purge does not change it.
+    using Stretches = std::map<std::int64_t, Stretch>;
+
+    /// A checkpoint and its run. The pointers end with the next change of the index.
+    struct Hit {
+        std::int64_t stretch = 0;
+        const CheckpointRun* run = nullptr;
+        const Checkpoint* checkpoint = nullptr;
+        /// The log up to this position may hold a better checkpoint that has not been made yet.
+        std::optional<std::int64_t> unscanned_until{};
+    };
+    /// The terms that the message before a position may have.
+    struct TermRange {
+        std::int64_t lowest = 0;
+        std::int64_t highest = INT64_MAX;
+    };
+
+    /// spacing: as for CheckpointRun.
+    explicit PlaceIndex(std::int64_t spacing) : spacing_(spacing) {}
+
+    [[nodiscard]] std::int64_t spacing() const { return spacing_; }
+    [[nodiscard]] const Stretches& stretches() const { return stretches_; }
+    /// Returns null if no stretch began there, or if it has been purged.
+    [[nodiscard]] Stretch* stretch(std::int64_t begin);
+    /// Where the live run began. It is empty before the first call of mark().
+    [[nodiscard]] std::optional<std::int64_t> live_from() const { return live_from_; }
+
+    /// Adds a checkpoint to the live run if one is due. Returns the position of the next one.
+    std::int64_t mark(const OrderState& order, std::int64_t position, std::int64_t term);
+    /// Begins a stretch with the order of a snapshot, unless one has begun there.
+    void add_anchor(const OrderState& order, std::int64_t position, std::int64_t term);
+    /// Begins a stretch that has no table of sources, and no checkpoint yet.
+    void add_bare(std::int64_t position);
+    /// Returns the position up to which a stretch is still to be scanned, or nothing.
+    [[nodiscard]] std::optional<std::int64_t> unscanned_until(std::int64_t stretch) const;
+    /// The log now begins at `position`.
+    void trim(std::int64_t position);
+
+    /// Returns the last checkpoint before what is wanted, as LocateBy describes it.
+    [[nodiscard]] std::optional<Hit> find(LocateBy by, std::int64_t value, bool needs_details) const;
+
+    void note_term(std::int64_t term, std::int64_t base) { terms_[base] = term; }
+    /// Only the terms before the live run are known exactly.
+    [[nodiscard]] TermRange terms_before(std::int64_t position) const;
+
+    /// The event begins at `position`, and has not been applied to `order` yet.
+    void note_opening(const OrderState& order, const sbe::Decoder<Opened>& event, std::int64_t position);
+    /// Returns the last message of a gateway's epoch that has ended, if the index covers its end.
+    [[nodiscard]] std::optional<std::uint64_t> last_sequence(SourceId gateway, std::uint32_t epoch) const;
+
+  private:
+    struct EpochEnd {
+        std::int64_t position = 0;
+        std::uint64_t sequence = 0;
+    };
+
+    [[nodiscard]] const Checkpoint* find_in(const CheckpointRun& run, LocateBy by, std::int64_t value) const;
+
+    const std::int64_t spacing_;
+    std::int64_t log_begin_ = 0;
+    std::optional<std::int64_t> live_from_;
+    Stretches stretches_;
+    std::map<std::int64_t, std::int64_t> terms_;  ///< by the position at which each began
+    std::map<std::pair<SourceId, std::uint32_t>, EpochEnd> epoch_ends_;
+};
+
+}  // namespace fulmar::sequencer
