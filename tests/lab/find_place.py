@@ -123,6 +123,7 @@ def play(run_):
 if __name__ == '__main__':
     arguments = lab.parser(__doc__)
     arguments.add_argument('--megabytes', type=int, default=100, help='the length of the log (default: %(default)s)')
-    arguments.add_argument('--searches', type=int, default=8, help='drawn indexes, before and after the restart (default: %(default)s)')
+    arguments.add_argument('--searches', type=int, default=8,
+                           help='drawn indexes, before and after the restart (default: %(default)s)')
     arguments.add_argument('--seed', type=int, default=1, help='of the indexes')
     lab.main(arguments, play)

@@ -15,6 +15,8 @@ cluster_load_exe = executable('cluster_load', 'cluster_load.cc', 'kv_client.cc',
     dependencies: [history_dep, cluster_client_dep, client_runtime_dep, driver_runtime_dep, memory_map_dep, cli11_dep, fmt_dep, json_dep],
     override_options: lightly_optimized)
 state_peer = executable('state_peer', 'state_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
+place_peer = executable('place_peer', 'place_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, sequencer_client_dep],
+    build_by_default: false)
 # Clusters: tests/lab/cluster_*.py play what scripts/lab offers, here a few rounds of it.
 cluster_env = environment({
     'FULMAR': fulmar_exe.full_path(),
