@@ -12,3 +12,6 @@ test('system history levels', system_python, args: files('levels.py'), env: syst
     depends: [fulmar_exe, fulmar_node_exe], suite: 'system', timeout: 300, is_parallel: true)
 test('system history keeper', system_python, args: files('keeper.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
+system_env.set('PLACE_PEER', place_peer.full_path())
+test('system history finder', system_python, args: files('finder.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer, place_peer], suite: 'system', timeout: 300, is_parallel: false)
