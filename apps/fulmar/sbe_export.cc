@@ -15,7 +15,6 @@
 #include "fulmar/sbe/describe.h"
 #include "sequencer/application/snapshot_schema.h"
 #include "sequencer/order/keeping_schema.h"
-#include "sequencer/order/keeping_schema.h"
 #include "sequencer/order/schema.h"
 #include "sequencer/state/order_records_schema.h"
 
@@ -41,8 +40,6 @@ constexpr std::array kExported{
     Exported{"sequencer", "the events of a sequencer's log", &sbe::write_schema_of<sequencer::LogEvents>},
     Exported{"sequencer-claims",
         "the entries of a sequencer's log about applications' snapshots and retention",
-        &sbe::write_schema_of<sequencer::KeepingEntries>},
-    Exported{"sequencer-keeping", "the entries of a sequencer's log that say what is kept",
         &sbe::write_schema_of<sequencer::KeepingEntries>},
     Exported{"sequencer-snapshot", "the records of an application's snapshots",
         &sbe::write_schema_of<sequencer::SnapshotRecords>},

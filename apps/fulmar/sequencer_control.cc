@@ -1,4 +1,5 @@
-// fulmar sequencer continue, halt, promote and snapshot: what operators do to writers by way of the log.
+// fulmar sequencer continue, halt, promote, retire and snapshot: what operators do to writers by way of the
+// log.
 #include <algorithm>
 #include <array>
 #include <fmt/core.h>
@@ -14,6 +15,7 @@
 #include "apps/fulmar/tool_client.h"
 #include "cluster_client/connector.h"
 #include "cluster_client/endpoints.h"
+#include "config/text.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
 #include "sequencer/order/schema.h"
@@ -34,7 +36,8 @@ struct ControlOptions {
     Common common;
     MemberLogin login;
     std::string name;
-    std::string replica;
+    std::string replica;  ///< or the index of a snapshot that is dropped
+    std::uint64_t drop = 0;
 };
 
 /// Sends one command to the leader, and again to the next leader, until it is answered.
@@ -164,6 +167,11 @@ std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
         case ControlVerb::kContinue: return name + " goes on with the replicas that agree with the order";
         case ControlVerb::kPromote:
             return (options.replica.empty() ? "a standby of " + name : replica) + " writes now";
+        case ControlVerb::kRetire:
+            return name + " is retired: its programs end, and the members keep nothing for it";
+        case ControlVerb::kDropSnapshot:
+            return "the snapshot of " + name + " at index " + options.replica +
+                   " is withdrawn: replicas that start now use another one";
         case ControlVerb::kSnapshot: break;
     }
     if (!options.replica.empty()) {
@@ -175,6 +183,12 @@ std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
 
 std::string check_name(const std::string& name) {
     return name.size() <= kSourceNameMax ? "" : "names have at most 255 characters";
+}
+
+std::string check_index(const std::string& text) {
+    return config::parse_int64(text).value_or(0) > 0
+               ? ""
+               : "must be an index, as `fulmar sequencer status` lists them";
 }
 
 /// Adds the options that all these verbs have. The names that they take differ.
@@ -195,8 +209,12 @@ CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const
 }
 
 Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb verb, std::string name) {
-    return [options = std::move(options), verb, name = "sequencer " + std::move(name)] {
+    return [options = std::move(options), asked = verb, name = "sequencer " + std::move(name)] {
         watch_signals();
+        const ControlVerb verb = options->drop == 0 ? asked : ControlVerb::kDropSnapshot;
+        if (options->drop != 0) {
+            options->replica = std::to_string(options->drop);
+        }
         const Status done = give_command(*options, verb);
         if (!done) {
             return report(name, done.error());
@@ -216,7 +234,8 @@ Run add_sequencer_continue(CLI::App& sequencer) {
     verb->footer(
         "An application is held when more of its replicas differ from the order than agree with it; `fulmar\n"
         "sequencer status` names them. From this command on the order stands as it is: the replicas that agree\n"
-        "with it write again, and those that differ write nothing. `fulmar sequencer halt` ends all of them instead.");
+        "with it write again, and those that differ write nothing. `fulmar sequencer halt` ends all of them instead.\n"
+        "If as many differ as agree, the application runs on but takes no snapshots until this command.");
     return run_control(std::move(options), ControlVerb::kContinue, "continue");
 }
 
@@ -227,7 +246,8 @@ Run add_sequencer_halt(CLI::App& sequencer) {
     add_name(*verb, "SOURCE", options->name, "the name, as `fulmar sequencer status` shows it")->required();
     verb->footer(
         "The programs that write under the name are notified and stop. A program that opens the name again\n"
-        "may write: a gateway in a new epoch, an application's replicas from where they stopped.");
+        "may write: a gateway in a new epoch, an application's replicas from where they stopped. The members\n"
+        "keep the application's snapshots and log; `fulmar sequencer retire` gives those up.");
     return run_control(std::move(options), ControlVerb::kHalt, "halt");
 }
 
@@ -242,15 +262,34 @@ Run add_sequencer_promote(CLI::App& sequencer) {
     return run_control(std::move(options), ControlVerb::kPromote, "promote");
 }
 
+Run add_sequencer_retire(CLI::App& sequencer) {
+    auto* verb = sequencer.add_subcommand(
+        "retire", "give up an application, a gateway or a backup, and all that the members keep for it");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "NAME", options->name, "the name, as `fulmar sequencer status` shows it")->required();
+    verb->footer(
+        "The programs that run under the name end. The members remove its snapshots, keep no log for it, and\n"
+        "hide it from the status. This cannot be undone: an application that starts again under the name\n"
+        "begins with an empty state. `fulmar sequencer halt` stops an application and keeps its state.");
+    return run_control(std::move(options), ControlVerb::kRetire, "retire");
+}
+
 Run add_sequencer_snapshot(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand("snapshot", "have applications store snapshots now");
     auto options = add_control_options(*verb);
-    add_name(*verb, "APPLICATION", options->name, "the application; default: all");
-    add_name(*verb, "REPLICA", options->replica, "the replica; default: each one that writes");
+    auto* application = add_name(*verb, "APPLICATION", options->name, "the application; default: all");
+    auto* replica =
+        add_name(*verb, "REPLICA", options->replica, "the replica; default: each one that writes");
+    verb->add_option(
+            "--drop", options->drop, "take none, but withdraw the application's snapshot at this index")
+        ->type_name("INDEX")
+        ->check(check_index)
+        ->needs(application)
+        ->excludes(replica);
     verb->footer(
-        "Replicas that were started with --snapshots take them one after another, since a replica handles\n"
-        "no messages while it takes one. The command ends when all are stored. Members keep the log from\n"
-        "there on. If a replica takes none, the command asks the others, says what each did, and fails.");
+        "Replicas take them one after another, since a replica handles no messages while it takes one. The\n"
+        "command ends when the members keep all of them. If a replica takes none, the command asks the others,\n"
+        "says what each did, and fails. The leader also asks for snapshots by itself as the log grows.");
     return run_control(std::move(options), ControlVerb::kSnapshot, "snapshot");
 }
 

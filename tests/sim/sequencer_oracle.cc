@@ -300,6 +300,8 @@ void SequencerOracle::judge_done(const Command& command) {
             }
             break;
         case sequencer::ControlVerb::kContinue:
+        case sequencer::ControlVerb::kRetire:
+        case sequencer::ControlVerb::kDropSnapshot:
         case sequencer::ControlVerb::kHalt: break;
     }
 }

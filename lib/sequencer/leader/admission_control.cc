@@ -18,6 +18,7 @@ void AdmissionControl::on_elected(Instant now) {
     elected_at_ = taken_at_ = now;
     last_present_.clear();
     verdict_ = Verdict::kTake;
+    pressure_ = cause_ = LogPressure::kNone;
     awaited_.clear();
 }
 
@@ -64,6 +65,12 @@ AdmissionControl::Verdict AdmissionControl::evaluate(const SourceState& applicat
     return state == ApplicationState::kRunning ? Verdict::kTake : Verdict::kHold;
 }
 
+void AdmissionControl::change_pressure(LogPressure pressure, const std::string& filled_by, Instant now) {
+    pressure_ = pressure;
+    filled_by_ = filled_by;
+    pressure_since_ = verdict_due_ = now;
+}
+
 void AdmissionControl::update_verdict(Instant now) {
     verdict_due_ = now + kAdmissionInterval;
     verdict_ = Verdict::kTake;
@@ -77,14 +84,22 @@ void AdmissionControl::update_verdict(Instant now) {
             awaited = &source;
         }
     }
-    if (awaited == nullptr) {
-        taken_at_ = now;
-        awaited_.clear();
-    } else if (awaited_ != awaited->name) {
-        awaited_ = awaited->name;
+    std::string_view name = awaited == nullptr ? std::string_view() : awaited->name;
+    const bool refuses = pressure_ == LogPressure::kFull && now - pressure_since_ >= options_.away_max;
+    const Verdict by_pressure = refuses ? Verdict::kRefuse : Verdict::kHold;
+    const bool is_decisive =
+        pressure_ == LogPressure::kReserve || (pressure_ == LogPressure::kFull && by_pressure >= verdict_);
+    cause_ = is_decisive ? pressure_ : LogPressure::kNone;
+    if (is_decisive) {
+        verdict_ = by_pressure;
+        name = pressure_ == LogPressure::kFull ? filled_by_ : std::string_view();
     }
-    FULMAR_SIM_ASSERT(
-        awaited_.empty() == (verdict_ == Verdict::kTake), "a hold or a refusal names its cause");
+    taken_at_ = verdict_ == Verdict::kTake ? now : taken_at_;
+    if (awaited_ != name) {
+        awaited_ = name;
+    }
+    FULMAR_SIM_ASSERT(awaited_.empty() == (verdict_ == Verdict::kTake || cause_ == LogPressure::kReserve),
+        "a hold or a refusal names its cause");
 }
 
 // ---- the gateways' shares

@@ -1,5 +1,5 @@
 /// Decides whether the leader takes a batch now, leaves it in its writer's stream, or refuses it. A batch
-/// that stays in its stream delays no other writer. There are three rules:
+/// that stays in its stream delays no other writer. There are four rules:
 ///
 /// 1. All gateways wait while an application that answers them is far behind or away. Their batches are
 ///    refused once it has been away for `away_max`. An application answers if it has ever written into the
@@ -8,8 +8,10 @@
 ///    wait, and it counts as away, until an operator decides.
 /// 3. If there are several gateways, each one waits when it has used up its share of the applications'
 ///    backlog (gateway_shares.h).
+/// 4. All gateways wait while a required application fills the log's limit, and are refused after `away_max`.
+///    When only the disks' reserve is left they wait without end, because a refusal would need room too.
 ///
-/// Rule 1 is evaluated once a millisecond, so a batch only reads the result.
+/// Rules 1 and 4 are evaluated once a millisecond, so a batch only reads the result.
 /// threads: the member's. Nothing is allocated per batch.
 #pragma once
 
@@ -25,6 +27,7 @@
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/replica_reports.h"
 #include "sequencer/order/order_state.h"
+#include "sequencer/retention/log_pressure.h"
 
 namespace fulmar::sequencer {
 
@@ -50,7 +53,7 @@ class AdmissionControl {
         return !has_shares_ || source.kind != SourceKind::kGateway || verdict_ != Verdict::kTake ||
                shares_.has_room(now, source, last_taken, handled_by_all_);
     }
-    /// Rules 1 and 2.
+    /// Rules 1, 2 and 4.
     [[nodiscard]] Verdict judge(const SourceState& source) const {
         if (source.kind == SourceKind::kGateway) {
             return verdict_;
@@ -77,6 +80,13 @@ class AdmissionControl {
             advance(application, answered);
         }
     }
+    /// filled_by: the application that causes LogPressure::kFull.
+    void set_pressure(LogPressure pressure, const std::string& filled_by, Instant now) {
+        if (pressure != pressure_ || (pressure == LogPressure::kFull && filled_by != filled_by_))
+            [[unlikely]] {
+            change_pressure(pressure, filled_by, now);
+        }
+    }
     /// Only while this member leads.
     void poll(Instant now) {
         if (now >= verdict_due_) {
@@ -89,11 +99,14 @@ class AdmissionControl {
 
     // ---- for status, counters and warnings
 
-    /// The result of rule 1, which is the same for all gateways.
+    /// The result of rules 1 and 4, which is the same for all gateways.
     [[nodiscard]] Verdict verdict() const { return verdict_; }
+    /// It is kNone unless the verdict comes from rule 4.
+    [[nodiscard]] LogPressure cause() const { return cause_; }
     /// When the verdict was last kTake.
     [[nodiscard]] Instant taken_at() const { return taken_at_; }
-    /// The application that the gateways wait for. It is empty while the verdict is kTake.
+    /// The application that the gateways wait for. It is empty while the verdict is kTake, and at the
+    /// disks' reserve.
     [[nodiscard]] const std::string& awaited() const { return awaited_; }
     /// Whether rule 2 holds this application.
     [[nodiscard]] bool holds(const SourceState& application) const {
@@ -111,6 +124,7 @@ class AdmissionControl {
         std::uint64_t handled = 0;  ///< an index
     };
 
+    void change_pressure(LogPressure pressure, const std::string& filled_by, Instant now);
     void update_verdict(Instant now);
     /// The verdict that this one application calls for.
     [[nodiscard]] Verdict evaluate(const SourceState& application, Instant now);
@@ -132,6 +146,12 @@ class AdmissionControl {
     Instant elected_at_;
     Instant taken_at_;
     std::vector<Instant> last_present_;  ///< by source: when it was last neither away nor held
+
+    // Rule 4
+    LogPressure pressure_ = LogPressure::kNone;
+    LogPressure cause_ = LogPressure::kNone;
+    std::string filled_by_;
+    Instant pressure_since_;
 
     // Rule 3
     bool has_shares_ = false;  ///< There are several gateways, and an application that answers.

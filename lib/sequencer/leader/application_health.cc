@@ -5,8 +5,18 @@
 #include "sequencer/leader/leader.h"
 
 namespace fulmar::sequencer {
+namespace {
 
-ApplicationHealth health_of(const SourceState& application, const OrderState& applied, const Leader& leader) {
+/// Returns null unless the application sends snapshots to the members.
+const ApplicationRetention* sending(const SourceState& source, const LogExtent& log) {
+    const ApplicationRetention* found = log.retention == nullptr ? nullptr : log.retention->find(source.name);
+    return found != nullptr && found->sends_snapshots ? found : nullptr;
+}
+
+}  // namespace
+
+ApplicationHealth health_of(
+    const SourceState& application, const OrderState& applied, const Leader& leader, const LogExtent& log) {
     ApplicationHealth health;
     const auto note_version = [&health](std::uint32_t version) {
         health.version_lowest = std::min(health.version_lowest.value_or(version), version);
@@ -34,8 +44,15 @@ ApplicationHealth health_of(const SourceState& application, const OrderState& ap
     if (const ReplicaSnapshot* snapshot = application.newest_snapshot()) {
         health.snapshot_age = nanoseconds(applied.time_ns() - snapshot->time_ns);
     }
+    if (const ApplicationRetention* kept = sending(application, log);
+        kept != nullptr && !kept->snapshots.empty()) {
+        const Duration age = nanoseconds(applied.time_ns() - kept->snapshots.front().place.time_ns);
+        health.snapshot_age = std::min(health.snapshot_age.value_or(age), age);
+    }
     health.state = leader.admission().state_of(application, leader.reports());
-    health.is_awaited = application.answers() && health.state != ApplicationState::kRunning;
+    health.is_awaited = (application.answers() && health.state != ApplicationState::kRunning) ||
+                        (leader.admission().cause() == LogPressure::kFull &&
+                            leader.admission().awaited() == application.name);
     const bool is_live =
         health.state == ApplicationState::kRunning || health.state == ApplicationState::kBehind;
     if (is_live && leader.stalls().is_stalled(application.id)) {
@@ -61,20 +78,24 @@ InputState input_state(const Leader& leader, bool is_suspended) {
     return InputState::kTaken;
 }
 
-std::optional<std::int64_t> needed_from(const SourceState& source) {
+std::optional<std::int64_t> needed_from(const SourceState& source, const LogExtent& log) {
     if (source.kind != SourceKind::kGroup || source.is_halted) {
         return std::nullopt;
+    }
+    if (const ApplicationRetention* kept = sending(source, log)) {
+        return kept->starts_from;
     }
     const ReplicaSnapshot* snapshot = source.newest_snapshot();
     return snapshot == nullptr ? 0 : snapshot->position;
 }
 
 LogClaim log_claim(const SourceState& source, const LogExtent& log) {
-    const std::optional<std::int64_t> from = needed_from(source);
+    const std::optional<std::int64_t> from = needed_from(source, log);
     if (from && *from < log.begin) {
         return LogClaim::kLost;
     }
-    return from == 0 && log.has_snapshot ? LogClaim::kWholeLog : LogClaim::kNone;
+    return from == 0 && log.has_snapshot && sending(source, log) == nullptr ? LogClaim::kWholeLog
+                                                                            : LogClaim::kNone;
 }
 
 }  // namespace fulmar::sequencer

@@ -11,6 +11,7 @@
 #include "sequencer/leader/counters.h"
 #include "sequencer/leader/replica_roster.h"
 #include "sequencer/order/order_state.h"
+#include "sequencer/retention/retention_view.h"
 
 namespace fulmar::sequencer {
 
@@ -34,18 +35,19 @@ struct LogExtent {
     std::int64_t end = 0;
     std::int64_t allowed = 0;
     bool has_snapshot = false;  ///< Until the member has a snapshot of its own, it removes no log anyway.
+    const RetentionView* retention = nullptr;  ///< It is null at the first level.
 };
 
 /// Complete only on the leader, because replicas report to no other member.
-[[nodiscard]] ApplicationHealth health_of(
-    const SourceState& application, const OrderState& applied, const Leader& leader);
+[[nodiscard]] ApplicationHealth health_of(const SourceState& application, const OrderState& applied,
+    const Leader& leader, const LogExtent& log = {});
 /// Whether the report comes from a standby of this application that has not been promoted since.
 [[nodiscard]] bool is_standby_of(const SourceState& application, const StandbyReport& report);
 [[nodiscard]] InputState input_state(const Leader& leader, bool is_suspended);
 
 /// The position from which the application needs the log in order to start. It is empty for a gateway and
 /// for a halted application.
-[[nodiscard]] std::optional<std::int64_t> needed_from(const SourceState& source);
+[[nodiscard]] std::optional<std::int64_t> needed_from(const SourceState& source, const LogExtent& log);
 [[nodiscard]] LogClaim log_claim(const SourceState& source, const LogExtent& log);
 
 }  // namespace fulmar::sequencer

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sequencer/leader/operator_commands.h"
 #include "sequencer/order/schema.h"
 
 namespace fulmar::sequencer {
@@ -23,6 +24,22 @@ std::string_view find_fault(
     return sbe::known<ControlVerbType>(request.get<"verb">())
                ? ""
                : "this member does not know that command, because it runs an older version: upgrade it";
+}
+
+void pass_on(const sbe::Decoder<ControlRequest>& request, const ControlContext& context) {
+    const auto done = [&sessions = context.sessions, session = request.get<"clusterSessionId">(),
+                          id = request.get<"correlationId">()](const cluster::CommandOutcome& outcome) {
+        // A former leader has no sessions, and the operator's tool asks the next one.
+        if (sessions.find(session) != nullptr) {
+            answer_operator(sessions, session, id, outcome.refusal);
+        }
+    };
+    if (context.commands == nullptr) {
+        return done(cluster::kUnknownCommand);
+    }
+    context.commands->log(
+        {request.get<"verb">(), std::string(request.data<"name">()), std::string(request.data<"replica">())},
+        nanoseconds(request.get<"timeout">()), context.now, done);
 }
 
 }  // namespace
@@ -48,8 +65,10 @@ ControlledAction obey(std::span<const std::byte> message, const ControlContext& 
         find_fault(*request, context.options.is_admin(session->principal), context.options);
     if (!fault.empty()) {
         answer_operator(context.sessions, id, correlation_id, fault);
-    } else if (request->get<"verb">() != ControlVerb::kHalt) {
+    } else if (is_instruction(request->get<"verb">())) {
         context.sequencer.instruct(*request, context.now);
+    } else if (request->get<"verb">() != ControlVerb::kHalt) {
+        pass_on(*request, context);
     } else {
         const auto done = context.sequencer.halt(request->data<"name">());
         if (!done) {

@@ -15,11 +15,14 @@
 
 namespace fulmar::sequencer {
 
+class OperatorCommands;
+
 struct ControlContext {
     const cluster::MemberOptions& options;
     cluster::ClientSessions& sessions;
     Leader& sequencer;
     Instant now;
+    OperatorCommands* commands = nullptr;  ///< It retires names and withdraws snapshots.
 };
 
 /// Carries out a ControlRequest and answers it. kAbort means that it must be tried again later.

@@ -340,7 +340,20 @@ void Leader::remove_disconnected() {
     roster_.keep(now_, is_open);
 }
 
+bool Leader::append_unindexed(std::span<const std::byte> entry) {
+    if (!order_ || !log_.append_event({&entry, 1})) {
+        return false;
+    }
+    owes_tick_ = true;
+    tick();
+    return true;
+}
+
 void Leader::tick() {
+    if (owes_tick_) [[unlikely]] {
+        owes_tick_ = !append_own<Tick>([](auto&) {});
+        return;
+    }
     const std::int64_t last = order_->time_ns();
     const std::int64_t clock = log_.time_ns();
     if (order_->index() == 0 || clock <= last) {

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/history.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/log_appender.h"
@@ -68,6 +69,20 @@ class Leader {
     void on_opened(
         cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position);
 
+    /// Gateways are told this history when they open.
+    void set_history(const cluster::History& history) { history_ = &history; }
+
+    // ---- retention
+
+    /// Whether this member leads, and has begun to assign indexes.
+    [[nodiscard]] bool is_leading() const { return order_.has_value(); }
+    /// Appends an entry that has no index. A Tick follows it. Returns false if the log cannot take it now.
+    [[nodiscard]] bool append_unindexed(std::span<const std::byte> entry);
+    /// filled_by: the application that causes LogPressure::kFull.
+    void limit_inputs(LogPressure pressure, const std::string& filled_by, Instant now) {
+        admission_.set_pressure(pressure, filled_by, now);
+    }
+
     // ---- operators' commands
 
     /// Ends the writers of a source. Returns nothing if the caller must try again later.
@@ -80,6 +95,7 @@ class Leader {
 
     // ---- for status, counters and warnings
 
+    [[nodiscard]] const OrderState& applied() const { return applied_; }
     [[nodiscard]] const Counts& counts() const { return counts_; }
     /// The reports and the roster are empty unless this member leads.
     [[nodiscard]] const ReplicaReports& reports() const { return reports_; }
@@ -100,7 +116,7 @@ class Leader {
     /// Appends a Gone event for each source whose writers have all lost their sessions, and forgets what
     /// closed sessions have reported.
     void remove_disconnected();
-    /// Appends a Tick if a replica's timer is due, or if the log has been idle for long.
+    /// Appends a Tick if one is owed, if a replica's timer is due, or if the log has been idle for long.
     void tick();
     [[nodiscard]] ControlledAction dispatch(std::span<const std::byte> message, Instant now);
     [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message);
@@ -178,6 +194,8 @@ class Leader {
     cluster::ClientSessions& sessions_;
     cluster::LogAppender& log_;
     const OrderState& applied_;
+    const cluster::History* history_ = nullptr;
+    bool owes_tick_ = false;                  ///< An entry without an index waits for its Tick.
     std::optional<LeaderOrder> order_;        ///< only while this member leads
     std::vector<SourceId> scheduled_;         ///< the sources whose writers are owed a Progress
     std::vector<std::uint8_t> is_scheduled_;  ///< by source

@@ -73,7 +73,9 @@ inline ControlledAction Leader::check_batch(
     const Admission admission = admission_.judge(*source);
     if (admission != Admission::kTake && !(FULMAR_PLANTED(kHeldWrites) && source->kind == SourceKind::kGroup))
         [[unlikely]] {
-        return admission == Admission::kRefuse ? refuse_in_log(batch, *source, RefusalReason::kAway)
+        const RefusalReason reason =
+            admission_.cause() == LogPressure::kFull ? RefusalReason::kLogFull : RefusalReason::kAway;
+        return admission == Admission::kRefuse ? refuse_in_log(batch, *source, reason)
                                                : ControlledAction::kAbort;
     }
     return append_batch(batch, message, *source, FULMAR_PLANTED(kOverlapNotCut) ? 0 : judged.known);
@@ -179,8 +181,9 @@ ControlledAction Leader::refuse_in_log(
             .template set<"count">(count)
             .template set<"epoch">(batch.get<"epoch">())
             .template set<"reason">(reason);
+        const bool awaits = reason == RefusalReason::kAway || reason == RefusalReason::kLogFull;
         refused.template data<"awaited">(
-            reason == RefusalReason::kAway ? std::string_view(admission_.awaited()) : std::string_view());
+            awaits ? std::string_view(admission_.awaited()) : std::string_view());
     });
     if (!is_appended) {
         return ControlledAction::kAbort;

@@ -9,6 +9,16 @@ namespace fulmar::sequencer {
 void Leader::answer_opening(
     cluster::SessionId session, std::uint64_t open_id, const SourceState& source, std::int64_t position) {
     FULMAR_SIM_ASSERT(source.epoch > 0 && !source.is_gone, "a source with a writer is open");
+    if (history_ != nullptr && source.kind == SourceKind::kGateway) {
+        const cluster::HistoryId history = history_->id();
+        sessions_.post<OpenHistory>(session, [&](auto& message) {
+            message.template set<"clusterSessionId">(session)
+                .template set<"openId">(open_id)
+                .template set<"historyHigh">(history.high)
+                .template set<"historyLow">(history.low)
+                .template set<"term">(log_.term());
+        });
+    }
     sessions_.post<OpenAnswer>(session, [&](auto& answer) {
         answer.template set<"clusterSessionId">(session)
             .template set<"openId">(open_id)

@@ -56,9 +56,10 @@ void Monitor::set(Subject& subject, std::int32_t type_id, std::string_view label
 void Monitor::update(Instant now, const Facts& facts) {
     update_due_ = now + kUpdateInterval;
     leads_ = facts.leads;
+    claims_ = facts.claims;
     std::int64_t from = facts.log.end;
     for (const SourceState& source : applied_.sources()) {
-        from = std::min(from, needed_from(source).value_or(from));
+        from = std::min(from, needed_from(source, facts.log).value_or(from));
     }
     set(totals_, counter_type::kSequencerIndex, "index", static_cast<std::int64_t>(applied_.index()));
     set(totals_, counter_type::kMessagesRefused, "messages refused",
@@ -93,10 +94,13 @@ void Monitor::update_sources(const LogExtent& log) {
     std::int64_t gone = 0;
     std::int64_t not_shown = 0;
     for (const SourceState& source : applied_.sources()) {
+        if (forget_if_retired(source)) {
+            continue;
+        }
         const bool is_gateway = source.kind == SourceKind::kGateway;
         if (is_gateway) {
             gone += source.is_gone ? 1 : 0;
-        } else {
+        } else if (log.retention == nullptr) {
             warnings_.check_log(source, log);
         }
         if (is_gateway ? ++gateways > kGatewaysShownMax : ++applications > kApplicationsShownMax) {
@@ -129,7 +133,8 @@ void Monitor::update_as_follower() {
     set_totals(kNotKnownHere, kNotKnownHere, kNotKnownHere);
     std::size_t applications = 0;
     for (const SourceState& source : applied_.sources()) {
-        if (source.kind != SourceKind::kGroup || ++applications > kApplicationsShownMax) {
+        if (forget_if_retired(source) || source.kind != SourceKind::kGroup ||
+            ++applications > kApplicationsShownMax) {
             continue;
         }
         // Without reports, an application that has a replica seems to be starting.
@@ -140,6 +145,14 @@ void Monitor::update_as_follower() {
             set_state(subject_of(source), static_cast<std::int64_t>(state), source.answers() ? 1 : 0);
         }
     }
+}
+
+bool Monitor::forget_if_retired(const SourceState& source) {
+    const bool is_retired = source.is_halted && claims_ != nullptr && claims_->is_retired(source.name);
+    if (is_retired) {
+        sources_.erase(source.id);
+    }
+    return is_retired;
 }
 
 Monitor::Subject& Monitor::subject_of(const SourceState& source) {
@@ -162,7 +175,7 @@ void Monitor::set_totals(std::int64_t gateways_open, std::int64_t gateways_gone,
 }
 
 void Monitor::update_application(Subject& subject, const SourceState& application, const LogExtent& log) {
-    const ApplicationHealth health = health_of(application, applied_, leader_);
+    const ApplicationHealth health = health_of(application, applied_, leader_, log);
     const auto show = [&](std::int32_t type_id, std::string_view label, auto value) {
         set(subject, type_id, label, static_cast<std::int64_t>(value));
     };

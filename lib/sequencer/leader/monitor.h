@@ -11,6 +11,7 @@
 #include "cluster_member/options.h"
 #include "sequencer/leader/application_health.h"
 #include "sequencer/leader/service_warnings.h"
+#include "sequencer/order/claims.h"
 
 namespace fulmar::sequencer {
 
@@ -21,6 +22,7 @@ class Monitor {
         bool leads = false;
         bool is_suspended = false;
         LogExtent log;
+        const Claims* claims = nullptr;  ///< It says which names are retired.
     };
 
     /// All four outlive it.
@@ -48,6 +50,8 @@ class Monitor {
     void update_sources(const LogExtent& log);
     /// Sets the values that only a leader knows to -1, and shows the problems that the log reveals.
     void update_as_follower();
+    /// Removes the counters of a retired source. Returns whether it is one.
+    [[nodiscard]] bool forget_if_retired(const SourceState& source);
     [[nodiscard]] Subject& subject_of(const SourceState& source);
     void set_state(Subject& subject, std::int64_t state, std::int64_t is_awaited);
     void set_totals(std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown);
@@ -60,6 +64,7 @@ class Monitor {
     const OrderState& applied_;
     const Leader& leader_;
     ServiceWarnings warnings_;
+    const Claims* claims_ = nullptr;
     Subject totals_;
     std::map<SourceId, Subject> sources_;
     Instant update_due_;

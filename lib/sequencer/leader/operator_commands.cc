@@ -1,16 +1,19 @@
 #include "sequencer/leader/operator_commands.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "cluster/state_machine.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/leader/operator_schema.h"
+#include "sequencer/retention/retention.h"
+#include "sequencer/retention/wording.h"
 
 namespace fulmar::sequencer {
 namespace {
 
-constexpr Duration kHaltTimeoutMax = seconds(3600);
+constexpr Duration kLoggingTimeoutMax = seconds(3600);
 
 }  // namespace
 
@@ -25,35 +28,96 @@ void OperatorCommands::obey(
     const Duration timeout = nanoseconds(decoded->get<"timeout">());
     if (std::max(wanted.application.size(), wanted.replica.size()) > Leader::kNameMax) {
         done({"names have at most 255 characters"});
-    } else if (wanted.verb != ControlVerb::kHalt) {
+    } else if (is_instruction(wanted.verb)) {
         leader_.instructions().take(
             wanted, timeout, [done = std::move(done)](std::string_view refusal) { done({refusal}); }, now);
-    } else if (halts_.size() >= kHaltsMax) {
-        done({"too many commands wait for the leader: try again", true});
     } else {
-        halts_.push_back({std::move(done), wanted.application, member_.leadership.term,
-            now + std::clamp(timeout, Duration{}, kHaltTimeoutMax)});
+        log(wanted, timeout, now, std::move(done));
     }
 }
 
-bool OperatorCommands::advance(Halt& halt, Instant now) {
-    if (!member_.leadership.is_ours || member_.leadership.term != halt.term) {
-        halt.done({"the leader has changed: run the command again", true});
+void OperatorCommands::log(const ReplicaInstructions::Step& wanted, Duration timeout, Instant now,
+    cluster::Layer::CommandDone done) {
+    if (wanted.verb != ControlVerb::kHalt && !retention_.is_active()) {
+        done(
+            {"the cluster is at level 1, where members keep neither claims nor applications' snapshots: raise it "
+             "with `fulmar cluster upgrade`"});
+    } else if (pending_.size() >= kPendingMax) {
+        done({"too many commands wait for the leader: try again", true});
+    } else {
+        pending_.push_back({std::move(done), wanted, member_.leadership.term,
+            now + std::clamp(timeout, Duration{}, kLoggingTimeoutMax)});
+    }
+}
+
+bool OperatorCommands::advance(Pending& command, Instant now) {
+    if (!member_.leadership.is_ours || member_.leadership.term != command.term) {
+        command.done({"the leader has changed: run the command again", true});
         return true;
     }
-    if (const auto logged = halt.logged_until ? std::nullopt : leader_.halt(halt.name)) {
+    if (const auto logged =
+            command.logged_until || !leader_.is_leading() ? std::nullopt : append(command.wanted)) {
         if (!*logged) {
-            halt.done({logged->error().message});
+            command.done({logged->error().message});
             return true;
         }
-        halt.logged_until = member_.appender.position();
+        command.logged_until = member_.appender.position();
     }
-    const bool is_done = halt.logged_until && member_.state.position() >= *halt.logged_until;
-    if (!is_done && now < halt.deadline) {
+    const bool is_done = command.logged_until && member_.state.position() >= *command.logged_until;
+    if (!is_done && now < command.deadline) {
         return false;
     }
-    halt.done({is_done ? "" : "the command did not reach the log in time: run it again"});
+    command.done({is_done ? "" : "the command did not reach the log in time: run it again"});
     return true;
+}
+
+std::optional<Status> OperatorCommands::append(const ReplicaInstructions::Step& wanted) {
+    switch (wanted.verb) {
+        case ControlVerb::kRetire: return retire(wanted.application);
+        case ControlVerb::kDropSnapshot: return drop_snapshot(wanted.application, wanted.replica);
+        default: return leader_.halt(wanted.application);
+    }
+}
+
+/// Each step may be repeated. The halt and the retirement are appended in one call, so that no writer can
+/// open the name between them.
+std::optional<Status> OperatorCommands::retire(const std::string& name) {
+    const Claims& claims = retention_.claims();
+    const auto backups = member_.state.backups();
+    const bool is_backup = std::ranges::find(backups, name, &cluster::BackupClaim::name) != backups.end();
+    const bool is_source = leader_.applied().find(name) != nullptr;
+    const bool is_known = is_source || claims.find(name) != nullptr;
+    if (!is_backup && !is_known && !claims.is_retired(name)) {
+        return fail(ErrorCode::kGeneric, "no application, gateway or backup has the name " + quote(name) +
+                                             ": `fulmar sequencer status` lists the names");
+    }
+    if (is_backup && !member_.appender.append_backup_retired(name)) {
+        return std::nullopt;
+    }
+    if (!is_known || claims.is_retired(name)) {
+        return Done{};
+    }
+    if (is_source) {
+        if (std::optional<Status> halted = leader_.halt(name); !halted || !*halted) {
+            return halted;
+        }
+    }
+    return retention_.log_retired(name) ? std::optional<Status>(Done{}) : std::nullopt;
+}
+
+std::optional<Status> OperatorCommands::drop_snapshot(const std::string& name, const std::string& index) {
+    std::uint64_t number = 0;
+    const char* const end = index.data() + index.size();
+    if (const auto parsed = std::from_chars(index.data(), end, number);
+        parsed.ec != std::errc() || parsed.ptr != end) {
+        return fail(ErrorCode::kGeneric,
+            quote(index) + " is no index: `fulmar sequencer status` lists the snapshots");
+    }
+    Status done = retention_.withdraw(name, number);
+    if (!done && done.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
+        return std::nullopt;
+    }
+    return done;
 }
 
 }  // namespace fulmar::sequencer

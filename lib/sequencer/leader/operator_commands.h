@@ -1,50 +1,60 @@
 /// Carries out the commands of operators who use a member's directory (cluster_member/operator_commands.h).
-/// Commands that arrive on a session are in control_requests.h.
-/// threads: the member's.  bounds: kHaltsMax halts wait; more are refused.
+/// Commands that arrive on a session are in control_requests.h, which passes some of them on to this class.
+/// threads: the member's.  bounds: kPendingMax commands wait; more are refused.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <string>
 #include <vector>
 
 #include "cluster_member/layer.h"
 #include "raft/types.h"
+#include "sequencer/leader/replica_instructions.h"
 
 namespace fulmar::sequencer {
 
 class Leader;
+class Retention;
 
 class OperatorCommands {
   public:
-    /// Both outlive this object.
-    OperatorCommands(const cluster::LayerPorts& member, Leader& leader) : member_(member), leader_(leader) {}
+    /// All three outlive this object.
+    OperatorCommands(const cluster::LayerPorts& member, Leader& leader, Retention& retention)
+        : member_(member), leader_(leader), retention_(retention) {}
 
     /// Only on the leader. `done` is called when the log shows the result, or with a refusal.
     void obey(std::span<const std::byte> command, Instant now, cluster::Layer::CommandDone done);
+    /// Does the same for a command that needs no replica: kHalt, kRetire or kDropSnapshot.
+    void log(const ReplicaInstructions::Step& wanted, Duration timeout, Instant now,
+        cluster::Layer::CommandDone done);
     void poll(Instant now) {
-        std::erase_if(halts_, [&](Halt& halt) { return advance(halt, now); });
+        std::erase_if(pending_, [&](Pending& command) { return advance(command, now); });
     }
 
   private:
-    static constexpr std::size_t kHaltsMax = 64;
+    static constexpr std::size_t kPendingMax = 64;
 
-    struct Halt {
+    struct Pending {
         cluster::Layer::CommandDone done;
-        std::string name;
+        ReplicaInstructions::Step wanted;
         raft::Term term = 0;
         Instant deadline;
-        std::optional<std::int64_t> logged_until{};  ///< The halt is complete when this much is applied.
+        std::optional<std::int64_t> logged_until{};  ///< The command is complete when this much is applied.
     };
 
     /// Returns whether the operator has been answered.
-    [[nodiscard]] bool advance(Halt& halt, Instant now);
+    [[nodiscard]] bool advance(Pending& command, Instant now);
+    // These three append a command's entries. They return nothing if the caller must try again later.
+    [[nodiscard]] std::optional<Status> append(const ReplicaInstructions::Step& wanted);
+    [[nodiscard]] std::optional<Status> retire(const std::string& name);
+    [[nodiscard]] std::optional<Status> drop_snapshot(const std::string& name, const std::string& index);
 
     const cluster::LayerPorts& member_;
     Leader& leader_;
-    std::vector<Halt> halts_;
+    Retention& retention_;
+    std::vector<Pending> pending_;
 };
 
 }  // namespace fulmar::sequencer

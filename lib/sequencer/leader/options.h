@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "cluster_member/options.h"
 #include "fulmar/time.h"
@@ -16,7 +17,7 @@ enum class OnDivergence : std::uint8_t {
 };
 
 struct LeaderOptions {
-    /// Members keep at most this much log for applications whose newest snapshots are older.  units: bytes
+    /// Claims and `retention` hold at most this much log.  units: bytes
     std::int64_t log_max = std::int64_t{16} << 30;
     /// Gateways wait when the order is this many messages ahead of an application that answers. 0: never.
     std::int64_t lead_max = 65'536;
@@ -24,6 +25,9 @@ struct LeaderOptions {
     Duration away_max = seconds(1);
     /// It is the same on all members, because any of them may lead.
     OnDivergence on_divergence = OnDivergence::kContinue;
+    /// How long the log is kept beyond claims, where there is room. If it is not set, that is 24 hours, and
+    /// no alarm says that less is kept.
+    std::optional<Duration> retention{};
 };
 
 /// Makes the member part of a sequencer.

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "cluster/state_machine.h"
 #include "cluster_member/member_counters.h"
 #include "sequencer/leader/counters.h"
 #include "sequencer/leader/options.h"
@@ -17,7 +18,15 @@ constexpr std::string_view kNoSequencer =
 class DisabledLayer final : public OrderLayer {
   public:
     explicit DisabledLayer(const cluster::LayerPorts& ports)
-        : options_(ports.options), client_(ports.client) {}
+        : options_(ports.options), client_(ports.client), member_state_(ports.state) {}
+
+    [[nodiscard]] std::int64_t log_needed_from() const override {
+        return limits_own_log() ? claims().released().position : OrderLayer::log_needed_from();
+    }
+    /// A plain cluster has this layer too, with an empty order.
+    [[nodiscard]] bool limits_own_log() const override {
+        return applied().index() > 0 && member_state_.history().level >= cluster::Level::kHistory;
+    }
 
     [[nodiscard]] std::string_view trouble() const override {
         return applied().index() == 0
@@ -44,6 +53,7 @@ class DisabledLayer final : public OrderLayer {
   private:
     const cluster::MemberOptions& options_;
     Client& client_;
+    const cluster::StateMachine& member_state_;
     client::PendingCounter counter_;
 };
 
@@ -57,6 +67,9 @@ void install_disabled(cluster::MemberOptions& member, const LeaderOptions& optio
 
 Result<std::int64_t> OrderLayer::apply(
     std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions) {
+    if (position >= mark_at_) [[unlikely]] {
+        mark_at_ = on_mark(position);
+    }
     if (const auto batch = sbe::Decoder<Batch>::decode(entry)) [[likely]] {
         FULMAR_TRY_VOID(state_.apply(*batch));
     } else {
@@ -73,6 +86,7 @@ Status OrderLayer::apply_rare(
     }
     const cluster::SessionTable::Session* session = sessions.find(opened->get<"clusterSessionId">());
     const SourceState* source = nullptr;
+    before_opened(*opened, position);
     FULMAR_TRY_VOID(state_.apply(*opened, source,
         session == nullptr ? std::span<const std::byte>() : std::span(session->opening.principal)));
     on_opened(*opened, source, position);

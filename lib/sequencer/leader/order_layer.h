@@ -22,7 +22,7 @@ class OrderLayer : public cluster::Layer {
         state_.on_branch(branch);
     }
     void on_session_end(cluster::SessionId session) final { state_.on_session_end(session); }
-    [[nodiscard]] std::int64_t log_needed_from() const final { return applied().needed_from(); }
+    [[nodiscard]] std::int64_t log_needed_from() const override { return applied().needed_from(); }
     [[nodiscard]] bool take_snapshot(std::size_t part, SnapshotWriter& writer) const final {
         return state_.take_snapshot(part, writer);
     }
@@ -34,7 +34,14 @@ class OrderLayer : public cluster::Layer {
         const cluster::OperatorQuestion& question, Instant now, std::span<std::byte> buffer) override;
     void obey(std::span<const std::byte> command, Instant now, CommandDone done) override;
 
+  protected:
+    [[nodiscard]] const MemberOrder& state() const { return state_; }
+
   private:
+    /// It is called before an entry is applied that begins at or after the position that it has returned
+    /// last.
+    [[nodiscard]] virtual std::int64_t on_mark(std::int64_t /*position*/) { return INT64_MAX; }
+    virtual void before_opened(const sbe::Decoder<Opened>& /*entry*/, std::int64_t /*position*/) {}
     /// An Opened entry that begins at `position` was applied. `source` is null if there was no room for it.
     virtual void on_opened(
         const sbe::Decoder<Opened>& /*entry*/, const SourceState* /*source*/, std::int64_t /*position*/) {}
@@ -44,6 +51,7 @@ class OrderLayer : public cluster::Layer {
         std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions);
 
     MemberOrder state_;
+    std::int64_t mark_at_ = 0;
 };
 
 }  // namespace fulmar::sequencer

@@ -6,6 +6,8 @@
 #include "base/assert.h"
 #include "base/printable.h"
 #include "sequencer/leader/control_requests.h"
+#include "sequencer/retention/retention.h"
+#include "sequencer/retention/starts.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -71,7 +73,9 @@ std::string name_waiting(const std::vector<ReplicaInstructions::Step>& steps) {
 
 void ReplicaInstructions::Command::end_step(std::string_view failure) {
     if (const Step& step = steps.back(); step.verb == ControlVerb::kSnapshot) {
-        const std::string who = "replica '" + step.replica + "' of '" + step.application + "'";
+        const std::string application = "'" + step.application + "'";
+        const std::string who =
+            step.replica.empty() ? application : "replica '" + step.replica + "' of " + application;
         if (failure.empty()) {
             add_clause(successes, who + " has stored a snapshot");
         } else {
@@ -80,6 +84,7 @@ void ReplicaInstructions::Command::end_step(std::string_view failure) {
     }
     steps.pop_back();
     logged.reset();
+    last_ask.reset();
 }
 
 void ReplicaInstructions::on_failed_snapshot(const sbe::Decoder<SnapshotFailed>& failed) {
@@ -108,16 +113,21 @@ void ReplicaInstructions::take(const sbe::Decoder<ControlRequest>& request, Inst
 }
 
 void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duration timeout, Instant now) {
-    auto steps = pending_.size() < kPendingMax
-                     ? plan(wanted)
-                     : Result<std::vector<Step>>(refuse(
-                           "too many commands are waiting for replicas: try again when they are done"));
+    if (pending_.size() >= kPendingMax) {
+        return requester.answer("too many commands are waiting for replicas: try again when they are done");
+    }
+    // A new leader must first hear which replicas attend.
+    const Retention* retention = active_retention();
+    const bool is_early =
+        wanted.verb == ControlVerb::kSnapshot && retention != nullptr && !retention->knows_replicas();
+    auto steps = is_early ? std::vector{wanted} : plan(wanted);
     if (!steps) {
         return requester.answer(steps.error().message);
     }
     Command command{.requester = std::move(requester),
         .deadline = now + std::clamp(timeout, Duration{}, kTimeoutMax),
-        .steps = *std::move(steps)};
+        .steps = *std::move(steps),
+        .is_planned = !is_early};
     if (const SourceState* source = applied_.find(wanted.application)) {
         for (const Writer& writer : source->writers) {
             command.writers.push_back(writer.open_id);
@@ -135,7 +145,10 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
         const bool is_done = !wanted.replica.empty() && is_writing(named, wanted.replica);
         return is_done ? std::vector<Step>() : std::vector{wanted};
     }
-    if (named == nullptr && !wanted.application.empty()) {
+    const Retention* retention = active_retention();
+    const bool is_registered =
+        retention != nullptr && retention->claims().find(wanted.application) != nullptr;
+    if (named == nullptr && !is_registered && !wanted.application.empty()) {
         return refuse(
             "nobody has written as '" + wanted.application + "': `fulmar sequencer status` lists the names");
     }
@@ -144,39 +157,124 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
                       "' is not held but halted: start a replica again, or promote a standby");
     }
     if (wanted.verb == ControlVerb::kContinue) {
-        return named != nullptr && admission_.holds(*named)
+        return named != nullptr && is_undecided(*named)
                    ? Result<std::vector<Step>>(std::vector{wanted})
                    : refuse("'" + wanted.application +
                             "' is not held: `fulmar sequencer status` shows its state");
     }
-    if (!wanted.replica.empty() && !is_writing(named, wanted.replica)) {
+    return plan_snapshots(wanted);
+}
+
+Retention* ReplicaInstructions::active_retention() const {
+    return retention_ != nullptr && retention_->is_active() ? retention_ : nullptr;
+}
+
+const Attendee* ReplicaInstructions::attendee(std::string_view application, std::string_view replica) const {
+    const Retention* retention = active_retention();
+    const ClaimedApplication* registered =
+        retention == nullptr ? nullptr : retention->claims().find(application);
+    const Attendee* found =
+        registered == nullptr ? nullptr : retention->attendees().find(registered->id, replica);
+    return found != nullptr && !found->said.from_start ? found : nullptr;
+}
+
+/// An even dispute does not hold the application, but it stops the snapshots that the members keep.
+bool ReplicaInstructions::is_undecided(const SourceState& application) const {
+    return admission_.holds(application) ||
+           (active_retention() != nullptr && application.dispute.verdict() != Dispute::Verdict::kNone);
+}
+
+Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan_snapshots(const Step& wanted) const {
+    if (!wanted.replica.empty() && !is_writing(applied_.find(wanted.application), wanted.replica) &&
+        attendee(wanted.application, wanted.replica) == nullptr) {
         return refuse("'" + wanted.application + "' has no replica '" + wanted.replica +
                       "' that writes: `fulmar sequencer status` lists their names");
     }
+    const auto is_selected = [&wanted](const std::string& name) {
+        return wanted.application.empty() || wanted.application == name;
+    };
+    const Retention* retention = active_retention();
     std::vector<Step> steps;
     for (const SourceState& source : applied_.sources()) {
-        for (const Writer& writer : source.writers) {
-            const bool is_selected = (named == nullptr || named == &source) &&
-                                     (wanted.replica.empty() || wanted.replica == writer.replica);
-            // A replica that has a folder for snapshots has logged a Snapshot event when it opened.
-            if (is_selected && newest_snapshot(source, writer.replica) != nullptr) {
-                steps.push_back({wanted.verb, source.name, writer.replica});
-            }
+        if (is_selected(source.name)) {
+            plan_folders(wanted, source, steps);
         }
-        // The members keep the log for a replica that is gone too, so the operator has to hear of it.
-        if (wanted.replica.empty() && (named == &source || (named == nullptr && !source.is_halted))) {
-            for (const ReplicaSnapshot& snapshot : source.snapshots) {
-                if (!is_writing(&source, snapshot.replica)) {
-                    steps.push_back({wanted.verb, source.name, snapshot.replica});
-                }
-            }
+    }
+    for (const ClaimedApplication& application :
+        retention == nullptr ? std::span<const ClaimedApplication>() : retention->claims().applications()) {
+        if (is_selected(application.name)) {
+            plan_attendees(wanted, application, steps);
         }
     }
     if (steps.empty()) {
-        return refuse("no selected replica keeps snapshots: start it with --snapshots FOLDER");
+        return refuse(
+            retention == nullptr
+                ? "no selected replica keeps snapshots: start it with --snapshots FOLDER"
+                : "no selected replica keeps snapshots: start one without --from-start, or one of an older build with --snapshots FOLDER");
     }
     std::ranges::reverse(steps);
     return steps;
+}
+
+void ReplicaInstructions::plan_folders(
+    const Step& wanted, const SourceState& source, std::vector<Step>& steps) const {
+    for (const Writer& writer : source.writers) {
+        const bool is_selected = wanted.replica.empty() || wanted.replica == writer.replica;
+        // A replica that has a folder for snapshots has logged a Snapshot event when it opened.
+        if (is_selected && newest_snapshot(source, writer.replica) != nullptr &&
+            attendee(source.name, writer.replica) == nullptr) {
+            steps.push_back({wanted.verb, source.name, writer.replica});
+        }
+    }
+    const Retention* retention = active_retention();
+    const bool is_registered = retention != nullptr && retention->claims().find(source.name) != nullptr;
+    if (!wanted.replica.empty() || (wanted.application.empty() && source.is_halted) || is_registered) {
+        return;
+    }
+    // The members keep the log for a replica that is gone too, so the operator has to hear of it.
+    for (const ReplicaSnapshot& snapshot : source.snapshots) {
+        if (!is_writing(&source, snapshot.replica) &&
+            (retention == nullptr || is_unretired(retention->claims(), source, snapshot))) {
+            steps.push_back({wanted.verb, source.name, snapshot.replica});
+        }
+    }
+}
+
+/// Without a replica's name it asks each writer. If there is none, one standby or observer is enough.
+void ReplicaInstructions::plan_attendees(
+    const Step& wanted, const ClaimedApplication& application, std::vector<Step>& steps) const {
+    const SourceState* source = applied_.find(application.name);
+    const auto add = [&](const Attendee& replica) {
+        steps.push_back(
+            {wanted.verb, application.name, replica.said.replica, application.id, replica.said.instance});
+    };
+    if (!wanted.replica.empty()) {
+        if (const Attendee* named = attendee(application.name, wanted.replica)) {
+            add(*named);
+        }
+        return;
+    }
+    const Attendee* other = nullptr;
+    bool is_asked = std::ranges::count(steps, application.name, &Step::application) > 0;
+    for (const Attendee& replica : retention_->attendees().of(application.id)) {
+        if (attendee(application.name, replica.said.replica) != &replica) {
+            continue;
+        }
+        if (replica.said.role == ReplicaRole::kWriter && is_writing(source, replica.said.replica)) {
+            add(replica);
+            is_asked = true;
+        } else if (other == nullptr || std::pair(replica.said.diverged_at == 0, replica.heard) >
+                                           std::pair(other->said.diverged_at == 0, other->heard)) {
+            other = &replica;
+        }
+    }
+    const bool is_running = source != nullptr && !source->writers.empty();
+    const bool is_expected = !wanted.application.empty() || (source != nullptr && !source->is_halted);
+    if (!is_asked && other != nullptr && (is_expected || source == nullptr)) {
+        add(*other);
+    } else if (!is_asked && !is_running && is_expected) {
+        steps.push_back({wanted.verb, application.name, "", application.id});
+    }
 }
 
 void ReplicaInstructions::poll(Instant now, const Append& append) {
@@ -184,7 +282,16 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
         if (command.requester.session && sessions_.find(*command.requester.session) == nullptr) {
             return true;  // The operator has left.
         }
-        const bool is_done = advance(command, now, append);
+        if (!command.is_planned && retention_->knows_replicas()) {
+            auto steps = plan(command.steps.back());
+            if (!steps) {
+                command.requester.answer(steps.error().message);
+                return true;
+            }
+            command.steps = *std::move(steps);
+            command.is_planned = true;
+        }
+        const bool is_done = command.is_planned && advance(command, now, append);
         if (!is_done && now < command.deadline) {
             return false;
         }
@@ -203,6 +310,16 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
 
 bool ReplicaInstructions::advance(Command& command, Instant now, const Append& append) const {
     while (!command.steps.empty()) {
+        if (const Step& step = command.steps.back(); step.registered != 0) {
+            command.last_ask = command.last_ask.value_or(retention_->last_ask());
+            const std::optional<std::string> failure =
+                retention_->demand_snapshot(step.registered, step.instance, *command.last_ask);
+            if (!failure) {
+                return false;
+            }
+            command.end_step(*failure);
+            continue;
+        }
         if (command.logged && is_done(command)) {
             command.end_step({});
             continue;
@@ -235,7 +352,7 @@ bool ReplicaInstructions::is_done(const Command& command) const {
         return false;
     }
     if (wanted.verb == ControlVerb::kContinue) {
-        return !admission_.holds(*source);
+        return !is_undecided(*source);
     }
     if (wanted.verb == ControlVerb::kSnapshot) {
         const ReplicaSnapshot* snapshot = newest_snapshot(*source, wanted.replica);
@@ -276,6 +393,9 @@ std::string ReplicaInstructions::explain_delay(const Step& wanted) const {
     if (wanted.verb == ControlVerb::kContinue) {
         return "'" + wanted.application +
                "' is still held: the command did not reach the log in time, so run it again";
+    }
+    if (wanted.verb == ControlVerb::kSnapshot && wanted.replica.empty()) {
+        return "the leader is new, and has not heard from all replicas yet: run the command again";
     }
     if (wanted.verb == ControlVerb::kSnapshot) {
         return "replica '" + wanted.replica + "'" + of +

@@ -4,7 +4,7 @@
 ///
 /// Replicas take their snapshots one after another. A replica handles no messages during its snapshot, so the
 /// others keep the application running. A replica that takes none fails the command, but the others are still
-/// asked.
+/// asked. Replicas that attend get no Instruction: the retention asks them, and the members keep the result.
 /// threads: the member's.
 #pragma once
 
@@ -22,10 +22,15 @@
 #include "fulmar/result.h"
 #include "fulmar/time.h"
 #include "sequencer/leader/admission_control.h"
+#include "sequencer/order/kept_snapshot.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/schema.h"
 
 namespace fulmar::sequencer {
+
+class Retention;
+struct Attendee;
+struct ClaimedApplication;
 
 class ReplicaInstructions {
   public:
@@ -33,6 +38,9 @@ class ReplicaInstructions {
         ControlVerb verb = ControlVerb::kPromote;
         std::string application;
         std::string replica;  ///< Empty means every standby.
+        /// These two name a replica that attends. `registered` is 0 for any other.
+        ApplicationId registered = 0;
+        std::uint64_t instance = 0;
     };
     /// Appends an instruction. Returns false if the log cannot take it now.
     using Append = std::function<bool(const Step&)>;
@@ -42,6 +50,9 @@ class ReplicaInstructions {
     ReplicaInstructions(cluster::ClientSessions& sessions, const cluster::LogAppender& log,
         const OrderState& applied, const AdmissionControl& admission)
         : sessions_(sessions), log_(log), applied_(applied), admission_(admission) {}
+
+    /// It outlives this object's use.
+    void set_retention(Retention& retention) { retention_ = &retention; }
 
     /// A request that cannot be carried out is answered at once, and any other by a later poll.
     void take(const sbe::Decoder<ControlRequest>& request, Instant now);
@@ -69,8 +80,10 @@ class ReplicaInstructions {
         std::optional<std::int64_t> logged;  ///< the log's end before the current step was appended
         Instant logged_at;                   ///< when it was appended
         std::vector<std::uint64_t> writers;  ///< the open ids of the replicas that wrote before the command
-        std::string failures;                ///< a clause for each replica that has taken no snapshot
-        std::string successes;               ///< a clause for each replica that has stored one
+        std::optional<std::uint64_t> last_ask;  ///< the retention's last ask before the current step
+        bool is_planned = true;  ///< If not, `steps` holds only what the operator has asked for.
+        std::string failures;    ///< a clause for each replica that has taken no snapshot
+        std::string successes;   ///< a clause for each replica that has stored one
 
         /// Ends the current step. `failure` is empty if it has succeeded.
         void end_step(std::string_view failure);
@@ -79,6 +92,18 @@ class ReplicaInstructions {
     void begin(const Step& wanted, Requester requester, Duration timeout, Instant now);
     /// Returns the command's steps in reverse order, or why it cannot be carried out.
     [[nodiscard]] Result<std::vector<Step>> plan(const Step& wanted) const;
+    /// Adds the steps for an application's replicas that attend.
+    void plan_attendees(
+        const Step& wanted, const ClaimedApplication& application, std::vector<Step>& steps) const;
+    /// Adds the steps for the replicas that keep snapshots only in their folders.
+    void plan_folders(const Step& wanted, const SourceState& source, std::vector<Step>& steps) const;
+    [[nodiscard]] Result<std::vector<Step>> plan_snapshots(const Step& wanted) const;
+    /// Returns the retention if the members keep snapshots, and otherwise null.
+    [[nodiscard]] Retention* active_retention() const;
+    /// Returns the replica if it attends and sends its snapshots, and otherwise null.
+    [[nodiscard]] const Attendee* attendee(std::string_view application, std::string_view replica) const;
+    /// Whether `continue` has something to decide.
+    [[nodiscard]] bool is_undecided(const SourceState& application) const;
     /// Returns true when all steps are done.
     [[nodiscard]] bool advance(Command& command, Instant now, const Append& append) const;
     [[nodiscard]] bool is_done(const Command& command) const;
@@ -90,6 +115,7 @@ class ReplicaInstructions {
     const cluster::LogAppender& log_;
     const OrderState& applied_;
     const AdmissionControl& admission_;
+    Retention* retention_ = nullptr;
     std::vector<Command> pending_;
 };
 

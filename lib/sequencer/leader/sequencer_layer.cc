@@ -8,6 +8,7 @@
 #include "cluster_member/health_watch.h"
 #include "cluster_member/operator_handler.h"
 #include "cluster_member/snapshot_keeper.h"
+#include "sequencer/leader/application_listing.h"
 #include "sequencer/leader/control_requests.h"
 #include "sequencer/leader/feed_publisher.h"
 #include "sequencer/leader/feed_replays.h"
@@ -16,7 +17,10 @@
 #include "sequencer/leader/operator_commands.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/order_layer.h"
+#include "sequencer/leader/retention_desk.h"
 #include "sequencer/leader/status.h"
+#include "sequencer/order/place_schema.h"
+#include "sequencer/order/transfer_schema.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -32,8 +36,24 @@ class SequencerLayer final : public OrderLayer {
           leader_(options_, member.sessions, member.appender, applied()),
           feed_(member.options, member.client, member.storage, member.log),
           replays_(member.options, member.client, member.storage, member.log, member.tickets),
-          commands_(member_, leader_),
-          monitor_(member.options, member.client, applied(), leader_) {}
+          places_(member_, applied(), claims()),
+          desk_(options_, member_, state(), leader_, places_),
+          commands_(member_, leader_, desk_.retention()),
+          monitor_(member.options, member.client, applied(), leader_) {
+        leader_.set_history(member.state.history());
+        leader_.instructions().set_retention(desk_.retention());
+    }
+
+    [[nodiscard]] bool owns(std::uint16_t schema) const override {
+        return OrderLayer::owns(schema) || schema == ApplicationSnapshots::kMemberSchemaId;
+    }
+    [[nodiscard]] bool limits_own_log() const override { return desk_.retention().is_active(); }
+    [[nodiscard]] std::int64_t log_needed_from() const override {
+        return limits_own_log() ? desk_.log_needed_from() : OrderLayer::log_needed_from();
+    }
+    [[nodiscard]] bool is_complete(raft::MemberId member) const override {
+        return desk_.snapshots().is_complete(member);
+    }
 
     int read_log(Instant now, Image* source) override {
         feed_.set_leader(member_.consensus.leader());
@@ -50,23 +70,40 @@ class SequencerLayer final : public OrderLayer {
             case ReplayRequest::kId:
             case ReplayStop::kId: return on_replay(message);
             case ControlRequest::kId:
-                return sequencer::obey(message, {member_.options, member_.sessions, leader_, now});
+                return sequencer::obey(
+                    message, {member_.options, member_.sessions, leader_, now, &commands_});
             default: return leader_.on_message(message, now);
         }
+    }
+
+    bool on_visit(cluster::Visit& visit) override {
+        switch (visit.schema_id()) {
+            case AttendSchema::kId: desk_.on_visit(visit); break;
+            case PlaceSchema::kId: places_.on_visit(visit); break;
+            case TransferSchema::kId: desk_.snapshots().on_visit(visit); break;
+            default: return list_applications(visit, member_, claims());
+        }
+        return visit.is_taken();
+    }
+
+    bool on_member_message(const cluster::Direction& way, std::span<const std::byte> message) override {
+        return desk_.snapshots().on_member_message(way, message);
     }
 
     Result<int> do_chores(Instant now) override {
         if (feed_.error()) {
             return Unexpected{*feed_.error()};
         }
-        const int work = replays_.poll(now, feed_limit());
         commands_.poll(now);
+        int work = replays_.poll(now, feed_limit());
+        work += places_.poll(now);
+        work += desk_.poll(now);
         return work;
     }
 
     void update_counters(Instant now) override {
         if (monitor_.is_due(now, leads())) {
-            monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent()});
+            monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent(), &claims()});
         }
     }
 
@@ -80,7 +117,8 @@ class SequencerLayer final : public OrderLayer {
             .consensus_end = member_.consensus.log_end(),
             .clock_ns = member_.health.clock_ns(now),
             .leads = leads(),
-            .is_suspended = member_.state.is_suspended()};
+            .is_suspended = member_.state.is_suspended(),
+            .claims = &claims()};
         return question.verb == cluster::OperatorVerb::kStandbys ? encode_standbys(view, question, buffer)
                                                                  : encode_status(view, question, buffer);
     }
@@ -90,6 +128,10 @@ class SequencerLayer final : public OrderLayer {
     }
 
   private:
+    std::int64_t on_mark(std::int64_t position) override { return places_.mark(position); }
+    void before_opened(const sbe::Decoder<Opened>& entry, std::int64_t position) override {
+        places_.before_opening(entry, position);
+    }
     void on_opened(
         const sbe::Decoder<Opened>& entry, const SourceState* source, std::int64_t position) override {
         leader_.on_opened(entry.get<"clusterSessionId">(), entry.get<"openId">(), source, position);
@@ -113,8 +155,10 @@ class SequencerLayer final : public OrderLayer {
         return FULMAR_PLANTED(kFeedBeyondCommit) ? member_.log.end() : member_.consensus.commit();
     }
     [[nodiscard]] LogExtent log_extent() const {
-        return {member_.log.begin_position(), member_.log.end(), member_.snapshots.log_allowed(),
-            member_.snapshots.newest() >= 0};
+        const RetentionView& view = desk_.retention().view();
+        return {member_.log.begin_position(), member_.log.end(),
+            view.is_active ? view.limit : member_.snapshots.log_allowed(), member_.snapshots.newest() >= 0,
+            view.is_active ? &view : nullptr};
     }
 
     const LeaderOptions options_;
@@ -122,6 +166,8 @@ class SequencerLayer final : public OrderLayer {
     Leader leader_;
     FeedPublisher feed_;
     FeedReplays replays_;
+    Places places_;
+    RetentionDesk desk_;
     OperatorCommands commands_;
     Monitor monitor_;
 };

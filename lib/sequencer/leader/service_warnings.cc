@@ -43,6 +43,14 @@ std::string ServiceWarnings::why_stopped() const {
     const std::string& name = leader_.admission().awaited();
     const SourceState* application = applied_.find(name);
     const std::string subject = quoted_name(name);
+    if (leader_.admission().cause() == LogPressure::kReserve) {
+        return "the members' disks have only their reserve left; free space on them";
+    }
+    if (leader_.admission().cause() == LogPressure::kFull) {
+        return "the log is full until " + subject +
+               " has a new snapshot; see that a replica runs and can take one, or give it up with `fulmar sequencer retire " +
+               subject + "`";
+    }
     switch (
         application == nullptr ? ApplicationState::kAway : health_of(*application, applied_, leader_).state) {
         case ApplicationState::kStarting: return subject + " has no replica that has caught up yet";
@@ -55,13 +63,14 @@ std::string ServiceWarnings::why_stopped() const {
                    subject + "` or `fulmar sequencer halt " + subject + "`";
         default: break;
     }
-    return subject + " has no replica that answers; start one, promote a standby, or retire it with " +
+    return subject +
+           " has no replica that answers; start one, promote a standby, or stop waiting for it with " +
            "`fulmar sequencer halt " + subject + "`";
 }
 
 void ServiceWarnings::check_log(const SourceState& application, const LogExtent& log) {
     const LogClaim claim = log_claim(application, log);
-    const std::int64_t needed = log.end - needed_from(application).value_or(log.end);
+    const std::int64_t needed = log.end - needed_from(application, log).value_or(log.end);
     const bool is_near_limit = log.has_snapshot && needed > log.allowed / 100 * kNearLimitPercent;
     const LogRisk risk = claim == LogClaim::kLost       ? LogRisk::kLost
                          : is_near_limit                ? LogRisk::kNearLimit

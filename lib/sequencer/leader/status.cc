@@ -29,18 +29,24 @@ std::size_t length_of(const SourceState& source) {
     return length;
 }
 
-/// This is an application's share in OrderState::needed_from().
-std::int64_t kept_from(const SourceState& application) {
+/// At the first level, this is an application's share in OrderState::needed_from().
+std::int64_t kept_from(const SourceState& application, const LogExtent& log) {
+    if (log.retention != nullptr) {
+        const auto holder = std::ranges::find_if(log.retention->holders, [&](const LogHolder& each) {
+            return each.name == application.name && each.kind != HolderKind::kBackup;
+        });
+        return holder == log.retention->holders.end() ? log.end : holder->position;
+    }
     const auto oldest = std::ranges::min_element(application.snapshots, {}, &ReplicaSnapshot::position);
     return oldest == application.snapshots.end() ? 0 : oldest->position;
 }
 
 template <class Entry>
 void describe_application(Entry& entry, const SourceState& application, const StatusView& view) {
-    const ApplicationHealth health = health_of(application, view.applied, view.leader);
+    const ApplicationHealth health = health_of(application, view.applied, view.leader, view.log);
     entry.template set<"logClaim">(static_cast<std::uint8_t>(log_claim(application, view.log)))
         .template set<"snapshotAge">(health.snapshot_age ? health.snapshot_age->ns : -1)
-        .template set<"keptFrom">(kept_from(application));
+        .template set<"keptFrom">(kept_from(application, view.log));
     if (view.leads) {
         entry.template set<"state">(static_cast<std::uint8_t>(health.state))
             .template set<"live">(static_cast<std::uint32_t>(health.live))
@@ -58,6 +64,9 @@ void add_sources(
     auto sources = answer.group<"sources">();
     for (std::size_t id = std::max<std::size_t>(first, 1); id <= applied.sources().size(); ++id) {
         const SourceState& source = applied.sources()[id - 1];
+        if (source.is_halted && view.claims != nullptr && view.claims->is_retired(source.name)) {
+            continue;
+        }
         const std::size_t length = length_of(source);
         if (length > room) {
             answer.set<"nextSource">(source.id);

@@ -10,6 +10,7 @@
 #include "fulmar/result.h"
 #include "raft/types.h"
 #include "sequencer/leader/application_health.h"
+#include "sequencer/order/claims.h"
 #include "sequencer/order/order_state.h"
 
 namespace fulmar::sequencer {
@@ -27,6 +28,7 @@ struct StatusView {
     std::int64_t clock_ns = 0;
     bool leads = false;
     bool is_suspended = false;
+    const Claims* claims = nullptr;  ///< It says which names are retired.
 };
 
 /// Returns a SequencerAnswer with as many sources as fit into `buffer`, beginning with `question.first`.

@@ -121,11 +121,19 @@ enum class ControlVerb : std::uint8_t {
     kPromote = 1,   ///< A standby starts to write.
     kSnapshot = 2,  ///< A replica takes a snapshot now.
     kContinue = 3,  ///< Releases an application that is held because its replicas differ.
+    kRetire = 4,    ///< Halts a name, and ends its claims.
+    kDropSnapshot =
+        5,  ///< Withdraws a snapshot. In place of a replica, the request has its index in decimal.
 };
+/// The other verbs never appear in an Instruction.
+[[nodiscard]] constexpr bool is_instruction(ControlVerb verb) {
+    return verb == ControlVerb::kPromote || verb == ControlVerb::kSnapshot || verb == ControlVerb::kContinue;
+}
 struct ControlVerbType
     : sbe::Enum<"ControlVerb", ControlVerb, sbe::Value<"HALT", ControlVerb::kHalt>,
           sbe::Value<"PROMOTE", ControlVerb::kPromote>, sbe::Value<"SNAPSHOT", ControlVerb::kSnapshot>,
-          sbe::Value<"CONTINUE", ControlVerb::kContinue>> {};
+          sbe::Value<"CONTINUE", ControlVerb::kContinue>, sbe::Value<"RETIRE", ControlVerb::kRetire>,
+          sbe::Value<"DROP_SNAPSHOT", ControlVerb::kDropSnapshot>> {};
 
 /// An operator promotes a standby, orders a snapshot, or releases an application. A replica obeys only if it
 /// reads this at the end of the log.

@@ -1,0 +1,128 @@
+#include "sequencer/leader/retention_desk.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/state_machine.h"
+#include "cluster_log/log_store.h"
+#include "cluster_member/snapshot_keeper.h"
+#include "raft/node.h"
+#include "sequencer/leader/leader.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// After this time the replica hears why its registration waits, and repeats the request.
+constexpr Duration kRegistrationPatience = seconds(1);
+
+}  // namespace
+
+RetentionDesk::RetentionDesk(const LeaderOptions& options, const cluster::LayerPorts& member,
+    const MemberOrder& state, Leader& leader, const Places& places)
+    : member_(member),
+      claims_(state.claims()),
+      leader_(leader),
+      places_(places),
+      retention_(*this, state.order(), state.claims(), options.retention, member.seed),
+      snapshots_(member, *this) {}
+
+int RetentionDesk::poll(Instant now) {
+    now_ = now;
+    // Registrations come first. Otherwise a busy leader would always have another entry on its way.
+    std::erase_if(waiting_, [this](Waiting& request) { return answer(request); });
+    retention_.poll(now);
+    leader_.limit_inputs(retention_.pressure(), retention_.filled_by(), now);
+    return snapshots_.poll(now);
+}
+
+void RetentionDesk::on_visit(cluster::Visit& visit) {
+    std::optional<Attendance> attendance = decode_attendance(visit.request());
+    if (!attendance || !visit.require_login()) {
+        return;
+    }
+    // Without an authenticator all clients are alike.
+    const auto principal = member_.options.authenticator != nullptr ? visit.principal() : Principal();
+    Waiting request{*std::move(attendance), {principal.begin(), principal.end()}, visit.defer(),
+        waiting_.size() < kWaitingMax ? now_ + kRegistrationPatience : now_};
+    if (!answer(request)) {
+        waiting_.push_back(std::move(request));
+    }
+}
+
+bool RetentionDesk::answer(Waiting& request) {
+    if (!leading_term()) {
+        const bool is_elected = member_.leadership.leader == member_.options.id;
+        request.reply.refuse(is_elected ? cluster::VisitFault::kAgain : cluster::VisitFault::kNotLeader,
+            is_elected ? "the leader does not serve yet" : "only the leader registers replicas");
+        return true;
+    }
+    const Result<AttendAnswer> answer = retention_.attend(request.attendance, request.principal);
+    if (answer) {
+        request.reply.answer(encode_attend_answer(*answer));
+    } else if (answer.error().code != ErrorCode::kResourceTemporarilyUnavailable) {
+        request.reply.refuse(cluster::VisitFault::kRefused, answer.error().message);
+    } else if (now_ >= request.deadline) {
+        request.reply.refuse(cluster::VisitFault::kAgain, answer.error().message);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+std::int64_t RetentionDesk::log_needed_from() const {
+    return std::min(claims_.released().position, snapshots_.needed_from());
+}
+
+const cluster::History& RetentionDesk::history() const {
+    return member_.state.history();
+}
+
+std::span<const cluster::BackupClaim> RetentionDesk::backups() const {
+    return member_.state.backups();
+}
+
+RetentionHost::Positions RetentionDesk::positions() const {
+    return {member_.log.begin_position(), member_.state.position(), member_.snapshots.newest()};
+}
+
+LogLimits RetentionDesk::limits() const {
+    std::vector<MemberRoom> rooms;
+    for (const LogAllowance& each : snapshots_.allowances()) {
+        // Another member's `log-max` is known only where its disk allows that much.
+        const std::int64_t log_max = each.is_limited_by_disk() ? member_.options.layer.log_max : each.bytes;
+        rooms.push_back({each.member, log_max, each.disk_bytes, each.is_at_reserve});
+    }
+    return limits_of(rooms, member_.consensus.membership().quorum(), member_.options.segment_length);
+}
+
+void RetentionDesk::warn(const std::string& line) {
+    if (member_.options.on_error) {
+        member_.options.on_error({ErrorCode::kGeneric, line});
+    }
+}
+
+std::optional<std::int64_t> RetentionDesk::leading_term() const {
+    return member_.leadership.is_ours && leader_.is_leading() ? std::optional(member_.leadership.term)
+                                                              : std::nullopt;
+}
+
+EntryStamp RetentionDesk::stamp() const {
+    return {member_.appender.term(), member_.appender.time_ns()};
+}
+
+std::optional<std::int64_t> RetentionDesk::append(std::span<const std::byte> entry) {
+    return leading_term() && leader_.append_unindexed(entry) ? std::optional(member_.appender.position())
+                                                             : std::nullopt;
+}
+
+bool RetentionDesk::ask_members_for_snapshot() {
+    return member_.appender.append_action(cluster::ClusterAction::kSnapshot);
+}
+
+void RetentionDesk::list_kept(std::vector<KeptSnapshot>& into) const {
+    for (const ClaimedApplication& application : claims_.applications()) {
+        into.insert(into.end(), application.snapshots.begin(), application.snapshots.end());
+    }
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,94 @@
+/// Connects the retention to its member: to the log, to the replicas' visits, to the keeper of applications'
+/// snapshots, and to the admission of gateways' messages.
+/// threads: the member's.  bounds: kWaitingMax registrations wait; further replicas repeat their requests.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "cluster_member/layer.h"
+#include "cluster_member/visit.h"
+#include "sequencer/leader/options.h"
+#include "sequencer/places/places.h"
+#include "sequencer/retention/retention.h"
+#include "sequencer/snapshots/application_snapshots.h"
+#include "sequencer/state/member_order.h"
+
+namespace fulmar::sequencer {
+
+class Leader;
+
+class RetentionDesk final : private RetentionHost, private SnapshotLedger {
+  public:
+    /// All five outlive it.
+    RetentionDesk(const LeaderOptions& options, const cluster::LayerPorts& member, const MemberOrder& state,
+        Leader& leader, const Places& places);
+
+    /// Call it with the chores. Returns the work done.
+    int poll(Instant now);
+    /// Takes a request of AttendSchema.
+    void on_visit(cluster::Visit& visit);
+    /// The member must keep the log from here on. It counts only at the level Level::kHistory.
+    [[nodiscard]] std::int64_t log_needed_from() const;
+
+    [[nodiscard]] Retention& retention() { return retention_; }
+    [[nodiscard]] const Retention& retention() const { return retention_; }
+    [[nodiscard]] ApplicationSnapshots& snapshots() { return snapshots_; }
+    [[nodiscard]] const ApplicationSnapshots& snapshots() const { return snapshots_; }
+
+  private:
+    static constexpr std::size_t kWaitingMax = 256;
+
+    /// A request that is answered when its application is registered.
+    struct Waiting {
+        Attendance attendance;
+        std::vector<std::byte> principal;
+        cluster::VisitReply reply;
+        Instant deadline;
+    };
+
+    /// Returns whether the request has been answered.
+    [[nodiscard]] bool answer(Waiting& request);
+
+    // RetentionHost
+    [[nodiscard]] const cluster::History& history() const override;
+    [[nodiscard]] std::span<const cluster::BackupClaim> backups() const override;
+    [[nodiscard]] Positions positions() const override;
+    [[nodiscard]] LogLimits limits() const override;
+    [[nodiscard]] std::optional<Place> place_at_or_before(std::int64_t position) const override {
+        return places_.at_or_before(position);
+    }
+    [[nodiscard]] std::optional<Place> place_before_time(std::int64_t time_ns) const override {
+        return places_.at_or_before_time(time_ns);
+    }
+    [[nodiscard]] std::optional<Place> oldest_place() const override { return places_.oldest(); }
+    [[nodiscard]] std::string_view snapshots_trouble() const override { return snapshots_.trouble(); }
+    void warn(const std::string& line) override;
+    [[nodiscard]] std::optional<std::int64_t> leading_term() const override;
+    [[nodiscard]] EntryStamp stamp() const override;
+    [[nodiscard]] std::optional<std::int64_t> append(std::span<const std::byte> entry) override;
+    [[nodiscard]] bool ask_members_for_snapshot() override;
+
+    // SnapshotLedger
+    void list_kept(std::vector<KeptSnapshot>& into) const override;
+    [[nodiscard]] std::int64_t claimed_from() const override { return retention_.claimed_from(); }
+    [[nodiscard]] Status may_keep(const KeptSnapshot& snapshot, std::string_view replica,
+        std::span<const std::byte> principal) override {
+        return retention_.may_keep(snapshot, replica, principal);
+    }
+    [[nodiscard]] bool log_kept(const KeptSnapshot& snapshot) override {
+        return retention_.log_kept(snapshot);
+    }
+
+    const cluster::LayerPorts& member_;
+    const Claims& claims_;
+    Leader& leader_;
+    const Places& places_;
+    Retention retention_;
+    ApplicationSnapshots snapshots_;
+    std::vector<Waiting> waiting_;
+    Instant now_;
+};
+
+}  // namespace fulmar::sequencer
