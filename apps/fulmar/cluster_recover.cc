@@ -142,7 +142,7 @@ Result<cluster::BranchPlan> change(const std::string& dir, const Survivor& survi
         .fresh_disk = survivor.promise.disk,
         .epoch_ms = epoch_ms};
     if (const auto& snapshot = search.newest()) {
-        subject.begin = {snapshot->position, snapshot->term, snapshot->membership};
+        subject.begin = {snapshot->position, snapshot->term, snapshot->membership, search.history()};
     }
     cluster::LogOpening opening(storage.hub(), std::move(subject));
     storage.run(opening);

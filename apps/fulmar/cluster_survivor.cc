@@ -83,6 +83,7 @@ Status read_newest_snapshot(ArchiveStorage& storage, const std::string& dir, Sur
         if (!input.error()) {
             survivor.snapshot = input.head().position;
             survivor.last_term = input.head().term;
+            survivor.history = input.history();
             survivor.memberships.push_back({input.head().position, input.head().membership});
         }
     }

@@ -66,7 +66,7 @@ std::vector<SnapshotFile> snapshot_files(const std::vector<port::DirectoryEntry>
 void print(
     const SnapshotFile& file, const cluster::SnapshotInput& input, const std::string& fault, bool json) {
     const cluster::SnapshotHead& head = input.head();
-    const cluster::HistoryId history{};
+    const cluster::HistoryId history = input.history().id();
     if (json) {
         print_json({{"snapshot", file.entry.name}, {"position", file.position}, {"term", head.term},
             {"length", file.entry.length}, {"set_aside", file.is_set_aside},

@@ -41,7 +41,7 @@ void MemberOpening::poll(Instant now) {
 
 void MemberOpening::open_log() {
     if (const auto& snapshot = search_.newest()) {
-        subject_.begin = {snapshot->position, snapshot->term, snapshot->membership};
+        subject_.begin = {snapshot->position, snapshot->term, snapshot->membership, search_.history()};
     }
     log_ = std::make_unique<LogOpening>(hub_, subject_);
 }
