@@ -10,7 +10,7 @@
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_storage.h"
 #include "apps/fulmar/cluster_verbs.h"
-#include "archive/recording_recovery.h"
+#include "apps/fulmar/member_log.h"
 #include "cluster/history_scan.h"
 #include "cluster/log_scan.h"
 #include "cluster/snapshot_search.h"
@@ -90,35 +90,6 @@ Status read_newest_snapshot(ArchiveStorage& storage, const std::string& dir, Sur
     return Done{};
 }
 
-/// A log that was not stopped ends at the first block without a matching checksum. A copy of a running member
-/// has such blocks whenever the file of checksums was copied before its segment.
-Result<std::int64_t> recorded_end(ArchiveStorage& storage, const ArchiveDirectory& directory,
-    const archive::Recording& log, const archive::SegmentShape& shape) {
-    if (log.stop_position != archive::kNullValue) {
-        return log.stop_position;
-    }
-    archive::RecordingRecovery::Subject subject{.recording_id = log.id,
-        .shape = shape,
-        .start_position = log.start_position,
-        .session_id = log.session_id,
-        .is_dry_run = true};
-    for (const SegmentFile& segment : directory.segments(log.id)) {
-        if (segment.base + shape.segment_length > log.start_position) {
-            subject.bases.push_back(segment.base);
-        }
-    }
-    archive::RecordingRecovery recovery(storage.hub(), std::move(subject));
-    storage.run(recovery);
-    if (recovery.error()) {
-        return unusable_log(recovery.error()->message);
-    }
-    if (!recovery.damages().empty()) {
-        const archive::Damage& damage = recovery.damages().front();
-        return unusable_log(fmt::format("from {} to {}, {}", damage.begin, damage.end, damage.why));
-    }
-    return recovery.stop_position();
-}
-
 /// Reads the log after the snapshot, since the member itself begins there.
 Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survivor& survivor) {
     FULMAR_TRY(directory, ArchiveDirectory::open(dir, kMemberAdvice));
@@ -132,7 +103,11 @@ Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survi
             fmt::format("it begins at {}, and no snapshot reaches that far", log.start_position));
     }
     FULMAR_TRY(shape, archive::SegmentShape::of(log));
-    FULMAR_TRY(end, recorded_end(storage, directory, log, shape));
+    const auto recorded = recorded_end(storage, directory, log, shape);
+    if (!recorded) {
+        return unusable_log(recorded.error().message);
+    }
+    const std::int64_t end = *recorded;
     survivor.frames_end = directory.end_position(log);
     survivor.log_end = survivor.snapshot;
     if (end <= survivor.snapshot) {

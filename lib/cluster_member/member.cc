@@ -80,6 +80,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       levels_({options_, node_, links_, histories_, state_, appender_}, derive(init.draw, "history")),
       clients_({options_, client_, node_, state_, appender_, health_}),
       hand_over_(options_, node_, links_, comparison_),
+      backups_({options_, state_, clients_.leadership(), appender_}),
       layer_(options_.layer.make
                  ? options_.layer.make({options_, client_, storage_, node_, *log_, state_, snapshots_,
                        health_, clients_.leadership(), clients_.sessions(), appender_, links_,
@@ -286,7 +287,7 @@ int Member::serve_visitors() {
 
 /// The server refuses a visit that nobody takes.
 void Member::on_visit(Visit& visit) {
-    if (!cluster_requests_.on_visit(visit) && layer_) {
+    if (!cluster_requests_.on_visit(visit) && !backups_.on_visit(visit, now_) && layer_) {
         (void)layer_->on_visit(visit);
     }
 }

@@ -16,6 +16,7 @@
 #include "cluster_log/log_opening.h"
 #include "cluster_log/log_reader.h"
 #include "cluster_log/log_store.h"
+#include "cluster_member/backup_desk.h"
 #include "cluster_member/chore_schedule.h"
 #include "cluster_member/client_service.h"
 #include "cluster_member/consensus_links.h"
@@ -198,6 +199,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     LevelSteps levels_;
     ClientService clients_;
     HandOver hand_over_;
+    BackupDesk backups_;
     std::unique_ptr<Layer> layer_;
 
     // Operators
