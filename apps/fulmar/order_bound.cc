@@ -3,33 +3,42 @@
 #include <charconv>
 #include <fmt/core.h>
 
-#include "apps/fulmar/utc_time.h"
-
 namespace fulmar::cli {
 
-std::string OrderBound::text() const {
-    if (is(Kind::kNumber)) {
-        return fmt::format("index {}", number);
-    }
-    return is(Kind::kTime) ? utc_text(time_ns) : "the end";
-}
+namespace {
 
-Result<OrderBound> parse_bound(std::string_view option, std::string_view text) {
-    if (text == "end") {
-        return OrderBound{.kind = OrderBound::Kind::kEnd};
+Result<Bound> parse_bound(std::string_view option, std::string_view text) {
+    if (text.empty() || text == "end") {
+        return Bound{.kind = text.empty() ? Bound::Kind::kNone : Bound::Kind::kEnd};
     }
-    if (const auto time_ns = parse_utc(text)) {
-        return OrderBound{.kind = OrderBound::Kind::kTime, .time_ns = *time_ns};
+    if (const auto time_ns = backup::parse_utc(text)) {
+        return Bound{.kind = Bound::Kind::kTime, .time_ns = *time_ns};
     }
     std::uint64_t number = 0;
     const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
     if (parsed.ec == std::errc{} && parsed.ptr == text.data() + text.size()) {
-        return OrderBound{.kind = OrderBound::Kind::kNumber, .number = number};
+        return Bound{.kind = Bound::Kind::kNumber, .number = number};
     }
     return fail(ErrorCode::kGeneric,
         fmt::format("{}: '{}' is neither a whole number nor a time: write a time as 2026-01-31T12:34:56Z or "
                     "2026-01-31T13:34:56.789+01:00",
             option, text));
+}
+
+}  // namespace
+
+Result<Bound> parse_from(std::string_view text) {
+    return parse_bound("--from", text);
+}
+
+Result<Bound> parse_to(std::string_view text) {
+    FULMAR_TRY(bound, parse_bound("--to", text));
+    // Some would mean the beginning of that day, and others its end.
+    if (bound.is(Bound::Kind::kTime) && text.find(':') == std::string_view::npos) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format("--to: '{0}' has no time of day: write {0}T00:00Z or {0}T23:59:59.999999999Z", text));
+    }
+    return bound;
 }
 
 }  // namespace fulmar::cli

@@ -1,0 +1,14 @@
+/// Describes the entries of a sequencer's log that have no index. threads: pure functions.
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <string>
+
+namespace fulmar::cli {
+
+/// Returns a few words about a new history, a registration, a kept snapshot and the like. It returns nothing
+/// for entries that do not concern the order, such as those of sessions.
+[[nodiscard]] std::string note_of_entry(std::span<const std::byte> message);
+
+}  // namespace fulmar::cli

@@ -1,0 +1,23 @@
+/// Reads the order's place and the names of its sources from a member's snapshot. threads: one.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "apps/fulmar/archive_storage.h"
+#include "sequencer/order/order_state.h"
+#include "sequencer/order/place.h"
+
+namespace fulmar::cli {
+
+struct OrderSources {
+    sequencer::Place place{};
+    std::vector<std::string> names{};  ///< of the sources 1, 2, 3 ...
+};
+
+[[nodiscard]] std::vector<std::string> names_of_sources(const sequencer::OrderState& order);
+
+/// errors: the file is missing or damaged.
+[[nodiscard]] Result<OrderSources> read_order_sources(ArchiveStorage& storage, const std::string& file_name);
+
+}  // namespace fulmar::cli

@@ -1,0 +1,126 @@
+#include "backup/restore_survey.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace fulmar::backup {
+namespace {
+
+/// Returns where reading can stop. A damaged piece after the cut then does no harm.
+std::int64_t end_of_wanted(const Catalog& catalog, const Bound& to, const RestoreRange& range) {
+    const Piece* last = nullptr;
+    if (to.is(Bound::Kind::kTime)) {
+        // Several pieces may end at the same time.
+        last = to.time_ns == INT64_MAX ? nullptr : catalog.piece_from_time(to.time_ns + 1);
+    } else if (to.is(Bound::Kind::kNumber) && catalog.cluster()->is_sequencer) {
+        last = catalog.piece_with_index(to.number);
+    } else if (to.is(Bound::Kind::kNumber)) {
+        return static_cast<std::int64_t>(to.number);
+    }
+    const std::int64_t end = range.stretch.end.position;
+    return last == nullptr ? end : std::clamp(last->end.position, range.least_position, end);
+}
+
+}  // namespace
+
+RestoreSurvey::RestoreSurvey(archive::StorageHub& hub, const Catalog& catalog, RestoreRequest request)
+    : hub_(hub), catalog_(catalog), request_(std::move(request)) {
+    auto range = find_range(catalog_, request_);
+    if (!range) {
+        fail(range.error());
+        return;
+    }
+    range_ = *std::move(range);
+    until_ = end_of_wanted(catalog_, request_.to, range_);
+    search_ = std::make_unique<CutSearch>(*catalog_.cluster(), request_.to, range_.least_position);
+    if (range_.member_snapshots.empty()) {
+        begin_reading();
+        return;
+    }
+    begin_ = range_.member_snapshots.back().place.position;
+    snapshot_ = std::make_unique<cluster::SnapshotInput>(hub_, range_.member_snapshots.back().file.name,
+        [this](std::span<const std::byte> record) { return search_->load(record); });
+}
+
+void RestoreSurvey::poll() {
+    if (!is_done_) {
+        reader_ == nullptr ? load_snapshot() : read_log();
+    }
+}
+
+void RestoreSurvey::begin_reading() {
+    reader_ = std::make_unique<BackupReader>(hub_, catalog_, begin_, until_);
+}
+
+void RestoreSurvey::load_snapshot() {
+    snapshot_->poll();
+    if (!snapshot_->is_done()) {
+        return;
+    }
+    const MemberSnapshot& listed = range_.member_snapshots.back();
+    const bool is_other = snapshot_->head().position != begin_;
+    if (snapshot_->error() || is_other) {
+        return fail({ErrorCode::kGeneric,
+            (snapshot_->error() ? snapshot_->error()->message
+                                : listed.file.name + " is of another position") +
+                ": fetch it from a copy of the backup, or do without it by --skip " + listed.file.name});
+    }
+    search_->begin_at(snapshot_->head(), listed.place);
+    begin_reading();
+}
+
+void RestoreSurvey::read_log() {
+    reader_->poll();
+    while (const auto message = reader_->next()) {
+        if (const Status taken = search_->take(*message); !taken) {
+            error_ = taken.error();
+        }
+        if (error_ || search_->is_found()) {
+            reader_->stop();
+        }
+    }
+    if (!reader_->is_done()) {
+        return;
+    }
+    is_done_ = true;
+    if (const Status concluded = error_ ? Status(Done{}) : conclude(); !concluded) {
+        error_ = concluded.error();
+    }
+}
+
+Status RestoreSurvey::conclude() {
+    if (reader_->error()) {
+        return Unexpected{*reader_->error()};
+    }
+    Cut cut = search_->cut();
+    const bool is_sequencer = catalog_.cluster()->is_sequencer;
+    const std::string wanted = request_.to.text(is_sequencer ? "index" : "position");
+    if (is_sequencer && request_.to.is(Bound::Kind::kNumber) && cut.place.index != request_.to.number) {
+        return fulmar::fail(
+            ErrorCode::kGeneric, "the backup's log does not hold " + wanted +
+                                     ", although its manifests say so: run `fulmar backup verify`");
+    }
+    if (cut.place.time_ns == 0 && !request_.to.is(Bound::Kind::kEnd)) {
+        return fulmar::fail(ErrorCode::kGeneric,
+            "nothing had happened up to " + wanted + ": choose a later place from `fulmar backup list`");
+    }
+    const sequencer::MemberOrder& state = search_->state();
+    FULMAR_TRY(plan, plan_restore(catalog_, request_, range_, std::move(cut), state.order(), state.claims()));
+    plan_ = std::move(plan);
+    return Done{};
+}
+
+void RestoreSurvey::fail(Error error) {
+    error_ = std::move(error);
+    is_done_ = true;
+}
+
+std::uint64_t RestoreSurvey::length_read() const {
+    return reader_ == nullptr ? 0 : static_cast<std::uint64_t>(reader_->position() - begin_);
+}
+
+std::uint64_t RestoreSurvey::length_to_read() const {
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(until_ - begin_, 0));
+}
+
+}  // namespace fulmar::backup
