@@ -58,6 +58,37 @@ struct LogAmount : Bytes {
     }
 };
 
+/// A long time, which may also be written in minutes, hours or days. It needs a unit unless it is 0.
+struct Age {
+    static constexpr std::array<std::pair<std::string_view, Duration>, 4> kUnits{
+        {{"d", seconds(86'400)}, {"h", seconds(3600)}, {"min", seconds(60)}, {"m", seconds(60)}}};
+    static constexpr Duration kMax = seconds(std::int64_t{36'500} * 86'400);
+
+    [[nodiscard]] Result<Duration> parse(std::string_view text) const {
+        const auto refusal = fail(ErrorCode::kGeneric,
+            "must be a time of up to 100 years with a unit, such as 90s, 30min, 24h or 7d");
+        for (const auto& [unit, length] : kUnits) {
+            if (text.ends_with(unit)) {
+                const std::int64_t count =
+                    config::parse_int64(text.substr(0, text.size() - unit.size())).value_or(-1);
+                return count >= 0 && count <= kMax.ns / length.ns ? Result<Duration>(length * count)
+                                                                  : refusal;
+            }
+        }
+        const Result<Duration> value = Time{Duration{}, kMax}.parse(text);
+        return value && config::parse_int64(text).value_or(0) == 0 ? value : refusal;
+    }
+    [[nodiscard]] std::string show(Duration value) const {
+        for (const auto& [unit, length] : kUnits) {
+            if (value.ns > 0 && value.ns % length.ns == 0) {
+                return std::to_string(value.ns / length.ns) + std::string(unit);
+            }
+        }
+        return kInterval.show(value);
+    }
+    [[nodiscard]] std::string limits() const { return {}; }
+};
+
 constexpr std::array kDurabilityWords{Word<Durability>{raft::kDurabilityNames[0], Durability{0}},
     Word<Durability>{raft::kDurabilityNames[1], Durability{1}},
     Word<Durability>{raft::kDurabilityNames[2], Durability{2}}};
@@ -259,7 +290,11 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
         "Run as a sequencer: gateways and applications write one order of messages, and read it four "
         "ports after each member's port; must be the same on all members, and must stay on once it is used");
     table.add({"sequencer.log-max"}, o.sequencer.log_max, LogAmount(),
-        "How much log is kept for applications that start from an older snapshot");
+        "The most log that is kept for applications, backups and the retention; gateways wait when a writing "
+        "application has no snapshot within so much");
+    table.add({"sequencer.retention"}, o.sequencer.retention, config::Maybe<Age>{{}, "auto"},
+        "How long the log is kept beyond what applications and backups need, where there is room; an alarm "
+        "says when less is kept. auto: 24h, without that alarm");
     table.add({"sequencer.lead-max"}, o.sequencer.lead_max, Count{},
         "Gateways wait while an application that writes is this many messages behind; 0: they never wait");
     table.add({"sequencer.away-max"}, o.sequencer.away_max, kInterval,

@@ -15,3 +15,5 @@ test('system history keeper', system_python, args: files('keeper.py'), env: syst
 system_env.set('PLACE_PEER', place_peer.full_path())
 test('system history finder', system_python, args: files('finder.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer, place_peer], suite: 'system', timeout: 300, is_parallel: false)
+test('system history claims', system_python, args: files('claims.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
