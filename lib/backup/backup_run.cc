@@ -248,7 +248,7 @@ RunStatus BackupRun::status(Instant now) const {
         .head = catalog_.head(),
         .snapshots_length = snapshots_.length_wanted(),
         .gaps = catalog_.gaps().size(),
-        .last_gap_ns = catalog_.gaps().empty() ? 0 : catalog_.gaps().back().end.time_ns,
+        .last_gap_ns = catalog_.last_gap_ns(),
         .trouble = trouble()};
     const cluster::ClusterDescription* description = survey_->description();
     if (description == nullptr) {

@@ -28,7 +28,7 @@ struct RunStatus {
     Duration lag;
     std::uint64_t snapshots_length = 0;  ///< of the snapshots that are still to be copied
     std::size_t gaps = 0;
-    std::int64_t last_gap_ns = 0;  ///< the cluster's time at the end of the last gap, or 0
+    std::int64_t last_gap_ns = 0;  ///< when the last gap was recorded, or 0
     /// Why it cannot do all its work now. The code is kStorageSpace if the disk is full.
     std::optional<Error> trouble;
 };

@@ -62,6 +62,7 @@ Status Catalog::add(const Manifest& manifest, const Hash& hash, std::uint64_t le
     } else if (const auto* gap = std::get_if<Gap>(&manifest.content)) {
         gaps_.push_back({*gap, manifest.number});
         end_ = gap->end;
+        last_gap_ns_ = manifest.written_ns;
     } else if (const auto* of_member = std::get_if<MemberSnapshot>(&manifest.content)) {
         insert_in_order(members_, *of_member, manifest.number);
     } else if (const auto* of_application = std::get_if<ApplicationSnapshot>(&manifest.content)) {

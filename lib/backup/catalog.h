@@ -68,6 +68,8 @@ class Catalog {
     [[nodiscard]] bool is_withdrawn(const sequencer::KeptSnapshot& snapshot) const {
         return withdrawn_.contains(SnapshotKey::of(snapshot));
     }
+    /// Returns when the last gap was recorded, or 0.  units: ns since 1970
+    [[nodiscard]] std::int64_t last_gap_ns() const { return last_gap_ns_; }
     /// Returns where the next piece must begin, or nothing before the first piece.
     [[nodiscard]] const std::optional<Place>& end() const { return end_; }
 
@@ -107,6 +109,7 @@ class Catalog {
     std::vector<Listed<Pruning>> prunings_;
     std::set<SnapshotKey> withdrawn_;
     std::optional<Place> end_;
+    std::int64_t last_gap_ns_ = 0;
 };
 
 }  // namespace fulmar::backup

@@ -591,3 +591,63 @@ tests:
             exp_annotations:
               summary: Recording 3 has data that was not synced within 30 seconds.
               description: Look at the archive's disk.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_backup_lag_seconds{backup="b"}', values: '3x12 200x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarBackupLags}
+      - eval_time: 3m
+        alertname: FulmarBackupLags
+        exp_alerts:
+          - exp_labels: {severity: warning, backup: b}
+            exp_annotations:
+              summary: Backup b is more than two minutes behind.
+              description: A restore would lose that much. Look at its output, its disk and its network.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_backup_trouble{backup="b"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarBackupInTrouble}
+      - eval_time: 3m
+        alertname: FulmarBackupInTrouble
+        exp_alerts:
+          - exp_labels: {severity: warning, backup: b}
+            exp_annotations:
+              summary: Backup b cannot do all its work.
+              description: Its output and its /readyz say why. It goes on by itself when the cause is gone.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_backup_disk_free_bytes{backup="b"}', values: '1000000x12 990000-10000x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarBackupDiskLow}
+      - eval_time: 3m
+        alertname: FulmarBackupDiskLow
+        exp_alerts:
+          - exp_labels: {severity: warning, backup: b}
+            exp_annotations:
+              summary: The disk of backup b will be full within a day.
+              description: Run `fulmar backup prune`, or make room.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_backup_disk_full{backup="b"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarBackupDiskFull}
+      - eval_time: 3m
+        alertname: FulmarBackupDiskFull
+        exp_alerts:
+          - exp_labels: {severity: critical, backup: b}
+            exp_annotations:
+              summary: The disk of backup b is full.
+              description: Run `fulmar backup prune`, or make room. The backup then goes on by itself.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_backup_last_gap_timestamp_seconds{backup="b"}', values: '0x12 50x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarBackupHasGap}
+      - eval_time: 3m
+        alertname: FulmarBackupHasGap
+        exp_alerts:
+          - exp_labels: {severity: critical, backup: b}
+            exp_annotations:
+              summary: Backup b has missed a part of the log.
+              description: The members purged it before it was copied. Find out why the backup was away or slow.

@@ -331,3 +331,39 @@ groups:
         annotations:
           summary: Recording {{ $labels.recording }} has data that was not synced within 30 seconds.
           description: "Look at the archive's disk."
+  - name: fulmar-backups
+    rules:
+      - alert: FulmarBackupLags
+        expr: fulmar_backup_lag_seconds > 120
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: Backup {{ $labels.backup }} is more than two minutes behind.
+          description: A restore would lose that much. Look at its output, its disk and its network.
+      - alert: FulmarBackupInTrouble
+        expr: fulmar_backup_trouble == 1 unless fulmar_backup_disk_full == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Backup {{ $labels.backup }} cannot do all its work.
+          description: Its output and its /readyz say why. It goes on by itself when the cause is gone.
+      - alert: FulmarBackupDiskLow
+        expr: predict_linear(fulmar_backup_disk_free_bytes[6h], 86400) < 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of backup {{ $labels.backup }} will be full within a day.
+          description: Run `fulmar backup prune`, or make room.
+      - alert: FulmarBackupDiskFull
+        expr: fulmar_backup_disk_full == 1
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of backup {{ $labels.backup }} is full.
+          description: Run `fulmar backup prune`, or make room. The backup then goes on by itself.
+      - alert: FulmarBackupHasGap
+        expr: fulmar_backup_last_gap_timestamp_seconds > 0 and time() - fulmar_backup_last_gap_timestamp_seconds < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: Backup {{ $labels.backup }} has missed a part of the log.
+          description: The members purged it before it was copied. Find out why the backup was away or slow.

@@ -1,0 +1,246 @@
+"""A backup follows a cluster through crashes, gaps and a full disk, and `verify` finds what was done to it."""
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import urllib.error
+import urllib.request
+
+from harness import FULMAR, IS_ROOT, SystemTest, await_that, json_lines, main, run
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+sys.path.append(str(ROOT / 'tests/lab'))
+from cluster import Cluster  # noqa: E402
+from network import Loopback  # noqa: E402
+
+PEER = os.environ['STATE_PEER']
+CHECK_CHAIN = re.search(r'^check_chain\(\).*?^\)$', (ROOT / 'apps/manual/backup.md').read_text(encoding='utf-8'), re.M | re.S)[0]
+
+
+def change_byte(path, at):
+    with open(path, 'r+b') as file:
+        file.seek(at)
+        byte = file.read(1)[0]
+        file.seek(at)
+        file.write(bytes([byte ^ 1]))
+
+
+class BackupTest(SystemTest):
+    def members(self, count=1, **settings):
+        self.driver()
+        self.cluster = Cluster(Loopback(), members=count, settings={
+            'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k', 'election-timeout': '1s', **settings})
+        self.addCleanup(self.cluster.close)
+        self.cluster.start_all()
+        self.leader = self.cluster.leader()
+        self.saved = pathlib.Path(self.scratch, 'saved')
+        self.at = ['--dir', self.dir, '--members', self.cluster.ingress()]
+
+    def backup(self, *args, directory=None):
+        return self.start([FULMAR, 'backup', 'run', directory or self.saved, *self.at, '--piece-size', '128k',
+                           '--piece-interval', '100ms', *args])
+
+    def once(self, *args, **options):
+        process = self.backup('--once', *args, **options)
+        self.assertEqual(process.wait(), 0, process.output())
+        return process
+
+    def ask(self, *args):
+        done = run([FULMAR, *args, '--json'])
+        self.assertEqual(done.returncode, 0, done.output())
+        return json_lines(done.stdout)[-1]
+
+    def listed(self):
+        return self.ask('backup', 'list', self.saved)
+
+    def check_chain(self, directory):
+        return run(['sh', '-c', f'{CHECK_CHAIN}\ncheck_chain {directory}'])
+
+    def assert_sound(self):
+        verdict = self.ask('backup', 'verify', self.saved, *self.at)
+        self.assertEqual(verdict['confirmed_until'], verdict['last_manifest'])
+        by_hand = self.check_chain(self.saved)
+        self.assertEqual((by_hand.returncode, by_hand.stdout[:64]), (0, verdict['head']), by_hand.output())
+        return verdict['head']
+
+    def await_claim(self):
+        """Until the backup has all that is committed now."""
+        commit = self.leader.status()['commit']
+        await_that(lambda: any(each['position'] >= commit for each in self.leader.status()['backups']), 'the claim', 20)
+
+
+class Sequencer(BackupTest):
+    def begin(self, **sequencer):
+        self.members(services=[], sequencer={'enabled': True, **sequencer})
+        self.start([PEER, 'replica', 'tally', 1, '--replica', 'a', *self.at]).await_line('live', 30)
+
+    def send(self, count=300, length=1000):
+        sender = run([PEER, 'send', '--count', count, '--length', length, *self.at])
+        self.assertEqual(sender.returncode, 0, sender.output())
+
+    def snapshots(self):
+        self.ask('sequencer', 'snapshot', 'tally', '--dir', self.leader.driver_dir)
+        before = self.leader.status()['snapshot']
+        self.ask('cluster', 'snapshot', '--dir', self.leader.driver_dir)
+        await_that(lambda: self.leader.status()['snapshot'] != before, "the member's snapshot")
+
+    def assert_found(self, damage, *words, args=(), by_hand=True):
+        """Damages a copy of the backup."""
+        copy = pathlib.Path(self.scratch, 'copy')
+        shutil.rmtree(copy, ignore_errors=True)
+        shutil.copytree(self.saved, copy)
+        damage(copy)
+        self.assert_refused(run([FULMAR, 'backup', 'verify', copy, *args]), 1, *words)
+        self.assertEqual(self.check_chain(copy).returncode != 0, by_hand, words)
+        return copy
+
+    def test_it_resumes_and_every_damage_is_found(self):
+        self.begin()
+        running = self.backup()
+        running.await_line('following')
+        self.assert_refused(self.backup(), 1, 'in use', str(running.pid))
+        self.send()
+        self.send(2, 20000)
+        running.kill()
+        self.snapshots()
+        self.send()
+        self.once()
+        head = self.assert_sound()
+        listed = self.listed()
+        self.assertEqual([each['restorable_from']['index'] for each in listed['stretches']], [0])
+        self.assertGreater(listed['stretches'][0]['until']['index'], 1200)
+        self.assertEqual(self.leader.status()['backups'][0]['head'], head)
+        snapshot = listed['application_snapshots'][0]['file']
+        self.assertEqual((self.saved / snapshot).read_bytes(),
+                         next(pathlib.Path(self.leader.dir).glob('**/application-*.snapshot')).read_bytes())
+        pieces = [json.loads(path.read_text()).get('file', '') for path in sorted(self.saved.glob('manifest-*'))]
+        pieces = [name for name in pieces if name.endswith('.piece')]
+        manifests = sorted(path.name for path in self.saved.glob('manifest-*'))
+
+        def swap(copy):
+            (copy / pieces[1]).rename(copy / 'swapped')
+            (copy / pieces[2]).rename(copy / pieces[1])
+            (copy / 'swapped').rename(copy / pieces[2])
+
+        def rewrite(name):
+            return lambda copy: (copy / name).write_text((copy / name).read_text().replace('"written": "20', '"written": "19'))
+
+        def remove(name):
+            return lambda copy: (copy / name).unlink()
+
+        self.assert_found(lambda copy: change_byte(copy / pieces[2], 40), pieces[2], 'changed')
+        self.assert_found(lambda copy: change_byte(copy / snapshot, 70000), snapshot, 'changed')
+        self.assert_found(remove(pieces[1]), pieces[1], 'missing')
+        self.assert_found(swap, f'{pieces[1]} is out of order')
+        self.assert_found(rewrite(manifests[2]), manifests[2], 'replaced')
+        self.assert_found(remove(manifests[0]), manifests[0], 'missing')
+        self.assert_found(rewrite(manifests[-1]), 'end is missing or replaced', args=self.at, by_hand=False)
+        cut = self.assert_found(remove(manifests[-1]), 'end is missing', args=['--head', head], by_hand=False)
+        self.assert_refused(self.backup(directory=cut), 2, head, 'has lost its end')
+
+        index = listed['application_snapshots'][0]['at']['index']
+        self.ask('sequencer', 'snapshot', 'tally', '--drop', index, '--dir', self.leader.driver_dir)
+        self.once()
+        self.assertTrue(self.listed()['application_snapshots'][0]['withdrawn'])
+
+    def test_it_records_a_gap_and_is_pruned_while_it_runs(self):
+        self.begin(**{'log-max': '2m'})
+        self.send()
+        self.once()
+        end = self.listed()['stretches'][0]['until']
+        for _ in range(40):
+            self.send(1000)
+            if self.leader.status()['log_begin'] > end['position']:
+                break
+        running = self.backup()
+        self.assertIn(f'index {end["index"] + 1} to', running.await_line('gap:'))
+        self.snapshots()
+        self.send(10)
+        self.await_claim()
+        await_that(lambda: not self.listed()['stretches'][-1]['lacking'], "the application's snapshot")
+        self.assertEqual([gap['after'] for gap in self.listed()['gaps']], [end])
+
+        prune = ['backup', 'prune', self.saved, '--max-size', '0']
+        names = self.ask(*prune)['names']
+        self.assertTrue(names and all((self.saved / name).exists() for name in names))
+        self.assertFalse(any((self.saved / name).exists() for name in self.ask(*prune, '--yes')['names']))
+        self.send(10)
+        self.assertEqual(running.stop(), 0, running.output())
+        self.assert_sound()
+        self.assertEqual([(bool(each['restorable_from']), each['lacking']) for each in self.listed()['stretches']], [(True, [])])
+
+
+class PlainCluster(BackupTest):
+    def put(self, length=10):
+        self.ask('cluster', 'put', 'key', 'v' * length, *self.at)
+
+    def test_it_outlasts_the_leader_rests_when_idle_and_ends_when_retired(self):
+        self.members(3, **{'serve-backups': True})
+        running = self.backup('--json', '--status-interval', '500ms')
+        self.put()
+        self.await_claim()
+        self.assert_refused(self.backup(directory=f'{self.saved}2'), 2, 'another backup', '--name')
+        self.leader.kill()
+        self.leader = self.cluster.leader()
+        self.put(20000)
+
+        def is_at_rest():
+            last = [line for line in json_lines(running.stdout) if line['event'] == 'status'][-3:]
+            return len(last) == 3 and last[0] == last[2] and last[0]['lag_bytes'] == 0 and last[0]['end']['position'] > 20000
+        await_that(is_at_rest, 'a second without a new piece', 20, running)
+        self.assert_sound()
+        self.ask('backup', 'retire', 'backup', *self.at)
+        self.assertEqual(running.wait(), 2)
+        self.assertIn('retired', running.stderr)
+        self.assertEqual(self.leader.status()['backups'], [])
+
+    def test_it_needs_the_setting_and_stays_with_its_history(self):
+        self.members()
+        self.assert_refused(self.backup(), 2, 'serve-backups = true')
+        for is_first in (True, False):
+            self.leader.kill()
+            shutil.rmtree(self.leader.dir)
+            self.cluster.start(self.leader, **{'serve-backups': True})
+            if is_first:
+                self.once()
+        self.assert_refused(self.backup(), 2, 'another history', 'a new one')
+        self.assert_refused(run([FULMAR, 'backup', 'verify', self.saved, *self.at]), 1, 'do not know its head')
+
+    def test_it_waits_on_a_full_disk_until_it_is_pruned(self):
+        self.members(**{'serve-backups': True})
+        self.saved.mkdir()
+        mount = ['mount', '-t', 'tmpfs', '-o', 'size=512k', 'tmpfs', self.saved]
+        if not IS_ROOT or subprocess.run(mount, check=False).returncode != 0:
+            self.skipTest('a small disk needs root')
+        self.addCleanup(subprocess.run, ['umount', '--lazy', self.saved], check=False)
+        running = self.backup('--http', '127.0.0.1:0')
+        address = re.search(r'http://\S+/', running.await_line('http://'))[0]
+        for _ in range(4):
+            self.put(30000)
+        self.ask('cluster', 'snapshot', '--dir', self.leader.driver_dir)
+        running.await_line('copied')
+        self.put()
+        with open(self.saved / 'filler', 'wb', buffering=0) as filler, self.assertRaises(OSError):
+            while True:
+                filler.write(bytes(4096))
+        self.put()
+
+        def metrics():
+            with urllib.request.urlopen(address + 'metrics') as answer:
+                return answer.read().decode()
+        await_that(lambda: 'fulmar_backup_disk_full{backup="backup"} 1' in metrics(), 'a full disk', 10, running)
+        self.assertRegex(metrics(), r'fulmar_backup_lag_bytes\S+ [1-9]')
+        with self.assertRaisesRegex(urllib.error.HTTPError, '503'):
+            urllib.request.urlopen(address + 'readyz')
+        self.assertTrue(self.ask('backup', 'prune', self.saved, '--keep', '0s', '--yes')['removed'])
+        running.await_line('works again')
+        self.assertEqual(running.stop(), 0, running.output())
+        self.assertIn('make room', running.stderr)
+        self.assert_sound()
+
+
+if __name__ == '__main__':
+    main()
