@@ -8,3 +8,12 @@ backup_lib = static_library('fulmar_backup', backup_sources,
     include_directories: lib_inc,
     dependencies: [backup_deps, json_dep])
 backup_dep = declare_dependency(link_with: backup_lib, include_directories: lib_inc, dependencies: backup_deps)
+
+restore_deps = [backup_dep, sequencer_state_dep, cluster_log_dep]
+restore_sources = files(
+    'restore.cc', 'restore_blocks.cc', 'restore_cut.cc', 'restore_plan.cc', 'restore_room.cc', 'restore_survey.cc',
+    'restore_tail.cc')
+restore_lib = static_library('fulmar_restore', restore_sources,
+    include_directories: lib_inc,
+    dependencies: restore_deps)
+restore_dep = declare_dependency(link_with: restore_lib, include_directories: lib_inc, dependencies: restore_deps)

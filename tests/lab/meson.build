@@ -14,6 +14,7 @@ cluster_load_exe = executable('cluster_load', 'cluster_load.cc', 'kv_client.cc',
     include_directories: root_inc,
     dependencies: [history_dep, cluster_client_dep, client_runtime_dep, driver_runtime_dep, memory_map_dep, cli11_dep, fmt_dep, json_dep],
     override_options: lightly_optimized)
+restore_peer = executable('restore_peer', 'restore_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 state_peer = executable('state_peer', 'state_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 place_peer = executable('place_peer', 'place_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, sequencer_client_dep],
     build_by_default: false)
