@@ -17,3 +17,11 @@ test('system history finder', system_python, args: files('finder.py'), env: syst
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer, place_peer], suite: 'system', timeout: 300, is_parallel: false)
 test('system history claims', system_python, args: files('claims.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
+system_env.set('RESTORE_PEER', restore_peer.full_path())
+foreach name : ['export', 'restore']
+    test('system history ' + name, system_python, args: files(name + '.py'), env: system_env,
+        depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, restore_peer], suite: 'system', timeout: 300, is_parallel: false)
+endforeach
+test('system history restore points', system_python, args: [files('../../lab/restore_points.py'), '--json', '--rounds', '3'],
+    env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, restore_peer],
+    suite: 'system', timeout: 300, is_parallel: false)
