@@ -137,6 +137,11 @@ class Commands(PageTest):
     def test_moving_from_aeron(self):
         self.run_page('apps/manual/from-aeron.md', {'mtu-length = 8k': 1}, prepare=PROGRAMS)
 
+    def test_answering_an_auditor(self):
+        self.link_checkout()
+        self.run_page('apps/manual/audit.md', {'message from bob': 1, 'message from engine': 1, '"NewOrder",,1015,100,2\n': 1,
+                                               'Done. History': 1}, prepare=PROGRAMS)
+
     def test_an_exchange(self):
         self.link_checkout()
         self.run_page('apps/examples/exchange/README.md', {'executed: 100 at 10.15, 0 left': 2, '"pass": true': 1})
