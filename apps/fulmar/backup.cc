@@ -14,7 +14,8 @@ Run add_backup(CLI::App& app) {
     group->require_subcommand(1);
     const std::vector<std::pair<std::string, Run>> verbs{{"run", add_backup_run(*group)},
         {"list", add_backup_list(*group)}, {"verify", add_backup_verify(*group)},
-        {"prune", add_backup_prune(*group)}, {"retire", add_backup_retire(*group)}};
+        {"prune", add_backup_prune(*group)}, {"restore", add_backup_restore(*group)},
+        {"retire", add_backup_retire(*group)}};
     return [group, verbs] {
         return std::ranges::find_if(verbs, [&](const auto& verb) {
             return group->got_subcommand(verb.first);
