@@ -1,38 +1,49 @@
 #include "backup/prune.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "archive/storage_task.h"
 
 namespace fulmar::backup {
 
+/// The files are gone for good before their manifests go, so a crash leaves no file that nothing names.
 class Prune::Removal final : public archive::StorageTask {
   public:
     Removal(archive::StorageHub& hub, std::vector<std::string> names)
-        : StorageTask(hub), names_(std::move(names)) {}
+        : StorageTask(hub), names_(std::move(names)) {
+        const auto manifests = std::stable_partition(
+            names_.begin(), names_.end(), [](const std::string& name) { return !manifest_number(name); });
+        files_ = static_cast<std::size_t>(manifests - names_.begin());
+    }
 
     [[nodiscard]] std::size_t removed() const { return removed_; }
 
   private:
     void step() override {
         using Op = port::StorageRequest::Op;
-        return removed_ < names_.size() ? ask({.op = Op::kRemove, .name = names_[removed_]})
-                                        : ask({.op = Op::kSyncDirectory});
+        const bool syncs = removed_ == names_.size() || (removed_ == files_ && !are_files_gone_);
+        return syncs ? ask({.op = Op::kSyncDirectory}) : ask({.op = Op::kRemove, .name = names_[removed_]});
     }
     void on_answer(port::StorageCompletion& completion) override {
-        const bool is_last = removed_ == names_.size();
+        const bool is_sync = completion.op == port::StorageRequest::Op::kSyncDirectory;
         if (!completion.ok() && completion.code != port::StorageCompletion::Code::kNotFound) {
             return fail(archive::storage_error(completion,
-                is_last ? "cannot sync the backup's directory" : "cannot remove " + names_[removed_]));
+                is_sync ? "cannot sync the backup's directory" : "cannot remove " + names_[removed_]));
         }
-        if (is_last) {
-            return finish();
+        if (!is_sync) {
+            ++removed_;
+        } else if (removed_ == names_.size()) {
+            finish();
+        } else {
+            are_files_gone_ = true;
         }
-        ++removed_;
     }
 
-    const std::vector<std::string> names_;
+    std::vector<std::string> names_;
+    std::size_t files_ = 0;  // The manifests come after so many names.
     std::size_t removed_ = 0;
+    bool are_files_gone_ = false;
 };
 
 Prune::Prune(archive::StorageHub& hub, Catalog& catalog, const PrunePlan& plan,
