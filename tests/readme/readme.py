@@ -128,6 +128,10 @@ class Commands(PageTest):
     def test_services(self):
         self.run_page('apps/manual/services.md', {'blue\n': 1, 'leader is member': 1}, prepare=PROGRAMS)
 
+    def test_backup(self):
+        self.run_page('apps/manual/backup.md', {'restorable ': 1, 'is confirmed up to': 1, '  manifest-0': 1,
+                                                'nothing to remove': 2}, prepare=PROGRAMS)
+
     def test_monitoring(self):
         self.run_page('apps/manual/monitoring.md', {'No problems': 1, 'fulmar_up 1\n': 1}, prepare=PROGRAMS)
 

@@ -25,3 +25,5 @@ endforeach
 test('system history restore points', system_python, args: [files('../../lab/restore_points.py'), '--json', '--rounds', '3'],
     env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, restore_peer],
     suite: 'system', timeout: 300, is_parallel: false)
+test('system history backup', system_python, args: files('backup.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
