@@ -38,7 +38,7 @@ const Entry& retire(Log& log, std::string_view name) {
 
 /// Returns why the last entry is refused.
 std::string refusal_of(const Log& log) {
-    test::Member member({});
+    Member member({});
     for (const Entry& entry : log.entries()) {
         if (const Status applied = member.machine.apply(entry.message, entry.position); !applied) {
             CHECK(&entry == &log.entries().back());
@@ -66,7 +66,7 @@ Lineage lineage(std::vector<Branch> branches, std::int64_t used_until) {
 
 TEST_CASE("history: a log is unused until it holds more than leaders' first events") {
     Log log;
-    test::Member member({});
+    Member member({});
     member(log.term(1));
     member(log.term(2));
     CHECK(member.machine.is_unused());
@@ -81,7 +81,7 @@ TEST_CASE("history: a log is unused until it holds more than leaders' first even
 
 TEST_CASE("history: what a restore writes before its membership belongs to neither history") {
     Log log;
-    test::Member member({});
+    Member member({});
     member(log.term(1));
     member(log.open(1));
     const std::int64_t cut = end_of(log);
@@ -95,7 +95,7 @@ TEST_CASE("history: what a restore writes before its membership belongs to neith
 
 TEST_CASE("history: only a restore ends sessions and backups' claims") {
     Log log;
-    test::Member member({});
+    Member member({});
     member(log.open(1));
     member(log.open(2));
     CHECK(member(begin(log, 1, BranchCause::kUpgraded, end_of(log))).empty());
@@ -112,7 +112,7 @@ TEST_CASE("history: only a restore ends sessions and backups' claims") {
 
 TEST_CASE("history: backups' claims are replaced, retired and limited") {
     Log log;
-    test::Member member({});
+    Member member({});
     member(begin(log, 1, BranchCause::kCreated, 0));
     for (std::size_t i = 0; i <= BackupClaims::kBackupsMax; ++i) {
         member(reach(log, std::string(1, static_cast<char>('z' - i)), 0));
@@ -163,7 +163,7 @@ TEST_CASE("history: entries that no leader writes end the member") {
 
 TEST_CASE("history: a snapshot has new records only from level 2 on, and gives everything back") {
     Log log;
-    test::Member member({});
+    Member member({});
     member(log.term(1));
     member(log.open(1));
     CHECK(Written(member.machine).records.size() == 3);  // Its begin, the session, and its end.
@@ -172,7 +172,7 @@ TEST_CASE("history: a snapshot has new records only from level 2 on, and gives e
     member(begin(log, 2, BranchCause::kRecovered, end_of(log)));
     member(reach(log, "far", 0));
     member(reach(log, "near", 128));
-    test::Member loaded({});
+    Member loaded({});
     History noted;
     for (const Written written(member.machine); const auto& record : written.records) {
         REQUIRE(loaded.machine.load_snapshot(record));
