@@ -46,3 +46,14 @@ test('system cluster members', isolated,
     args: files('../system/cluster_members.py'), env: members_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, counter_client_exe, step_service],
     timeout: 300, kwargs: side_by_side)
+# A long life, lived by programs that know only what is installed.
+year_programs = []
+year_env = cluster_env
+foreach name : ['application', 'gateway']
+    year_programs += executable('year_' + name, 'year_' + name + '.cc', link_with: fulmar_sequencer_lib, dependencies: fulmar_part,
+        override_options: lightly_optimized)
+    year_env.set('YEAR_' + name.to_upper(), year_programs[-1].full_path())
+endforeach
+year_env.set('FULMARD', fulmard_exe.full_path())
+test('system year', isolated, args: [files('year.py'), '--json', '--short'], env: year_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, year_programs], suite: 'system', timeout: 600, is_parallel: false)
