@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 namespace fulmar::cli {
 
@@ -11,30 +12,31 @@ namespace {
 
 struct Utf8Character {
     std::uint32_t code = 0;
-    std::size_t length = 0;  ///< 0: the bytes begin with no valid character
+    /// If it is not valid, this is the length of what could have begun a character, and at least 1.
+    std::size_t length = 1;
+    bool is_valid = false;
 };
 
+/// source: The Unicode Standard, table 3-7.
 Utf8Character first_character(std::string_view bytes) {
     const auto lead = static_cast<unsigned char>(bytes.front());
-    if (lead < 0x80) {
-        return {lead, 1};
+    if (lead < 0xc2 || lead > 0xf4) {
+        return {.code = lead, .is_valid = lead < 0x80};
     }
     const std::size_t length = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
-    if (lead < 0xc0 || lead > 0xf4 || bytes.size() < length) {
-        return {};
-    }
-    std::uint32_t code = lead & (0x7fU >> length);
-    for (const char each : bytes.substr(1, length - 1)) {
-        const auto byte = static_cast<unsigned char>(each);
-        if ((byte & 0xc0U) != 0x80) {
-            return {};
+    // The limits of the second byte exclude long forms, surrogates, and codes after the last one.
+    unsigned least = lead == 0xe0 ? 0xa0 : lead == 0xf0 ? 0x90 : 0x80;
+    unsigned most = lead == 0xed ? 0x9f : lead == 0xf4 ? 0x8f : 0xbf;
+    Utf8Character character{.code = lead & (0x7fU >> length)};
+    for (; character.length < std::min(length, bytes.size()); ++character.length) {
+        const auto byte = static_cast<unsigned char>(bytes[character.length]);
+        if (byte < std::exchange(least, 0x80U) || byte > std::exchange(most, 0xbfU)) {
+            break;
         }
-        code = code << 6U | (byte & 0x3fU);
+        character.code = character.code << 6U | (byte & 0x3fU);
     }
-    constexpr std::array<std::uint32_t, 3> kLeastOfLength{0x80, 0x800, 0x1'0000};
-    const bool is_surrogate = code >= 0xd800 && code <= 0xdfff;
-    const bool is_valid = code >= kLeastOfLength[length - 2] && code <= 0x10'ffff && !is_surrogate;
-    return is_valid ? Utf8Character{code, length} : Utf8Character{};
+    character.is_valid = character.length == length;
+    return character;
 }
 
 /// Returns whether the character controls a terminal, ends a line, or changes the direction of the text.
@@ -65,7 +67,7 @@ void append_hex(std::string_view bytes, std::string& out) {
 void append_escaped(std::string_view bytes, std::string& out) {
     while (!bytes.empty()) {
         const Utf8Character character = first_character(bytes);
-        const bool is_shown = character.length > 0 && !steers_display(character.code);
+        const bool is_shown = character.is_valid && !steers_display(character.code);
         const std::string_view taken = bytes.substr(0, is_shown ? character.length : 1);
         if (!is_shown) {
             out += "\\x";
@@ -81,7 +83,7 @@ void append_json_string(std::string_view bytes, std::string& out) {
     out += '"';
     while (!bytes.empty()) {
         const Utf8Character character = first_character(bytes);
-        if (character.length == 0) {
+        if (!character.is_valid) {
             out += "\ufffd";
         } else if (steers_display(character.code)) {
             const std::array<char, 2> code{
@@ -92,7 +94,7 @@ void append_json_string(std::string_view bytes, std::string& out) {
             out += character.code == '"' || character.code == '\\' ? "\\" : "";
             out += bytes.substr(0, character.length);
         }
-        bytes.remove_prefix(std::max<std::size_t>(character.length, 1));
+        bytes.remove_prefix(character.length);
     }
     out += '"';
 }

@@ -157,10 +157,14 @@ Status export_from_directory(const std::string& dir, OrderExport& out, ExportCon
     if (feed.error() && out.wants_more()) {
         return unreadable(*feed.error());
     }
-    if (out.wants_more() && !stop_requested()) {
-        out.on_end_of_log();
-        out.flush();
-        console.tell("a member's directory does not say what is committed, so its last events may not be");
+    if (stop_requested()) {
+        return Done{};
+    }
+    out.on_end_of_log();
+    out.flush();
+    if (out.wants_more()) {
+        console.tell(
+            "the last events may be uncommitted, since a member's directory does not record the commit");
     }
     return Done{};
 }

@@ -70,7 +70,8 @@ class Export(SequencerTest):
                     self.assertEqual(read(self.exported(*source, '--to', last, *flags)), messages)
             for key in ('index', 'time'):
                 with self.subTest(source=source, by=key):
-                    part = self.exported(*source, '--json', '--source', 'desk: 1', '--from', order[300][key], '--to', order[305][key])
+                    part = self.exported(*source, '--json', '--source', 'desk: 1',
+                                         '--from', order[300][key], '--to', order[305][key])
                     self.assertEqual(json_lines(part), order[300:306])
             self.assert_refused(self.log(*source, '--end', '--from', last, '--to', last + 1000), 1, f'before index {last + 1000}')
 

@@ -176,7 +176,7 @@ TEST_CASE("text that a spreadsheet or a terminal would obey stays text") {
           R"(\x1b\xc2\x9b\xe2\x80\xa8\xc0\xaf)");
 }
 
-TEST_CASE("any bytes make a valid JSON string, and valid text comes back unchanged") {
+TEST_CASE("any bytes make the JSON string that the JSON library makes of them") {
     base::Prng draws(5);
     constexpr std::string_view kAwkward = "\"\\a\n\x7f\x80\x9f\xa0\xbf\xc2\xe0\xed\xef\xf0\xf4\x90";
     for (int round = 0; round < 5000; ++round) {
@@ -185,7 +185,7 @@ TEST_CASE("any bytes make a valid JSON string, and valid text comes back unchang
         const std::string back = nlohmann::json::parse(escaped(append_json_string, bytes));
         const std::string valid = nlohmann::json::parse(
             nlohmann::json(bytes).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
-        CHECK((back == bytes) == (valid == bytes));
+        CHECK(back == valid);
     }
 }
 
