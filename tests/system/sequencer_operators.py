@@ -103,7 +103,7 @@ class SequencerOperators(SequencerTest):
         where = ['--dir', self.clients.dir, '--members', self.cluster.ingress()]
         self.peer('count', '--replica', 'a', *trader).await_line('live at index', 30)
         promotion = self.start([FULMAR, 'sequencer', 'promote', 'counter', 'b', '--timeout', 60, *where, *operator])
-        self.start([FULMAR, 'sequencer', 'log', *where]).await_line('promote of counter replica b', 30)
+        self.start([FULMAR, 'sequencer', 'log', *where, *trader]).await_line('promote of counter replica b', 30)
         self.leader.kill()
         self.peer('count', '--replica', 'b', '--standby', *trader).await_line('live at index', 30)
         self.assertEqual(promotion.wait(60), 0, promotion.output())
@@ -125,7 +125,7 @@ class SequencerOperators(SequencerTest):
             self.assertEqual({name: len(names) for name, names in files.items()}, stored)
         for names in files.values():
             self.assertGreaterEqual(int(min(names).removeprefix('snapshot-')), before)
-        order = run([FULMAR, 'sequencer', 'log', '--dir', self.clients.dir, '--members', self.cluster.ingress(), '--end'])
+        order = self.control('log', '--end', *trader)
         self.assertIn('take snapshot of counter replica b', order.stdout)
         unknown = self.control('snapshot', 'countr', *operator)
         self.assertEqual(unknown.returncode, 1)
