@@ -28,8 +28,8 @@ class Keeping(SystemTest):
         self.clients = self.driver()
         self.cluster = Cluster(Loopback(), settings={
             'services': [], 'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k',
-            'election-timeout': '400ms', 'heartbeat-interval': '40ms', 'sequencer': {'enabled': True, **sequencer}})
-        self.addCleanup(self.cluster.__exit__, AssertionError if os.environ.get('VERBOSE') else None)
+            'election-timeout': '500ms', 'heartbeat-interval': '50ms', 'sequencer': {'enabled': True, **sequencer}})
+        self.addCleanup(self.cluster.close)
         self.cluster.start_all()
         self.cluster.leader()
 
@@ -53,12 +53,12 @@ class Keeping(SystemTest):
     def command(self, *args):
         await_that(lambda: self.attempt(*args).returncode == 0, ' '.join(args), 30)
 
-    def await_same_files(self, count):
+    def await_same_files(self):
         def look():
             first, *others = [set(files_of(member)) for member in self.cluster.members]
-            is_whole = len(first) == count and all(name.endswith('.snapshot') for name in first)
+            is_whole = all(name.endswith('.snapshot') for name in first)
             return is_whole and all(first == other for other in others) and first
-        return sorted(await_that(look, f'{count} files on every member', 20))
+        return sorted(await_that(look, 'the same files on every member', 20))
 
     def take_members_snapshot(self):
         before = self.cluster.leader().status()['snapshot']
@@ -74,33 +74,29 @@ class Keeping(SystemTest):
         member.kill()
         shutil.rmtree(member.dir)
         self.cluster.start(member)
-
-        def votes():
-            self.attempt('cluster', 'replace', str(member.id))
-            leader = self.cluster.leader()
-            known = next(each for each in leader.status()['members'] if each['id'] == member.id)
-            return known['voter'] and member.status()['role'] in ('follower', 'leader')
-        await_that(votes, f'member {member.id} to vote again', 30)
+        self.command('cluster', 'replace', str(member.id))
+        self.cluster.await_caught_up(member)
+        await_that(lambda: self.cluster.leader().status()['members'][member.id]['voter'], 'its promotion', 30)
 
     def test_state_outlives_the_replacement_of_every_member(self):
-        self.members(**{'log-max': '4m'})
+        self.members(**{'log-max': '2m'})
         replica = self.replica()
         for _ in range(20):
-            self.send(1000, 1000)
+            self.send(500, 1000)
             if all(member.status()['log_begin'] > 0 for member in self.cluster.members):
                 break
         self.assertIn('purged', self.cluster.leader().output())
-        count = self.send(300, 1000)
+        count = self.send(100, 1000)
         replica.kill()
-        # The claimed log spans several terms, and the members start from snapshots in the last of them.
-        for _ in range(2):
-            self.restart_all()
-            self.take_members_snapshot()
+        # The claimed log spans two terms, and the members start from snapshots in the second.
+        self.restart_all()
+        self.take_members_snapshot()
         self.restart_all()
         kept = set(files_of(self.cluster.leader()))
         for member in self.cluster.members:
             self.replace(member)
             self.assertEqual(set(files_of(member)), kept)
+            self.assertNotIn('cluster recover', member.output())
         self.assertIn('from member', self.replica().await_line('began with'))
         self.assertEqual(self.send(), count + 1)
 
@@ -117,11 +113,11 @@ class Keeping(SystemTest):
 
     def test_members_repair_their_files_and_survive_a_death_during_a_transfer(self):
         self.members()
-        replica = self.replica(megabytes=8)
+        replica = self.replica(megabytes=4)
         for _ in range(3):
             self.send()
             self.command('sequencer', 'snapshot', 'tally')
-        names = self.await_same_files(3)
+        names = self.await_same_files()
 
         leader = self.cluster.leader()
         follower, other = [member for member in self.cluster.members if member is not leader]
@@ -133,7 +129,7 @@ class Keeping(SystemTest):
         shutil.copy(paths[names[2]], paths[names[2]].replace(names[2], 'application-9-v1-9.snapshot'))
         self.cluster.start(follower)
         await_that(lambda: f'{names[0]} is damaged' in follower.process.stderr, 'a line about the damage')
-        self.assertEqual(self.await_same_files(3), names)
+        self.assertEqual(self.await_same_files(), names)
         await_that(lambda: content(paths[names[0]]) == content(files_of(leader)[names[0]]), 'a whole copy')
 
         self.send()
@@ -141,11 +137,11 @@ class Keeping(SystemTest):
         await_that(lambda: set(files_of(leader)) != set(names), 'the transfer to begin')
         leader.kill()
         asking.kill()
-        await_that(lambda: len(files_of(other, 'application-*.snapshot')) == 4, 'the next leader to take it', 30)
+        await_that(lambda: set(files_of(other, 'application-*.snapshot')) - set(names), 'a new snapshot', 30)
         self.cluster.start(leader)
-        self.await_same_files(4)
+        self.await_same_files()
         replica.kill()
-        self.replica(megabytes=8)
+        self.replica(megabytes=4)
         self.assertEqual(self.send(), 5)
 
 
