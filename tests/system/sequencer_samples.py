@@ -32,13 +32,16 @@ def as_recording(records):
     return frames
 
 
+def is_of_member(path):
+    return path.endswith('.snapshot') and not os.path.basename(path).startswith('application-')
+
+
 def records(path):
     """Those of a snapshot: each stands behind its length, and none behind the last."""
     with open(path, 'rb') as file:
         content = file.read()
-    is_members = path.endswith('.snapshot')
     # lib/cluster/snapshot_file.h and lib/sequencer/application/snapshot_format.h: what comes before the first.
-    at = 32 + struct.unpack_from('<I', content, 12)[0] if is_members else 16
+    at = 32 + struct.unpack_from('<I', content, 12)[0] if is_of_member(path) else 16
     found = []
     while at < len(content):
         length = struct.unpack_from('<I', content, at)[0]
@@ -55,11 +58,18 @@ def as_lines(lists):
                               for name, entries in lists.items()) + '\n}\n'
 
 
+def pack(stored, out):
+    os.makedirs(out, exist_ok=True)
+    with tarfile.open(os.path.join(out, 'stored.tar.xz'), 'w:xz') as archive:
+        archive.add(stored, '.', filter=lambda info: info.replace(mtime=0, uid=0, gid=0, uname='', gname='', deep=False))
+
+
 class Files:
     """What lies in stored directories, by the schemas of today."""
 
-    def __init__(self, scratch):
+    def __init__(self, scratch, log_schemas=LOG_SCHEMAS):
         self.scratch = scratch
+        self.log_schemas = log_schemas
 
     def decode(self, protocol, path):
         """The messages of a file that are of this protocol."""
@@ -77,13 +87,14 @@ class Files:
                 path = os.path.join(folder, name)
                 key = os.path.relpath(path, directory)
                 if name.endswith('.rec'):
-                    found[key] = sorted((message for protocol in LOG_SCHEMAS for message in self.decode(protocol, path)),
+                    found[key] = sorted((message for protocol in self.log_schemas
+                                         for message in self.decode(protocol, path)),
                                         key=lambda message: message['position'])
                 elif 'snapshot' in name:
                     bare = os.path.join(self.scratch, 'records.rec')
                     with open(bare, 'wb') as file:
                         file.write(as_recording(records(path)))
-                    found[key] = self.decode(MEMBER_SCHEMA if name.endswith('.snapshot') else APPLICATION_SCHEMA, bare)
+                    found[key] = self.decode(MEMBER_SCHEMA if is_of_member(name) else APPLICATION_SCHEMA, bare)
         return found
 
 
@@ -140,10 +151,7 @@ class Samples(SequencerTest):
             member.kill()
             shutil.copytree(member.dir, f'{stored}/node{member.id}')
         shutil.rmtree(f'{stored}/b')
-        os.makedirs(OUT, exist_ok=True)
-        with tarfile.open(os.path.join(OUT, 'stored.tar.xz'), 'w:xz') as archive:
-            archive.add(stored, '.', filter=lambda info: info.replace(
-                mtime=0, uid=0, gid=0, uname='', gname='', deep=False))
+        pack(stored, OUT)
         files = Files(self.scratch).messages(stored)
         for name in [name for name in files if name.startswith('node0')]:
             # Some were killed before the last tick came to them.
