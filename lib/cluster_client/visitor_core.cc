@@ -95,7 +95,7 @@ std::optional<VisitResult> Visitor::Core::take(VisitId id) {
 }
 
 int Visitor::Core::poll(Instant now, Instant& due_at) {
-    now_ = now;
+    excuse_pause(now - std::exchange(now_, now));
     const auto is_waiting = [](const Request& request) { return !request.result; };
     if (std::ranges::any_of(requests_, is_waiting)) {
         is_open_ = true;
@@ -115,6 +115,21 @@ int Visitor::Core::poll(Instant now, Instant& due_at) {
     }
     due_at = work > 0 || std::ranges::any_of(requests_, is_waiting) ? now : now + kIdlePollInterval;
     return work;
+}
+
+/// The members are not to blame for the time in which this process has not polled.
+void Visitor::Core::excuse_pause(Duration since_last_poll) {
+    const Duration pause = since_last_poll - kRepeatAfterSilence;
+    if (pause <= Duration{}) {
+        return;
+    }
+    for (Request& request : requests_) {
+        if (request.asked_at) {
+            request.asked_at = *request.asked_at + pause;
+            request.with_link_since = request.with_link_since + pause;
+            request.sent_at.reset();
+        }
+    }
 }
 
 void Visitor::Core::listen() {

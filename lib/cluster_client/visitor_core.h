@@ -73,6 +73,7 @@ class Visitor::Core {
 
     // visitor_core.cc
     [[nodiscard]] Status configure();
+    void excuse_pause(Duration since_last_poll);
     void listen();
     void close();
 

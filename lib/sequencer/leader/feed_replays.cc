@@ -32,6 +32,12 @@ void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, std::sp
     }
     const bool is_logged_in = tickets_.is_logged_in(ticket);
     if (!is_logged_in && !are_open()) {
+        // Newer readers put at least one byte after the request, and their visitors tell them the reason.
+        if (ticket.empty() && tickets_.open_replays() == cluster::OpenReplays::kOff) {
+            report(
+                "a reader of an older version asks for a replay, and cannot log in for it: upgrade that program, "
+                "or set `open-replays = true`");
+        }
         return;
     }
     const std::int64_t position = std::max(request.get<"position">(), log_.begin_position());
