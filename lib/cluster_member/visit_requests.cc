@@ -157,7 +157,7 @@ void ClusterRequests::answer_listing() {
         .term_length = member_.log.shape().term_length,
         .mtu = log.mtu,
         .segment_length = member_.log.shape().segment_length,
-        .is_sequencer = static_cast<bool>(member_.options.layer.make),
+        .is_sequencer = member_.options.layer.reads_log,
         .history = member_.state.history(),
         .snapshots = std::move(listing_->snapshots),
         .services = member_.options.services};

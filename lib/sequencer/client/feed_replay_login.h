@@ -80,7 +80,7 @@ class ReplayLogin {
                    ingress.is_connected()) {
             member.hello = visitor_.ask(cluster_client::VisitTarget::member(ingress.id),
                 cluster::encode_visit<cluster::VisitHello>(
-                    [](auto&) {}, sbe::encoded_length<cluster::VisitHello>));
+                    [](auto&) {}, sbe::header_length<cluster::VisitHello>));
         }
         return false;
     }
