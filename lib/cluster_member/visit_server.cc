@@ -109,8 +109,8 @@ void VisitServer::serve(const std::shared_ptr<VisitGuest>& guest, const sbe::Dec
         visit.refuse(VisitFault::kUnknown,
             "member " + std::to_string(house_.options.id) + " does not know this request of schema " +
                 std::to_string(visit.schema_id()) +
-                (house_.options.layer.make ? ", because it is of an older version: upgrade it"
-                                           : ": it runs no sequencer, or is of an older version"));
+                (house_.options.layer.reads_log ? ", because it is of an older version: upgrade it"
+                                                : ": it runs no sequencer, or is of an older version"));
     }
 }
 

@@ -10,7 +10,7 @@
 
 namespace fulmar::scenario {
 
-inline std::vector<std::byte> bytes_of(std::string_view text) {
+inline std::vector<std::byte> as_vector(std::string_view text) {
     const auto bytes = std::as_bytes(std::span(text));
     return {bytes.begin(), bytes.end()};
 }
@@ -21,9 +21,9 @@ inline std::string text_of(std::span<const std::byte> bytes) {
 
 inline CredentialsSupplier showing(const std::string& initial, const std::string& response = "") {
     CredentialsSupplier credentials;
-    credentials.initial = [initial] { return bytes_of(initial); };
+    credentials.initial = [initial] { return as_vector(initial); };
     if (!response.empty()) {
-        credentials.on_challenge = [response](std::span<const std::byte>) { return bytes_of(response); };
+        credentials.on_challenge = [response](std::span<const std::byte>) { return as_vector(response); };
     }
     return credentials;
 }
@@ -34,12 +34,13 @@ class Doorkeeper final : public archive::Authenticator {
     Decision on_connect(std::int64_t, std::span<const std::byte> credentials, Instant) override {
         ++begun;
         const std::string name = text_of(credentials);
-        return name == "ann"   ? Decision{Decision::Kind::kAccept, bytes_of("ann")}
-               : name == "bob" ? Decision{Decision::Kind::kChallenge, bytes_of("why")}
+        return name == "ann"   ? Decision{Decision::Kind::kAccept, as_vector("ann")}
+               : name == "bob" ? Decision{Decision::Kind::kChallenge, as_vector("why")}
                                : Decision{};
     }
     Decision on_challenge_response(std::int64_t, std::span<const std::byte> credentials, Instant) override {
-        return text_of(credentials) == "42" ? Decision{Decision::Kind::kAccept, bytes_of("bob")} : Decision{};
+        return text_of(credentials) == "42" ? Decision{Decision::Kind::kAccept, as_vector("bob")}
+                                            : Decision{};
     }
     void on_end(std::int64_t) override { ++ended; }
 
@@ -54,7 +55,7 @@ class VisitStage : public FeedStage {
         for (const auto& each : member_list) {
             each->options().authenticator = doorkeeper;
             each->on_visit = [id = each->options().id](cluster::Visit& visit) {
-                visit.answer(bytes_of(std::to_string(id) + text_of(visit.request())));
+                visit.answer(as_vector(std::to_string(id) + text_of(visit.request())));
             };
         }
     }
@@ -100,7 +101,7 @@ class VisitingProcess final : public sim::Actor {
     }
     cluster_client::VisitResult call(cluster_client::VisitTarget target, std::string_view request = "?",
         Duration patience = cluster_client::Visitor::kPatience) {
-        return await(visitor->ask(target, bytes_of(request), patience));
+        return await(visitor->ask(target, as_vector(request), patience));
     }
 
     std::unique_ptr<Client> client;

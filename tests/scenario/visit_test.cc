@@ -42,7 +42,7 @@ TEST_CASE("visits: each request gets its own answer, from the member that it nam
     VisitingProcess process(stage);
     std::vector<cluster_client::VisitId> ids;
     for (int i = 0; i < 30; ++i) {
-        ids.push_back(process.visitor->ask(VisitTarget::member(i % 3), bytes_of(":" + std::to_string(i))));
+        ids.push_back(process.visitor->ask(VisitTarget::member(i % 3), as_vector(":" + std::to_string(i))));
     }
     for (int i = 29; i >= 0; --i) {
         const auto result = process.await(ids[static_cast<std::size_t>(i)]);
@@ -123,7 +123,7 @@ TEST_CASE("visits: a deferred request reaches its handler once, and again if the
     REQUIRE(replies.size() == 1);
     replies.clear();
     REQUIRE(stage.run_until([&] { return replies.size() == 1; }, milliseconds(50)));
-    replies.front().answer(bytes_of("late"));
+    replies.front().answer(as_vector("late"));
     CHECK(text_of(process.await(id).bytes) == "late");
 }
 
