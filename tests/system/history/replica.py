@@ -24,7 +24,8 @@ def damage(path):
 
 class Replicas(SystemTest):
     def member(self, sequencer=None, **settings):
-        self.clients = self.driver()
+        # A test stops a standby for a while.
+        self.clients = self.driver('--client-liveness-timeout', '300s', '--publication-unblock-timeout', '400s')
         self.cluster = Cluster(Loopback(), members=1, settings={
             'services': [], 'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k',
             'sequencer': {'enabled': True, **(sequencer or {})}, **settings})
@@ -68,25 +69,24 @@ class Replicas(SystemTest):
     def stored(self):
         return sorted(glob.glob(f'{self.folder}/snapshot-*[0-9a-f]'))
 
-    def purge(self, beyond=0):
-        """Returns how many messages the application has had."""
+    def purge(self, beyond):
         for _ in range(40):
-            count = self.send(1000, 1000)
+            self.send(1000, 1000)
             if self.leader.status()['log_begin'] > beyond:
-                return count
+                return
         self.fail(f'nothing is purged: {self.leader.output()}')
 
     def test_state_outlives_all_replicas_and_the_log(self):
-        self.member({'log-max': '2m'})
-        replica = self.replica()
-        standby = self.live('replica', 'tally', 1, '--replica', 'b', '--standby')
+        self.member({'log-max': '1m'})
+        replica = self.replica(size=0)
+        standby = self.live('replica', 'tally', 0, '--replica', 'b', '--standby')
         standby.child.send_signal(signal.SIGSTOP)
-        self.purge(beyond=4 << 20)
+        self.purge(beyond=512 << 10)
         standby.child.send_signal(signal.SIGCONT)
         self.assertEqual(standby.wait(), RESTART_STATUS, standby.output())
         count = self.send()
         replica.kill()
-        self.assertIn('from member 0', self.replica().await_line('began with'))
+        self.assertIn('from member 0', self.replica(size=0).await_line('began with'))
         self.assertEqual(self.send(), count + 1)
 
         # Applications that join late are told only what follows their first index, at every start.
