@@ -2,9 +2,12 @@
 """One member gets a long log. Finding an index or a time in it makes the member read at most 4 MB, also after a restart.
 The bytes are those that the kernel has counted for the member's process, so they include what it reads ahead."""
 import contextlib
+import ctypes
+import errno
 import json
 import os
 import random
+import struct
 import tempfile
 import time
 
@@ -16,6 +19,19 @@ from network import Loopback
 PEER = os.environ.get('PLACE_PEER', 'build/tests/lab/place_peer')
 READ_MAX = 4_000_000
 LENGTHS = (40, 1000, 20_000)  # of the gateways' messages
+
+
+def forbid_io_uring():
+    """The kernel does not count what a process reads through io_uring. This lab's children use plain calls instead."""
+    io_uring_setup, load_number, jump_if_equal, give, allow, fail = 425, 0x20, 0x15, 0x06, 0x7fff0000, 0x50000
+    steps = [(load_number, 0, 0, 0), (jump_if_equal, 0, 1, io_uring_setup), (give, 0, 0, fail | errno.ENOSYS),
+             (give, 0, 0, allow)]
+    code = ctypes.create_string_buffer(b''.join(struct.pack('HBBI', *step) for step in steps))
+    program = ctypes.create_string_buffer(struct.pack('HP', len(steps), ctypes.addressof(code)))
+    no_new_privileges, seccomp, filter_mode = 38, 22, 2
+    for call in (no_new_privileges, 1, 0, 0, 0), (seccomp, filter_mode, ctypes.addressof(program), 0, 0):
+        if ctypes.CDLL(None, use_errno=True).prctl(*map(ctypes.c_ulong, call)) != 0:
+            raise OSError(ctypes.get_errno(), 'cannot forbid io_uring')
 
 
 def bytes_read(member):
@@ -72,6 +88,7 @@ class Searches:
 def play(run_):
     options = run_.options
     size = options.megabytes * 1_000_000
+    forbid_io_uring()
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(Cluster(Loopback(), run_.out, members=1))
         cluster.settings = {'services': [], 'idle': 'sleep',

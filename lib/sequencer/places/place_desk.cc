@@ -292,9 +292,9 @@ void PlaceDesk::on(const sbe::Decoder<CheckBookmark>& request) {
     if (!sequence && epoch > 0) {
         const auto oldest = parts_.index.find(LocateBy::kOldest, 0, true);
         return visit_.refuse(VisitFault::kGone,
-            "the end of the bookmark's epoch is gone from the members' log: the oldest index that is left is " +
+            "the end of the bookmark's epoch is gone from the members' log: they know the epochs from index " +
                 std::to_string(oldest ? oldest->checkpoint->place.index + 1 : opened_at) +
-                "; look for it in the backup, and open the gateway without a bookmark");
+                " on; look for it in the backup, and open the gateway without a bookmark");
     }
     visit_.answer(cluster::encode_visit<BookmarkChecked>(
         [&](sbe::Encoder<BookmarkChecked>& answer) {

@@ -84,7 +84,7 @@ class Finding(SystemTest):
             self.assertEqual(replayed[:101], received(lines[200:]))
             if not is_restarted:
                 self.restart()
-        self.assert_ends(self.start([PEER, 'gateway', *self.where, '--bookmark', first[0]['opened']]), 'LOG_PURGED', *gone)
+        self.assert_ends(self.start([PEER, 'gateway', *self.where, '--bookmark', first[0]['opened']]), 'LOG_PURGED', 'backup')
 
     def test_a_gateway_resumes_with_the_numbers_of_its_answers(self):
         self.members()
