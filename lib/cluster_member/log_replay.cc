@@ -5,7 +5,8 @@
 namespace fulmar::cluster {
 namespace {
 
-constexpr std::int32_t kReadLength = 1 << 20;
+/// Two such pieces are read ahead, also for a reader that wants a single message.
+constexpr std::int32_t kReadLength = 512 * 1024;
 /// To come: the reader's driver may need long to set the stream up.
 constexpr Duration kReplayConnectPatience = seconds(2);
 /// To read on.
