@@ -10,6 +10,7 @@
 #include "apps/fulmar/member_line.h"
 #include "sequencer/leader/counters.h"
 #include "sequencer/leader/operator_schema.h"
+#include "sequencer/retention/retention_view.h"
 
 namespace fulmar::cli {
 
@@ -65,6 +66,7 @@ struct OrderStatus {
     std::int64_t log_begin = 0;
     std::int64_t log_end = 0;
     std::vector<SourceStatus> sources{};
+    sequencer::RetentionView retention{};  ///< It is active only at level 2.
 
     [[nodiscard]] std::uint64_t behind(std::uint64_t applied) const {
         return index - std::min(applied, index);

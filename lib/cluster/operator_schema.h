@@ -24,17 +24,18 @@ enum class OperatorVerb : std::uint8_t {
     kSnapshot = 2,
     kSuspend = 3,
     kResume = 4,
-    kShutdown = 5,   ///< of this member, in order
-    kReplace = 6,    ///< the member named is another by now, with a disk that is to be taken in
-    kRemove = 7,     ///< the member named does not count any more
-    kSequencer = 8,  ///< how the sequencer is; memberId: the first source to tell of, 0 for all
-    kStandbys = 9,   ///< the standbys that a sequencer's leader has heard of
-    kUpgrade = 10,   ///< raises the cluster's level to the newest that the leader knows
+    kShutdown = 5,    ///< of this member, in order
+    kReplace = 6,     ///< the member named is another by now, with a disk that is to be taken in
+    kRemove = 7,      ///< the member named does not count any more
+    kSequencer = 8,   ///< how the sequencer is; memberId: the first source to tell of, 0 for all
+    kStandbys = 9,    ///< the standbys that a sequencer's leader has heard of
+    kUpgrade = 10,    ///< raises the cluster's level to the newest that the leader knows
+    kRetention = 11,  ///< what a sequencer keeps; memberId: the first item to tell of
 };
 /// Whether a verb only asks how things are.
 [[nodiscard]] constexpr bool is_question(OperatorVerb verb) {
     return verb == OperatorVerb::kStatus || verb == OperatorVerb::kSequencer ||
-           verb == OperatorVerb::kStandbys;
+           verb == OperatorVerb::kStandbys || verb == OperatorVerb::kRetention;
 }
 struct OperatorVerbType
     : sbe::Enum<"OperatorVerb", OperatorVerb, sbe::Value<"STATUS", OperatorVerb::kStatus>,
@@ -42,7 +43,8 @@ struct OperatorVerbType
           sbe::Value<"SUSPEND", OperatorVerb::kSuspend>, sbe::Value<"RESUME", OperatorVerb::kResume>,
           sbe::Value<"SHUTDOWN", OperatorVerb::kShutdown>, sbe::Value<"REPLACE", OperatorVerb::kReplace>,
           sbe::Value<"REMOVE", OperatorVerb::kRemove>, sbe::Value<"SEQUENCER", OperatorVerb::kSequencer>,
-          sbe::Value<"STANDBYS", OperatorVerb::kStandbys>, sbe::Value<"UPGRADE", OperatorVerb::kUpgrade>> {};
+          sbe::Value<"STANDBYS", OperatorVerb::kStandbys>, sbe::Value<"UPGRADE", OperatorVerb::kUpgrade>,
+          sbe::Value<"RETENTION", OperatorVerb::kRetention>> {};
 
 struct OperatorRequest
     : sbe::Message<OperatorSchema, "OperatorRequest", 1, sbe::Field<"correlationId", 1, std::int64_t>,

@@ -43,7 +43,10 @@ void judge_inputs(ClusterRow& row, const CounterValues& own) {
         add_matter(row, Severity::kWarning, "it is suspended; run `fulmar cluster resume`");
     } else if (inputs == sequencer::InputState::kHeld &&
                own.find(sequencer::counter_type::kInputsStoppedMs) > 1000) {
-        add_matter(row, Severity::kWarning, "the gateways' messages wait for an application");
+        add_matter(row, Severity::kWarning,
+            own.is_set(sequencer::counter_type::kDiskAtReserve)
+                ? "the gateways' messages wait"
+                : "the gateways' messages wait for an application");
     }
 }
 
@@ -55,10 +58,72 @@ void judge_time_and_log(ClusterRow& row, const CounterValues& own) {
     }
     const auto needed = own.known(sequencer::counter_type::kLogNeeded);
     const auto allowed = own.known(sequencer::counter_type::kLogAllowed);
-    if (needed && allowed && *needed > *allowed / 2) {
+    // At level 2, judge_holder() names the application.
+    if (needed && allowed && *needed > *allowed / 2 && !own.find(sequencer::counter_type::kOldestIndex)) {
         add_matter(row, Severity::kWarning,
             "an application needs a snapshot: it starts from " + size_text(static_cast<double>(*needed)) +
                 " of log, and members keep " + size_text(static_cast<double>(*allowed)));
+    }
+}
+
+void judge_retention(ClusterRow& row, const CounterValues& own) {
+    namespace of_order = sequencer::counter_type;
+    if (own.is_set(of_order::kDiskAtReserve)) {
+        add_matter(row, Severity::kCritical,
+            "a member's disk has only its reserve left; `fulmar sequencer status` names it");
+    }
+    if (own.is_set(of_order::kSnapshotsLacking)) {
+        add_matter(row, Severity::kWarning,
+            "this member cannot get an application's snapshot; see `fulmar sequencer status`");
+    }
+    if (own.is_set(of_order::kRetentionShortened)) {
+        const std::int64_t kept_ms =
+            std::min(own.known(of_order::kTimeKeptMs).value_or(0), INT64_MAX / milliseconds(1).ns);
+        add_matter(row, Severity::kWarning,
+            "it keeps only " + duration_text(milliseconds(kept_ms)) + " of log, less than `retention`");
+    }
+    if (own.find(of_order::kSourceIds) >= sequencer::kSourceIdsAlarm) {
+        add_matter(row, Severity::kWarning, "four fifths of the source ids are taken");
+    }
+}
+
+void judge_holder(ClusterRow& row, const std::string& name, const CounterValues& values) {
+    namespace of_order = sequencer::counter_type;
+    using sequencer::ClaimState;
+    using sequencer::SnapshotsState;
+    const std::string who = "'" + name + "'";
+    const std::string holds =
+        who + " holds " + size_text(static_cast<double>(values.known(of_order::kClaimBytes).value_or(0))) +
+        " of log";
+    switch (values.state<ClaimState>(of_order::kClaimState).value_or(ClaimState::kFine)) {
+        case ClaimState::kFine: break;
+        case ClaimState::kHalf:
+            add_matter(row, Severity::kWarning, holds + ", over half of the limit");
+            break;
+        case ClaimState::kFourFifths:
+            add_matter(row, Severity::kCritical, holds + ", over four fifths of the limit");
+            break;
+        case ClaimState::kLost:
+            add_matter(row, Severity::kCritical, "the log that " + who + " needs is removed");
+            break;
+        case ClaimState::kFull:
+            add_matter(row, Severity::kCritical,
+                "the log is full until " + who +
+                    " has a new snapshot; start it, or run `fulmar sequencer retire " + who + "`");
+            break;
+    }
+    switch (values.state<SnapshotsState>(of_order::kSnapshotsState).value_or(SnapshotsState::kFine)) {
+        case SnapshotsState::kFine: break;
+        case SnapshotsState::kFailing:
+            add_matter(row, Severity::kWarning, "the snapshots of " + who + " fail");
+            break;
+        case SnapshotsState::kUnusable:
+            add_matter(row, Severity::kWarning, who + " has no usable snapshots");
+            break;
+        case SnapshotsState::kDisputed:
+            add_matter(row, Severity::kWarning,
+                who + " takes no snapshots until `fulmar sequencer continue " + who + "`");
+            break;
     }
 }
 
@@ -90,6 +155,10 @@ std::vector<ClusterRow> ClusterWatch::rows(const Look& look) {
         judge_inputs(row, own);
         judge_quorum(row, member, look);
         judge_time_and_log(row, own);
+        judge_retention(row, own);
+        for (const auto& [name, values] : member.holders) {
+            judge_holder(row, name, values);
+        }
         rows.push_back(rows_[member.client] = row);
     }
     return rows;

@@ -23,6 +23,9 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
         const std::string name(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
         return (type == sequencer::counter_type::kGatewayState ? member.gateways : member.applications)[name];
     }
+    if (type >= sequencer::counter_type::kClaimBytes && type <= sequencer::counter_type::kSnapshotBytes) {
+        return member.holders[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
+    }
     return member.own;
 }
 

@@ -12,7 +12,7 @@ namespace of_service = cluster::counter_type;
 namespace of_sequencer = sequencer::counter_type;
 
 // These follow the numbers of Standing, sequencer::InputState, sequencer::ApplicationState,
-// sequencer::LogClaim and sequencer::GatewayState.
+// sequencer::LogClaim, sequencer::GatewayState, sequencer::ClaimState and sequencer::SnapshotsState.
 constexpr std::array kStandings{
     "voter"sv, "catching_up"sv, "learner"sv, "lost_disk"sv, "unreachable"sv, "removed"sv};
 constexpr std::array kInputStates{"taken"sv, "held"sv, "refused"sv, "suspended"sv};
@@ -20,6 +20,8 @@ constexpr std::array kApplicationStates{
     "running"sv, "starting"sv, "behind"sv, "away"sv, "held"sv, "halted"sv, "stalled"sv};
 constexpr std::array kLogClaims{"after_snapshot"sv, "whole_log"sv, "lost"sv};
 constexpr std::array kGatewayStates{"open"sv, "gone"sv, "halted"sv};
+constexpr std::array kClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv, "full"sv};
+constexpr std::array kSnapshotsStates{"fine"sv, "failing"sv, "unusable"sv, "disputed"sv};
 
 constexpr Family per_member(
     Family::Kind kind, std::string_view name, std::string_view help, double unit = 1) {
@@ -143,6 +145,30 @@ constexpr std::array kServiceFamilies{
             "Messages that an application's fastest replica has not handled yet.")},
     Typed{of_sequencer::kGatewayState, one_of(kGatewayStates, "fulmar_sequencer_gateway_state",
                                            "Whether a gateway is connected.", Family::By::kSource)},
+
+    Typed{of_sequencer::kOldestIndex,
+        member_gauge("fulmar_sequencer_oldest_index", "First index that a member can still find.")},
+    Typed{of_sequencer::kTimeKeptMs, member_gauge("fulmar_sequencer_time_kept_seconds",
+                                         "Time that a member's log covers.", kMilliseconds)},
+    Typed{of_sequencer::kRetentionShortened,
+        member_gauge("fulmar_sequencer_retention_shortened",
+            "1 if less time is kept than the retention that an operator has set.")},
+    Typed{of_sequencer::kDiskAtReserve, member_gauge("fulmar_sequencer_disk_at_reserve",
+                                            "1 if the disk of any member has only its reserve left.")},
+    Typed{of_sequencer::kSnapshotsLacking, member_gauge("fulmar_sequencer_snapshots_lacking",
+                                               "1 if a member cannot get an application's snapshot.")},
+    Typed{of_sequencer::kSourceIds,
+        member_gauge("fulmar_sequencer_source_ids", "Source ids that are taken, of 65535.")},
+    Typed{of_sequencer::kClaimBytes, source_gauge("fulmar_sequencer_claim_bytes",
+                                         "Log that the members keep for an application or a backup.")},
+    Typed{
+        of_sequencer::kClaimState, one_of(kClaimStates, "fulmar_sequencer_claim",
+                                       "How near a claim on the log is to the limit.", Family::By::kSource)},
+    Typed{of_sequencer::kSnapshotsState,
+        one_of(kSnapshotsStates, "fulmar_sequencer_snapshots",
+            "Whether an application sends the snapshots that the leader wants.", Family::By::kSource)},
+    Typed{of_sequencer::kSnapshotBytes, source_gauge("fulmar_sequencer_snapshot_bytes",
+                                            "Size of an application's newest snapshot on the members.")},
 };
 
 }  // namespace

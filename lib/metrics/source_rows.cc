@@ -37,7 +37,7 @@ void judge_application(SourceRow& row, sequencer::ApplicationState state, const 
             add_matter(row, is_awaited ? Severity::kCritical : Severity::kWarning,
                 row.standbys > 0
                     ? "it has no live replica; run `fulmar sequencer promote '" + row.name + "'`"
-                    : "it has no live replica; start one, or retire it with `fulmar sequencer halt '" +
+                    : "it has no live replica; start one, or stop waiting for it with `fulmar sequencer halt '" +
                           row.name + "'`, after which it answers no gateway's message");
             break;
         case sequencer::ApplicationState::kHeld:

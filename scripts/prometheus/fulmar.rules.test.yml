@@ -388,7 +388,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
             exp_annotations:
               summary: Sequencer 0 refuses the gateways' messages.
-              description: An application is away or held. `fulmar sequencer status --dir DRIVER-DIR` names it.
+              description: An application is away or held, or has filled the log. `fulmar sequencer status --dir DRIVER-DIR` names it.
   # Short holds are normal under load.
   - interval: 5s
     input_series:
@@ -402,7 +402,7 @@ tests:
           - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
             exp_annotations:
               summary: Sequencer 0 has made the gateways' messages wait for more than a second.
-              description: "`fulmar sequencer status --dir DRIVER-DIR` says for which application they wait."
+              description: "`fulmar sequencer status --dir DRIVER-DIR` says what they wait for."
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="away"}', values: '0x12 1x24'}
@@ -414,7 +414,7 @@ tests:
           - exp_labels: {severity: critical, cluster: "0", name: engine}
             exp_annotations:
               summary: Application engine has no live replica.
-              description: Start a replica or promote a standby. Run `fulmar sequencer halt APPLICATION --dir DRIVER-DIR` if the application is retired.
+              description: Start a replica or promote a standby. Run `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` if the application is gone for good.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="stalled"}', values: '0x12 1x24'}
@@ -505,6 +505,102 @@ tests:
             exp_annotations:
               summary: Application engine could not start again, because the log that it needs is removed.
               description: Keep its replicas running, and run `fulmar sequencer snapshot --dir DRIVER-DIR`.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_claim{instance="a",cluster="0",member="1",name="audit",state="half"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClaimHigh}
+      - eval_time: 3m
+        alertname: FulmarClaimHigh
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", name: audit}
+            exp_annotations:
+              summary: audit holds more than half of the log that the members may keep.
+              description: Start its replica or its backup, or run `fulmar sequencer retire NAME --dir DRIVER-DIR`.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_claim{instance="a",cluster="0",member="1",name="audit",state="full"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClaimNearLimit}
+      - eval_time: 3m
+        alertname: FulmarClaimNearLimit
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", name: audit}
+            exp_annotations:
+              summary: audit holds more than four fifths of the log that the members may keep.
+              description: At the limit its claim gives way, or gateways' messages are refused. `fulmar sequencer status --dir DRIVER-DIR` says which.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_claim{instance="a",cluster="0",member="1",name="audit",state="lost"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClaimLost}
+      - eval_time: 3m
+        alertname: FulmarClaimLost
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", name: audit}
+            exp_annotations:
+              summary: The members have removed log that audit needs.
+              description: An application cannot start again without a new snapshot, and a backup gets a gap. Retire the name if it is gone for good.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_snapshots{instance="a",cluster="0",member="1",name="audit",state="unusable"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSnapshotsNotKept}
+      - eval_time: 3m
+        alertname: FulmarSnapshotsNotKept
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", name: audit}
+            exp_annotations:
+              summary: The members get no snapshots of audit.
+              description: They fail, its take_snapshot is a stub, or its replicas differ. `fulmar sequencer status --dir DRIVER-DIR` says which.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_snapshots_lacking{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSnapshotsLacking}
+      - eval_time: 3m
+        alertname: FulmarSnapshotsLacking
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", instance: a, member: "1"}
+            exp_annotations:
+              summary: Member 1 cannot get an application's snapshot.
+              description: It removes no log meanwhile. `fulmar sequencer status --dir DRIVER-DIR` on that member says why.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_disk_at_reserve{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarDiskAtReserve}
+      - eval_time: 3m
+        alertname: FulmarDiskAtReserve
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0"}
+            exp_annotations:
+              summary: A member of sequencer 0 has only its reserve of disk left.
+              description: Free space on it. `fulmar sequencer status --dir DRIVER-DIR` names it, and says whether gateways' messages are held.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_retention_shortened{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarRetentionShortened}
+      - eval_time: 3m
+        alertname: FulmarRetentionShortened
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0"}
+            exp_annotations:
+              summary: Sequencer 0 keeps its log for less than the retention that is set.
+              description: Raise `log-max`, free disk space, or lower `retention`.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_source_ids{instance="a",cluster="0",member="1"}', values: '52427x12 52428x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarSourceIdsLow}
+      - eval_time: 3m
+        alertname: FulmarSourceIdsLow
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0"}
+            exp_annotations:
+              summary: Sequencer 0 has used four fifths of its source ids.
+              description: Ids are never reused. Let gateways open under names that they have had before.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_waiting_messages{name="desk"}', values: '5x36'}

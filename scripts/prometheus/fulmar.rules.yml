@@ -222,20 +222,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Sequencer {{ $labels.cluster }} refuses the gateways' messages.
-          description: An application is away or held. `fulmar sequencer status --dir DRIVER-DIR` names it.
+          description: An application is away or held, or has filled the log. `fulmar sequencer status --dir DRIVER-DIR` names it.
       - alert: FulmarSequencerHolding
         expr: fulmar_sequencer_inputs_stopped_seconds > 1 and ignoring (state) fulmar_sequencer_inputs{state="held"} == 1
         labels: {severity: warning}
         annotations:
           summary: Sequencer {{ $labels.cluster }} has made the gateways' messages wait for more than a second.
-          description: "`fulmar sequencer status --dir DRIVER-DIR` says for which application they wait."
+          description: "`fulmar sequencer status --dir DRIVER-DIR` says what they wait for."
       - alert: FulmarApplicationAway
         expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="away"} == 1)
         for: 5s
         labels: {severity: critical}
         annotations:
           summary: Application {{ $labels.name }} has no live replica.
-          description: Start a replica or promote a standby. Run `fulmar sequencer halt APPLICATION --dir DRIVER-DIR` if the application is retired.
+          description: Start a replica or promote a standby. Run `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` if the application is gone for good.
       - alert: FulmarApplicationStalled
         expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="stalled"} == 1)
         labels: {severity: critical}
@@ -282,6 +282,61 @@ groups:
         annotations:
           summary: Application {{ $labels.name }} could not start again, because the log that it needs is removed.
           description: Keep its replicas running, and run `fulmar sequencer snapshot --dir DRIVER-DIR`.
+      - alert: FulmarClaimHigh
+        expr: count without (instance, member, state) (fulmar_sequencer_claim{state=~"half|four_fifths"} == 1)
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} holds more than half of the log that the members may keep."
+          description: Start its replica or its backup, or run `fulmar sequencer retire NAME --dir DRIVER-DIR`.
+      - alert: FulmarClaimNearLimit
+        expr: count without (instance, member, state) (fulmar_sequencer_claim{state=~"four_fifths|full"} == 1)
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.name }} holds more than four fifths of the log that the members may keep."
+          description: At the limit its claim gives way, or gateways' messages are refused. `fulmar sequencer status --dir DRIVER-DIR` says which.
+      - alert: FulmarClaimLost
+        expr: count without (instance, member, state) (fulmar_sequencer_claim{state="lost"} == 1)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: The members have removed log that {{ $labels.name }} needs.
+          description: An application cannot start again without a new snapshot, and a backup gets a gap. Retire the name if it is gone for good.
+      - alert: FulmarSnapshotsNotKept
+        expr: count without (instance, member, state) (fulmar_sequencer_snapshots{state!="fine"} == 1)
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: The members get no snapshots of {{ $labels.name }}.
+          description: They fail, its take_snapshot is a stub, or its replicas differ. `fulmar sequencer status --dir DRIVER-DIR` says which.
+      - alert: FulmarSnapshotsLacking
+        expr: fulmar_sequencer_snapshots_lacking == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.member }} cannot get an application's snapshot.
+          description: It removes no log meanwhile. `fulmar sequencer status --dir DRIVER-DIR` on that member says why.
+      - alert: FulmarDiskAtReserve
+        expr: max without (instance, member) (fulmar_sequencer_disk_at_reserve) == 1
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: A member of sequencer {{ $labels.cluster }} has only its reserve of disk left.
+          description: Free space on it. `fulmar sequencer status --dir DRIVER-DIR` names it, and says whether gateways' messages are held.
+      - alert: FulmarRetentionShortened
+        expr: max without (instance, member) (fulmar_sequencer_retention_shortened) == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: Sequencer {{ $labels.cluster }} keeps its log for less than the retention that is set.
+          description: Raise `log-max`, free disk space, or lower `retention`.
+      - alert: FulmarSourceIdsLow
+        expr: max without (instance, member) (fulmar_sequencer_source_ids) >= 52428
+        labels: {severity: warning}
+        annotations:
+          summary: Sequencer {{ $labels.cluster }} has used four fifths of its source ids.
+          description: Ids are never reused. Let gateways open under names that they have had before.
       - alert: FulmarSequencerWriterStuck
         expr: min_over_time(fulmar_sequencer_waiting_messages[1m]) > 0 and changes(fulmar_sequencer_last_index[1m]) == 0
         for: 30s

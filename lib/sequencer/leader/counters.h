@@ -3,7 +3,7 @@
 /// A key has the cluster's id and then this member's id, as in member_counters.h. The key of a counter about
 /// an application or a gateway continues with that name. Only the leader knows most of the values. They are
 /// -1 on every other member, so a member that has lost the leadership shows nothing stale.
-/// threads: the member's.  bounds: kApplicationsShownMax and kGatewaysShownMax.
+/// threads: the member's.  bounds: kApplicationsShownMax, kGatewaysShownMax and kHoldersShownMax.
 #pragma once
 
 #include <cstddef>
@@ -49,6 +49,22 @@ inline constexpr std::int32_t kApplicationLag = 7279;  ///< messages that its fa
 
 /// A member that leads, or has led, has one for each gateway: a GatewayState, or -1 unless it leads.
 inline constexpr std::int32_t kGatewayState = 7280;
+
+// Every member has these counters at level 2.
+inline constexpr std::int32_t kOldestIndex = 7300;  ///< the first index that this member can find
+inline constexpr std::int32_t kTimeKeptMs = 7301;   ///< from that index to the last one
+/// 1 if less time is kept than the `retention` that an operator has set.
+inline constexpr std::int32_t kRetentionShortened = 7302;
+inline constexpr std::int32_t kDiskAtReserve = 7303;  ///< 1 if any member's disk has only its reserve left
+inline constexpr std::int32_t kSnapshotsLacking =
+    7304;                                         ///< 1 if this member cannot get an application's snapshot
+inline constexpr std::int32_t kSourceIds = 7305;  ///< how many are taken
+
+// At level 2 the leader has these counters for each application and backup that it keeps something for.
+inline constexpr std::int32_t kClaimBytes = 7310;
+inline constexpr std::int32_t kClaimState = 7311;      ///< a ClaimState
+inline constexpr std::int32_t kSnapshotsState = 7312;  ///< a SnapshotsState
+inline constexpr std::int32_t kSnapshotBytes = 7313;   ///< the length of its newest snapshot, or -1
 }  // namespace counter_type
 
 /// The offsets of a name in a key: its length as 32 bits, and then its characters. A longer name is cut, and
@@ -59,6 +75,9 @@ inline constexpr std::size_t kNameInKeyMax = 100;
 
 inline constexpr std::size_t kApplicationsShownMax = 16;
 inline constexpr std::size_t kGatewaysShownMax = 64;
+inline constexpr std::size_t kHoldersShownMax = 32;
+/// Four fifths of the source ids.
+inline constexpr std::int64_t kSourceIdsAlarm = 52'428;
 
 /// What the leader does with gateways' messages.
 enum class InputState : std::uint8_t {
@@ -83,6 +102,23 @@ enum class LogClaim : std::uint8_t {
     kNone = 0,      ///< It has a snapshot and the log after it, or it needs no log.
     kWholeLog = 1,  ///< It has no snapshot, so the members keep the whole log for it.
     kLost = 2,      ///< The log that it needs is removed. Only a new snapshot lets it start again.
+};
+
+/// How near a claim is to the limit.
+enum class ClaimState : std::uint8_t {
+    kFine = 0,
+    kHalf = 1,
+    kFourFifths = 2,
+    kLost = 3,  ///< It has given way, and its log is removed.
+    kFull = 4,  ///< It has reached the limit, so gateways' messages are held or refused.
+};
+
+/// Whether an application sends the snapshots that the leader wants.
+enum class SnapshotsState : std::uint8_t {
+    kFine = 0,
+    kFailing = 1,
+    kUnusable = 2,  ///< Its `take_snapshot` seems to be a stub.
+    kDisputed = 3,  ///< Its replicas differ, so it takes none.
 };
 
 enum class GatewayState : std::uint8_t {

@@ -24,15 +24,14 @@ std::int64_t in_milliseconds(Duration duration) {
     return duration.ns / milliseconds(1).ns;
 }
 
-/// A writer chooses its name, and labels are printed on terminals.
+}  // namespace
+
 std::string name_in_counter(std::string_view name) {
     std::string shown(name.substr(0, kNameInKeyMax));
     std::ranges::replace_if(
         shown, [](char c) { return c < ' ' || c > '~'; }, '?');
     return shown;
 }
-
-}  // namespace
 
 void Monitor::set(Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value) {
     client::PendingCounter& counter = subject.counters[type_id];
@@ -67,6 +66,9 @@ void Monitor::update(Instant now, const Facts& facts) {
     set(totals_, counter_type::kLogNeeded, "log needed", facts.log.end - from);
     set(totals_, counter_type::kLogAllowed, "log allowed", facts.log.allowed);
     update_inputs(now, facts);
+    if (facts.log.retention != nullptr) {
+        update_retention(*facts.log.retention);
+    }
     if (leads_) {
         update_sources(facts.log);
     } else {

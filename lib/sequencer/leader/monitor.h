@@ -15,6 +15,9 @@
 
 namespace fulmar::sequencer {
 
+/// Shortens and cleans a name. A writer chooses it, and labels are printed on terminals.
+[[nodiscard]] std::string name_in_counter(std::string_view name);
+
 class Monitor {
   public:
     /// The facts that neither the order nor the Leader has.
@@ -47,6 +50,7 @@ class Monitor {
     };
 
     void update_inputs(Instant now, const Facts& facts);
+    void update_retention(const RetentionView& view);
     void update_sources(const LogExtent& log);
     /// Sets the values that only a leader knows to -1, and shows the problems that the log reveals.
     void update_as_follower();
@@ -67,6 +71,7 @@ class Monitor {
     const Claims* claims_ = nullptr;
     Subject totals_;
     std::map<SourceId, Subject> sources_;
+    std::map<std::string, Subject> holders_;
     Instant update_due_;
     Instant running_at_;  ///< when the cluster was last seen not suspended
     bool leads_ = false;

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "cluster/operator_schema.h"
+#include "sequencer/order/keeping_schema.h"
 #include "sequencer/order/schema.h"
 
 namespace fulmar::sequencer {
@@ -82,5 +83,32 @@ struct StandbysAnswer
               sbe::Field<"version", 4, std::uint32_t>, sbe::Field<"source", 5, std::uint16_t>,
               sbe::Data<"name", 6, sbe::VarAscii>>,
           sbe::Since<5>> {};
+
+template <class... Fields>
+using KeptSnapshotGroupWith = sbe::Group<"snapshots", 30, Fields...>;
+using KeptApplicationGroup = sbe::Group<"applications", 25, sbe::Field<"firstIndex", 26, std::uint64_t>,
+    sbe::Field<"id", 27, std::uint32_t>, sbe::Field<"role", 28, ReplicaRoleType>,
+    sbe::Field<"isRequired", 29, std::uint8_t>, WithSnapshotFields<KeptSnapshotGroupWith>,
+    sbe::Data<"name", 31, sbe::VarAscii>>;
+
+/// A RetentionView (retention/retention_view.h). The elements of its three groups are numbered together.
+/// oldestIndex: the last index before the member's log.
+/// limitedBy: a member's id, or -1.
+/// nextItem: the first element that did not fit into this answer, or 0 if none is left.
+struct RetentionAnswer
+    : sbe::Message<cluster::OperatorSchema, "RetentionAnswer", 12,
+          sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"oldestIndex", 2, std::uint64_t>,
+          sbe::Field<"oldestTime", 3, std::int64_t>, sbe::Field<"timeKept", 4, std::int64_t>,
+          sbe::Field<"retention", 5, std::int64_t>, sbe::Field<"logBytes", 6, std::int64_t>,
+          sbe::Field<"limit", 7, std::int64_t>, sbe::Field<"limitedBy", 8, std::int32_t>,
+          sbe::Field<"nextItem", 9, std::int32_t>, sbe::Field<"isActive", 10, std::uint8_t>,
+          sbe::Field<"isShortened", 11, std::uint8_t>,
+          sbe::Group<"alarms", 12, sbe::Field<"kind", 13, std::uint8_t>, sbe::Data<"name", 14, sbe::VarAscii>,
+              sbe::Data<"text", 15, sbe::VarUtf8>>,
+          sbe::Group<"holders", 16, sbe::Field<"position", 17, std::int64_t>,
+              sbe::Field<"bytes", 18, std::int64_t>, sbe::Field<"kind", 19, std::uint8_t>,
+              sbe::Field<"isLost", 20, std::uint8_t>, sbe::Data<"name", 21, sbe::VarAscii>,
+              sbe::Data<"detail", 22, sbe::VarAscii>>,
+          KeptApplicationGroup, sbe::Since<6>> {};
 
 }  // namespace fulmar::sequencer

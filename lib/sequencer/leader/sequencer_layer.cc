@@ -18,6 +18,7 @@
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/order_layer.h"
 #include "sequencer/leader/retention_desk.h"
+#include "sequencer/leader/retention_status.h"
 #include "sequencer/leader/status.h"
 #include "sequencer/order/place_schema.h"
 #include "sequencer/order/transfer_schema.h"
@@ -109,6 +110,9 @@ class SequencerLayer final : public OrderLayer {
 
     Result<std::span<const std::byte>> answer(
         const cluster::OperatorQuestion& question, Instant now, std::span<std::byte> buffer) override {
+        if (question.verb == cluster::OperatorVerb::kRetention) {
+            return encode_retention(desk_.retention().view(), question, buffer);
+        }
         const StatusView view{.applied = applied(),
             .leader = leader_,
             .log = log_extent(),

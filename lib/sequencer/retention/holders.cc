@@ -101,6 +101,10 @@ class ClaimFinder {
         if (is_required && start >= at_.safe_from()) {
             // In a dispute the last snapshot may be the wrong side's.
             claim.firm = at_.is_disputed(application) && position >= at_.safe_from() ? position : start;
+        } else if (is_required && !application.snapshots.empty() &&
+                   application.snapshots.back().place.position >= at_.safe_from()) {
+            // A former version writes again, and its own snapshots have just given way.
+            claim.firm = application.snapshots.back().place.position;
         }
     }
 

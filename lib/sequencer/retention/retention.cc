@@ -97,7 +97,10 @@ void Retention::plan() {
 
     Place oldest = host_.oldest_place().value_or(claims_.released());
     if (oldest.index == 0) {
-        oldest.time_ns = first_time_ns_ = first_time_ns_ == 0 ? order_.time_ns() : first_time_ns_;
+        const cluster::Branch& root = host_.history().branches.front();
+        first_time_ns_ = first_time_ns_ == 0 ? order_.time_ns() : first_time_ns_;
+        const bool is_known = root.cause == cluster::BranchCause::kCreated && root.time_ns != 0;
+        oldest.time_ns = is_known ? std::min(root.time_ns, order_.time_ns()) : first_time_ns_;
     }
     view_ = describe_retention(at, {claims, plan_, asks_, oldest, retention_.has_value()});
     if (const std::string_view trouble = host_.snapshots_trouble(); !trouble.empty()) {

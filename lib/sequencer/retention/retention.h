@@ -143,7 +143,7 @@ class Retention {
     ReleasePlan plan_;
     RetentionView view_;
     LogPressure pressure_ = LogPressure::kNone;
-    std::int64_t first_time_ns_ = 0;  ///< stands for the time of the first index while the log is whole
+    std::int64_t first_time_ns_ = 0;  ///< the first time seen; an upgraded log does not say when it began
     Instant plan_due_;
     std::int64_t plan_due_position_ = 0;
     std::uint64_t planned_changes_ = 0;

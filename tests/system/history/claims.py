@@ -79,6 +79,12 @@ class Claims(SystemTest):
         self.assertEqual(self.send()['answered'], 0)
         self.assertRegex(self.leader.output(), r"application 'audit' \(version \d+\) holds")
         self.assertIn("the log after the last snapshot of 'audit' has reached 2048 KiB", self.leader.output())
+        retention = self.status()['retention']
+        self.assertEqual((retention['holders'][0]['name'], retention['holders'][0]['kind']), ('audit', 'required'))
+        self.assertGreaterEqual(retention['holders'][0]['bytes'], LOG_MAX)
+        self.assertIn(('full', 'audit'), [(alarm['kind'], alarm['name']) for alarm in retention['alarms']])
+        self.assertRegex(self.command('status'), r'(?s)audit holds the log.*at index \d+: version.*`fulmar sequencer retire audit --dir')
+        self.assertIn('claim state: audit', run([FULMAR, 'stat', '--dir', self.leader.driver_dir]).stdout)
 
         # It still has all that it needs, and its next snapshot lets the gateways go on.
         audit = self.replica('audit')
@@ -87,7 +93,8 @@ class Claims(SystemTest):
 
         self.assertIn("'audit' is retired", self.command('retire', 'audit'))
         self.assertNotEqual(audit.wait(), 0)
-        self.assertNotIn('audit', [source['name'] for source in self.status()['sources']])
+        self.assertNotIn('audit', self.command('status'))
+        self.assertNotIn('audit', run([FULMAR, 'stat', '--dir', self.leader.driver_dir]).stdout)
         await_that(lambda: not glob.glob(f'{self.leader.dir}/**/application-2-*', recursive=True), 'removed snapshots', 10)
         self.command('retire', 'audit')
         self.assert_refused(self.tool('retire', 'nobody'), 1, 'no application, gateway or backup')
@@ -115,6 +122,7 @@ class Claims(SystemTest):
         self.command('snapshot', 'tally')
         await_that(lambda: len(self.kept()) == 2, 'two snapshots', 10)
         older, newer = self.kept()
+        self.assertEqual([each['index'] for each in self.status()['retention']['applications'][0]['snapshots']], [newer, older])
         self.assertIn('is withdrawn', self.command('snapshot', 'tally', '--drop', older))
         await_that(lambda: self.kept() == [newer], 'a removed snapshot', 10)
         self.assert_refused(self.tool('snapshot', 'tally', '--drop', newer), 1, 'could not start again')

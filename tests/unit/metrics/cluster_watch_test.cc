@@ -61,6 +61,26 @@ TEST_CASE("cluster watch: it warns of time that is ahead, and of log that an app
               .starts_with("an application needs a snapshot"));
 }
 
+TEST_CASE("cluster watch: it names who holds the log, and whose snapshots are missing") {
+    namespace of_order = sequencer::counter_type;
+    const auto about_audit = [](std::int32_t type, std::int64_t value) {
+        return cluster_matter({{of_order::kOldestIndex, 1}, {of_order::kLogNeeded, 900},
+            {of_order::kClaimBytes, 900, "", key_with_name("audit")},
+            {type, value, "", key_with_name("audit")}});
+    };
+    CHECK(about_audit(of_order::kClaimState, 0).empty());
+    CHECK(
+        about_audit(of_order::kClaimState, 2) == "'audit' holds 900 B of log, over four fifths of the limit");
+    CHECK(about_audit(of_order::kClaimState, 4).ends_with("`fulmar sequencer retire 'audit'`"));
+    CHECK(about_audit(of_order::kSnapshotsState, 2) == "'audit' has no usable snapshots");
+    CHECK(
+        cluster_matter({{of_order::kDiskAtReserve, 1}}).starts_with("a member's disk has only its reserve"));
+    CHECK(cluster_matter({{of_order::kRetentionShortened, 1}, {of_order::kTimeKeptMs, 5000}})
+              .starts_with("it keeps only 5.0 s"));
+    CHECK(cluster_matter({{of_order::kSourceIds, 52'427}}).empty());
+    CHECK_FALSE(cluster_matter({{of_order::kSourceIds, 52'428}}).empty());
+}
+
 TEST_CASE("cluster watch: a member that stands for election has no leader, whichever it still names") {
     CHECK(Looks<ClusterWatch>().next(leader_with({})).at(0).leader == 1);
     auto counters = leader_with({});

@@ -1,0 +1,88 @@
+// The counters about the log that a sequencer keeps.
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "sequencer/leader/monitor.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// What the counters say about one name.
+struct HolderFacts {
+    std::int64_t bytes = 0;
+    std::int64_t snapshot_bytes = -1;
+    ClaimState claim = ClaimState::kFine;
+    SnapshotsState snapshots = SnapshotsState::kFine;
+};
+
+void note_alarm(HolderFacts& facts, RetentionAlarmKind kind) {
+    switch (kind) {
+        case RetentionAlarmKind::kHalf: facts.claim = std::max(facts.claim, ClaimState::kHalf); break;
+        case RetentionAlarmKind::kFourFifths:
+            facts.claim = std::max(facts.claim, ClaimState::kFourFifths);
+            break;
+        case RetentionAlarmKind::kLost: facts.claim = std::max(facts.claim, ClaimState::kLost); break;
+        case RetentionAlarmKind::kFull: facts.claim = ClaimState::kFull; break;
+        case RetentionAlarmKind::kSnapshotFailed: facts.snapshots = SnapshotsState::kFailing; break;
+        case RetentionAlarmKind::kUnusable: facts.snapshots = SnapshotsState::kUnusable; break;
+        case RetentionAlarmKind::kDisputed: facts.snapshots = SnapshotsState::kDisputed; break;
+        default: break;  // The others are about nobody.
+    }
+}
+
+/// If there are too many names, those with an alarm come first, and then those that hold most.
+std::map<std::string, HolderFacts> holder_facts(const RetentionView& view) {
+    std::map<std::string, HolderFacts> all;
+    HolderFacts not_shown;
+    const auto facts_of = [&](const std::string& name) -> HolderFacts& {
+        const std::string shown = name_in_counter(name);
+        return !name.empty() && (all.size() < kHoldersShownMax || all.contains(shown)) ? all[shown]
+                                                                                       : not_shown;
+    };
+    for (const RetentionAlarm& alarm : view.alarms) {
+        note_alarm(facts_of(alarm.name), alarm.kind);
+    }
+    for (const LogHolder& holder : view.holders) {
+        HolderFacts& facts = facts_of(holder.name);
+        facts.bytes = std::max(facts.bytes, holder.bytes);
+    }
+    for (const ApplicationRetention& application : view.applications) {
+        if (!application.snapshots.empty()) {
+            facts_of(application.name).snapshot_bytes =
+                static_cast<std::int64_t>(application.snapshots.front().length);
+        }
+    }
+    return all;
+}
+
+}  // namespace
+
+void Monitor::update_retention(const RetentionView& view) {
+    const auto is_raised = [&view](RetentionAlarmKind kind) {
+        return std::ranges::count(view.alarms, kind, &RetentionAlarm::kind) > 0 ? 1 : 0;
+    };
+    set(totals_, counter_type::kOldestIndex, "oldest index",
+        static_cast<std::int64_t>(view.oldest.index + 1));
+    set(totals_, counter_type::kTimeKeptMs, "time kept ms", view.time_kept.ns / milliseconds(1).ns);
+    set(totals_, counter_type::kRetentionShortened, "retention shortened",
+        is_raised(RetentionAlarmKind::kShortened));
+    set(totals_, counter_type::kDiskAtReserve, "disk at reserve", is_raised(RetentionAlarmKind::kReserve));
+    set(totals_, counter_type::kSnapshotsLacking, "snapshots lacking",
+        is_raised(RetentionAlarmKind::kSnapshotsLacking));
+    set(totals_, counter_type::kSourceIds, "source ids", std::ssize(applied_.sources()));
+
+    const auto all = leads_ ? holder_facts(view) : std::map<std::string, HolderFacts>();
+    std::erase_if(holders_, [&all](const auto& each) { return !all.contains(each.first); });
+    for (const auto& [name, facts] : all) {
+        Subject& subject = holders_[name];
+        subject.name = name;
+        set(subject, counter_type::kClaimBytes, "claim bytes", facts.bytes);
+        set(subject, counter_type::kClaimState, "claim state", static_cast<std::int64_t>(facts.claim));
+        set(subject, counter_type::kSnapshotsState, "snapshots state",
+            static_cast<std::int64_t>(facts.snapshots));
+        set(subject, counter_type::kSnapshotBytes, "snapshot bytes", facts.snapshot_bytes);
+    }
+}
+
+}  // namespace fulmar::sequencer
