@@ -10,9 +10,12 @@
 #include <utility>
 #include <vector>
 
+#include "apps/fulmar/cluster_history.h"
+#include "apps/fulmar/sequencer_retention.h"
 #include "apps/fulmar/sequencer_verbs.h"
 #include "apps/fulmar/sequencer_view.h"
 #include "base/printable.h"
+#include "cluster/history.h"
 #include "cluster_member/member_health.h"
 #include "metrics/units.h"
 
@@ -48,9 +51,28 @@ std::string command_on(const Advice& advice, std::string_view verb, const Source
                : advice.command(fmt::format("sequencer {} {}", verb, shell_word(source.name)));
 }
 
+/// A member words its advice without knowing how the operator reaches it.
+std::string with_commands(const sequencer::RetentionAlarm& alarm, const Advice& advice) {
+    std::string text = alarm.text;
+    for (const std::string_view verb : {"continue", "halt", "retire"}) {
+        const std::string plain =
+            fmt::format("`fulmar sequencer {} '{}'`", verb, base::printable(alarm.name));
+        if (const std::size_t at = text.find(plain); at != std::string::npos) {
+            text.replace(at, plain.size(), command_on(advice, verb, {.name = alarm.name}));
+        }
+    }
+    return text;
+}
+
+bool fills_log(const SourceStatus& source, const OrderStatus& status) {
+    return std::ranges::any_of(status.retention.alarms, [&source](const sequencer::RetentionAlarm& alarm) {
+        return alarm.kind == sequencer::RetentionAlarmKind::kFull && alarm.name == source.name;
+    });
+}
+
 std::string cure_for_absence(const SourceStatus& application, const Advice& advice) {
     const bool has_standby = application.counts && application.counts->standbys > 0;
-    return fmt::format("{}, or give it up with {}",
+    return fmt::format("{}, or stop waiting for it with {}",
         has_standby ? "let a standby write with " + command_on(advice, "promote", application) : "start it",
         command_on(advice, "halt", application));
 }
@@ -58,7 +80,8 @@ std::string cure_for_absence(const SourceStatus& application, const Advice& advi
 void advise_on(const SourceStatus& source, const OrderStatus& status, const Advice& advice,
     std::vector<std::string>& lines) {
     const std::string name = base::printable(source.name);
-    const bool is_awaited = status.inputs != InputVerdict::kTaken && source.name == status.awaited;
+    const bool is_awaited =
+        status.inputs != InputVerdict::kTaken && source.name == status.awaited && !fills_log(source, status);
     const bool is_refusing = is_awaited && status.inputs == InputVerdict::kRefused;
     if (source.is_group && source.is_halted) {
         lines.push_back(
@@ -66,6 +89,9 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
                 source.counts && source.counts->standbys > 0
                     ? "let a standby write with " + command_on(advice, "promote", source)
                     : "start one of its replicas again with the same command line"));
+        if (status.retention.is_active) {
+            lines.back() += "; if it is gone for good, run " + command_on(advice, "retire", source);
+        }
     } else if (source.is_held) {
         lines.push_back(fmt::format(
             "{} is held, since its replicas differ: {} lets it go on from the order as it is, {} ends "
@@ -88,7 +114,8 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
             "{} has stopped handling messages: see whether its replicas hang or have died, and start another one",
             name));
     }
-    if (source.log_claim != sequencer::LogClaim::kNone) {
+    // At level 2 the retention has alarms of its own.
+    if (source.log_claim != sequencer::LogClaim::kNone && !status.retention.is_active) {
         lines.push_back(
             fmt::format("{} {}: have a replica that was started with --snapshots store one, with {}", name,
                 source.log_claim == sequencer::LogClaim::kLost
@@ -106,6 +133,9 @@ std::vector<std::string> troubles_of(const OrderStatus& status, const Advice& ad
     }
     for (const SourceStatus& source : status.sources) {
         advise_on(source, status, advice, lines);
+    }
+    for (const sequencer::RetentionAlarm& alarm : status.retention.alarms) {
+        lines.push_back(with_commands(alarm, advice));
     }
     if (status.is_suspended) {
         lines.push_back(
@@ -183,6 +213,9 @@ nlohmann::ordered_json json_of(const OrderStatus& status, const Advice& advice) 
             {"log_begin", status.log_begin}, {"log_end", status.log_end},
             {"log_held_by", holder != nullptr ? nlohmann::ordered_json(holder->name) : nullptr}});
     }
+    if (status.retention.is_active) {
+        object["retention"] = retention_json(status.retention, status.time_ns);
+    }
     return object;
 }
 
@@ -233,7 +266,7 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
     }
 }
 
-void print_order(const OrderStatus& status, const Advice& advice) {
+void print_order(const OrderStatus& status, const MemberStatus& member, const Advice& advice) {
     fmt::print("index {}, {} a second; {}\n", status.index,
         metrics::count_text(std::llround(status.rate), "message"),
         status.leader < 0 ? std::string("no leader known")
@@ -241,7 +274,10 @@ void print_order(const OrderStatus& status, const Advice& advice) {
     for (const SourceStatus& source : status.sources) {
         print_source(source, status);
     }
-    if (const SourceStatus* holder = status.log_holder()) {
+    print_history(member, advice);
+    if (status.retention.is_active) {
+        print_retention(status.retention, status.time_ns);
+    } else if (const SourceStatus* holder = status.log_holder()) {
         const std::int64_t from = std::max(holder->kept_from.value_or(0), status.log_begin);
         fmt::print("{} holds the log from position {} on, which is {}\n", base::printable(holder->name), from,
             metrics::size_text(static_cast<double>(status.log_end - from)));
@@ -276,13 +312,19 @@ Status show_order(const StatusOptions& options) {
     FULMAR_TRY(status, view_order(*line));
     FULMAR_TRY(member, line->status());
     status.has_lost_clients = member->get<"hasLostClients">().value_or(0) != 0;
+    if (member->get<"level">().value_or(0) >= static_cast<int>(cluster::Level::kHistory)) {
+        FULMAR_TRY(retention, view_retention(*line));
+        status.retention = std::move(retention);
+    }
     line.reset();  // A closed pipe must not leave a driver's directory behind.
     const Advice advice(options, member);
     if (options.common.json) {
-        print_json(json_of(status, advice));
+        nlohmann::ordered_json object = json_of(status, advice);
+        object.update(history_json(member));
+        print_json(object);
         return Done{};
     }
-    print_order(status, advice);
+    print_order(status, member, advice);
     if (!status.is_serving && options.is_remote()) {
         fmt::print("{}\n", own_view_note(member));
     } else if (!status.is_serving && member->get<"leaderId">() >= 0) {
@@ -295,8 +337,8 @@ Status show_order(const StatusOptions& options) {
 
 Run add_sequencer_status(CLI::App& sequencer) {
     auto* verb = sequencer.add_subcommand("status",
-        "show the index, the rate, the gateways, and the state, replicas and snapshots of each "
-        "application");
+        "show the index, the rate, the gateways, each application with its replicas and snapshots, and who "
+        "holds the log");
     return [options = add_status_options(*verb)] {
         watch_signals();
         const Status done = show_order(*options);
