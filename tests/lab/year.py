@@ -47,7 +47,7 @@ class Life:
         site.add_replica('auditor', 'a', AUDITOR_EVERY, has_folder=True)
         self.add_guest('oldest')
         site.await_ready(*site.replicas())
-        site.await_backup()
+        site.wait(lambda: site.operate('cluster', 'status')['backups'], "the backup's claim")
         for number in GATEWAYS:
             site.add_gateway(number, RATE, self.form.message_length)
         site.await_ready(*site.gateways())
@@ -175,7 +175,11 @@ class Life:
         # A replica's outputs reach the log before its report of the next tick does.
         last_input = site.operate('sequencer', 'status')['index'] + 1
         site.wait(have_answered, 'the last answers')
-        return site.await_backup()
+        last_index = site.operate('sequencer', 'status')['index']
+        backup = site.services.pop('backup')
+        backup.kill()
+        succeed(*backup.args, '--once')
+        return last_index
 
 
 def read_text(path):
