@@ -23,5 +23,9 @@ namespace fulmar::sim {
 [[nodiscard]] constexpr bool aims_at_snapshot_install(std::uint64_t seed) {
     return seed % 8 == 0;
 }
+/// A sequencer lives long enough to purge its log, and is recovered or restored (history_world.h).
+[[nodiscard]] constexpr bool aims_at_history(std::uint64_t seed) {
+    return seed % 4 == 1;
+}
 
 }  // namespace fulmar::sim

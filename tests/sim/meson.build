@@ -1,5 +1,5 @@
 sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_client_dep, sequencer_leader_dep, cluster_client_dep, sequencer_client_dep,
-    history_dep, memory_map_dep, storage_memory_dep, storage_fault_dep]
+    restore_dep, history_dep, memory_map_dep, storage_memory_dep, storage_fault_dep]
 # The folders that include lib/base/plant.h are compiled once more, with planted bugs and the simulator's assertions. All other code
 # is the shipped objects. A folder is taken whole, because its shipped object is one unit in which the compiler has inlined the
 # unplanted functions. These libraries are linked whole, so a shipped copy beside one of them is an error of the linker.
@@ -26,6 +26,7 @@ sim_profiles = static_library('sim_profiles',
     'cluster_app.cc', 'cluster_host.cc', 'cluster_oracle.cc', 'cluster_world.cc',
     'cluster_world_trouble.cc', '../lab/kv_client.cc',
     'careless_writer.cc', 'sequencer_lives.cc', 'sequencer_operator.cc', 'sequencer_oracle.cc', 'sequencer_votes.cc', 'sequencer_world.cc', 'sim_process.cc',
+    'history_lives.cc', 'history_oracle.cc', 'history_world.cc', 'history_world_events.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps)
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',

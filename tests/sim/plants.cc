@@ -146,6 +146,8 @@ constexpr std::array kSequencer{
         "a reader goes on although its state is of another history"},
     PlantRow{Plant::kFoundBatchLate, "found-batch-late", "an index is found one batch late"},
 };
+/// The last rows of kSequencer.
+constexpr std::size_t kOfHistory = 5;
 static_assert(kTransport.size() + kArchive.size() + kRaft.size() + kCluster.size() - kClusterShared +
                       kSequencer.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
@@ -165,6 +167,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "sequencer") {
         return kSequencer;
+    }
+    if (profile == "history") {
+        return std::span(kSequencer).last(kOfHistory);
     }
     return profile == "archive" ? std::span<const PlantRow>(kArchive) : std::span<const PlantRow>();
 }

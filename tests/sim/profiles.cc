@@ -4,9 +4,11 @@
 #include <array>
 #include <memory>
 
+#include "tests/sim/aim.h"
 #include "tests/sim/archive_disk_world.h"
 #include "tests/sim/archive_world.h"
 #include "tests/sim/cluster_world.h"
+#include "tests/sim/history_world.h"
 #include "tests/sim/raft_world.h"
 #include "tests/sim/sequencer_world.h"
 #include "tests/sim/world.h"
@@ -57,14 +59,30 @@ RunResult run_cluster(std::uint64_t seed, bool verbose) {
 }
 
 constexpr auto kSequencerNames = [] {
-    std::array<std::string_view, kClusterCounts + kSequencerCounts> names{};
+    std::array<std::string_view, kClusterCounts + kSequencerCounts + kHistoryCounts> names{};
     std::copy(kClusterCountNames.begin(), kClusterCountNames.end(), names.begin());
     std::copy(kSequencerCountNames.begin(), kSequencerCountNames.end(), names.begin() + kClusterCounts);
+    std::copy(kHistoryCountNames.begin(), kHistoryCountNames.end(), names.end() - kHistoryCounts);
     return names;
 }();
 static_assert(kSequencerNames.size() <= kCountKinds);
 
+/// Its counts begin at `first`.
+RunResult run_history_at(std::size_t first, std::uint64_t seed, bool verbose) {
+    const HistoryWorldResult world = run_history_world(seed, verbose);
+    RunResult result{.hash = world.hash, .steps = world.steps, .counts = {}, .failure = world.failure};
+    std::copy(world.counts.begin(), world.counts.end(), result.counts.values.begin() + first);
+    return result;
+}
+
+RunResult run_history(std::uint64_t seed, bool verbose) {
+    return run_history_at(0, seed, verbose);
+}
+
 RunResult run_sequencer(std::uint64_t seed, bool verbose) {
+    if (aims_at_history(seed)) {
+        return run_history_at(kClusterCounts + kSequencerCounts, seed, verbose);
+    }
     const SequencerWorldResult world = run_sequencer_world(seed, verbose);
     const ClusterWorldResult& cluster = world.cluster;
     RunResult result{.hash = cluster.hash, .steps = cluster.steps, .counts = {}, .failure = cluster.failure};
@@ -81,6 +99,8 @@ constexpr std::array kProfiles{
         kClusterCountNames, run_cluster},
     Profile{"sequencer", "a sequencer on such a cluster: gateways and an application's replicas come and go",
         kSequencerNames, run_sequencer},
+    Profile{"history", "only those worlds of the sequencer that purge, replace members, recover and restore",
+        kHistoryCountNames, run_history},
 };
 
 }  // namespace

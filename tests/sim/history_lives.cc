@@ -1,0 +1,153 @@
+#include "tests/sim/history_lives.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "cluster/operator_schema.h"
+
+namespace fulmar::sim {
+
+TallyLife::TallyLife(Client& client, Home& home, HistoryOracle& oracle, HistoryWorldResult& result)
+    : home_(home),
+      oracle_(oracle),
+      result_(result),
+      core_(client, home.options, std::make_unique<SnapshotShelf>(home.files)) {
+    core_.add(home.application, 1, *this);
+}
+
+int TallyLife::poll(Instant now) {
+    const int work = core_.poll(now);
+    if (core_.error()) {
+        home_.last_end = core_.end_reason();
+        if (home_.last_end == EndReason::kOtherHistory) {
+            result_.count(HistoryCount::kOtherHistory);
+        }
+    }
+    return work;
+}
+
+void TallyLife::on_message(const Sequenced& message, Turn& turn) {
+    if (message.is_refused || message.to != kEverybody) {
+        return;
+    }
+    state_.first = state_.first == 0 ? message.index : state_.first;
+    state_.last = message.index;
+    state_.sum += Tally::weight(message);
+    handled_live_ += core_.is_live() || handled_live_ > 0 ? 1 : 0;
+    if (home_.sick_after == 0 || handled_live_ < home_.sick_after) {
+        tell();
+    } else if (handled_live_ == home_.sick_after) {
+        ++state_.sum;
+        result_.count(HistoryCount::kStandbyDiverged);
+    }
+    if (home_.application == HistoryOracle::kRequired) {
+        turn.reply(bytes_of(state_.sum));
+    }
+}
+
+bool TallyLife::take_snapshot(SnapshotWriter& writer, std::size_t /*bytes_wanted*/) {
+    writer.write(bytes_of(state_));
+    return true;
+}
+
+Status TallyLife::load_snapshot(std::span<const std::byte> record, std::uint32_t /*version*/) {
+    if (record.size() != sizeof state_) {
+        return fail(ErrorCode::kGeneric, "a record has another length");
+    }
+    std::memcpy(&state_, record.data(), sizeof state_);
+    if (home_.files.stored.empty()) {
+        result_.count(HistoryCount::kStartedFromMembers);
+    }
+    tell();
+    return Done{};
+}
+
+int BookmarkLife::poll(Instant now) {
+    if (!is_begun_) {
+        is_begun_ = core_.begin(now);
+        if (core_.error() && core_.writer().end_reason() == EndReason::kLogPurged) {
+            options_.bookmark.reset();
+        }
+        if (!is_begun_) {
+            return 0;
+        }
+        if (const auto& survived = core_.survived(); survived && options_.bookmark) {
+            oracle_.on_survived(*options_.bookmark, *survived);
+        }
+    }
+    if (!is_stopping_ && now >= next_send_ && core_.open_messages() < 32) {
+        next_send_ = now + milliseconds(draws_.between(5, 25));
+        for (std::int64_t left = draws_.between(1, 7); left > 0; --left) {
+            (void)core_.send(std::vector(1 + draws_.below(500), static_cast<std::byte>(draws_.next())));
+        }
+    }
+    const int work = core_.poll(now, [](const Sequenced&) {});
+    options_.bookmark = core_.bookmark();
+    return work;
+}
+
+int SeekerLife::poll(Instant now) {
+    if (!locator_ && now >= next_ && oracle_.index() > 0) {
+        // Most questions are about the kept log, and about its beginning.
+        const std::uint64_t released = std::min(oracle_.claims().released().index, oracle_.index() - 1);
+        const std::uint64_t from = draws_.chance(0.2) ? 0 : released;
+        wanted_ = from + 1 + (draws_.chance(0.2) ? 0 : draws_.below(oracle_.index() - from));
+        locator_.emplace(visitor_, sequencer::Locator::Wanted{.by = sequencer::LocateBy::kIndex,
+                                       .value = static_cast<std::int64_t>(wanted_)});
+    }
+    if (!locator_ || !locator_->poll(now)) {
+        return visitor_.poll(now);
+    }
+    if (const auto& error = locator_->error(); !error) {
+        if (!locator_->result().is_fallback) {
+            oracle_.on_found(wanted_, locator_->result().place);
+        }
+    } else if (error->reason == EndReason::kLogPurged) {
+        oracle_.on_gone(wanted_);
+    } else {
+        end_ = error->message;
+    }
+    locator_.reset();
+    next_ = now + milliseconds(draws_.between(20, 200));
+    return 1;
+}
+
+int BackupLife::poll(Instant now) {
+    const int work = disk_.poll();
+    if (run_) {
+        return work + run_->poll(now);
+    }
+    load_.poll();
+    if (load_.is_done() && !load_.error()) {
+        run_.emplace(backup::RunOptions{.piece_size = 32 * 1024, .piece_interval = milliseconds(200)},
+            backup::BackupRun::Ports{visitor_, disk_.hub, clock_}, std::move(load_.catalog()));
+    }
+    return work;
+}
+
+bool BackupLife::is_restorable() const {
+    const auto stretches = run_ ? run_->catalog().stretches() : std::vector<backup::Stretch>();
+    return !stretches.empty() && stretches.back().restorable_from &&
+           std::ranges::count(
+               stretches.back().lacking, HistoryOracle::kRequired, &backup::ApplicationFacts::name) == 0;
+}
+
+std::string BackupLife::end() const {
+    const std::optional<Error>& error = run_ ? run_->error() : load_.error();
+    return error ? error->message : "";
+}
+
+int CommandLife::poll(Instant now) {
+    if (command_.empty() || now < next_) {
+        return 0;
+    }
+    const auto is_open = requests_.await(client_, cluster::kOperatorChannel, cluster::kOperatorRequestStream);
+    if (!is_open || !*is_open) {
+        return 0;
+    }
+    next_ = now + milliseconds(requests_->offer(command_).is_ok() ? 200 : 10);
+    return 1;
+}
+
+}  // namespace fulmar::sim

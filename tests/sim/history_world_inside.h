@@ -1,0 +1,101 @@
+/// The machines and processes of a sequencer that lives long, and the story that it goes through.
+/// threads: one.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/sim/cluster_host.h"
+#include "tests/sim/history_lives.h"
+#include "tests/sim/history_oracle.h"
+#include "tests/sim/history_world.h"
+#include "tests/sim/world.h"
+
+namespace fulmar::sim {
+
+class HistoryWorld {
+  public:
+    HistoryWorld(std::uint64_t seed, bool verbose);
+    ~HistoryWorld();
+    HistoryWorldResult run();
+
+  private:
+    static constexpr int kMembers = 3;
+    static constexpr std::int64_t kLogMax = 256 * 1024;
+    static constexpr Scheduler::Pace kPace{microseconds(20), milliseconds(2)};
+    static constexpr Duration kForEver = seconds(3600);
+
+    struct Replica {
+        TallyLife::Home home;
+        SimProcess* process = nullptr;
+    };
+
+    // history_world.cc
+    void add_hosts();
+    void add_processes();
+    SimProcess& add(std::string name, Node& node, SimProcess::Begin begin);
+    Replica& add_replica(TallyLife::Home home);
+    [[nodiscard]] SequencerOptions options_of(const std::string& who);
+    [[nodiscard]] cluster_client::Visitor::Options visitor_options(bool is_bulk);
+    [[nodiscard]] ClusterHost* leader();
+    void step();
+    void run_for(Duration duration);
+    /// Fails with `what` unless `is_done` in time.
+    void await(const std::string& what, const std::function<bool()>& is_done);
+    void take_members_in();
+    /// Says what is not done yet, or is empty.
+    [[nodiscard]] std::string missing();
+
+    // history_world_events.cc
+    void disturb();
+    void kill(ClusterHost& host, Duration absence, bool cuts_power);
+    void upgrade();
+    void join_late();
+    void retire();
+    void replace_member();
+    void lose_disk(ClusterHost& host);
+    /// Ends all members and the processes that must not outlive a history, and lets the others run dry.
+    void stop_cluster();
+    void recover();
+    void restore();
+    void await_new_history(cluster::BranchCause cause);
+    /// Polls a tool's job and its disks while the world stands still.
+    void run_tool(const std::vector<OpenDisk*>& disks, const std::function<bool(Instant)>& poll);
+    [[nodiscard]] bool is_fine(const char* tool, const std::optional<Error>& error);
+
+    base::Prng draws_;
+    WorldTime time_;
+    Trace trace_;
+    Counts transport_counts_;
+    Verdict verdict_;
+    WorldPlan plan_;
+    SimNet net_;
+    Scheduler scheduler_;
+    HistoryWorldResult result_;
+    cluster::MemberOptions member_options_;
+    std::string members_;
+    std::vector<std::unique_ptr<Node>> nodes_;
+    HistoryOracle::Hosts hosts_;
+    std::vector<Instant> back_at_;
+    HistoryOracle oracle_;
+
+    std::deque<Replica> replicas_;
+    Replica* late_ = nullptr;
+    bool is_late_retired_ = false;
+    GatewayOptions gateway_options_;
+    std::deque<drivers::MemoryDisk> backup_disks_;  // one for each history
+    std::vector<std::byte> command_;
+    std::vector<std::unique_ptr<SimProcess>> processes_;
+    SimProcess* gateway_ = nullptr;
+    SimProcess* seeker_ = nullptr;
+    SimProcess* backup_ = nullptr;
+
+    bool has_trouble_ = false;
+    bool is_stopping_ = false;
+    Instant check_at_;
+};
+
+}  // namespace fulmar::sim
