@@ -20,15 +20,15 @@ std::string history_address(int host, int port) {
 WorldPlan slow_plan(std::uint64_t seed, int machines) {
     WorldPlan plan = base_plan(seed);
     agent::DriverOptions& driver = plan.driver;
-    for (Duration* each :
-        {&driver.client_liveness_timeout, &driver.image_liveness_timeout, &driver.publication_linger_timeout,
-            &driver.publication_unblock_timeout, &driver.publication_connection_timeout,
-            &driver.status_message_timeout, &driver.setup_interval, &driver.heartbeat_interval,
-            &driver.flow_control_receiver_timeout, &driver.untethered_window_limit_timeout,
-            &driver.untethered_linger_timeout, &driver.untethered_resting_timeout, &driver.timer_interval,
-            &driver.driver_timeout, &driver.stall_threshold}) {
+    for (Duration* each : {&driver.client_liveness_timeout, &driver.image_liveness_timeout,
+             &driver.publication_linger_timeout, &driver.publication_unblock_timeout,
+             &driver.publication_connection_timeout, &driver.status_message_timeout, &driver.setup_interval,
+             &driver.heartbeat_interval, &driver.flow_control_receiver_timeout,
+             &driver.untethered_window_limit_timeout, &driver.untethered_resting_timeout,
+             &driver.timer_interval, &driver.driver_timeout, &driver.stall_threshold}) {
         *each = *each * 6;
     }
+    driver.untethered_linger_timeout = milliseconds(60);
     driver.nak_retry = milliseconds(5);
     plan.net.hosts = machines;
     plan.net.delay = microseconds(20);

@@ -11,6 +11,8 @@ namespace fulmar::sequencer {
 namespace {
 
 constexpr std::string_view kReaderChannel = "aeron:udp?endpoint=";
+/// A replay runs only this far ahead of what it has sent, because its reader may want a single message.
+constexpr std::int32_t kReplayWindow = 512 * 1024;
 
 /// Returns the `host:port` of a channel that has only an endpoint, and otherwise nothing. The other
 /// parameters of a replay must be the log's.
@@ -50,7 +52,8 @@ void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, std::sp
         cluster::LogReplay::Log{log_.shape(), log_.recording_id(), log_.begin_position(), committed_},
         position);
     const Status opened =
-        replay->open(cluster::catchup_channel(options_, std::string(address), session_id, position),
+        replay->open(cluster::catchup_channel(options_, std::string(address), session_id, position) +
+                         "|pub-wnd=" + std::to_string(std::min(kReplayWindow, options_.log_term_length / 2)),
             options_.feed_stream_id);
     if (!opened) {
         return report("a reader of the feed cannot be reached: " + opened.error().message);
