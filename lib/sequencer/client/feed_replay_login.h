@@ -53,7 +53,8 @@ class ReplayLogin {
   private:
     /// Most readers without credentials are in a cluster that needs none, and a replay starts before this.
     static constexpr Duration kGreetWithoutCredentialsAfter = FeedTiming::kRoundTripMax;
-    static constexpr Duration kGreetAgainAfter = milliseconds(500);
+    static constexpr Duration kGreetAgainAfter = milliseconds(100);
+    static constexpr Duration kGreetAfterFault = milliseconds(500);
     /// Under `open-replays` a replay starts within this time although the credentials are rejected.
     static constexpr Duration kRefusedAfter = FeedTiming::kRoundTripMax * 2;
 
@@ -69,7 +70,8 @@ class ReplayLogin {
             const auto result = visitor_.take(member.hello);
             if (result) {
                 const bool is_rejected = result->fault == cluster::VisitFault::kNotLoggedIn;
-                member = {0, now + kGreetAgainAfter, is_rejected ? result->text : ""};
+                member = {0, now + (result->is_ok() ? kGreetAgainAfter : kGreetAfterFault),
+                    is_rejected ? result->text : ""};
             }
             return result && result->is_ok();
         }
