@@ -94,14 +94,11 @@ int run_gateway(int argc, char** argv) {
 
     const std::vector<std::byte> message(length);
     const std::uint64_t open_max = (std::uint64_t{4} << 20) / (length + 8) + 1;
-    // The messages of its earlier runs have the same numbers, and earlier times.
     std::uint64_t sent = 0;
     std::uint64_t received = 0;
-    const std::int64_t opened_ns =
-        std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count();
     const Gateway::Handler hear = [&](const Sequenced& heard) {
         const bool is_own = heard.from == gateway.id();
-        received = is_own && heard.time_ns >= opened_ns ? heard.sequence : received;
+        received = is_own && heard.index > gateway.previous().index ? heard.sequence : received;
         if (is_quiet == 0) {
             JsonLine()
                 .add("index", heard.index)
