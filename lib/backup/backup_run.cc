@@ -115,7 +115,15 @@ void BackupRun::find_start(const cluster::ClusterDescription& description, const
     const std::optional<Place> end = catalog_.end();
     if (end && (!gone_at_ || description.begin_position <= end->position)) {
         start_ = stretch_begin(catalog_, *end);
-        return begin_log(facts, *end, term_at_end(catalog_, *end));
+        const bool was_gone = gone_at_.has_value();
+        begin_log(facts, *end, term_at_end(catalog_, *end));
+        if (was_gone) {
+            log_->begin_with({ErrorCode::kResourceTemporarilyUnavailable,
+                "member " + std::to_string(description.member_id) + " lists position " +
+                    std::to_string(end->position) +
+                    " in its log, but no member has sent it: check the directories with `fulmar cluster verify`"});
+        }
+        return;
     }
     start_ = oldest_start(catalog_, description);
     if (!start_) {

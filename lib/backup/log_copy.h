@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "backup/piece_writer.h"
 #include "cluster_client/visit_log.h"
@@ -20,6 +21,8 @@ class LogCopy {
     int poll(Instant now);
     /// It reads no more, and writes what it has.
     void stop() { is_stopped_ = true; }
+    /// It shows this trouble until a member has sent the log.
+    void begin_with(Error trouble) { trouble_ = std::move(trouble); }
 
     [[nodiscard]] const PieceWriter& pieces() const { return pieces_; }
     /// Whether it has stopped because no member has the log at pieces().end().
