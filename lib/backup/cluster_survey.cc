@@ -78,12 +78,16 @@ Status ClusterSurvey::take_description(const cluster_client::VisitResult& result
             " is at level 1, which has no backups: unless it is still starting, run `fulmar cluster "
             "upgrade`");
     }
+    const std::optional<ClusterFacts> known = facts() ? facts() : parts_.chain.catalog().cluster();
     if (history_.is_set() && history != history_) {
         // A member passes through the earlier histories when it replays its log.
-        const std::optional<ClusterFacts> known = facts() ? facts() : parts_.chain.catalog().cluster();
+
         has_met_other_history_ = !known || std::ranges::find(known->branches, history,
                                                &cluster::Branch::id) == known->branches.end();
         return unusable(" is of another history than the backup");
+    }
+    if (known && known->is_sequencer != description->is_sequencer) {
+        return unusable(" differs from the backup in `[sequencer] enabled`: correct its configuration");
     }
     history_ = history;
     if (!description->is_sequencer) {

@@ -66,10 +66,11 @@ class BackupTest(SystemTest):
         self.assertEqual((by_hand.returncode, by_hand.stdout[:64]), (0, verdict['head']), by_hand.output())
         return verdict['head']
 
-    def await_claim(self):
-        """Until the backup has all that is committed now."""
-        commit = self.leader.status()['commit']
-        await_that(lambda: any(each['position'] >= commit for each in self.leader.status()['backups']), 'the claim', 20)
+    def await_claim(self, write):
+        """Until the backup has reported log that `write` has added."""
+        before = self.leader.status()['commit']
+        write()
+        await_that(lambda: any(each['position'] > before for each in self.leader.status()['backups']), 'the claim', 20)
 
 
 class Sequencer(BackupTest):
@@ -158,8 +159,7 @@ class Sequencer(BackupTest):
         running = self.backup()
         self.assertIn(f'index {end["index"] + 1} to', running.await_line('gap:'))
         self.snapshots()
-        self.send(10)
-        self.await_claim()
+        self.await_claim(lambda: self.send(10))
         await_that(lambda: not self.listed()['stretches'][-1]['lacking'], "the application's snapshot")
         self.assertEqual([gap['after'] for gap in self.listed()['gaps']], [end])
 
@@ -180,8 +180,7 @@ class PlainCluster(BackupTest):
     def test_it_outlasts_the_leader_rests_when_idle_and_ends_when_retired(self):
         self.members(3, **{'serve-backups': True})
         running = self.backup('--json', '--status-interval', '500ms')
-        self.put()
-        self.await_claim()
+        self.await_claim(self.put)
         self.assert_refused(self.backup(directory=f'{self.saved}2'), 2, 'another backup', '--name')
         self.leader.kill()
         self.leader = self.cluster.leader()
