@@ -230,7 +230,9 @@ bool SnapshotCopy::is_in_catalog(const Wanted& wanted) const {
 }
 
 void SnapshotCopy::begin_next(Instant now) {
-    for (const Wanted& each : wanted_) {
+    // The oldest is removed soonest, so a slow backup that always chose it might never complete one.
+    for (std::size_t at = 0; at < wanted_.size(); ++at) {
+        const Wanted& each = wanted_[was_too_slow_ ? wanted_.size() - 1 - at : at];
         const auto failure = failures_.find(each.label);
         if (failure == failures_.end() || now >= failure->second.retry_at) {
             const auto target =
@@ -244,6 +246,7 @@ void SnapshotCopy::begin_next(Instant now) {
 void SnapshotCopy::end_transfer(Instant now) {
     const std::unique_ptr<Transfer> transfer = std::move(transfer_);
     const std::string& label = transfer->wanted().label;
+    was_too_slow_ = transfer->outcome() == Transfer::Outcome::kGone;
     if (transfer->outcome() == Transfer::Outcome::kCopied) {
         std::erase_if(wanted_, [&](const Wanted& each) { return each.label == label; });
         failures_.erase(label);

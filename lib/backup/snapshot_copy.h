@@ -59,6 +59,7 @@ class SnapshotCopy {
     std::map<std::string, Failure> failures_;  // by label
     MemberTurns turns_;
     std::unique_ptr<Transfer> transfer_;
+    bool was_too_slow_ = false;  // The members removed the last snapshot before it was copied.
     bool is_stopped_ = false;
 };
 
