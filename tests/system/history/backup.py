@@ -17,6 +17,7 @@ from cluster import Cluster  # noqa: E402
 from network import Loopback  # noqa: E402
 
 PEER = os.environ['STATE_PEER']
+GOLDEN = ROOT / 'tests/golden/backup'
 CHECK_CHAIN = re.search(r'^check_chain\(\).*?^\)$', (ROOT / 'apps/manual/backup.md').read_text(encoding='utf-8'), re.M | re.S)[0]
 
 
@@ -73,10 +74,10 @@ class BackupTest(SystemTest):
         await_that(lambda: any(each['position'] > before for each in self.leader.status()['backups']), 'the claim', 20)
 
 
-class Sequencer(BackupTest):
-    def begin(self, **sequencer):
+class SequencerBackupTest(BackupTest):
+    def begin(self, megabytes=1, **sequencer):
         self.members(services=[], sequencer={'enabled': True, **sequencer})
-        self.start([PEER, 'replica', 'tally', 1, '--replica', 'a', *self.at]).await_line('live', 30)
+        self.start([PEER, 'replica', 'tally', megabytes, '--replica', 'a', *self.at]).await_line('live', 30)
 
     def send(self, count=300, length=1000):
         sender = run([PEER, 'send', '--count', count, '--length', length, *self.at])
@@ -88,6 +89,15 @@ class Sequencer(BackupTest):
         self.ask('cluster', 'snapshot', '--dir', self.leader.driver_dir)
         await_that(lambda: self.leader.status()['snapshot'] != before, "the member's snapshot")
 
+    def purge_beyond(self, position):
+        for _ in range(40):
+            self.send(1000)
+            if self.leader.status()['log_begin'] > position:
+                return
+        self.fail(f'nothing is purged: {self.leader.output()}')
+
+
+class Sequencer(SequencerBackupTest):
     def assert_found(self, damage, *words, args=(), by_hand=True):
         """Damages a copy of the backup."""
         copy = pathlib.Path(self.scratch, 'copy')
@@ -152,10 +162,7 @@ class Sequencer(BackupTest):
         self.send()
         self.once()
         end = self.listed()['stretches'][0]['until']
-        for _ in range(40):
-            self.send(1000)
-            if self.leader.status()['log_begin'] > end['position']:
-                break
+        self.purge_beyond(end['position'])
         running = self.backup()
         self.assertIn(f'index {end["index"] + 1} to', running.await_line('gap:'))
         self.snapshots()
@@ -239,6 +246,17 @@ class PlainCluster(BackupTest):
         self.assertEqual(running.stop(), 0, running.output())
         self.assertIn('make room', running.stderr)
         self.assert_sound()
+
+
+class Stored(BackupTest):
+    def test_the_sample_verifies_and_restores(self):
+        subprocess.run(['tar', '-xf', GOLDEN / 'saved.tar.xz', '-C', self.scratch], check=True)
+        self.saved = pathlib.Path(self.scratch, 'saved')
+        stored = json.loads((GOLDEN / 'list.json').read_text(encoding='utf-8'))
+        listed = self.listed()
+        self.assertEqual({key: listed[key] for key in stored}, stored)
+        self.assertTrue(self.ask('backup', 'verify', self.saved, '--head', stored['head'])['ok'])
+        self.ask('backup', 'restore', self.saved, '--to', 'end', '--member', f'0={self.scratch}/restored')
 
 
 if __name__ == '__main__':
