@@ -62,15 +62,7 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
         return listed().needed_from(files_, member_.log.begin_position());
     }
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
-    [[nodiscard]] LogAllowance own_allowance() const;
     [[nodiscard]] std::vector<LogAllowance> allowances() const;
-    [[nodiscard]] std::size_t complete_members() const;
-    [[nodiscard]] std::size_t lacking() const { return listed().lacking(files_); }
-    [[nodiscard]] const ListedSnapshots& listed() const {
-        listed_.read(ledger_);
-        return listed_;
-    }
-    [[nodiscard]] const Uploads& uploads() const { return uploads_; }
     [[nodiscard]] std::string_view trouble() const { return trouble_; }
 
   private:
@@ -82,6 +74,11 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
     [[nodiscard]] std::int64_t appended() const override { return member_.appender.position(); }
     [[nodiscard]] std::int64_t applied() const override { return member_.state.position(); }
 
+    [[nodiscard]] const ListedSnapshots& listed() const {
+        listed_.read(ledger_);
+        return listed_;
+    }
+    [[nodiscard]] LogAllowance own_allowance() const;
     [[nodiscard]] bool keeps_snapshots() const {
         return member_.state.history().level >= cluster::Level::kHistory;
     }
@@ -325,15 +322,6 @@ bool ApplicationSnapshots::Parts::is_complete(raft::MemberId member) const {
            has_claimed_log(*peer);
 }
 
-std::size_t ApplicationSnapshots::Parts::complete_members() const {
-    std::size_t count = lacking() == 0 ? 1 : 0;
-    for (const raft::Member& member : member_.consensus.membership().members) {
-        const MemberHoldings* peer = peers_.find(member, now_);
-        count += peer != nullptr && peer->held_digest == listed_.digest() ? 1 : 0;
-    }
-    return count;
-}
-
 void ApplicationSnapshots::Parts::look_for_trouble() {
     const KeptSnapshot* missing = listed_.first_missing(files_);
     // A member that is far behind has the list of an earlier time.
@@ -408,26 +396,6 @@ bool ApplicationSnapshots::is_complete(raft::MemberId member) const {
 
 std::vector<LogAllowance> ApplicationSnapshots::allowances() const {
     return parts_->allowances();
-}
-
-LogAllowance ApplicationSnapshots::allowance() const {
-    return std::ranges::min(allowances(), {}, &LogAllowance::bytes);
-}
-
-std::int64_t ApplicationSnapshots::reserve() const {
-    return parts_->listed().reserve();
-}
-
-std::size_t ApplicationSnapshots::complete_members() const {
-    return parts_->complete_members();
-}
-
-std::size_t ApplicationSnapshots::lacking() const {
-    return parts_->lacking();
-}
-
-bool ApplicationSnapshots::is_receiving(ApplicationId application) const {
-    return parts_->uploads().is_receiving(application);
 }
 
 std::string_view ApplicationSnapshots::trouble() const {

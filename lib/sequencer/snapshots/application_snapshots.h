@@ -48,17 +48,6 @@ class ApplicationSnapshots {
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
     /// Returns this member's allowance, and then that of each voter that it hears.
     [[nodiscard]] std::vector<LogAllowance> allowances() const;
-    /// Returns the smallest of them.
-    [[nodiscard]] LogAllowance allowance() const;
-    /// Returns the room that a disk keeps for one more snapshot of each application.  units: bytes
-    [[nodiscard]] std::int64_t reserve() const;
-
-    /// Returns how many members are known to hold every listed snapshot, this one included.
-    [[nodiscard]] std::size_t complete_members() const;
-    /// Returns how many listed snapshots this member lacks.
-    [[nodiscard]] std::size_t lacking() const;
-    /// Returns whether a replica is sending a snapshot of this application, or the members are copying it.
-    [[nodiscard]] bool is_receiving(ApplicationId application) const;
     /// Returns a line for an alarm, or nothing: this member has long lacked a snapshot, or a joining member
     /// cannot get the claimed log.
     [[nodiscard]] std::string_view trouble() const;

@@ -52,11 +52,6 @@ std::int64_t ListedSnapshots::held_bytes(const KeptFiles& files) const {
     return static_cast<std::int64_t>(sum);
 }
 
-std::size_t ListedSnapshots::lacking(const KeptFiles& files) const {
-    return static_cast<std::size_t>(
-        std::ranges::count_if(all_, [&](const KeptSnapshot& snapshot) { return !files.holds(snapshot); }));
-}
-
 const KeptSnapshot* ListedSnapshots::first_missing(const KeptFiles& files) const {
     const auto found = std::ranges::find_if(all_, [&](const KeptSnapshot& snapshot) {
         return files.holding(snapshot) == KeptFiles::Holding::kMissing;

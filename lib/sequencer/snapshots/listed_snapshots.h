@@ -26,8 +26,6 @@ class ListedSnapshots {
 
     [[nodiscard]] std::uint64_t held_digest(const KeptFiles& files) const;
     [[nodiscard]] std::int64_t held_bytes(const KeptFiles& files) const;
-    /// It counts those too that have not been checked yet.
-    [[nodiscard]] std::size_t lacking(const KeptFiles& files) const;
     /// Returns the newest one that is known to be missing or damaged, or null.
     [[nodiscard]] const KeptSnapshot* first_missing(const KeptFiles& files) const;
     /// Returns the position from which the member needs its log to make up for the newest snapshots that it

@@ -275,12 +275,6 @@ void Uploads::list_pending(std::vector<PendingSnapshot>& into) const {
     }
 }
 
-bool Uploads::is_receiving(ApplicationId application) const {
-    return std::ranges::any_of(uploads_, [application](const Upload& upload) {
-        return upload.is_active() && upload.snapshot.application == application;
-    });
-}
-
 bool Uploads::is_logging() const {
     return std::ranges::find(uploads_, Stage::kLogged, &Upload::stage) != uploads_.end();
 }

@@ -81,7 +81,6 @@ class Uploads {
 
     /// Appends what the followers should fetch.
     void list_pending(std::vector<PendingSnapshot>& into) const;
-    [[nodiscard]] bool is_receiving(ApplicationId application) const;
     /// Returns whether an entry has been appended, and not been applied yet.
     [[nodiscard]] bool is_logging() const;
     /// Returns how much is on the disk without a name yet.  units: bytes

@@ -3,6 +3,7 @@ import glob
 import json
 import os
 import shutil
+import signal
 import sys
 
 from harness import FULMAR, SystemTest, await_that, main, run
@@ -24,11 +25,12 @@ def content(path):
 
 
 class Keeping(SystemTest):
-    def members(self, **sequencer):
+    def members(self, sequencer=None, **settings):
         self.clients = self.driver()
         self.cluster = Cluster(Loopback(), settings={
             'services': [], 'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k',
-            'election-timeout': '500ms', 'heartbeat-interval': '50ms', 'sequencer': {'enabled': True, **sequencer}})
+            'election-timeout': '500ms', 'heartbeat-interval': '50ms',
+            'sequencer': {'enabled': True, **(sequencer or {})}, **settings})
         self.addCleanup(self.cluster.close)
         self.cluster.start_all()
         self.cluster.leader()
@@ -79,7 +81,7 @@ class Keeping(SystemTest):
         await_that(lambda: self.cluster.leader().status()['members'][member.id]['voter'], 'its promotion', 30)
 
     def test_state_outlives_the_replacement_of_every_member(self):
-        self.members(**{'log-max': '2m'})
+        self.members({'log-max': '2m'})
         replica = self.replica()
         for _ in range(20):
             self.send(500, 1000)
@@ -110,6 +112,28 @@ class Keeping(SystemTest):
         joiner = next(member for member in self.cluster.members if member is not self.cluster.leader())
         self.replace(joiner)
         self.assertEqual(joiner.status()['log_begin'], 0)
+
+    def test_a_backup_holds_a_plain_log_up_to_its_limit(self):
+        self.members({'enabled': False}, services=['kv'], **{
+            'serve-backups': True, 'snapshot-interval': '256k', 'backup-log-max': '3m'})
+        at = ['--dir', self.dir, '--members', self.cluster.ingress()]
+        load = self.cluster.load('--clients', 1, '--in-flight', 32, '--questions', 0, '--rate', 8000)
+
+        def await_status(condition, what):
+            await_that(lambda: condition(self.cluster.leader().status()), what, 60, load)
+        await_status(lambda status: status['log_begin'] > 0, 'a purge')
+        done = run([FULMAR, 'backup', 'run', os.path.join(self.scratch, 'saved'), '--once', *at])
+        self.assertEqual(done.returncode, 0, done.output())
+        await_status(lambda status: status['backups'], 'the claim')
+        claim = self.cluster.leader().status()['backups'][0]['position']
+        await_status(lambda status: status['snapshot'] > claim + (5 << 18), 'five more snapshots')
+
+        load.child.send_signal(signal.SIGSTOP)
+        joiner = next(member for member in self.cluster.members if member is not self.cluster.leader())
+        self.replace(joiner)
+        self.assertTrue(all(0 < member.status()['log_begin'] <= claim for member in self.cluster.members))
+        load.child.send_signal(signal.SIGCONT)
+        await_status(lambda status: status['log_begin'] > claim, 'the claim to give way')
 
     def test_members_repair_their_files_and_survive_a_death_during_a_transfer(self):
         self.members()

@@ -296,7 +296,8 @@ TEST_CASE("snapshot output: a long file is synced in parts") {
         }
         output.poll();
         process.turn();
-        most_unsynced = std::max(most_unsynced, disk.unsynced_bytes());
+        // The disk counts an appended byte twice: for the length, and for the content.
+        most_unsynced = std::max(most_unsynced, disk.unsynced_bytes() / 2);
     }
     output.end();
     process.run(output);

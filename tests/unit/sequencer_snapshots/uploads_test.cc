@@ -217,7 +217,7 @@ TEST_CASE("uploads: a half-sent snapshot gives way") {
         CHECK(names_on(disk).empty());
     }
     CHECK(scene.send(one, 1'000, 5'000).fault == VisitFault::kGone);
-    CHECK_FALSE(scene.uploads.is_receiving(1));
+    CHECK(scene.uploads.unnamed_bytes() == 0);
 }
 
 TEST_CASE("uploads: a sender that ignores the window cannot fill the leader's memory") {
