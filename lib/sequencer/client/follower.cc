@@ -143,7 +143,8 @@ std::string Follower::Core::describe_wait() const {
     }
     return "no feed has arrived at " + options_.sequencer.channel + " from " + options_.sequencer.members +
            "; check that the members have a [sequencer] table and a leader, and can reach that address" +
-           (feed_->driver_error().empty() ? "" : "; the driver reports: " + feed_->driver_error());
+           (feed_->driver_error().empty() ? "" : "; the driver reports: " + feed_->driver_error()) +
+           (feed_->why_held().empty() ? "" : "; " + feed_->why_held());
 }
 
 void Follower::Core::on_instruction(std::span<const std::byte> message) {
