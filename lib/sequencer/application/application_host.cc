@@ -23,8 +23,8 @@ Replica& ApplicationHost::add(std::string_view group, std::uint32_t version, App
 }
 
 void ApplicationHost::begin_empty(
-    Replica& replica, std::uint64_t first, OrderState order, std::int64_t position) {
-    defer({.replica = &replica, .index = first, .is_empty = true});
+    Replica& replica, const Place& first, OrderState order, std::int64_t position) {
+    defer({.replica = &replica, .index = first.index, .time_ns = first.time_ns, .is_empty = true});
     offer_start(std::move(order), position);
 }
 
@@ -47,11 +47,12 @@ Status ApplicationHost::wake() {
         const Deferred due = *next();
         const SourceState* own = order_.find(due.replica->group());
         const std::uint64_t sequenced = own == nullptr ? 0 : own->sequence;
-        if (due.index < index() || (!due.is_empty && due.replica->outbox().first() != sequenced + 1)) {
-            return fail(ErrorCode::kGeneric, "'" + due.replica->group() + "' begins after index " +
-                                                 std::to_string(due.index) +
-                                                 ", where the log does not match its state; the snapshot may "
-                                                 "be of another cluster, so empty the replica's folder");
+        if (due.index < index() || due.time_ns != order_.time_ns() ||
+            (!due.is_empty && due.replica->outbox().first() != sequenced + 1)) {
+            has_missed_beginning_ = true;
+            return fail(ErrorCode::kGeneric,
+                "'" + due.replica->group() + "' begins after index " + std::to_string(due.index) +
+                    " of another history than the log's; start it again, and empty its folder if this repeats");
         }
         deferred_.erase(next());
         if (due.is_empty) {

@@ -31,6 +31,7 @@
 #include "fulmar/result.h"
 #include "sequencer/application/replica.h"
 #include "sequencer/order/order_state.h"
+#include "sequencer/order/place.h"
 
 namespace fulmar::sequencer {
 
@@ -49,12 +50,12 @@ class ApplicationHost {
     /// The application must outlive the host. The replica lives as long as the host.
     Replica& add(std::string_view group, std::uint32_t version, Application& application);
 
-    /// The application has no snapshot, and is told only what follows the index `first`. `order` is the state
-    /// at `position`, which lies at or before that index.
+    /// The application has no snapshot, and is told only what follows `first`. `order` is the state
+    /// at `position`, which lies at or before it.
     ///
     /// Either call this or a HostLoad of one application for every replica, before the first message, or for
     /// none. The host then begins at the earliest of their positions.
-    void begin_empty(Replica& replica, std::uint64_t first, OrderState order, std::int64_t position);
+    void begin_empty(Replica& replica, const Place& first, OrderState order, std::int64_t position);
 
     /// Applies the next message of the log. `position` is where that message ends. The cluster's own messages
     /// have no index, and applications do not see them.
@@ -69,6 +70,8 @@ class ApplicationHost {
     /// The log position after the last message that was applied.
     [[nodiscard]] std::int64_t position() const { return position_; }
     [[nodiscard]] bool is_live() const { return is_live_; }
+    /// Whether apply() has failed because an application's beginning is not in this log.
+    [[nodiscard]] bool has_missed_beginning() const { return has_missed_beginning_; }
     /// False while the replica's state lies ahead of the host's index.
     [[nodiscard]] bool is_running(const Replica& replica) const {
         return std::ranges::find(running_, &replica) != running_.end();
@@ -93,7 +96,8 @@ class ApplicationHost {
     struct Deferred {
         Replica* replica = nullptr;
         std::uint64_t index = 0;
-        bool is_empty = false;  ///< it has loaded no snapshot
+        std::int64_t time_ns = 0;  ///< of that index; it differs in another history
+        bool is_empty = false;     ///< it has loaded no snapshot
     };
 
     void defer(const Deferred& deferred);
@@ -134,6 +138,7 @@ class ApplicationHost {
     std::int64_t position_ = 0;
     bool is_live_ = false;
     bool has_start_ = false;
+    bool has_missed_beginning_ = false;
     std::vector<std::unique_ptr<Replica>> replicas_;
     std::vector<Replica*> running_;  // all but the deferred ones, in the same order
     std::vector<Deferred> deferred_;

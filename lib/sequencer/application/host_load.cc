@@ -161,7 +161,8 @@ Status HostLoad::on(const sbe::Decoder<SnapshotEnd>&, std::span<const std::byte>
         return foreign("it does not hold '" + only_->group_ + "'");
     }
     if (only_ != nullptr) {
-        host_.defer({.replica = only_, .index = order_.index(), .is_empty = false});
+        host_.defer(
+            {.replica = only_, .index = order_.index(), .time_ns = order_.time_ns(), .is_empty = false});
     }
     host_.offer_start(std::move(order_), position_);
     return Done{};

@@ -82,7 +82,8 @@ int Follower::Core::read(Instant now) {
     counters_->on_round(now, read_at, host_.index(), is_at_end_);
     wait_.on_round(read_at, work == 0);
     if (!applied) {
-        end({EndReason::kLogUnreadable, applied.error()});
+        end({host_.has_missed_beginning() ? EndReason::kOtherHistory : EndReason::kLogUnreadable,
+            applied.error()});
     } else if (feed_->error()) {
         end(explain(*feed_->error()));
     } else if (work > 0 && has_connected_) [[likely]] {

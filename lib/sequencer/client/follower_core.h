@@ -196,7 +196,6 @@ class Follower::Core {
     std::optional<sequencer::ReplicaStart> start_;  ///< of hosted_[started_]
     std::size_t started_ = 0;
     sequencer::Trace first_trace_;  ///< the earliest among the started applications
-    bool is_trace_checked_ = false;
     Instant progress_at_{};
 
     std::optional<Taking> taking_;

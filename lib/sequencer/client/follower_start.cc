@@ -94,7 +94,6 @@ int Follower::Core::start_next(Instant now) {
 void Follower::Core::on_started(Hosted& hosted, sequencer::ReplicaStart::Begun& begun) {
     if (started_++ == 0 || begun.trace.position < first_trace_.position) {
         first_trace_ = begun.trace;
-        is_trace_checked_ = begun.is_checked;
     }
     FULMAR_ASSERT(first_trace_.position == host_.position(), "the host begins where the feed does");
     hosted.origin = std::move(begun.origin);
@@ -107,6 +106,7 @@ void Follower::Core::on_started(Hosted& hosted, sequencer::ReplicaStart::Begun& 
 }
 
 void Follower::Core::begin(Instant now) {
+    // The feed checks its trace again, because a long load may have passed since.
     feed_.emplace(client_,
         sequencer::FeedReader::Options{.members = options_.sequencer.members,
             .channel = options_.sequencer.channel,
@@ -114,7 +114,6 @@ void Follower::Core::begin(Instant now) {
             .spares_leader = !options_.writes,
             .history = first_trace_.history,
             .term = first_trace_.term,
-            .is_checked = is_trace_checked_,
             .credentials = options_.sequencer.credentials,
             .visitor = &*visitor_},
         seed_);

@@ -95,7 +95,6 @@ void ReplicaStart::choose() {
     const KeptSnapshot& snapshot = candidate_.snapshot;
     begun_ = {
         .trace = {{snapshot.history_high, snapshot.history_low}, snapshot.term, snapshot.place.position},
-        .is_checked = true,
         .snapshot = snapshot.place,
         .is_from_zero = !candidate_.has_head};
     history_.emplace(parts_.visitor, begun_.trace);
@@ -210,7 +209,7 @@ void ReplicaStart::begin_empty() {
     if (registration.application != 0 && registration.first.position > 0) {
         locator_.emplace(parts_.visitor, Locator::Wanted{LocateBy::kPosition, registration.first.position});
     } else if (registration.application != 0) {
-        return finish_empty(0, {});
+        return finish_empty({}, {});
     } else if (begins_now && !is_observer) {
         error_.emplace(EndReason::kRefused,
             "'" + parts_.replica.group() +
@@ -222,7 +221,7 @@ void ReplicaStart::begin_empty() {
     } else if (!attends(parts_.options) && !parts_.options.from_start) {
         locator_.emplace(parts_.visitor, Locator::Wanted{LocateBy::kOldest});
     } else {
-        return finish_empty(0, {});
+        return finish_empty({}, {});
     }
     stage_ = Stage::kLocate;
 }
@@ -238,10 +237,10 @@ void ReplicaStart::on_located() {
     }
     Located& located = locator_->result();
     if (registration.application != 0) {
-        return finish_empty(registration.first.index, std::move(located));
+        return finish_empty(registration.first, std::move(located));
     }
     const bool begins_now = parts_.options.start == FirstIndex::kNow;
-    const std::uint64_t first = begins_now ? located.end.index : located.place.index;
+    const Place first = begins_now ? located.end : located.place;
     if (begins_now && located.is_fallback) {
         error_.emplace(
             EndReason::kRefused, "'" + parts_.replica.group() +
@@ -249,22 +248,21 @@ void ReplicaStart::on_located() {
                                      "the end of the order; update them, or begin at the oldest index");
         return;
     }
-    if (!begins_now && first != 0) {
-        report("'" + parts_.replica.group() + "' begins empty after index " + std::to_string(first) +
+    if (!begins_now && first.index != 0) {
+        report("'" + parts_.replica.group() + "' begins empty after index " + std::to_string(first.index) +
                ", because the log before it is purged; set FollowerOptions::registers to keep its state");
     }
     finish_empty(first, std::move(located));
 }
 
-void ReplicaStart::finish_empty(std::uint64_t first, Located located) {
+void ReplicaStart::finish_empty(const Place& first, Located located) {
     // A replica at level 1 may be asked for a snapshot after an upgrade.
     if (attends(parts_.options) && !parts_.options.from_start) {
         parts_.replica.note_empty_state();
     }
     begun_ = {.trace = located.trace,
-        .is_checked = stage_ == Stage::kLocate && !located.is_fallback,
-        .is_from_zero = first == 0,
-        .origin = first == 0 ? "" : "an empty state after index " + std::to_string(first)};
+        .is_from_zero = first.index == 0,
+        .origin = first.index == 0 ? "" : "an empty state after index " + std::to_string(first.index)};
     parts_.host.begin_empty(parts_.replica, first, std::move(located.order), located.place.position);
     stage_ = Stage::kDone;
 }

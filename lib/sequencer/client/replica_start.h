@@ -41,7 +41,6 @@ class ReplicaStart {
     };
     struct Begun {
         Trace trace{};                            ///< where the log must be read from
-        bool is_checked = false;                  ///< a member has confirmed the trace
         Place snapshot{};                         ///< where the loaded snapshot lies, if there is one
         std::shared_ptr<SnapshotFile> fetched{};  ///< its file, if it is from a member
         bool is_from_zero = false;                ///< the state is known to begin with the order
@@ -86,7 +85,7 @@ class ReplicaStart {
     [[nodiscard]] Result<std::span<const std::byte>> read_piece();
     void begin_empty();
     void on_located();
-    void finish_empty(std::uint64_t first, Located located);
+    void finish_empty(const Place& first, Located located);
     /// Reports why the candidate cannot be used, and goes on to the next one.
     void reject(const SnapshotCandidate& candidate, const std::string& why);
     /// Ends the start if the file holds an application that this program does not run.

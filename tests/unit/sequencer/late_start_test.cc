@@ -46,6 +46,12 @@ void apply_range(ApplicationHost& host, const std::vector<Bytes>& events, std::s
     }
 }
 
+Place place_after(const std::vector<Bytes>& events, std::size_t count) {
+    ApplicationHost host;
+    apply_range(host, events, 0, count);
+    return {host.position(), host.index(), host.order().time_ns()};
+}
+
 std::vector<Bytes> late_events() {
     OrderLog log;
     std::vector<Bytes> all;
@@ -151,7 +157,7 @@ TEST_CASE("late start: an empty application learns the sources, and numbers its 
         Scripted engine;
         ApplicationHost host;
         Replica& replica = host.add("engine", 1, engine);
-        host.begin_empty(replica, 7, member.order(), member.position());
+        host.begin_empty(replica, place_after(all, 5), member.order(), member.position());
         apply_range(host, all, checkpoint, all.size());
         CHECK(engine.heard == std::vector<std::string>{"gate is 1: opened", "engine is 2: opened",
                                   "engine is 2: gone", "8 from 1: reply c"});
@@ -162,13 +168,21 @@ TEST_CASE("late start: an empty application learns the sources, and numbers its 
     }
 }
 
-TEST_CASE("late start: a first index inside a batch is an error") {
+TEST_CASE("late start: a first place that the log does not have is an error") {
     const std::vector<Bytes> all = late_events();
+    Place first = place_after(all, 3);
+    SUBCASE("it lies inside a batch") {
+        --first.index;
+    }
+    SUBCASE("its index has another time, as in another history") {
+        ++first.time_ns;
+    }
     Scripted engine;
     ApplicationHost host;
-    host.begin_empty(host.add("engine", 1, engine), 3, {}, 0);
+    host.begin_empty(host.add("engine", 1, engine), first, {}, 0);
     apply_range(host, all, 0, 3);
-    CHECK(host.apply(all[3], 256).error().message.find("begins after index 3") != std::string::npos);
+    CHECK(host.apply(all[3], 256).error().message.find("begins after index") != std::string::npos);
+    CHECK(host.has_missed_beginning());
     CHECK(engine.heard.empty());
 }
 
