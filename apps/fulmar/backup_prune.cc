@@ -59,7 +59,8 @@ void print_plan_text(
             "{0} needs older log: take a snapshot with `fulmar sequencer snapshot {0}`, or retire it\n",
             base::printable(plan.held_by));
     } else if (options.length_max && plan.length_left > *options.length_max) {
-        fmt::print("that is more than --max-size, since a restore from the newest snapshots needs it\n");
+        fmt::print(
+            "that is more than --max-size, but the rest can go only after a newer snapshot of the members\n");
     }
     if (plan.pruning && !options.is_confirmed) {
         fmt::print("nothing was removed: add --yes to do it\n");

@@ -43,6 +43,11 @@ std::uint64_t first_needed(const Catalog& catalog, std::int64_t position) {
     return first;
 }
 
+std::ptrdiff_t pieces_before(const Catalog& catalog, std::uint64_t manifest) {
+    const auto& pieces = catalog.pieces();
+    return std::ranges::lower_bound(pieces, manifest, {}, &Catalog::Listed<Piece>::manifest) - pieces.begin();
+}
+
 void list_removals(const Catalog& catalog, std::uint64_t first_kept, PrunePlan& plan) {
     Pruning pruning{.first_removed = catalog.links().front().number, .first_kept = first_kept};
     std::map<std::uint64_t, const FileEntry*> files;
@@ -108,8 +113,10 @@ PrunePlan plan_prune(const Catalog& catalog, const PruneLimits& limits) {
         }
         const std::optional<std::string> lost = lost_application(stretches, at, rest);
         plan.held_by = lost.value_or("");
+        // Snapshots that were copied before their log can keep it in the chain. They then stay too, since the
+        // log is of little use without them.
         if (const std::uint64_t needed = first_needed(catalog, cut.place.position);
-            !lost && needed > std::max(first_kept, links.front().number)) {
+            !lost && pieces_before(catalog, needed) > pieces_before(catalog, first_kept)) {
             first_kept = needed;
             plan.length_left = length_from[first_kept - links.front().number];
         }

@@ -82,6 +82,19 @@ TEST_CASE("the log before a gap stays until the application has a snapshot after
     CHECK(restorable_from(rig, {.keep_from_ns = 35 * kSecond}) == 52);
 }
 
+TEST_CASE("snapshots stay as long as their log does") {
+    BackupRig rig;
+    rig.piece(5);
+    rig.member_snapshot(10);
+    rig.member_snapshot(20);
+    rig.piece(15);
+    rig.piece(25);
+    CHECK(restorable_from(rig, kAsMuchAsPossible) == 10);
+    rig.member_snapshot(25);
+    rig.piece(30);
+    CHECK(restorable_from(rig, kAsMuchAsPossible) == 25);
+}
+
 TEST_CASE("prune and run take turns in one chain") {
     BackupRig rig;
     fill(rig);
