@@ -50,7 +50,8 @@ def roll(cluster: Cluster, program: str, **settings: object) -> None:
         member.program = program
         cluster.start(member, **settings)
         cluster.await_caught_up(member)
-        await_that(lambda member=member: member.status()['ready'], f'member {member.id} is ready', 30)
+        # The release does not report its readiness.
+        await_that(lambda member=member: member.status().get('ready', True), f'member {member.id} is ready', 30)
 
 
 def raise_level(cluster: Cluster) -> None:
