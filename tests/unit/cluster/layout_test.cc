@@ -2,6 +2,8 @@
 /// protocol's specification: transcribed from there, not from the descriptions.
 #include "cluster/mark_file.h"
 #include "cluster/messages.h"
+#include "sequencer/order/keeping_schema.h"
+#include "sequencer/state/order_records_schema.h"
 #include "tests/unit/sbe_golden.h"
 
 namespace fulmar::cluster {
@@ -44,5 +46,13 @@ static_assert(laid<MarkFileHeader>(200, 128,
         {"candidateTermId", 32}, {"archiveStreamId", 40}, {"serviceStreamId", 44},
         {"consensusModuleStreamId", 48}, {"ingressStreamId", 52}, {"memberId", 56}, {"serviceId", 60},
         {"headerLength", 64}, {"errorBufferLength", 68}, {"clusterId", 72}}));
+
+// What is stored at level 2, and is not in tests/golden/history.
+static_assert(laid<sequencer::SnapshotsUnusable>(
+    4, 24, {{"leadershipTerm", 0}, {"time", 8}, {"application", 16}, {"version", 20}}));
+static_assert(laid<sequencer::Released>(
+    6, 40, {{"leadershipTerm", 0}, {"time", 8}, {"position", 16}, {"atIndex", 24}, {"atTime", 32}}));
+static_assert(laid<sequencer::member_snapshot::SnapshotGatewayAtBranch>(
+    22, 23, {{"sequence", 0}, {"previous", 8}, {"epoch", 16}, {"source", 20}, {"isOnTrial", 22}}));
 
 }  // namespace fulmar::cluster
