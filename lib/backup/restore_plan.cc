@@ -198,9 +198,10 @@ class RestorePlanner {
                                  std::to_string(plan_.cut.place.index) + ", and needs the log from index " +
                                  std::to_string(application.first.index + 1);
         if (is_required(application) && !is_named(request_.without, application.name)) {
-            return fail(
-                ErrorCode::kGeneric, lack + ", which the backup lacks: restore to a later index, or give " +
-                                         "it up with --without " + application.name);
+            return fail(ErrorCode::kGeneric,
+                lack +
+                    ", which the backup lacks: choose a place that `fulmar backup list` shows, or give it " +
+                    "up with --without " + application.name);
         }
         plan_.warnings.push_back(lack + advice_for(application.name, application.first));
         return Done{};
