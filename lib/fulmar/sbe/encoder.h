@@ -106,7 +106,7 @@ template <class Body>
 inline constexpr std::size_t empty_parts_length = [] {
     std::size_t length = 0;
     [&]<class... Ts>(List<Ts...>) {
-        const auto add = [&]<class T>(std::type_identity<T>) {
+        [[maybe_unused]] const auto add = [&]<class T>(std::type_identity<T>) {
             if constexpr (T::kRole == Role::kGroup) {
                 length += block_length<typename T::DimensionType>;
             } else if constexpr (T::kRole == Role::kData) {
