@@ -12,7 +12,8 @@ namespace fulmar::cluster {
 namespace {
 
 constexpr Duration kLevelReportInterval = milliseconds(250);
-/// An older report is forgotten, since its member may have come back with another build or directory.
+/// A member that has not reported for so long counts as silent. If it was of another history, it stays
+/// unheard.
 constexpr Duration kLevelReportLife = seconds(2);
 /// A member that others have given up hears so within this time, and ends with that advice instead.
 constexpr Duration kOutnumberedMax = seconds(1);
@@ -70,6 +71,7 @@ bool PeerHistories::on_message(const Direction& way, std::span<const std::byte> 
     report.first_level = static_cast<Level>(told->get<"firstLevel">());
     report.lineage.used_until = told->get<"usedUntil">();
     report.heard = now;
+    report.is_recent = true;
     report.lineage.history.branches.clear();
     for (const auto branch : told->group<"branches">()) {
         report.lineage.history.branches.push_back(
@@ -89,7 +91,13 @@ void PeerHistories::on_truncate(std::int64_t position) {
 
 void PeerHistories::renew(Instant now) {
     due_ = now + kLevelReportInterval;
-    std::erase_if(reports_, [now](const auto& each) { return now - each.second.heard > kLevelReportLife; });
+    std::erase_if(reports_, [this](const auto& each) {
+        return parts_.links.has_session(each.first) &&
+               parts_.links.protocol(each.first) < LevelSchema::kProtocol;
+    });
+    for (auto& [member, report] : reports_) {
+        report.is_recent = now - report.heard <= kLevelReportLife;
+    }
     send_to_all();
     judge(now);
 }
@@ -97,7 +105,7 @@ void PeerHistories::renew(Instant now) {
 const PeerHistories::Report* PeerHistories::report_of(raft::MemberId member) const {
     const auto found = reports_.find(member);
     const bool is_older = parts_.links.protocol(member) < LevelSchema::kProtocol;
-    return found == reports_.end() || is_older ? nullptr : &found->second;
+    return found == reports_.end() || !found->second.is_recent || is_older ? nullptr : &found->second;
 }
 
 void PeerHistories::judge(Instant now) {
@@ -109,8 +117,9 @@ void PeerHistories::judge(Instant now) {
             continue;
         }
         strangers.insert(member);
-        if (!parts_.former.hears(member)) {
-            continue;  // It is told that its disk was given up.
+        // One whose disk was given up is told that instead.
+        if (!report.is_recent || !parts_.former.hears(member)) {
+            continue;
         }
         differences_.push_back("member " + std::to_string(member) +
                                " has the directory of another cluster or history, and is not heard: start it "

@@ -39,6 +39,7 @@ class PeerHistories {
         Level first_level = Level::kFirst;
         Lineage lineage;
         Instant heard{};
+        bool is_recent = false;
     };
 
     /// `stored` is that of the log on disk, which the state has not applied yet.
