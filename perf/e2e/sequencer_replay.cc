@@ -93,9 +93,11 @@ Status ReplayRun::write(std::int64_t messages) {
 
 Result<double> ReplayRun::join() {
     EmptyApplication application;
-    FULMAR_TRY(
-        follower, Follower::join(stage_.node->client(),
-                      {.sequencer = sequencer_, .replica = "replay", .writes = false, .snapshots = folder_}));
+    FULMAR_TRY(follower, Follower::join(stage_.node->client(), {.sequencer = sequencer_,
+                                                                   .replica = "replay",
+                                                                   .writes = false,
+                                                                   .snapshots = folder_,
+                                                                   .from_start = true}));
     follower->add("replay", 1, application);
     const Instant start = Node::clock_now();
     Progress progress(start, "messages read", stage_.options.json);

@@ -94,7 +94,9 @@ void Follower::Core::on_refusal(Hosted& hosted, const sequencer::Ending& refusal
     const bool may_go_on =
         hosted.is_answered || (refusal.reason == EndReason::kAuthenticationRejected && !options_.writes &&
                                   !options_.sequencer.credentials.initial);
-    const std::string text = "'" + hosted.replica->group() + "' cannot register: " + refusal.message;
+    const std::string text = "'" + hosted.replica->group() +
+                             (options_.writes && !may_go_on ? "' cannot write: " : "' cannot register: ") +
+                             refusal.message;
     if (!may_go_on) {
         return end({refusal.reason, text});
     }
