@@ -40,7 +40,8 @@ std::vector<std::byte> shortened_batch(
         (void)reader.next();
     }
     std::vector<std::byte> shorter(batch.begin(), batch.end() - std::ssize(reader.rest()));
-    base::store_le(shorter.data(), sbe::offset_of<sequencer::Batch, "count">, count);
+    base::store_le(shorter.data(),
+        sbe::header_length<sequencer::Batch> + sbe::offset_of<sequencer::Batch, "count">, count);
     return shorter;
 }
 

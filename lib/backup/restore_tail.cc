@@ -42,7 +42,9 @@ cluster::BranchPlan plan_tail(
     tail.time_ns = std::max(draw.time_ns, plan.cut.place.time_ns);
     tail.carried = plan.cut.batch;
     if (!tail.carried.empty()) {
-        base::store_le(tail.carried.data(), sbe::offset_of<sequencer::Batch, "leadershipTerm">, tail.term);
+        base::store_le(tail.carried.data(),
+            sbe::header_length<sequencer::Batch> + sbe::offset_of<sequencer::Batch, "leadershipTerm">,
+            tail.term);
     }
     const sequencer::EntryStamp stamp{tail.term, tail.time_ns};
     for (const ApplicationSnapshot& snapshot : plan.application_snapshots) {
