@@ -3,7 +3,6 @@ import glob
 import json
 import os
 import shutil
-import signal
 import sys
 
 from harness import FULMAR, SystemTest, await_that, main, run
@@ -117,23 +116,21 @@ class Keeping(SystemTest):
         self.members({'enabled': False}, services=['kv'], **{
             'serve-backups': True, 'snapshot-interval': '256k', 'backup-log-max': '3m'})
         at = ['--dir', self.dir, '--members', self.cluster.ingress()]
-        load = self.cluster.load('--clients', 1, '--in-flight', 32, '--questions', 0, '--rate', 8000)
 
-        def await_status(condition, what):
+        def grow_until(condition, what):
+            load = self.cluster.load('--clients', 1, '--in-flight', 32, '--questions', 0, '--rate', 8000)
             await_that(lambda: condition(self.cluster.leader().status()), what, 60, load)
-        await_status(lambda status: status['log_begin'] > 0, 'a purge')
+            load.stop()
+        grow_until(lambda status: status['log_begin'] > 0, 'a purge')
         done = run([FULMAR, 'backup', 'run', os.path.join(self.scratch, 'saved'), '--once', *at])
         self.assertEqual(done.returncode, 0, done.output())
-        await_status(lambda status: status['backups'], 'the claim')
-        claim = self.cluster.leader().status()['backups'][0]['position']
-        await_status(lambda status: status['snapshot'] > claim + (5 << 18), 'five more snapshots')
+        claim = await_that(lambda: self.cluster.leader().status()['backups'], 'the claim')[0]['position']
+        grow_until(lambda status: status['snapshot'] > claim + (5 << 18), 'five more snapshots')
 
-        load.child.send_signal(signal.SIGSTOP)
-        joiner = next(member for member in self.cluster.members if member is not self.cluster.leader())
-        self.replace(joiner)
-        self.assertTrue(all(0 < member.status()['log_begin'] <= claim for member in self.cluster.members))
-        load.child.send_signal(signal.SIGCONT)
-        await_status(lambda status: status['log_begin'] > claim, 'the claim to give way')
+        self.replace(next(member for member in self.cluster.members if member is not self.cluster.leader()))
+        for member in self.cluster.members:
+            self.assertTrue(0 < member.status()['log_begin'] <= claim, member.status())
+        grow_until(lambda status: status['log_begin'] > claim, 'the claim to give way')
 
     def test_members_repair_their_files_and_survive_a_death_during_a_transfer(self):
         self.members()
