@@ -15,7 +15,7 @@ from network import Loopback
 
 PEER = os.environ.get('RESTORE_PEER', 'build/tests/lab/restore_peer')
 SETTINGS = {'services': [], 'log-term-length': '256k', 'segment-length': '256k', 'idle': 'sleep',
-            'election-timeout': '500ms', 'heartbeat-interval': '50ms', 'sequencer': {'enabled': True, 'log-max': '2m'}}
+            'election-timeout': '500ms', 'heartbeat-interval': '50ms'}
 
 Event = dict[str, int | str]
 
@@ -29,9 +29,10 @@ def fulmar(*args: object) -> str:
 class Site:
     """A cluster with a driver for its clients. It ends with everything that it has started."""
 
-    def __init__(self, stack: contextlib.ExitStack, driver: Driver, members: int):
+    def __init__(self, stack: contextlib.ExitStack, driver: Driver, members: int, log_max: str = '1g'):
         self.stack = stack
-        self.cluster = stack.enter_context(Cluster(Loopback(), members=members, settings=SETTINGS))
+        settings = {**SETTINGS, 'sequencer': {'enabled': True, 'log-max': log_max}}
+        self.cluster = stack.enter_context(Cluster(Loopback(), members=members, settings=settings))
         self.where = ['--dir', driver.dir, '--members', self.cluster.ingress()]
         self.record = f'{self.cluster.dir}/record'
 
@@ -81,8 +82,8 @@ def live_a_life(site: Site, backup: str, draws: random.Random) -> list[Event]:
     site.start_replica()
     leader = site.cluster.leader()
     await_that(lambda: leader.status()['backups'], "the backup's claim", 30)
-    for _ in range(40):
-        site.send(draws, 700)
+    for _ in range(20):
+        site.send(draws, 1500)
         if leader.status()['log_begin'] > 0:
             break
     assert leader.status()['log_begin'] > 0, 'the member has never purged its log'
@@ -135,7 +136,7 @@ def play(run_: lab.Run) -> dict[str, object]:
                         '--term-buffer-sparse-file', 'true')
         stack.callback(driver.finish)
         with contextlib.ExitStack() as first:
-            site = Site(first, driver, 1)
+            site = Site(first, driver, 1, log_max='2m')
             order = live_a_life(site, backup, draws)
             hashes = site.hashes()
         run_.say(f'the backup has {len(order)} indexes')
