@@ -231,6 +231,11 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     if (sender_) {
         return;  // a duplicate answer to a repeated request
     }
+    if (opening_ && opening_->id != answer.get<"source">()) {
+        return end({EndReason::kOtherHistory,
+            "the order no longer has the opening of '" + options_.name +
+                "': the cluster was recovered, restored or replaced; start this process again"});
+    }
     const std::uint32_t epoch = answer.get<"epoch">();
     if (opening_ && options_.kind == SourceKind::kGateway && opening_->epoch != epoch) {
         return end(given_up(options_.name));

@@ -75,6 +75,8 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] std::uint64_t open_id() const { return open_id_; }
     /// The id of the cluster session. Valid only while is_open().
     [[nodiscard]] std::int64_t session_id() const { return session_->id(); }
+    /// The term of the leader that it writes to. Valid only while is_open().
+    [[nodiscard]] std::int64_t leader_term() const { return session_->leader().leadership_term_id; }
     /// All messages up to this number are in the order.
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
     /// The longest message allowed. It is known once the source has been opened.  units: bytes

@@ -181,7 +181,7 @@ void PlaceDesk::refuse_missing(LocateBy by, std::int64_t value, bool needs_detai
     visit_.refuse(VisitFault::kGone,
         describe_wanted(by, value) + " is gone from the members' log: the oldest index that is left is " +
             std::to_string(oldest->checkpoint->place.index + 1) +
-            "; look for older ones in the backup, with `fulmar sequencer log --backup DIR`");
+            "; look for older ones in the backup, with `fulmar sequencer log --backup-dir DIR`");
 }
 
 KnownLog PlaceDesk::known_log(std::int64_t position) const {
