@@ -71,8 +71,9 @@ OpenReplays ClusterRequests::open_replays() const {
     return member_.options.has_open_replays(member_.state.history()) ? OpenReplays::kOn : OpenReplays::kOff;
 }
 
+/// The first entries of a branch are held back until the state names their history.
 LogChunks::Extent ClusterRequests::extent() const {
-    return {std::min(member_.state.position(), member_.log.written()), member_.health.clock_ns(now_)};
+    return {std::min(member_.state.used_until(), member_.log.written()), member_.health.clock_ns(now_)};
 }
 
 bool ClusterRequests::on_visit(Visit& visit) {
@@ -117,7 +118,8 @@ void ClusterRequests::read_log(Visit& visit, const sbe::Decoder<ReadLog>& reques
         // A history that it does not know may begin in log that it has not applied yet.
         const bool is_sure =
             history.shared_until(wanted).has_value() ||
-            (has_leader && history.id().is_set() && member_.state.position() >= member_.node.commit());
+            (has_leader && history.id().is_set() &&
+                member_.state.position() >= std::max(member_.node.commit(), member_.node.leader_commit()));
         return visit.refuse(is_sure ? VisitFault::kOtherHistory : VisitFault::kAgain,
             name() + " has the history " + to_string(history.id()) + ", and not " + to_string(wanted));
     }

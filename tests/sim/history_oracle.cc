@@ -97,6 +97,7 @@ void HistoryOracle::add_branch(const cluster::Branch& branch) {
     log_.state->on_branch(branch);
     log_.branches.push_back(branch);
     log_.cut_index = index();
+    is_branching_ = false;
     if (branch.cause != cluster::BranchCause::kRestored) {
         return;
     }
@@ -119,6 +120,7 @@ void HistoryOracle::rewind(std::int64_t position) {
         }
     }
     is_rewinding_ = false;
+    is_branching_ = true;
     told_.clear();
     found_.clear();
 }
@@ -222,7 +224,7 @@ std::optional<std::vector<std::byte>> HistoryOracle::check_holders(const sequenc
 
 void HistoryOracle::check_disks() {
     follow();
-    if (restored_) {
+    if (is_branching_) {
         return;
     }
     if (const sequencer::ClaimedApplication* required = claims().find(kRequired);
@@ -231,7 +233,8 @@ void HistoryOracle::check_disks() {
     }
     for (const auto& host : hosts_) {
         const cluster::Member* member = host->member();
-        if (member != nullptr && !replacing_.contains(host->id()) && member->state().position() <= end()) {
+        if (member != nullptr && !replacing_.contains(host->id()) && !member->snapshots().is_installing() &&
+            member->state().position() <= end()) {
             check_log_of(*host);
         }
     }

@@ -137,6 +137,7 @@ class HistoryOracle {
     HistoryWorldResult& result_;
     Log log_;
     bool is_rewinding_ = false;
+    bool is_branching_ = false;         // from a recovery or a restore until its history has begun
     std::optional<Restored> restored_;  // until its history has begun
     std::set<raft::MemberId> replacing_;
     std::deque<Told> told_;

@@ -215,6 +215,9 @@ void HistoryWorld::take_members_in() {
     const raft::Node& consensus = leading->member()->consensus();
     const raft::Member* known = consensus.membership().find(id);
     if (newcomer == nullptr) {
+        // Members with empty disks are started one at a time.
+        Instant& back_at = back_at_[static_cast<std::size_t>(id)];
+        back_at = back_at == Instant::never() ? back_at : earlier(back_at, time_.now + milliseconds(200));
         return;
     }
     if (known == nullptr || known->disk != newcomer->consensus().disk()) {

@@ -138,7 +138,11 @@ bool HistoryWorld::is_fine(const char* tool, const std::optional<Error>& error) 
 }
 
 void HistoryWorld::await_new_history(cluster::BranchCause cause) {
-    std::ranges::fill(back_at_, time_.now);
+    for (const auto& host : hosts_) {
+        if (!oracle_.replacing().contains(host->id())) {
+            back_at_[static_cast<std::size_t>(host->id())] = time_.now;
+        }
+    }
     await("the new history begins",
         [&] { return !oracle_.branches().empty() && oracle_.branches().back().cause == cause; });
     seeker_->die({});
@@ -153,7 +157,8 @@ void HistoryWorld::recover() {
     has_trouble_ = false;
     await("all members run", [this] {
         return leader() != nullptr && std::ranges::all_of(hosts_, [this](const auto& host) {
-            return host->member() != nullptr && host->member()->state().position() >= oracle_.end();
+            return host->member() != nullptr && host->member()->consensus().durable() >= oracle_.end() &&
+                   host->member()->consensus().commit() >= oracle_.end();
         });
     });
     if (verdict_.failed()) {

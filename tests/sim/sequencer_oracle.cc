@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "cluster/log_messages.h"
 #include "sequencer/order/batch.h"
+#include "sequencer/order/keeping_schema.h"
 #include "sequencer/order/sequenced.h"
 
 namespace fulmar::sim {
@@ -43,7 +44,7 @@ void SequencerOracle::on_log(
         return verdict_.fail(who + " reads the log up to " + std::to_string(position) + ", and " +
                              std::to_string(committed_()) + " is committed");
     }
-    const Entry told{position, base::digest(message)};
+    const Entry told{position, base::digest(message), index_};
     if (entry == log_.size()) {
         judge_forgotten(position);
         judge_commands(position);
@@ -64,6 +65,10 @@ void SequencerOracle::judge(std::span<const std::byte> message) {
     }
     if (const auto closed = sbe::Decoder<cluster::SessionCloseEvent>::decode(message)) {
         return votes_.on_session_end(closed->get<"clusterSessionId">());
+    }
+    if (const auto kept = sbe::Decoder<sequencer::SnapshotKept>::decode(message)) {
+        kept_index_ = std::max(kept_index_.value_or(0), kept->get<"atIndex">());
+        return;
     }
     const auto header = sbe::read_header<sequencer::SequencerSchema>(message);
     if (!header) {
@@ -283,6 +288,12 @@ void SequencerOracle::judge_commands(std::int64_t until) {
     }
 }
 
+bool SequencerOracle::has_snapshot_for(const Command& command) {
+    const auto next = std::ranges::upper_bound(log_, command.committed, {}, &Entry::position);
+    const std::uint64_t index = next == log_.end() ? index_ : next->index;
+    return snapshots_[command.replica] > command.committed || (kept_index_ && *kept_index_ >= index);
+}
+
 void SequencerOracle::judge_done(const Command& command) {
     const std::string& replica = command.replica;
     switch (command.verb) {
@@ -294,7 +305,7 @@ void SequencerOracle::judge_done(const Command& command) {
             break;
         case sequencer::ControlVerb::kSnapshot:
             ++counts_.snapshots;
-            if (!replica.empty() && snapshots_[replica] <= command.committed) {
+            if (!replica.empty() && !has_snapshot_for(command)) {
                 verdict_.fail("an operator was told that replica '" + replica +
                               "' has a new snapshot, and the log has none of it");
             }

@@ -10,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -113,6 +114,7 @@ class SequencerOracle {
     struct Entry {
         std::int64_t position = 0;  // behind it
         std::uint64_t digest = 0;
+        std::uint64_t index = 0;  // the last one before it
     };
     struct Source {
         std::string name;
@@ -146,6 +148,8 @@ class SequencerOracle {
     void judge(const sbe::Decoder<sequencer::Instruction>& event, std::span<const std::byte>);
     /// An application's answer: all behind the first difference are of the replicas that wrote that one.
     void judge_answer(const Sequenced& message);
+    /// Whether the log has a snapshot, of either level, that is no older than the command.
+    [[nodiscard]] bool has_snapshot_for(const Command& command);
     void judge_done(const Command& command);
     void judge_message(const Sequenced& message, const Source& source, std::uint32_t epoch);
     /// Numbers of a source that the log uses up here.
@@ -163,6 +167,7 @@ class SequencerOracle {
     std::size_t answer_length_ = 0;                  // behind the first difference; 0: there is none
     std::set<std::string> opened_;                   // the application's replicas that have written
     std::map<std::string, std::int64_t> snapshots_;  // of these, the newest one's position
+    std::optional<std::uint64_t> kept_index_;        // of the newest snapshot that the members keep
     /// What is done, with what was committed when the operator heard so.
     std::deque<std::pair<std::int64_t, Command>> done_;
     std::vector<Entry> log_;

@@ -46,6 +46,7 @@ class SequencerGuests final : public ClusterGuests {
           more_draws_(seed, 53),
           clock_draws_(seed, 59),
           gone_draws_(seed, 61),
+          level_draws_(seed, 79),
           counts_(counts) {}
 
     void configure(cluster::MemberOptions& member) override;
@@ -93,6 +94,7 @@ class SequencerGuests final : public ClusterGuests {
     base::Prng more_draws_;  // for what operators do, and which replicas differ
     base::Prng clock_draws_;
     base::Prng gone_draws_;
+    base::Prng level_draws_;
     std::array<std::uint64_t, kSequencerCounts>& counts_;
     std::string members_;
     const ClusterStage* stage_ = nullptr;
@@ -119,6 +121,7 @@ void SequencerGuests::configure(cluster::MemberOptions& member) {
     // The log stays whole, for who begins with it.
     member.log_term_length = 256 * 1024;
     member.segment_length = 4 * 1024 * 1024;
+    member.first_level = level_draws_.chance(0.35) ? cluster::Level::kFirst : cluster::kNewestLevel;
     member.authenticator = &names_authenticator();
     member.admins = {std::string(OperatorLife::kName)};
     if (more_draws_.chance(0.4)) {
@@ -186,6 +189,7 @@ SequencerOptions SequencerGuests::options(const Node& node, const std::string& w
     options.members = members_;
     options.channel = "aeron:udp?endpoint=" + port::to_string(SimNet::address_of(node.index())) + ":0";
     options.connect_timeout = milliseconds(400);
+    options.credentials.initial = [] { return std::vector<std::byte>(); };
     options.on_error = [&verdict = stage_->verdict, who](const Error& error) {
         if (verdict.verbose()) {
             verdict.note(who + ": " + error.message);
@@ -252,8 +256,11 @@ void SequencerGuests::add_operator() {
 
 void SequencerGuests::add_observer(const std::string& name) {
     Node& node = any_node();
-    const sequencer::FeedReader::Options feed{
-        .members = members_, .channel = options(node, name).channel, .position = 0, .spares_leader = true};
+    const sequencer::FeedReader::Options feed{.members = members_,
+        .channel = options(node, name).channel,
+        .position = 0,
+        .spares_leader = true,
+        .credentials = options(node, name).credentials};
     (void)add(name, node, [this, feed, name](Guest&) {
         return [this, feed, name](Client& client) {
             sequencer::FeedReader::Options options = feed;
