@@ -104,7 +104,7 @@ class Samples(SequencerTest):
         self.assertEqual(gateway.wait(60), 0, gateway.output())
 
     def order(self):
-        answer = self.control('log', '--json', '--end')
+        answer = self.control('log', '--json', '--end', '--credentials-file', self.login('operator'))
         self.assertEqual(answer.returncode, 0, answer.output())
         return json_lines(answer.stdout)
 
