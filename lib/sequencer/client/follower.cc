@@ -191,7 +191,8 @@ int Follower::Core::write(Instant now) {
         is_any_left = is_any_left || !hosted.replica->error();
         if (hosted.writer != nullptr) {
             waiting += hosted.replica->outbox().size();
-            work += hosted.writer->poll(now, host_.index(), is_at_end_ && host_.is_live() && !taking_);
+            work += hosted.writer->poll(
+                now, host_.index(), feed_->trace().term, is_at_end_ && host_.is_live() && !taking_);
             if (hosted.writer->error()) {
                 end({hosted.writer->end_reason(), *hosted.writer->error()});
             }

@@ -1,13 +1,17 @@
 #include "sequencer/client/replica_writer.h"
 
+#include <cstdlib>
+
 #include "base/plant.h"
+#include "cluster/used_log.h"
 
 namespace fulmar::sequencer {
 
-int ReplicaWriter::poll(Instant now, std::uint64_t applied, bool is_live) {
+int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, bool is_live) {
     const int work = writer_.poll(now);
     has_been_live_ = has_been_live_ || is_live;
-    if (!has_been_live_ || !writer_.is_open()) {
+    if (!has_been_live_ || !writer_.is_open() ||
+        std::abs(writer_.leader_term() - term) >= cluster::kRecoveryTermStep) {
         return work;
     }
     report_progress(now, replica_.may_write() ? applied : 0);
