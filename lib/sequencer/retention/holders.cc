@@ -9,6 +9,8 @@ namespace {
 
 /// A replica whose position has stood still for this long holds nothing.
 constexpr Duration kStandstillMax = seconds(60);
+/// A replica that has registered counts as running for this long, even before the leader hears it again.
+constexpr Duration kJoiningTime = seconds(10);
 
 class ClaimFinder {
   public:
@@ -94,7 +96,8 @@ class ClaimFinder {
             claim.watched = last.newest.value_or(start);
         }
         // An application that has just joined a full log needs time for its first snapshot.
-        if (is_attended && application.snapshots.empty() && use.unusable.empty() &&
+        const bool is_joining = is_attended || at_.order.time_ns() - use.seen_ns < kJoiningTime.ns;
+        if (is_joining && application.snapshots.empty() && use.unusable.empty() &&
             application.first.position > 0) {
             claim.limit = at_.limits.readers();
         }
