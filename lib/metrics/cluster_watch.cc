@@ -74,7 +74,7 @@ void judge_retention(ClusterRow& row, const CounterValues& own) {
     }
     if (own.is_set(of_order::kSnapshotsLacking)) {
         add_matter(row, Severity::kWarning,
-            "this member cannot get an application's snapshot; see `fulmar sequencer status`");
+            "a member lacks a snapshot or claimed log; see `fulmar sequencer status`");
     }
     if (own.is_set(of_order::kRetentionShortened)) {
         const std::int64_t kept_ms =

@@ -561,10 +561,10 @@ tests:
       - eval_time: 3m
         alertname: FulmarSnapshotsLacking
         exp_alerts:
-          - exp_labels: {severity: warning, cluster: "0", instance: a, member: "1"}
+          - exp_labels: {severity: warning, cluster: "0"}
             exp_annotations:
-              summary: Member 1 cannot get an application's snapshot.
-              description: It removes no log meanwhile. `fulmar sequencer status --dir DRIVER-DIR` on that member says why.
+              summary: A member of sequencer 0 cannot get an application's snapshot, or the claimed log.
+              description: It removes no log meanwhile, or gets no vote. `fulmar sequencer status --dir DRIVER-DIR` on the leader names it.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_disk_at_reserve{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}

@@ -311,12 +311,12 @@ groups:
           summary: The members get no snapshots of {{ $labels.name }}.
           description: They fail, its take_snapshot is a stub, or its replicas differ. `fulmar sequencer status --dir DRIVER-DIR` says which.
       - alert: FulmarSnapshotsLacking
-        expr: fulmar_sequencer_snapshots_lacking == 1
+        expr: max without (instance, member) (fulmar_sequencer_snapshots_lacking) == 1
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: Member {{ $labels.member }} cannot get an application's snapshot.
-          description: It removes no log meanwhile. `fulmar sequencer status --dir DRIVER-DIR` on that member says why.
+          summary: A member of sequencer {{ $labels.cluster }} cannot get an application's snapshot, or the claimed log.
+          description: It removes no log meanwhile, or gets no vote. `fulmar sequencer status --dir DRIVER-DIR` on the leader names it.
       - alert: FulmarDiskAtReserve
         expr: max without (instance, member) (fulmar_sequencer_disk_at_reserve) == 1
         for: 5s
