@@ -149,6 +149,8 @@ def diverged_replica(world):
     yield
     wrong.stop()
     world.start_replica('b')
+    # One of two has diverged, so the application takes no snapshots until an operator decides.
+    world.command('sequencer', 'continue', 'counter')
 
 
 @trouble('FulmarApplicationHeld', 'it is held because its replicas disagree')

@@ -214,7 +214,8 @@ def finish(exchange):
 def play(run_):
     directory = tempfile.mkdtemp(prefix='fulmar-exchange-', dir='/dev/shm' if os.access('/dev/shm', os.W_OK) else None)
     # Short files, so that older log is removed while this runs.
-    settings = {'services': [], 'sequencer': {'enabled': True}, 'snapshot-interval': str(run_.options.log_kept),
+    kept = {'log-max': str(2 * run_.options.log_kept)} if run_.options.log_kept else {}
+    settings = {'services': [], 'sequencer': {'enabled': True, **kept}, 'snapshot-interval': str(run_.options.log_kept),
                 'log-term-length': '1m', 'segment-length': '1m'}
     try:
         with Cluster(Loopback(), run_.out, settings=settings) as cluster:

@@ -110,8 +110,32 @@ class SequencerOperators(SequencerTest):
         self.leader = self.cluster.leader()
         self.assertEqual(self.replicas(), {'a', 'b'})
 
-    def test_an_admin_has_applications_store_snapshots(self):
+    def test_an_admin_has_the_members_keep_snapshots_and_retires_the_application(self):
         self.members_with_operator(3)
+        trader, operator = (['--credentials-file', self.login(name)] for name in ('trader', 'operator'))
+        replicas = [self.peer('count', '--replica', name, *trader) for name in ('a', 'b')]
+        for replica in replicas:
+            replica.await_line('live at index', 30)
+        gateway = self.peer('ask', '--count', 100, *trader)
+        self.assertEqual(gateway.wait(60), 0, gateway.output())
+
+        def kept():
+            applications = json.loads(self.status(None, '--json'))['retention']['applications']
+            return [snapshot['index'] for application in applications for snapshot in application['snapshots']]
+        for args, count in ((('counter', 'a'), 1), ((), 3)):
+            self.assert_done(self.control('snapshot', *args, *operator))
+            self.assertEqual(len(kept()), count)
+        self.assertGreaterEqual(min(kept()), self.source('asker')['index'])
+        self.assert_done(self.control('snapshot', 'counter', '--drop', kept()[0], *operator))
+        self.assertEqual(len(kept()), 2)
+        self.assert_refused(self.control('retire', 'counter', *trader), 1, 'only the `admins`')
+        self.assert_done(self.control('retire', 'counter', *operator))
+        self.assertEqual(kept(), [])
+        for replica in replicas:
+            self.assertEqual(replica.wait(30), 1, replica.output())
+
+    def test_an_admin_has_applications_store_snapshots_at_the_first_level(self):
+        self.members_with_operator(3, level=1)
         trader, operator = (['--credentials-file', self.login(name)] for name in ('trader', 'operator'))
         folders = {name: f'{self.scratch}/{name}' for name in ('a', 'b')}
         for name, folder in folders.items():

@@ -87,8 +87,8 @@ class Writers(SequencerTest):
         standby.kill()
         self.await_shown(STANDBYS, 0)
 
-    def test_the_log_stays_for_an_application_without_a_snapshot(self):
-        self.members(**{'log-term-length': '256k', 'segment-length': '256k', 'snapshot-interval': '256k'})
+    def test_the_log_stays_for_an_application_without_a_snapshot_at_the_first_level(self):
+        self.members(level=1, **{'log-term-length': '256k', 'segment-length': '256k', 'snapshot-interval': '256k'})
         replica = self.replica('a')
         self.assert_answered(30_000)
         self.await_shown(LOG_CLAIM, WHOLE_LOG)

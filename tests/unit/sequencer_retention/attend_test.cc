@@ -93,6 +93,7 @@ TEST_CASE("attend: a retired application's replicas are told, and a new one begi
     at.put(at.log.halted(2));
     const Place retired = at.here();
     REQUIRE(at.retention.log_retired("engine"));
+    at.commit();
     at.run(seconds(1));
     CHECK(at.answer(former).standing == Standing::kRetired);
     CHECK(at.state.claims().is_retired("engine"));

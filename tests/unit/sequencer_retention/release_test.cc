@@ -38,7 +38,7 @@ TEST_CASE("retention: an application claims the log from the older of its last t
     RetentionScene at(Duration{});
     Attendance& engine = at.start("engine", "a");
     at.grow(5);
-    CHECK(at.released() == 0);
+    CHECK(at.released() == at.answer(engine).first.position);
     const KeptSnapshot first = at.keep(engine);
     at.grow(5);
     const KeptSnapshot second = at.keep(engine);
