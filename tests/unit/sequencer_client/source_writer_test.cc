@@ -1,6 +1,10 @@
 #include "sequencer/client/source_writer.h"
 
+#include "cluster/used_log.h"
 #include "scripted_sequencer.h"
+#include "sequencer/application/application_host.h"
+#include "sequencer/client/replica_writer.h"
+#include "tests/unit/sequencer/scripted_application.h"
 
 using namespace fulmar;
 using namespace fulmar::sequencer;
@@ -280,4 +284,32 @@ TEST_CASE("source writer: a gateway ends when the order has lost messages that i
     REQUIRE(at.run_until([&] { return at.writer->error().has_value(); }));
     CHECK(at.writer->end_reason() == EndReason::kOtherHistory);
     CHECK(at.writer->error()->message.find("lacks them from number 4 on") != std::string::npos);
+}
+
+TEST_CASE("replica writer: sends nothing to a leader beyond a branch that it has not read") {
+    Stage stage;
+    ScriptedSequencer sequencer(stage);
+    FollowerOptions options;
+    options.sequencer.members = cluster_client::test::kEndpoints;
+    options.sequencer.channel = cluster_client::test::kEgressChannel;
+    options.replica = "a";
+    test::Scripted application;
+    ApplicationHost host;
+    Replica& replica = host.add("engine", 1, application);
+    replica.outbox().add(cluster_client::test::bytes_of("answer"), kEverybody, 0);
+    ReplicaWriter writer(*stage.client, options, replica, host.order());
+    const auto run_in_term = [&](std::int64_t term) {
+        for (const Instant end = stage.now() + milliseconds(500); stage.now() < end;) {
+            stage.step();
+            stage.client->poll();
+            (void)writer.poll(stage.now(), 1, term, true);
+        }
+    };
+    const std::int64_t read_term = stage.cluster.term;
+    stage.cluster.term += cluster::kRecoveryTermStep;
+    run_in_term(read_term);
+    REQUIRE(writer.has_opened());
+    CHECK(sequencer.texts().empty());
+    run_in_term(stage.cluster.term - 1);
+    CHECK(sequencer.texts() == std::vector<std::string>{"engine: answer"});
 }
