@@ -215,6 +215,22 @@ class PlainCluster(BackupTest):
         self.assert_refused(self.backup(), 2, 'another history', 'a new one')
         self.assert_refused(run([FULMAR, 'backup', 'verify', self.saved, *self.at]), 1, 'do not know its head')
 
+    def test_it_logs_in_and_only_an_admin_retires_it(self):
+        def secret(name, text):
+            path = pathlib.Path(self.scratch, name)
+            path.touch(0o600)
+            path.write_text(text, encoding='ascii')
+            return str(path)
+        self.members(**{'serve-backups': True, 'credentials-file': secret('all', 'saver one\noperator two\n'),
+                        'admins': ['operator']})
+        saver = ['--credentials-file', secret('saver', 'saver one\n')]
+        self.assert_refused(self.backup(), 2, '--credentials-file')
+        self.once(*saver)
+        retire = ['backup', 'retire', 'backup', *self.at]
+        self.assert_refused(run([FULMAR, *retire, *saver]), 1, '`admins`')
+        self.ask(*retire, '--credentials-file', secret('operator', 'operator two\n'))
+        self.assertEqual(self.leader.status()['backups'], [])
+
     def test_it_waits_on_a_full_disk_until_it_is_pruned(self):
         self.members(**{'serve-backups': True})
         self.saved.mkdir()
