@@ -120,7 +120,7 @@ Unexpected<Error> StateMachine::refuse(std::string_view why) const {
 template <class M>
 Unexpected<Error> StateMachine::refuse_malformed(std::span<const std::byte> message) const {
     const sbe::Fault fault = sbe::Decoder<M>::decode(message).error().fault;
-    return refuse(std::string(M::kName) + ": " + std::string(sbe::to_string(fault)));
+    return refuse(std::string(M::kName).append(": ").append(sbe::to_string(fault)));
 }
 
 // ---- what the log holds
