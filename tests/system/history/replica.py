@@ -77,7 +77,8 @@ class Replicas(SystemTest):
         self.fail(f'nothing is purged: {self.leader.output()}')
 
     def test_state_outlives_all_replicas_and_the_log(self):
-        self.member({'log-max': '1m'})
+        # Gateways wait at the limit while the leader asks the stopped standby for a snapshot.
+        self.member({'log-max': '1m', 'away-max': '60s'})
         replica = self.replica(size=0)
         standby = self.live('replica', 'tally', 0, '--replica', 'b', '--standby')
         standby.child.send_signal(signal.SIGSTOP)
