@@ -111,7 +111,8 @@ void SnapshotUpload::on_result(const cluster_client::VisitResult& answer, std::u
         result_.emplace(Done{});
         return;
     }
-    const std::uint64_t received = progress->get<"received">();
+    // The answer to a repeated part may be newer than the answers to the parts after it.
+    const std::uint64_t received = std::max(progress->get<"received">(), end == 0 ? 0 : received_);
     if (received < received_ && ++setbacks_ > kSetbacksMax) {
         return give_up("the leader has lost its copy " + std::to_string(setbacks_) + " times" +
                        (last_fault_.empty() ? "" : ": " + last_fault_));
