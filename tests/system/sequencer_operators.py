@@ -111,7 +111,8 @@ class SequencerOperators(SequencerTest):
         self.assertEqual(self.replicas(), {'a', 'b'})
 
     def test_an_admin_has_the_members_keep_snapshots_and_retires_the_application(self):
-        self.members_with_operator(3)
+        # A new leader would get the command again, and take further snapshots.
+        self.members_with_operator(3, **{'election-timeout': '2s', 'idle': 'sleep'})
         trader, operator = (['--credentials-file', self.login(name)] for name in ('trader', 'operator'))
         replicas = [self.peer('count', '--replica', name, *trader) for name in ('a', 'b')]
         for replica in replicas:
@@ -124,7 +125,7 @@ class SequencerOperators(SequencerTest):
             return [snapshot['index'] for application in applications for snapshot in application['snapshots']]
         for args, count in ((('counter', 'a'), 1), ((), 3)):
             self.assert_done(self.control('snapshot', *args, *operator))
-            self.assertEqual(len(kept()), count)
+            self.assertEqual(len(kept()), count, self.leader.output())
         self.assertGreaterEqual(min(kept()), self.source('asker')['index'])
         self.assert_done(self.control('snapshot', 'counter', '--drop', kept()[0], *operator))
         self.assertEqual(len(kept()), 2)

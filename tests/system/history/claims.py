@@ -121,10 +121,14 @@ class Claims(SystemTest):
         self.fill_until(lambda: self.leader.status()['log_begin'] > 0, 'a purge')
         self.command('snapshot', 'tally')
         self.command('snapshot', 'tally')
-        await_that(lambda: len(self.kept()) == 2, 'two snapshots', 10)
-        older, newer = self.kept()
-        self.assertEqual([each['index'] for each in self.status()['retention']['applications'][0]['snapshots']], [newer, older])
+
+        def listed():
+            return [each['index'] for each in self.status()['retention']['applications'][0]['snapshots']]
+        newer, older = listed()[:2]
+        for index in reversed(listed()[2:]):
+            self.tool('snapshot', 'tally', '--drop', index)  # It may just have been thinned.
         self.assertIn('is withdrawn', self.command('snapshot', 'tally', '--drop', older))
+        self.assertEqual(listed(), [newer])
         await_that(lambda: self.kept() == [newer], 'a removed snapshot', 10)
         self.assert_refused(self.tool('snapshot', 'tally', '--drop', newer), 1, 'could not start again')
         self.assert_refused(self.tool('snapshot', 'tally', '--drop', older), 1, 'has no snapshot at index')
