@@ -114,18 +114,18 @@ class Keeping(SystemTest):
 
     def test_a_backup_holds_a_plain_log_up_to_its_limit(self):
         self.members({'enabled': False}, services=['kv'], **{
-            'serve-backups': True, 'snapshot-interval': '256k', 'backup-log-max': '3m'})
+            'serve-backups': True, 'snapshot-interval': '128k', 'backup-log-max': '1536k'})
         at = ['--dir', self.dir, '--members', self.cluster.ingress()]
 
         def grow_until(condition, what):
-            load = self.cluster.load('--clients', 1, '--in-flight', 32, '--questions', 0, '--rate', 8000)
+            load = self.cluster.load('--clients', 4, '--in-flight', 64, '--questions', 0, '--rate', 4000)
             await_that(lambda: condition(self.cluster.leader().status()), what, 60, load)
             load.stop()
         grow_until(lambda status: status['log_begin'] > 0, 'a purge')
         done = run([FULMAR, 'backup', 'run', os.path.join(self.scratch, 'saved'), '--once', *at])
         self.assertEqual(done.returncode, 0, done.output())
         claim = await_that(lambda: self.cluster.leader().status()['backups'], 'the claim')[0]['position']
-        grow_until(lambda status: status['snapshot'] > claim + (5 << 18), 'five more snapshots')
+        grow_until(lambda status: status['snapshot'] > claim + (5 << 17), 'five more snapshots')
 
         self.replace(next(member for member in self.cluster.members if member is not self.cluster.leader()))
         for member in self.cluster.members:
