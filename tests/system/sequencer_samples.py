@@ -104,7 +104,9 @@ class Samples(SequencerTest):
         self.assertEqual(gateway.wait(60), 0, gateway.output())
 
     def order(self):
-        answer = self.control('log', '--json', '--end', '--credentials-file', self.login('operator'))
+        # The tool of the release 579fdcf cannot log in, and need not.
+        logs_in = '--credentials-file' in self.control('log', '--help').stdout
+        answer = self.control('log', '--json', '--end', *(['--credentials-file', self.login('operator')] if logs_in else []))
         self.assertEqual(answer.returncode, 0, answer.output())
         return json_lines(answer.stdout)
 
