@@ -12,15 +12,17 @@ bool restores(const Stretch& stretch, const ApplicationFacts& application) {
            std::ranges::find(stretch.lacking, application.id, &ApplicationFacts::id) == stretch.lacking.end();
 }
 
-/// Returns the name of an application that would be lost if only `rest` were left of stretch number `at`, and
-/// nothing of the earlier ones.
+/// Returns the name of an application that would be lost, to stretch number `at` or to the whole backup, if
+/// only `rest` were left of that stretch and nothing of the earlier ones.
 std::optional<std::string> lost_application(
     std::span<const Stretch> stretches, std::size_t at, const Stretch& rest) {
     for (const ApplicationFacts& application : rest.lacking) {
         const auto has_it = [&](const Stretch& each) { return restores(each, application); };
+        const bool is_lost =
+            has_it(stretches[at]) || (std::ranges::any_of(stretches.first(at), has_it) &&
+                                         std::ranges::none_of(stretches.subspan(at + 1), has_it));
         // Without snapshots it would hold the whole log for ever. The members give up on it too.
-        if (application.takes_snapshots && std::ranges::any_of(stretches.first(at + 1), has_it) &&
-            std::ranges::none_of(stretches.subspan(at + 1), has_it)) {
+        if (is_lost && application.takes_snapshots) {
             return application.name;
         }
     }

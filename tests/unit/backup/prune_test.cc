@@ -143,6 +143,7 @@ TEST_CASE("on a full disk, prune spends the reserve") {
         Prune prune(*rig.hub, rig.catalog, plan_prune(rig.catalog, kAsMuchAsPossible), {}, 0);
         rig.run(prune);
         (void)rig.disk.remove(rest);
+        rig.disk.sync_directory();
         return prune.error();
     };
     CHECK(prune_with("other").value().code == ErrorCode::kStorageSpace);
