@@ -47,7 +47,7 @@ struct Guarded {
         }
     }
 
-    test::Stage stage;
+    fulmar::sequencer::test::Stage stage;
     Instant now = stage.now();
     cluster_client::Visitor visitor;
     HistoryGuard guard;

@@ -293,7 +293,7 @@ TEST_CASE("replica writer: sends nothing to a leader beyond a branch that it has
     options.sequencer.members = cluster_client::test::kEndpoints;
     options.sequencer.channel = cluster_client::test::kEgressChannel;
     options.replica = "a";
-    test::Scripted application;
+    fulmar::sequencer::test::Scripted application;
     ApplicationHost host;
     Replica& replica = host.add("engine", 1, application);
     replica.outbox().add(cluster_client::test::bytes_of("answer"), kEverybody, 0);
