@@ -257,6 +257,7 @@ struct Found {
         cluster::LogOpening::Subject subject{.options = {.term_length = kShape.term_length,
                                                  .mtu = kShape.mtu,
                                                  .segment_length = kShape.segment_length}};
+        subject.fresh_disk = {3, 3};  // The directory has its own, so this one must not be used.
         if (const auto& head = search.newest()) {
             subject.begin = {head->position, head->term, head->membership};
             cluster::SnapshotInput input(process.hub, cluster::snapshot_name(head->position),
