@@ -13,8 +13,12 @@ ChunkDownload::ChunkDownload(Visitor& visitor, VisitTarget target, Request reque
       target_(target),
       request_(std::move(request)),
       chunk_length_(visitor.chunk_max()),
-      offset_(offset),
-      asked_until_(offset) {}
+      offset_(std::max<std::int64_t>(offset, 0)),
+      asked_until_(offset_) {
+    if (offset < 0) {
+        fail({VisitFault::kRefused, "a download cannot begin at the offset " + std::to_string(offset)});
+    }
+}
 
 ChunkDownload::~ChunkDownload() {
     for (const VisitId id : open_) {
