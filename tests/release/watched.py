@@ -41,6 +41,12 @@ def metric_names(text):
     return found
 
 
+def raise_level(driver):
+    """The names must last at the newest level too. The release has no levels."""
+    if 'upgrade' in run([FULMAR, 'cluster', '--help']).stdout:
+        await_that(lambda: run([FULMAR, 'cluster', 'upgrade', '--dir', driver]).returncode == 0, 'the newest level', 30)
+
+
 class Watched:
     """An archive that records and a sequencer with an application, each with --http."""
 
@@ -85,7 +91,8 @@ class Watched:
             config = f'{self.scratch}/sequencer{number}.toml'
             with open(config, 'w', encoding='ascii') as file:
                 file.write(MEMBER.format(id=number, dir=self.scratch, ports=ports))
-            members.append(start([NODE, '--config', config]))
+            # It begins as the release's clusters did. The release would refuse this setting in its file.
+            members.append(start([NODE, '--config', config], env={'FULMAR_NODE_LEVEL': '1'}))
         leader = await_that(lambda: next((member for member in members if 'leads' in member.stdout), None), 'a leader', 30)
         return members, ','.join(f'{number}=127.0.0.1:{port}' for number, port in enumerate(ports)), members.index(leader)
 
@@ -102,6 +109,7 @@ class Watched:
         gateway = start([PEER, 'ask', '--name', 'idle', '--count', 0, '--window', 0, *at])
         gateway.await_line('open', 30)
         self.outputs.run('sequencer snapshot', 'counter', *at)
+        raise_level(driver)
         self.outputs.run('sequencer status', '--dir', driver)
         self.outputs.run('cluster status', '--dir', driver)
         self.read_pages(members[leader], driver)
