@@ -112,7 +112,7 @@ void HealthWatch::look_at_members(Instant now) {
                                        .told = is_sound ? Standing::kVoter : Standing::kCatchingUp},
         membership);
 
-    bool has_sound_peer = false;
+    std::size_t sound_peers = 0;
     for (PeerHealth& peer : health_.peers) {
         const bool lags = leads && node.acknowledged_by(peer.id) < 0;
         const Standing told = vitals_.told(peer.id)
@@ -121,12 +121,13 @@ void HealthWatch::look_at_members(Instant now) {
         peer.standing = standing_of(
             {peer.id, vitals_.answers(peer.id, now), parts_.former.disk_of(peer.id), told}, membership);
         peer.clock_difference = vitals_.clocks().difference(peer.id, now);
-        has_sound_peer = has_sound_peer || (vitals_.answers(peer.id, now) && told == Standing::kVoter);
+        sound_peers += vitals_.answers(peer.id, now) && told == Standing::kVoter ? 1 : 0;
     }
     const bool needed_recovery = health_.needs_recovery;
     count_failures(health_, parts_.options.id, membership, parts_.options.durability);
-    // A member that joins with an old snapshot knows only the disks of that time. Its peers know better.
-    if (health_.standing == Standing::kOtherDisk && has_sound_peer) {
+    // A member that joins with an old snapshot knows only the disks of that time. A quorum of voters knows
+    // better.
+    if (health_.standing == Standing::kOtherDisk && sound_peers >= membership.majority()) {
         health_.needs_recovery = false;
     }
     if (health_.needs_recovery && !needed_recovery) {

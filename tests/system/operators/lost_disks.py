@@ -62,7 +62,7 @@ class LostDisks(ClusterTest):
                    'the leader sees the empty directory', 30)
         # It gets no vote before it has acknowledged anything, however short the log is.
         self.nodes[member].child.send_signal(signal.SIGSTOP)
-        replaced = follow(line, 'replace', env={'FULMAR_DIR': f'{self.scratch}/driver{leader}'})
+        replaced = follow(line.replace(f'/driver{member}', f'/driver{leader}'), 'replace')
         self.assertEqual(replaced.returncode, 0, replaced.output())
         self.put(leader, 'later')
         self.assertEqual([each['id'] for each in self.status(leader)['members'] if not each['voter']], [member])
@@ -146,7 +146,8 @@ class LostDisks(ClusterTest):
         text = self.verb(emptied, 'status').stdout
         self.assertRegex(text, rf'member {emptied} +no vote lost its disk')
         self.assertIn(f'`fulmar cluster replace {emptied} --dir {self.scratch}/driver{emptied}`', text)
-        replaced = follow(self.readiness(emptied)[1], 'replace', env={'FULMAR_DIR': f'{self.scratch}/driver{emptied}'})
+        advice = self.readiness(emptied)[1].replace('ID --dir DRIVER-DIR', f'{emptied} --dir {self.scratch}/driver{emptied}')
+        replaced = follow(advice, 'replace')
         self.assertIn(f'taking member {emptied} in', replaced.stdout, replaced.output())
         await_that(lambda: self.readiness(emptied)[0] == 200, 'a member that is ready', 30)
         self.assertEqual(self.nodes[other].stop(), 0)
