@@ -75,6 +75,11 @@ std::string why_member_is_not_ready(const Look& look) {
         if (!member.silence.empty()) {
             return "the member does not work: " + member.silence;
         }
+        if (health.standing == cluster::Standing::kOtherDisk && member.id) {
+            // Anybody may read the probe, so it names no directory.
+            return "the member has lost its disk and has no vote: take it in with `fulmar cluster replace " +
+                   std::to_string(*member.id) + "`, and give its `driver-dir` as --dir";
+        }
         if (!health.why_not_ready().empty()) {
             return std::string(health.why_not_ready());
         }
