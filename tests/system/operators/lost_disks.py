@@ -146,8 +146,7 @@ class LostDisks(ClusterTest):
         text = self.verb(emptied, 'status').stdout
         self.assertRegex(text, rf'member {emptied} +no vote lost its disk')
         self.assertIn(f'`fulmar cluster replace {emptied} --dir {self.scratch}/driver{emptied}`', text)
-        advice = self.readiness(emptied)[1].replace('ID --dir DRIVER-DIR', f'{emptied} --dir {self.scratch}/driver{emptied}')
-        replaced = follow(advice, 'replace')
+        replaced = follow(self.readiness(emptied)[1], 'replace', env={'FULMAR_DIR': f'{self.scratch}/driver{emptied}'})
         self.assertIn(f'taking member {emptied} in', replaced.stdout, replaced.output())
         await_that(lambda: self.readiness(emptied)[0] == 200, 'a member that is ready', 30)
         self.assertEqual(self.nodes[other].stop(), 0)
