@@ -108,6 +108,10 @@ Status ApplicationHost::apply_as(std::span<const std::byte> message) {
     return on(*event, message.subspan(event->encoded_length()));
 }
 
+bool ApplicationHost::may_snapshot(const Replica& replica) const {
+    return (FULMAR_PLANTED(kDivergedKept) ? !replica.error() : replica.may_write()) && is_running(replica);
+}
+
 void ApplicationHost::on_live() {
     // If wake() fails, the next apply() reports that.
     if (is_live_ || !wake() || !deferred_.empty()) {

@@ -26,7 +26,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/plant.h"
 #include "fulmar/application.h"
 #include "fulmar/result.h"
 #include "sequencer/application/replica.h"
@@ -77,10 +76,7 @@ class ApplicationHost {
         return std::ranges::find(running_, &replica) != running_.end();
     }
     /// A snapshot of a failed or diverged replica would preserve its wrong state.
-    [[nodiscard]] bool may_snapshot(const Replica& replica) const {
-        return (FULMAR_PLANTED(kDivergedKept) ? !replica.error() : replica.may_write()) &&
-               is_running(replica);
-    }
+    [[nodiscard]] bool may_snapshot(const Replica& replica) const;
     /// True if that holds for all replicas.
     [[nodiscard]] bool may_snapshot() const {
         return std::ranges::all_of(replicas_, [this](const auto& each) { return may_snapshot(*each); });
