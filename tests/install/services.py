@@ -98,7 +98,7 @@ class Services(SystemTest):
             units.append(os.path.join(self.scratch, os.path.basename(path).replace('@', '@main')))
             with open(units[-1], 'w', encoding='utf-8') as file:
                 file.write(text)
-        self.assertEqual(len(units), 3)
+        self.assertEqual(len(units), 4)
         checked = run(['systemd-analyze', 'verify', '--man=no', *units])
         own = [line for line in checked.stderr.splitlines() if self.scratch in line]
         self.assertEqual((checked.returncode, own), (0, []), checked.output())
