@@ -84,7 +84,8 @@ namespace {
 /// Members, a gateway, an application and those who only follow, each on a driver of its own.
 class SequencerRig {
   public:
-    explicit SequencerRig(int followers) : machine_(kFirstReader + followers), members_(machine_, true) {
+    explicit SequencerRig(int followers)
+        : machine_(kFirstReader + followers, kCounterBytes), members_(machine_, true) {
         for (int i = 0; i < followers; ++i) {
             const int driver = kFirstReader + i;
             Client& client = machine_.connect(driver);
@@ -132,6 +133,8 @@ class SequencerRig {
   private:
     static constexpr int kGateway = kMembers;
     static constexpr int kFirstReader = kMembers + 1;
+    /// A member has streams, and so counters, for each follower.
+    static constexpr std::int32_t kCounterBytes = 256 * 1024;
 
     void poll() {
         // There is much to wait for at the beginning.
