@@ -152,7 +152,7 @@ class Life:
         site.begin_backup()
         site.await_full_strength()
         for number in GATEWAYS:
-            site.wait(lambda: f'cut {self.cuts[-1]}\n' in read_text(site.journal(number)), f'gateway {number} to learn the cut')
+            site.wait(lambda: restored['history'] in read_text(site.journal(number)), f'gateway {number} in the new history')
         site.await_ready(*site.services)
 
     def end(self):
