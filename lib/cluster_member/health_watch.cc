@@ -113,6 +113,7 @@ void HealthWatch::look_at_members(Instant now) {
         membership);
 
     std::size_t sound_peers = 0;
+    std::size_t silent_peers = 0;
     for (PeerHealth& peer : health_.peers) {
         const bool lags = leads && node.acknowledged_by(peer.id) < 0;
         const Standing told = vitals_.told(peer.id)
@@ -122,12 +123,14 @@ void HealthWatch::look_at_members(Instant now) {
             {peer.id, vitals_.answers(peer.id, now), parts_.former.disk_of(peer.id), told}, membership);
         peer.clock_difference = vitals_.clocks().difference(peer.id, now);
         sound_peers += vitals_.answers(peer.id, now) && told == Standing::kVoter ? 1 : 0;
+        silent_peers += vitals_.answers(peer.id, now) ? 0 : 1;
     }
     const bool needed_recovery = health_.needs_recovery;
     count_failures(health_, parts_.options.id, membership, parts_.options.durability);
     // A member that joins with an old snapshot knows only the disks of that time. A quorum of voters knows
-    // better.
-    if (health_.standing == Standing::kOtherDisk && sound_peers >= membership.majority()) {
+    // better. Its peers answer one after the other, so one that is still silent may complete that quorum.
+    if (health_.standing == Standing::kOtherDisk && sound_peers > 0 &&
+        sound_peers + silent_peers >= membership.majority()) {
         health_.needs_recovery = false;
     }
     if (health_.needs_recovery && !needed_recovery) {
