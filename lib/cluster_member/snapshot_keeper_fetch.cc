@@ -149,18 +149,17 @@ void SnapshotKeeper::use_fetched(const SnapshotHead& head, bool is_ordered) {
     if (shelf_.is_busy()) {
         return;
     }
+    const bool would_skip_claims = join_at_ >= 0 && head.position > join_at_;
     if (head.position <= node_.commit() && !is_of_this_log(head)) {
         fetch_.refuse("it belongs to a different history than this member's log");
     } else if (head.position <= node_.commit()) {
         shelf_.put(fetch_.file_name(), head.position);
         fetch_.take();
-    } else if (join_at_ >= 0 && head.position > join_at_) {
-        fetch_.take();  // Installing it would skip log that claims cover.
-    } else if (head.position > log_.end() || (is_ordered && !is_of_this_log(head))) {
+    } else if (!would_skip_claims && (head.position > log_.end() || (is_ordered && !is_of_this_log(head)))) {
         installing_ = head.position;
         install_ = Install::kStopping;
-    } else if (head.position < join_at_) {
-        fetch_.take();  // The leader has moved on.
+    } else if (would_skip_claims || head.position < join_at_) {
+        fetch_.take();  // The leader has named another place to begin.
     }
     // Else the log has it, and the consensus will say so. Installing it would cut acknowledged log.
 }

@@ -206,10 +206,11 @@ void ReplicaStart::begin_empty() {
     const Registration& registration = parts_.registration;
     const bool begins_now = parts_.options.start == FirstIndex::kNow;
     const bool is_observer = !parts_.options.writes && parts_.options.replica.empty();
-    if (registration.application != 0 && registration.first.position > 0) {
+    if (registration.application != 0) {
+        if (registration.first.position <= 0) {
+            return finish_empty({}, {});
+        }
         locator_.emplace(parts_.visitor, Locator::Wanted{LocateBy::kPosition, registration.first.position});
-    } else if (registration.application != 0) {
-        return finish_empty({}, {});
     } else if (begins_now && !is_observer) {
         error_.emplace(EndReason::kRefused,
             "'" + parts_.replica.group() +

@@ -39,7 +39,7 @@ struct Busy : MadeBackup {
         }
     }
     ApplicationSnapshot keep(sequencer::ApplicationId id, std::uint32_t version = 1) {
-        const ApplicationSnapshot snapshot = application_snapshot(id, version);
+        ApplicationSnapshot snapshot = application_snapshot(id, version);
         write(2);
         append_entry(sequencer::kept_entry(stamp(), snapshot.kept));
         return snapshot;
