@@ -19,6 +19,7 @@ DECLARATIONS = ['lib/agent/driver_options.h', 'drivers/driver_runtime/driver_set
                 'lib/cluster_member/options.h', 'lib/fulmar/driver.h']
 FOLDERS = ['lib', 'drivers', 'apps', 'pmd_glue']
 ROW = re.compile(r'\.add\w*\(\s*\{"([\w-]+)"[^}]*\},\s*\w+\.([\w.]+),', re.S)
+ACCESSOR = re.compile(r'(\w+)\(\) const \{ return (.*); \}')
 
 
 def bound_members(text: str) -> dict[str, str]:
@@ -31,6 +32,12 @@ def unread(members: dict[str, str], sources: list[str]) -> list[str]:
     for source in sources:
         words.update(re.findall(r'(?:\.|->|&\w+::)(\w+)\b', source))
     return [name for name, member in members.items() if member not in words]
+
+
+def through_accessors(declarations: str, sources: list[str]) -> str:
+    """The words in each one-line accessor that a source calls, written as members that are read."""
+    bodies = [body for name, body in ACCESSOR.findall(declarations) if not unread({name: name}, sources)]
+    return ' '.join(f'.{word}' for body in bodies for word in re.findall(r'\w+', body))
 
 
 def self_test() -> bool:
@@ -46,6 +53,7 @@ def main() -> int:
     skipped = {ROOT / path for path in TABLES + DECLARATIONS}
     sources = [path.read_text(errors='replace') for folder in FOLDERS for path in (ROOT / folder).rglob('*')
                if path.suffix in ('.h', '.cc') and path not in skipped]
+    sources.append(through_accessors('\n'.join((ROOT / path).read_text() for path in DECLARATIONS), sources))
     found = [f'{table}: {name} is read by nobody' for table in TABLES
              for name in unread(bound_members((ROOT / table).read_text()), sources)]
     print('\n'.join(found) if found else 'settings: ok')
