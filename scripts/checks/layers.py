@@ -9,8 +9,8 @@ import sys
 import tempfile
 
 # What the parts of a sequencer that run in a member stand on.
-ON_MEMBER = {'sequencer/order', 'sequencer/state', 'cluster_member', 'cluster_log', 'cluster', 'archive', 'raft', 'client', 'port',
-             'wire', 'base', 'fulmar'}
+ON_MEMBER = {'sequencer/order', 'sequencer/state', 'cluster_member', 'cluster_log', 'cluster', 'archive', 'raft', 'client',
+             'port', 'wire', 'base', 'fulmar'}
 # What each module of lib/ may include besides itself; `fulmar` headers are the public vocabulary.
 ALLOWED = {
     'fulmar': {'base', 'term', 'wire', 'layout', 'client', 'observe', 'port', 'ring', 'config'},
@@ -40,7 +40,8 @@ ALLOWED = {
     'sequencer/places': ON_MEMBER,
     'sequencer/retention': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places'},
     'sequencer/leader': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places', 'sequencer/retention'},
-    'backup': {'sequencer/order', 'sequencer/state', 'cluster_client', 'cluster_log', 'cluster', 'archive', 'raft', 'client', 'port', 'wire', 'base', 'fulmar'},
+    'backup': {'sequencer/order', 'sequencer/state', 'cluster_client', 'cluster_log', 'cluster', 'archive', 'raft', 'client',
+               'port', 'wire', 'base', 'fulmar'},
     'archive_streams': {'archive', 'client', 'wire', 'base', 'fulmar'},
     'archive_client': {'archive', 'connecting', 'client', 'config', 'base', 'fulmar'},
     'archive_server': {'archive', 'archive_client', 'archive_streams', 'client', 'config', 'layout', 'observe', 'port', 'ring',

@@ -222,7 +222,9 @@ def judge(life, last_index):
 def play(run_):
     form = SHORT if run_.options.short else LONG
     with contextlib.ExitStack() as stack:
-        directory = tempfile.mkdtemp(prefix='year-', dir=run_.out) if run_.out else stack.enter_context(tempfile.TemporaryDirectory())
+        directory = tempfile.mkdtemp(prefix='year-', dir=run_.out)
+        if not run_.out:
+            stack.callback(shutil.rmtree, directory, ignore_errors=True)
         site = Site(stack, directory, stack.enter_context(tempfile.TemporaryDirectory(dir='/dev/shm')), form.log_max)
         life = Life(site, form, run_.say)
         try:

@@ -74,7 +74,7 @@ class Audit:
         """Returns how many of its messages the restores took from it."""
         own, told, lost = read_journal(journal)
         # A gateway that had read nothing after a cut reads on, and is not told. The last check shows that it has lost nothing.
-        assert told == [cut for cut in cuts if cut in told], f'gateway {number} was told of the cuts {told}, and the restores were to {cuts}'
+        assert told == [cut for cut in cuts if cut in told], f'gateway {number} was told of {told}, but the cuts were {cuts}'
         ordered = {index: state[0] % 2**32 for index, state in self.inputs.items() if state[0] >> 32 == number}
         assert sorted(ordered.values()) == list(range(1, len(ordered) + 1)), f'a message of gateway {number} is lost or doubled'
         assert own == ordered, f'gateway {number} differs from the order: {sorted(own.items() ^ ordered.items())[:5]}'
