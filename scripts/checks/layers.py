@@ -46,7 +46,7 @@ ALLOWED = {
     'archive_client': {'archive', 'connecting', 'client', 'config', 'base', 'fulmar'},
     'archive_server': {'archive', 'archive_client', 'archive_streams', 'client', 'config', 'layout', 'observe', 'port', 'ring',
                        'wire', 'base', 'fulmar'},
-    'cluster_client': {'cluster', 'connecting', 'client', 'config', 'base', 'fulmar'},
+    'cluster_client': {'cluster', 'connecting', 'client', 'config', 'wire', 'base', 'fulmar'},
     'cluster': {'archive', 'base', 'fulmar', 'port', 'raft', 'wire'},
     'cluster_services': {'base', 'fulmar'},
     'cluster_member': {'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
