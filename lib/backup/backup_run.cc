@@ -240,7 +240,7 @@ bool BackupRun::may_write() const {
 
 std::optional<Error> BackupRun::trouble() const {
     const std::optional<Error> none;
-    const std::optional<Error> of_snapshots = snapshots_.trouble();
+    std::optional<Error> of_snapshots = snapshots_.trouble();
     for (const auto* each : {&chain_.trouble(), log_ != nullptr ? &log_->trouble() : &none,
              &survey_->trouble(), &start_trouble_, claim_ != nullptr ? &claim_->trouble() : &none}) {
         if (*each) {
