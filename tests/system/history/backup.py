@@ -210,6 +210,7 @@ class PlainCluster(BackupTest):
             self.leader.kill()
             shutil.rmtree(self.leader.dir)
             self.cluster.start(self.leader, **{'serve-backups': True})
+            await_that(lambda: self.leader.status()['serving'], 'the new history', 30, self.leader.process)
             if is_first:
                 self.once()
         self.assert_refused(self.backup(), 2, 'another history', 'a new one')
