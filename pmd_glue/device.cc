@@ -245,12 +245,10 @@ bool Device::retry(Instant now) {
     link_waits_since_ = now;
     was_up_ = false;
     const SigpipeBlocked quiet;
-    control([this] {
-        if (started_) {
-            ::rte_eth_dev_stop(port_id_);
-        }
-        started_ = ::rte_eth_dev_start(port_id_) == 0;
-    });
+    if (started_) {
+        control([this] { ::rte_eth_dev_stop(port_id_); });
+    }
+    control([this] { started_ = ::rte_eth_dev_start(port_id_) == 0; });
     return link_up();
 }
 

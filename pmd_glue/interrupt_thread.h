@@ -9,7 +9,9 @@
 
 namespace fulmar::pmd_glue {
 
-/// Returns when `call` has run. It must not wait for a device: only that thread serves its interrupts.
+/// Returns when `call` has run, and the thread has no event left of a descriptor that `call` has closed.
+/// `call` must not open a descriptor after it has closed one. It must not wait for a device either, because
+/// only that thread serves its interrupts.
 /// threads: any but the interrupt thread itself, after start_eal().
 void run_on_interrupt_thread(std::function<void()> call);
 

@@ -1,4 +1,7 @@
+#include <chrono>
 #include <fmt/core.h>
+#include <sched.h>
+#include <thread>
 #include <unistd.h>
 
 #include <doctest/doctest.h>
@@ -6,6 +9,7 @@
 #include "drivers/packet_dpdk/dpdk_port.h"
 #include "pmd_glue/eal.h"
 #include "pmd_glue/hugepages.h"
+#include "pmd_glue/interrupt_thread.h"
 #include "tests/dpdk/child.h"
 #include "tests/dpdk/echo.h"
 #include "tests/dpdk/spec.h"
@@ -131,4 +135,27 @@ TEST_CASE("dpdk memif: a server survives clients killed in mid-traffic and serve
     }
     REQUIRE(last.ended());
     CHECK(last.exit_status() == 0);
+}
+
+// This test is the last one, because it changes how the threads of the process are scheduled.
+TEST_CASE("dpdk memif: a link is closed and opened again while the interrupt thread is kept waiting") {
+    REQUIRE(pmd_glue::start_eal(test::test_eal_options()));
+    cpu_set_t one{};
+    CPU_SET(static_cast<std::size_t>(::sched_getcpu()), &one);
+    REQUIRE(::sched_setaffinity(0, sizeof one, &one) == 0);
+    int refusals = 0;
+    pmd_glue::run_on_interrupt_thread([&] {
+        const sched_param idle{};
+        refusals = ::sched_setaffinity(0, sizeof one, &one) + ::sched_setscheduler(0, SCHED_IDLE, &idle);
+    });
+    REQUIRE(refusals == 0);
+    for (int round = 0; round < 60; ++round) {
+        const auto server = open_memif(DeviceSpec::Kind::kMemifServer, socket_path("again"));
+        const auto client = open_memif(DeviceSpec::Kind::kMemifClient, socket_path("again"));
+        const auto deadline = test::monotonic_now() + seconds(20);
+        while (!server->device().link_up() || !client->device().link_up()) {
+            REQUIRE(test::monotonic_now() < deadline);
+            std::this_thread::sleep_for(std::chrono::microseconds(100));  // a link has no event
+        }
+    }
 }
