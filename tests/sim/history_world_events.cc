@@ -80,6 +80,7 @@ void HistoryWorld::retire() {
         const auto* life = static_cast<const TallyLife*>(late_->process->life());
         return has_lost_log() || (life != nullptr && life->has_reached(oracle_.last_input()));
     });
+    late_->home.last_end = has_lost_log() ? EndReason::kLogPurged : EndReason::kNone;
     command_ = cluster::encode_visit<sequencer::SequencerCommand>(
         [this](sbe::Encoder<sequencer::SequencerCommand>& command) {
             command.set<"timeout">(seconds(1).ns).set<"verb">(sequencer::ControlVerb::kRetire);
@@ -88,7 +89,11 @@ void HistoryWorld::retire() {
     await("the late application is retired",
         [this] { return oracle_.claims().find(late_->home.application) == nullptr; });
     command_.clear();
-    await("its replica ends", [&] { return has_lost_log() || late_->home.last_end == EndReason::kRetired; });
+    // The replica may first be told that its history is gone. Its next life then begins empty.
+    await("its replica ends", [&] {
+        const EndReason end = late_->home.last_end;
+        return has_lost_log() || end == EndReason::kRetired || end == EndReason::kOtherHistory;
+    });
     is_late_retired_ = true;
     result_.count(HistoryCount::kRetired);
 }
