@@ -15,7 +15,7 @@ namespace fulmar::instructions {
 [[nodiscard]] std::int64_t command_cluster();
 /// Messages of a gateway into a sequencer's order, and an application's answers, which count as well. The
 /// first of the followers runs the application, and the others only follow.
-[[nodiscard]] std::int64_t sequence(int followers);
+[[nodiscard]] std::int64_t sequence(int followers, bool has_backup);
 /// Records through the rings between threads.
 std::int64_t pass_rings();
 

@@ -32,6 +32,7 @@ STREAMS = {
     'cluster': {'total': 'cluster command', 'leader': 'cluster command, leader'},
     'sequencer': {'total': 'sequenced message', 'leader': 'sequenced message, leader'},
     'sequencer-16': {'leader': 'sequenced message, leader, 16 followers'},
+    'sequencer-backup': {'leader': 'sequenced message, leader, with a backup'},
 }
 RECORDED_BYTES = 288
 

@@ -24,11 +24,12 @@ int main(int argc, char** argv) {
         messages = pass_rings();
     } else if (what == "cluster") {
         messages = command_cluster();
-    } else if (what == "sequencer" || what == "sequencer-16") {
-        messages = sequence(what == "sequencer" ? 1 : 16);
+    } else if (what == "sequencer" || what == "sequencer-16" || what == "sequencer-backup") {
+        messages = sequence(what == "sequencer-16" ? 16 : 1, what == "sequencer-backup");
     } else {
         std::fputs(
-            "usage: hot_paths build|exclusive|shared|idle-0|idle-100|idle-1000|rings|cluster|sequencer|sequencer-16\n",
+            "usage: hot_paths build|exclusive|shared|idle-0|idle-100|idle-1000|rings|cluster|sequencer|sequencer-16|"
+            "sequencer-backup\n",
             stderr);
         return 2;
     }

@@ -3,9 +3,18 @@
 #include <memory>
 #include <vector>
 
+#include "backup/backup_run.h"
 #include "perf/instructions/calls.h"
 #include "perf/instructions/members.h"
 #include "sequencer/client/follower_core.h"
+
+// The program builds without valgrind, though it is of no use then.
+#if __has_include(<valgrind/callgrind.h>)
+#include <valgrind/callgrind.h>
+#else
+#define CALLGRIND_START_INSTRUMENTATION
+#define CALLGRIND_STOP_INSTRUMENTATION
+#endif
 
 namespace fulmar::instructions {
 namespace {
@@ -49,6 +58,29 @@ struct Reader {
     }
 };
 
+/// A backup with its directory in memory.
+struct Backup {
+    Backup(Client& own_client, const SequencerOptions& where, port::Clock& clock)
+        : client(own_client),
+          visitor(client, {.members = where.members, .channel = where.channel, .is_bulk = true}),
+          run({.piece_size = 1 << 20, .piece_interval = milliseconds(10)}, {visitor, hub, clock}, {}) {}
+
+    Client& client;
+    cluster_client::Visitor visitor;
+    drivers::MemoryDisk disk;
+    drivers::MemoryStorage storage{disk, {.seed = 1}};
+    archive::StorageHub hub{storage};
+    backup::BackupRun run;
+
+    void poll(Instant now) {
+        client.poll(now);
+        run.poll(now);
+        if (const auto& error = run.error()) {
+            value_of(Result<int>(Unexpected{*error}));
+        }
+    }
+};
+
 }  // namespace
 
 // A turn of each process, with its driver.
@@ -84,8 +116,10 @@ namespace {
 /// Members, a gateway, an application and those who only follow, each on a driver of its own.
 class SequencerRig {
   public:
-    explicit SequencerRig(int followers)
-        : machine_(kFirstReader + followers, kCounterBytes), members_(machine_, true) {
+    SequencerRig(int followers, bool has_backup)
+        : backup_driver_(kFirstReader + followers),
+          machine_(backup_driver_ + (has_backup ? 1 : 0), kCounterBytes),
+          members_(machine_, true) {
         for (int i = 0; i < followers; ++i) {
             const int driver = kFirstReader + i;
             Client& client = machine_.connect(driver);
@@ -109,6 +143,13 @@ class SequencerRig {
         while (!std::ranges::all_of(readers_, [](const auto& each) { return each->follower.is_live(); })) {
             poll();
         }
+        if (has_backup) {
+            backup_ = std::make_unique<Backup>(
+                machine_.connect(backup_driver_), options_at(backup_driver_), machine_.clock);
+            while (!backup_->run.status(machine_.clock.now()).is_following) {
+                poll();
+            }
+        }
         if (followers > 1) {
             // Until the leader has forgotten those who follow other members now.
             for (const Instant end = machine_.clock.now() + seconds(7); machine_.clock.now() < end;) {
@@ -127,8 +168,15 @@ class SequencerRig {
             (i == 0 ? measured_application : measured_observer)(
                 machine_.driver(kFirstReader + static_cast<int>(i)), now, *readers_[i]);
         }
+        if (backup_ != nullptr) {
+            machine_.driver(backup_driver_).poll_inline(now);
+            backup_->poll(now);
+        }
         return measured_gateway(machine_.driver(kGateway), now, *client_, *gateway_, messages);
     }
+
+    /// Returns the last index that the backup has written.
+    [[nodiscard]] std::uint64_t backed_up() { return backup_->run.status(machine_.clock.now()).end.index; }
 
   private:
     static constexpr int kGateway = kMembers;
@@ -144,25 +192,35 @@ class SequencerRig {
         for (const auto& reader : readers_) {
             reader->poll(machine_.clock.now());
         }
+        if (backup_ != nullptr) {
+            backup_->poll(machine_.clock.now());
+        }
     }
 
+    const int backup_driver_;
     Machine machine_;
     Echo echo_;
     Members members_;
     std::vector<std::unique_ptr<Reader>> readers_;
+    std::unique_ptr<Backup> backup_;
     std::unique_ptr<Client> client_;
     std::unique_ptr<Gateway> gateway_;
 };
 
 }  // namespace
 
-std::int64_t sequence(int followers) {
-    SequencerRig rig(followers);
+std::int64_t sequence(int followers, bool has_backup) {
+    CALLGRIND_STOP_INSTRUMENTATION;  // The start would take longer than all the rest.
+    SequencerRig rig(followers, has_backup);
+    CALLGRIND_START_INSTRUMENTATION;
     std::uint64_t answered = 0;
     for (std::uint64_t sent = 0; answered < kInputs;) {
         const std::uint64_t messages = std::min(kInputs - sent, kInputsOpen - (sent - answered));
         answered += rig.turn(messages);
         sent += messages;
+    }
+    if (has_backup && rig.backed_up() == 0) {
+        throw std::runtime_error("the backup has copied nothing while the messages were counted");
     }
     return static_cast<std::int64_t>(2 * kInputs);
 }
