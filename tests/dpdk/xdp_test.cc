@@ -54,9 +54,7 @@ TEST_CASE("dpdk af_xdp: who wants an interface waits for a driver that is about 
     CHECK(second.get());
 }
 
-#ifdef __SANITIZE_ADDRESS__
 /// Programs may have options of their own: the library has none.
 extern "C" const char* __lsan_default_options() {
     return "print_suppressions=0";
 }
-#endif
