@@ -281,6 +281,10 @@ void add_history(SettingTable& table, NodeOptions& o) {
         .defaults_to("false in a cluster that was created at level 2, else true");
     table.add({"serve-backups"}, m.serves_backups, config::Switch{},
         "Let `fulmar backup run` read the log and the snapshots of a plain cluster; a sequencer always does");
+    table
+        .add_list({"backup-clients"}, m.backup_clients,
+            "Clients of the credentials-file that may run a backup, besides the admins")
+        .defaults_to("none where there are admins, else all");
     table.add({"backup-log-max"}, m.backup_log_max, LogAmount(),
         "How much log a plain cluster keeps for a backup that is behind");
 }
@@ -361,6 +365,10 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
     if (!member.admins.empty() && options.credentials_file.empty()) {
         return refuse(
             loader, "admins", "admins needs a credentials-file: without one, clients have no names");
+    }
+    if (!member.backup_clients.empty() && options.credentials_file.empty()) {
+        return refuse(loader, "backup-clients",
+            "backup-clients needs a credentials-file: without one, clients have no names");
     }
     return Done{};
 }

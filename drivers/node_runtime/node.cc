@@ -42,14 +42,17 @@ std::string_view to_string(raft::Durability durability) {
     return "?";
 }
 
-/// An admin whom no line accepts would be a typing error that shows only when somebody asks for a snapshot.
-Status check_admins(const std::vector<std::string>& admins, std::string_view credentials) {
+/// A name that no line accepts would be a typing error that shows only when its client is refused.
+Status check_roles(const cluster::MemberOptions& member, std::string_view credentials) {
     FULMAR_TRY(lines, archive::parse_credential_lines(credentials));
-    for (const std::string& admin : admins) {
-        const bool is_known = std::any_of(lines.begin(), lines.end(),
-            [&](const archive::CredentialLine& line) { return line.principal == admin; });
-        if (!is_known) {
-            return fail(ErrorCode::kGeneric, "no line accepts the admin '" + admin + "'");
+    for (const auto* names : {&member.admins, &member.backup_clients}) {
+        for (const std::string& name : *names) {
+            const bool is_known = std::any_of(lines.begin(), lines.end(),
+                [&](const archive::CredentialLine& line) { return line.principal == name; });
+            if (!is_known) {
+                const std::string role = names == &member.admins ? "admin" : "backup client";
+                return fail(ErrorCode::kGeneric, "no line accepts the " + role + " '" + name + "'");
+            }
         }
     }
     return Done{};
@@ -201,7 +204,7 @@ Status RunningNode::read_secrets() {
         if (!credentials) {
             return fail(ErrorCode::kGeneric, options_.credentials_file + ": " + credentials.error().message);
         }
-        if (const Status known = check_admins(options_.member.admins, text); !known) {
+        if (const Status known = check_roles(options_.member, text); !known) {
             return fail(ErrorCode::kGeneric, options_.credentials_file + ": " + known.error().message);
         }
         credentials_ = *std::move(credentials);

@@ -16,8 +16,7 @@ bool BackupDesk::on_visit(Visit& visit, Instant now) {
     if (!report && !retirement && !sbe::Decoder<ListBackups>::decode(visit.request())) {
         return false;
     }
-    if (admit(visit) && (!report || take(visit, *report, now)) &&
-        (!retirement || take(visit, *retirement, now))) {
+    if (admit(visit) && (!report || take(visit, *report, now)) && (!retirement || take(visit, *retirement))) {
         answer(visit);
     }
     return true;
@@ -44,6 +43,9 @@ bool BackupDesk::take(Visit& visit, const sbe::Decoder<ReportBackup>& report, In
     if (!parts_.options.allows_backups()) {
         visit.refuse(VisitFault::kRefused,
             "the leader serves no backups: set `serve-backups = true` in each member's configuration");
+    } else if (!parts_.options.may_run_backups(visit.principal())) {
+        visit.refuse(VisitFault::kRefused,
+            "this login may not run a backup: add its name to `backup-clients` in each member's configuration");
     } else if (!BackupClaims::is_valid_name(name) || position < 0 ||
                report.data<"head">().size() != head.size()) {
         visit.refuse(VisitFault::kRefused, "the backup's report is malformed");
@@ -71,17 +73,18 @@ bool BackupDesk::take(Visit& visit, const sbe::Decoder<ReportBackup>& report, In
     return true;
 }
 
-bool BackupDesk::take(Visit& visit, const sbe::Decoder<RetireBackup>& request, Instant now) {
-    if (!parts_.options.admins.empty() && !parts_.options.is_admin(visit.principal())) {
-        visit.refuse(VisitFault::kRefused,
-            "only the `admins` in the members' configuration may do this: log in as one of them");
+bool BackupDesk::take(Visit& visit, const sbe::Decoder<RetireBackup>& request) {
+    const MemberOptions& options = parts_.options;
+    const bool has_admins = !options.admins.empty();
+    if (has_admins ? !options.is_admin(visit.principal()) : !options.may_run_backups(visit.principal())) {
+        visit.refuse(
+            VisitFault::kRefused, std::string("only the ") + (has_admins ? "`admins`" : "`backup-clients`") +
+                                      " in the members' configuration may do this: log in as one of them");
         return false;
     }
-    // It does not wait for its turn, which a busy backup's reports could take every time. The backup's next
-    // report waits instead, until the retirement is applied.
     const std::string_view name = request.data<"name">();
-    if (find(name) != nullptr && parts_.appender.append_backup_retired(name)) {
-        logged_at_.insert_or_assign(std::string(name), now);
+    if (find(name) != nullptr) {
+        (void)parts_.appender.append_backup_retired(name);  // The visitor repeats its request.
     }
     return true;
 }
@@ -94,7 +97,9 @@ const BackupClaim* BackupDesk::find(std::string_view name) const {
 
 bool BackupDesk::may_log(std::string_view name, Instant now) {
     std::erase_if(logged_at_, [&](const auto& each) { return now - each.second >= kEntryInterval; });
-    return logged_at_.size() < BackupClaims::kBackupsMax && !logged_at_.contains(name);
+    // Until a retirement is applied, the state still has its claim, and a report would bring that back.
+    return parts_.state.position() >= parts_.appender.backups_retired_until() &&
+           logged_at_.size() < BackupClaims::kBackupsMax && !logged_at_.contains(name);
 }
 
 void BackupDesk::answer(Visit& visit) const {

@@ -1,5 +1,5 @@
 /// Answers the requests of cluster/backup_schema.h, and logs the backups' claims while the member leads.
-/// threads: the member's.  bounds: it logs at most one entry about a backup in kEntryInterval.
+/// threads: the member's.  bounds: it logs at most one report of a backup in kEntryInterval.
 #pragma once
 
 #include <functional>
@@ -41,7 +41,7 @@ class BackupDesk {
     // Each of these three returns false if it has refused the visit.
     [[nodiscard]] bool admit(Visit& visit) const;
     [[nodiscard]] bool take(Visit& visit, const sbe::Decoder<ReportBackup>& report, Instant now);
-    [[nodiscard]] bool take(Visit& visit, const sbe::Decoder<RetireBackup>& request, Instant now);
+    [[nodiscard]] bool take(Visit& visit, const sbe::Decoder<RetireBackup>& request);
     [[nodiscard]] const BackupClaim* find(std::string_view name) const;
     [[nodiscard]] bool may_log(std::string_view name, Instant now);
     void answer(Visit& visit) const;

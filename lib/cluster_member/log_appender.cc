@@ -102,7 +102,11 @@ bool LogAppender::append_backup_retired(std::string_view name) {
     sbe::Encoder<BackupRetired> entry(buffer_);
     entry.set<"leadershipTermId">(term_).set<"timestamp">(time_ns_).data<"name">(name);
     const auto bytes = entry.finish();
-    return bytes && offer(*bytes);
+    if (!bytes || !offer(*bytes)) {
+        return false;
+    }
+    backups_retired_until_ = position();
+    return true;
 }
 
 bool LogAppender::append_membership(const raft::Membership& membership) {

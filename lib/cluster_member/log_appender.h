@@ -28,6 +28,7 @@ class LogAppender {
         publication_ = &publication;
         term_ = term;
         time_ns_ = 0;
+        backups_retired_until_ = 0;
     }
     void close() { publication_ = nullptr; }
     [[nodiscard]] bool is_open() const { return publication_ != nullptr; }
@@ -63,6 +64,8 @@ class LogAppender {
     [[nodiscard]] bool append_backup_reached(
         std::string_view name, std::int64_t position, const BackupHead& head);
     [[nodiscard]] bool append_backup_retired(std::string_view name);
+    /// Returns the end of this term's last BackupRetired, or 0.
+    [[nodiscard]] std::int64_t backups_retired_until() const { return backups_retired_until_; }
 
     /// Appends an entry of the layer, given in pieces. A member without that layer ends at it.
     [[nodiscard]] bool append_event(std::span<const std::span<const std::byte>> pieces);
@@ -97,6 +100,7 @@ class LogAppender {
     bool is_held_ = false;
     raft::Term term_ = 0;
     std::int64_t time_ns_ = 0;
+    std::int64_t backups_retired_until_ = 0;
     std::array<std::byte, kEventMax> buffer_{};
 };
 

@@ -113,6 +113,8 @@ struct MemberOptions {
 
     /// Whether a plain cluster serves backups. See allows_backups().
     bool serves_backups = false;
+    /// Who may run a backup besides the admins. See may_run_backups().
+    std::vector<std::string> backup_clients;
     /// A plain cluster keeps at most this much log for a backup that is behind.
     std::int64_t backup_log_max = std::int64_t{16} << 30;
 
@@ -125,6 +127,13 @@ struct MemberOptions {
     [[nodiscard]] bool is_admin(std::span<const std::byte> principal) const {
         const std::string_view name(reinterpret_cast<const char*>(principal.data()), principal.size());
         return !name.empty() && std::find(admins.begin(), admins.end(), name) != admins.end();
+    }
+    /// A backup holds the log, and names the head that the members attest. Where the configuration gives no
+    /// client a role, every client may do that.
+    [[nodiscard]] bool may_run_backups(std::span<const std::byte> principal) const {
+        const std::string_view name(reinterpret_cast<const char*>(principal.data()), principal.size());
+        return (admins.empty() && backup_clients.empty()) || is_admin(principal) ||
+               (!name.empty() && std::ranges::find(backup_clients, name) != backup_clients.end());
     }
     /// Without the setting, replays are open in a cluster that may have readers which send no credentials.
     [[nodiscard]] bool has_open_replays(const History& history) const {

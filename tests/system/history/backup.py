@@ -157,6 +157,12 @@ class Sequencer(SequencerBackupTest):
         self.once()
         self.assertTrue(self.listed()['application_snapshots'][0]['withdrawn'])
 
+        running = self.backup()
+        self.await_claim(self.send)
+        self.ask('sequencer', 'retire', 'backup', '--dir', self.leader.driver_dir)
+        self.assertEqual(running.wait(), 2, running.output())
+        self.assertEqual(self.leader.status()['backups'], [])
+
     def test_it_records_a_gap_and_is_pruned_while_it_runs(self):
         self.begin(**{'log-max': '2m'})
         self.send()
@@ -222,10 +228,12 @@ class PlainCluster(BackupTest):
             path.touch(0o600)
             path.write_text(text, encoding='ascii')
             return str(path)
-        self.members(**{'serve-backups': True, 'credentials-file': secret('all', 'saver one\noperator two\n'),
-                        'admins': ['operator']})
+        self.members(**{'serve-backups': True, 'credentials-file': secret('all', 'saver one\noperator two\ntrader three\n'),
+                        'admins': ['operator'], 'backup-clients': ['saver']})
         saver = ['--credentials-file', secret('saver', 'saver one\n')]
         self.assert_refused(self.backup(), 2, '--credentials-file')
+        self.assert_refused(self.backup('--credentials-file', secret('trader', 'trader three\n')), 2, '`backup-clients`')
+        self.assertEqual(self.leader.status()['backups'], [])
         self.once(*saver)
         retire = ['backup', 'retire', 'backup', *self.at]
         self.assert_refused(run([FULMAR, *retire, *saver]), 1, '`admins`')
