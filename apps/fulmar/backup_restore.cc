@@ -1,10 +1,13 @@
 // fulmar backup restore: makes the directories of a new cluster from a backup.
 #include <algorithm>
+#include <cerrno>
 #include <charconv>
 #include <filesystem>
 #include <fmt/core.h>
+#include <map>
 #include <memory>
 #include <random>
+#include <sys/stat.h>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -113,18 +116,29 @@ struct LockedDirectory {
     ArchiveStorage storage;
 };
 
-Result<LockedDirectory> lock_empty_directory(const std::string& dir, std::uint64_t room) {
+/// What the directories so far will add to each disk. It is negative where they free more.  units: bytes
+using DiskGrowth = std::map<dev_t, std::int64_t>;
+
+Result<LockedDirectory> lock_empty_directory(const std::string& dir, std::uint64_t room, DiskGrowth& growth) {
     std::error_code failed;
     if (std::filesystem::create_directories(dir, failed); failed) {
         return fail(ErrorCode::kGeneric, failed.message());
     }
     FULMAR_TRY(storage, ArchiveStorage::open(dir, false));
+    struct stat status {};
+    if (::stat(dir.c_str(), &status) != 0) {
+        return fail(ErrorCode::kGeneric, std::generic_category().message(errno));
+    }
+    std::int64_t& added = growth[status.st_dev];
+    added += static_cast<std::int64_t>(room);
     // This comes first, so that somebody else's directory gets no lock file.
-    backup::RoomCheck check(storage.hub(), drivers::DirectoryLock::kFileName, room);
+    backup::RoomCheck check(storage.hub(), drivers::DirectoryLock::kFileName,
+        static_cast<std::uint64_t>(std::max<std::int64_t>(added, 0)));
     storage.run(check);
     if (check.error()) {
         return Unexpected{*check.error()};
     }
+    added -= static_cast<std::int64_t>(check.leftover_length());
     FULMAR_TRY(lock, drivers::DirectoryLock::take(dir));
     return LockedDirectory{std::move(lock), std::move(storage)};
 }
@@ -145,8 +159,9 @@ class RestoreRun {
                 .time_ns = drivers::SystemClock().epoch_ms() * 1'000'000},
             .names_disks = options.durability != "memory",
             .lock_name = drivers::DirectoryLock::kFileName};
+        DiskGrowth growth;
         for (const RestoredMember& member : options.members) {
-            auto target = lock_empty_directory(member.dir, backup::room_for(plan));
+            auto target = lock_empty_directory(member.dir, backup::room_for(plan), growth);
             if (!target) {
                 return fail(
                     target.error().code, "cannot restore into " + member.dir + ": " + target.error().message);

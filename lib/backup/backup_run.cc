@@ -77,7 +77,8 @@ int BackupRun::poll(Instant now) {
         find_start(*description, *facts_);
     }
     if (start_ && (has_news || start_ != start_before)) {
-        snapshots_.want(*survey_, *start_);
+        // The members may still have snapshots that `prune` has removed, or is removing at this moment.
+        snapshots_.want(*survey_, std::max(*start_, catalog_.pruned_until()));
     }
     if (const auto position = claimed_position(); position && claim_ != nullptr) {
         work += claim_->poll(now, *position);

@@ -99,6 +99,14 @@ std::optional<std::uint64_t> Catalog::find(const Hash& hash) const {
     return found == links_.rend() ? std::nullopt : std::optional(found->number);
 }
 
+std::int64_t Catalog::pruned_until() const {
+    if (pieces_.empty() || links_.front().number == 1) {
+        return 0;
+    }
+    const MemberSnapshot* base = member_snapshot_from(pieces_.front().begin.position);
+    return base != nullptr ? base->place.position : pieces_.front().begin.position;
+}
+
 const Piece* Catalog::piece_at(std::int64_t position) const {
     const auto found = std::ranges::partition_point(
         pieces_, [&](const Piece& each) { return each.end.position <= position; });

@@ -70,6 +70,8 @@ class Catalog {
     }
     /// Returns when the last gap was recorded, or 0.  units: ns since 1970
     [[nodiscard]] std::int64_t last_gap_ns() const { return last_gap_ns_; }
+    /// Returns the position before which prunings have given up the snapshots, or 0.
+    [[nodiscard]] std::int64_t pruned_until() const;
     /// Returns where the next piece must begin, or nothing before the first piece.
     [[nodiscard]] const std::optional<Place>& end() const { return end_; }
 

@@ -144,6 +144,11 @@ void CatalogLoad::link_manifests() {
             return stop_at(next, manifest_name(next) + " does not belong to this backup, since " +
                                      added.error().message + kFetchAdvice);
         }
+        // A snapshot that was copied again has its old name.
+        if (const FileEntry* file = each.manifest->file();
+            file != nullptr && !std::holds_alternative<Piece>(each.manifest->content)) {
+            std::erase(pruned_names_, file->name);
+        }
         previous = each.hash;
         ++next;
     }

@@ -46,8 +46,9 @@ int ClusterSurvey::poll_description(Instant now) {
     if (!result) {
         return 0;
     }
-    const Status taken = take_description(*result);
-    describe_trouble_ = taken ? std::nullopt : std::optional(taken.error());
+    const Status taken = take_description(*result, now);
+    const bool is_starting = unused_since_ && now - *unused_since_ < kStartPatience;
+    describe_trouble_ = taken || is_starting ? std::nullopt : std::optional(taken.error());
     described_at_ = taken ? describe_at_ : described_at_;
     if (!taken) {
         target_ = result->is_ok() ? turns_.next(parts_.visitor) : cluster_client::VisitTarget::any();
@@ -57,7 +58,8 @@ int ClusterSurvey::poll_description(Instant now) {
     return 1;
 }
 
-Status ClusterSurvey::take_description(const cluster_client::VisitResult& result) {
+Status ClusterSurvey::take_description(const cluster_client::VisitResult& result, Instant now) {
+    const Instant unused_since = std::exchange(unused_since_, std::nullopt).value_or(now);
     if (!result.is_ok()) {
         return Unexpected{error_of(result)};
     }
@@ -73,15 +75,20 @@ Status ClusterSurvey::take_description(const cluster_client::VisitResult& result
         return unusable(" has sent a description that this version cannot read: upgrade fulmar");
     }
     const cluster::HistoryId history = description->history.id();
+    if (!history.is_set() && description->commit_position == 0) {
+        unused_since_ = unused_since;
+        return unusable(" is of a new cluster that has not begun yet: its first start needs all members");
+    }
     if (!history.is_set()) {
+        // A member of an upgraded cluster passes through level 1 when it replays its log.
         return unusable(
-            " is at level 1, which has no backups: unless it is still starting, run `fulmar cluster "
-            "upgrade`");
+            history_.is_set()
+                ? " has not reached the backup's history: unless it is still starting, check --members"
+                : " is at level 1, which has no backups: unless it is still starting, run `fulmar cluster upgrade`");
     }
     const std::optional<ClusterFacts> known = facts() ? facts() : parts_.chain.catalog().cluster();
     if (history_.is_set() && history != history_) {
         // A member passes through the earlier histories when it replays its log.
-
         has_met_other_history_ = !known || std::ranges::find(known->branches, history,
                                                &cluster::Branch::id) == known->branches.end();
         return unusable(" is of another history than the backup");

@@ -51,9 +51,11 @@ class ClusterSurvey {
 
   private:
     static constexpr Duration kInterval = milliseconds(500);
+    /// A new cluster may take this long to begin its history before that is trouble.
+    static constexpr Duration kStartPatience = seconds(5);
 
     int poll_description(Instant now);
-    [[nodiscard]] Status take_description(const cluster_client::VisitResult& result);
+    [[nodiscard]] Status take_description(const cluster_client::VisitResult& result, Instant now);
     int poll_applications(Instant now);
     /// Returns the id with which the list goes on, or 0.
     [[nodiscard]] Result<std::uint32_t> take_page(const cluster_client::VisitResult& result);
@@ -67,6 +69,7 @@ class ClusterSurvey {
     cluster_client::VisitId describe_ = 0;
     Instant describe_at_{};  // when it is due, or when it was asked for
     Instant described_at_{};
+    std::optional<Instant> unused_since_;  // Each answer since then was of a cluster that has not begun.
     std::optional<cluster::ClusterDescription> description_;
     std::optional<Error> describe_trouble_;
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "archive/storage_task.h"
+#include "backup/file_read.h"
 
 namespace fulmar::backup {
 
@@ -48,7 +49,10 @@ class Prune::Removal final : public archive::StorageTask {
 
 Prune::Prune(archive::StorageHub& hub, Catalog& catalog, const PrunePlan& plan,
     std::vector<std::string> leftovers, std::int64_t now_ns)
-    : hub_(hub), chain_(hub, catalog, ChainWriter::Role::kPrune), names_(std::move(leftovers)) {
+    : hub_(hub),
+      chain_(hub, catalog, ChainWriter::Role::kPrune),
+      names_(std::move(leftovers)),
+      unchecked_(plan.bases) {
     names_.insert(names_.end(), plan.names.begin(), plan.names.end());
     if (plan.pruning) {
         (void)chain_.append(*plan.pruning, now_ns);
@@ -60,6 +64,9 @@ Prune::~Prune() = default;
 void Prune::poll() {
     if (is_done_) {
         return;
+    }
+    if (!unchecked_.empty()) {
+        return check_base();
     }
     if (removal_ == nullptr) {
         return poll_chain();
@@ -74,6 +81,23 @@ void Prune::poll() {
 
 std::size_t Prune::removed() const {
     return removal_ != nullptr && chain_.is_idle() ? removal_->removed() : 0;
+}
+
+void Prune::check_base() {
+    if (check_ == nullptr) {
+        check_ = std::make_unique<FileRead>(hub_, unchecked_.back(), [](auto /*bytes*/) { return true; });
+    }
+    check_->poll();
+    if (!check_->is_done()) {
+        return;
+    }
+    if (const auto& error = check_->error()) {
+        error_ = Error{error->code, "nothing was removed, because the rest would depend on a bad snapshot: " +
+                                        error->message + ", or prune to another place"};
+        is_done_ = true;
+    }
+    check_.reset();
+    unchecked_.pop_back();
 }
 
 void Prune::poll_chain() {

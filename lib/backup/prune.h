@@ -1,5 +1,6 @@
-/// Carries out a PrunePlan. The manifest that says what is removed comes first, so a crash leaves a sound
-/// backup, and the next `prune` removes the rest (CatalogLoad::pruned_names).
+/// Carries out a PrunePlan, if the snapshots that take the place of the removed log are sound. The manifest
+/// that says what is removed comes first, so a crash leaves a sound backup, and the next `prune` removes the
+/// rest (CatalogLoad::pruned_names).
 /// threads: one owner, which polls the hub too. Like a StorageTask, it is polled until it is done.
 /// errors: error(), one line.
 #pragma once
@@ -36,11 +37,14 @@ class Prune {
   private:
     class Removal;
 
+    void check_base();
     void poll_chain();
 
     archive::StorageHub& hub_;
     ChainWriter chain_;
     std::vector<std::string> names_;
+    std::vector<FileEntry> unchecked_;
+    std::unique_ptr<FileRead> check_;  // of the last in unchecked_
     std::unique_ptr<Removal> removal_;
     Instant now_{};  // The chain retries by it.
     bool has_spent_reserve_ = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace fulmar::backup {
 namespace {
@@ -79,6 +80,18 @@ void list_removals(const Catalog& catalog, std::uint64_t first_kept, PrunePlan& 
     plan.pruning = pruning;
 }
 
+std::vector<FileEntry> bases_from(const Catalog& catalog, const MemberSnapshot& cut) {
+    std::vector<FileEntry> bases{cut.file};
+    std::set<sequencer::ApplicationId> seen;
+    for (const ApplicationSnapshot& each : catalog.application_snapshots()) {
+        if (each.kept.place.position >= cut.place.position && !catalog.is_withdrawn(each.kept) &&
+            seen.insert(each.kept.application).second) {
+            bases.push_back(each.file);
+        }
+    }
+    return bases;
+}
+
 }  // namespace
 
 PrunePlan plan_prune(const Catalog& catalog, const PruneLimits& limits) {
@@ -95,6 +108,7 @@ PrunePlan plan_prune(const Catalog& catalog, const PruneLimits& limits) {
     plan.restorable_from = restorable == stretches.end() ? std::nullopt : restorable->restorable_from;
 
     std::uint64_t first_kept = 0;
+    const MemberSnapshot* chosen = nullptr;
     std::size_t at = 0;
     for (const MemberSnapshot& cut : catalog.member_snapshots()) {
         while (at < stretches.size() && stretches[at].end.position < cut.place.position) {
@@ -120,10 +134,12 @@ PrunePlan plan_prune(const Catalog& catalog, const PruneLimits& limits) {
         if (const std::uint64_t needed = first_needed(catalog, cut.place.position);
             !lost && pieces_before(catalog, needed) > pieces_before(catalog, first_kept)) {
             first_kept = needed;
+            chosen = &cut;
             plan.length_left = length_from[first_kept - links.front().number];
         }
     }
-    if (first_kept != 0) {
+    if (chosen != nullptr) {
+        plan.bases = bases_from(catalog, *chosen);
         list_removals(catalog, first_kept, plan);
         Catalog left = catalog;
         left.forget_before(first_kept);

@@ -27,6 +27,9 @@ struct PrunePlan {
     std::optional<Place> restorable_from{};  ///< afterwards
     /// The application that keeps it from removing all that the limits ask for, or empty.
     std::string held_by{};
+    /// The snapshots that take the place of what is removed: the members' at the cut, and each application's
+    /// next.
+    std::vector<FileEntry> bases{};
 };
 
 [[nodiscard]] PrunePlan plan_prune(const Catalog& catalog, const PruneLimits& limits);

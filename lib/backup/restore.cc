@@ -20,6 +20,12 @@ struct Restore::Directory {
     std::unique_ptr<cluster::SnapshotOutput> output{};
 
     [[nodiscard]] Unexpected<Error> failure(const Error& error) const {
+        // The parts that write give the advice for a running member.
+        if (error.code == ErrorCode::kStorageSpace && change != nullptr) {
+            return fail(error.code,
+                "cannot restore into " + target.name +
+                    ": its disk is full: make room or keep less of the log with --from, and run the restore again");
+        }
         return fail(error.code, "cannot restore into " + target.name + ": " + error.message);
     }
 };
@@ -59,8 +65,10 @@ cluster::LogOpening::Subject new_log(
 }  // namespace
 
 std::uint64_t room_for(const RestorePlan& plan) {
+    constexpr std::uint64_t kCatalogAndSmallFiles = std::uint64_t{2} << 20;
     // The last segment is allocated whole, and another one is prepared after it.
-    return plan.length() + 2 * static_cast<std::uint64_t>(std::max(plan.cluster.segment_length, 0));
+    return plan.length() + kCatalogAndSmallFiles +
+           2 * static_cast<std::uint64_t>(std::max(plan.cluster.segment_length, 0));
 }
 
 Restore::Restore(archive::StorageHub& backup, const Catalog& catalog, RestorePlan plan, Options options)

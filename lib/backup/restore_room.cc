@@ -27,10 +27,10 @@ void RoomCheck::on_answer(port::StorageCompletion& completion) {
         return take_listing(completion.entries);
     }
     if (length_ > leftover_length_ && length_ - leftover_length_ > completion.value) {
-        return fail({ErrorCode::kStorageSpace, "its disk has room for " +
-                                                   whole_megabytes(completion.value + leftover_length_) +
-                                                   ", and the restore needs " + whole_megabytes(length_) +
-                                                   ": make room, or keep less of the log with --from"});
+        return fail({ErrorCode::kStorageSpace,
+            "its disk has room for " + whole_megabytes(completion.value + leftover_length_) +
+                ", and the restore needs " + whole_megabytes(length_ + 999'999) +
+                ": make room, or keep less of the log with --from"});
     }
     finish();
 }

@@ -25,6 +25,7 @@ class RoomCheck final : public archive::StorageTask {
     [[nodiscard]] bool is_marked() const { return is_marked_; }
     /// Returns what the unfinished restore has written.
     [[nodiscard]] const std::vector<std::string>& leftovers() const { return leftovers_; }
+    [[nodiscard]] std::uint64_t leftover_length() const { return leftover_length_; }
 
   private:
     void step() override;

@@ -43,9 +43,13 @@ RestoreSurvey::RestoreSurvey(archive::StorageHub& hub, const Catalog& catalog, R
 }
 
 void RestoreSurvey::poll() {
-    if (!is_done_) {
-        reader_ == nullptr ? load_snapshot() : read_log();
+    if (is_done_) {
+        return;
     }
+    if (!gaps_.empty()) {
+        return read_after_gap();
+    }
+    reader_ == nullptr ? load_snapshot() : read_log();
 }
 
 void RestoreSurvey::begin_reading() {
@@ -82,10 +86,54 @@ void RestoreSurvey::read_log() {
     if (!reader_->is_done()) {
         return;
     }
-    is_done_ = true;
-    if (const Status concluded = error_ ? Status(Done{}) : conclude(); !concluded) {
-        error_ = concluded.error();
+    if (const Status concluded = error_ ? Status(Unexpected{*error_}) : conclude(); !concluded) {
+        return fail(concluded.error());
     }
+    for (const Gap& gap : catalog_.gaps()) {
+        if (!plan_.application_snapshots.empty() && gap.begin.position >= plan_.cut.place.position &&
+            catalog_.member_snapshot_from(gap.end.position) != nullptr) {
+            gaps_.push_back(gap);
+        }
+    }
+    look_at_next_gap();
+}
+
+void RestoreSurvey::look_at_next_gap() {
+    is_done_ = gaps_.empty();
+    if (!is_done_) {
+        after_gap_ = std::make_unique<sequencer::MemberOrder>();
+        snapshot_ = std::make_unique<cluster::SnapshotInput>(hub_,
+            catalog_.member_snapshot_from(gaps_.back().end.position)->file.name,
+            [this](std::span<const std::byte> record) { return load_order_record(*after_gap_, record); });
+    }
+}
+
+/// No piece records a withdrawal in a gap. The state after the gap tells that there was one, but not which of
+/// the snapshots that are gone it has hit.
+void RestoreSurvey::read_after_gap() {
+    snapshot_->poll();
+    if (!snapshot_->is_done()) {
+        return;
+    }
+    const Gap& gap = gaps_.back();
+    const std::string where = "in the gap after index " + std::to_string(gap.begin.index);
+    if (const auto& error = snapshot_->error()) {
+        plan_.warnings.push_back(
+            "a snapshot that is used here may have been withdrawn " + where + ": " + error->message);
+    } else {
+        for (const ApplicationSnapshot& used : plan_.application_snapshots) {
+            const sequencer::ClaimedApplication* owner = after_gap_->claims().find(used.kept.application);
+            if (owner != nullptr && owner->withdrawn_at >= std::max<std::uint64_t>(gap.begin.index, 1) &&
+                owner->find_snapshot(used.kept.version, used.kept.place.index) == nullptr) {
+                plan_.warnings.push_back("a snapshot of '" + owner->name + "' was withdrawn " + where +
+                                         ": if it may be the one at index " +
+                                         std::to_string(used.kept.place.index) + ", restore with --skip " +
+                                         used.file.name);
+            }
+        }
+    }
+    gaps_.pop_back();
+    look_at_next_gap();
 }
 
 Status RestoreSurvey::conclude() {

@@ -1,5 +1,5 @@
 /// Reads as much of a backup as it takes to plan a restore: a member's snapshot, and the log from there to
-/// the cut. It writes nothing.
+/// the cut. After each later gap it reads the member's snapshot too. It writes nothing.
 /// threads: one owner, which polls the hub too.  errors: error(), one line.
 #pragma once
 
@@ -34,6 +34,8 @@ class RestoreSurvey {
     void load_snapshot();
     void read_log();
     [[nodiscard]] Status conclude();
+    void look_at_next_gap();
+    void read_after_gap();
     void fail(Error error);
 
     archive::StorageHub& hub_;
@@ -46,6 +48,8 @@ class RestoreSurvey {
     std::unique_ptr<cluster::SnapshotInput> snapshot_;
     std::unique_ptr<BackupReader> reader_;
     RestorePlan plan_;
+    std::vector<Gap> gaps_;                              // after the cut; the last is being looked at
+    std::unique_ptr<sequencer::MemberOrder> after_gap_;  // snapshot_ loads it
     std::optional<Error> error_;
     bool is_done_ = false;
 };

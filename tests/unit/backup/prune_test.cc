@@ -134,6 +134,38 @@ TEST_CASE("a power cut during a pruning leaves a sound backup, and the next prun
     }
 }
 
+TEST_CASE("nothing is pruned if the rest would depend on a snapshot that is changed or missing") {
+    BackupRig rig;
+    fill(rig);
+    std::string name;
+    SUBCASE("the members' at the cut") {
+        name = rig.catalog.member_snapshots().at(1).file.name;
+        (void)rig.disk.remove(name);
+    }
+    SUBCASE("the application's after it") {
+        name = rig.catalog.application_snapshots().at(1).file.name;
+        rig.write(name, tick(26));
+    }
+    const std::size_t files = rig.disk.list().size();
+    Prune prune(*rig.hub, rig.catalog, plan_prune(rig.catalog, kAsMuchAsPossible), {}, 0);
+    rig.run(prune);
+    CHECK(prune.error().value().message.find(name) != std::string::npos);
+    CHECK(rig.disk.list().size() == files);
+}
+
+TEST_CASE("a pruned snapshot is not wanted again, and is no leftover if it was copied again") {
+    BackupRig rig;
+    fill(rig);
+    CHECK(rig.catalog.pruned_until() == 0);
+    const PrunePlan plan = plan_prune(rig.catalog, kAsMuchAsPossible);
+    const std::string name = rig.catalog.application_snapshots().front().file.name;
+    rig.append(plan.pruning.value());  // The process has died before its first removal.
+    CHECK(rig.catalog.pruned_until() == after_index(20).position);
+    CHECK(std::ranges::count(rig.load()->pruned_names(), name) == 1);
+    rig.application_snapshot(1, 15);
+    CHECK(std::ranges::count(rig.load()->pruned_names(), name) == 0);
+}
+
 TEST_CASE("on a full disk, prune spends the reserve") {
     BackupRig rig(1 << 20);
     fill(rig);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -218,7 +219,8 @@ inline Result<RestorePlan> plan_of(MadeBackup& made, const RestoreRequest& reque
 
 /// Restores member N onto disks[N]. The process dies after `turns_max` turns, which is an error.
 inline Status restore_onto(MadeBackup& made, const RestoreRequest& request,
-    const std::vector<MemoryDisk*>& disks, int turns_max = 1'000'000, const RestoreDraw& draw = kDraw) {
+    const std::vector<MemoryDisk*>& disks, int turns_max = 1'000'000, const RestoreDraw& draw = kDraw,
+    const std::function<void(int turn)>& each_turn = {}) {
     FULMAR_TRY(plan, plan_of(made, request));
     std::deque<Opened> opened;
     Restore::Options options{.draw = draw};
@@ -232,6 +234,9 @@ inline Status restore_onto(MadeBackup& made, const RestoreRequest& request,
     for (int turn = 0; !restore.is_done(); ++turn) {
         if (turn == turns_max) {
             return fail(ErrorCode::kGeneric, "the process has died");
+        }
+        if (each_turn) {
+            each_turn(turn);
         }
         restore.poll(Instant{turn});
         for (Opened& each : opened) {

@@ -240,6 +240,26 @@ TEST_CASE("after a gap, a required application needs a snapshot, and others get 
     CHECK(fails_with(plan_of(made, {.to = number(0)}), "nothing had happened"));
 }
 
+TEST_CASE("a restore warns of a snapshot that may have been withdrawn in a later gap") {
+    using sequencer::DropCause;
+    for (const DropCause cause : {DropCause::kThinned, DropCause::kWithdrawn}) {
+        Busy made;
+        made.add_application(1, "engine");
+        (void)made.keep(1);
+        const ApplicationSnapshot dropped = made.keep(1);
+        (void)made.end_piece();
+        const RestoreRequest request{.to = number(made.order.index())};
+        made.append_entry(sequencer::dropped_entry(made.stamp(), dropped.kept, cause));
+        made.end_with_gap();
+        const std::string after_gap = made.member_snapshot();
+        const std::vector<std::string> warnings = plan_of(made, request)->warnings;
+        REQUIRE(warnings.size() == (cause == DropCause::kWithdrawn ? 1 : 0));
+        CHECK((warnings.empty() || warnings[0].ends_with("--skip " + dropped.file.name)));
+        damage(made.disk, after_gap);
+        CHECK(plan_of(made, request)->warnings.size() == 1);
+    }
+}
+
 TEST_CASE("an entry without an index belongs to the index after it") {
     Busy made;
     made.add_application(1, "engine");
@@ -280,6 +300,35 @@ TEST_CASE("no directory is touched if one of them is not empty or has no room") 
     CHECK(fails_with(restore_onto(made, {.to = kEnd}, {&empty, &small}), "into dir1: its disk has room for"));
     CHECK(empty.list().empty());
     CHECK(used.list().size() == 1);
+}
+
+TEST_CASE("a disk that fills at any time leaves a directory that is refused, and can be restored again") {
+    Busy made;
+    made.add_application(1, "engine");
+    (void)made.member_snapshot();
+    (void)made.keep(1);
+    made.write(35);
+    (void)made.end_piece();
+    int failures = 0;
+    for (int full_at = 0;; full_at += 1 + full_at / 8) {
+        CAPTURE(full_at);
+        MemoryDisk disk(2 * room_for(*plan_of(made, {.to = kEnd})));
+        const Status restored = restore_onto(made, {.to = kEnd}, {&disk}, 1'000'000, kDraw, [&](int turn) {
+            if (turn >= full_at && disk.free_space() > 0 && has_file(disk, cluster::kUnfinishedRestoreName)) {
+                write_file(disk, "filler" + std::to_string(turn), Bytes(disk.free_space()));
+            }
+        });
+        if (restored) {
+            CHECK(Found(disk).messages == made.written);
+            break;
+        }
+        ++failures;
+        CHECK(fails_with(restored, "into dir0: its disk is full"));
+        CHECK(Found(disk).error);
+        REQUIRE(restore_onto(made, {.to = kEnd}, {&disk}));
+        CHECK(Found(disk).messages == made.written);
+    }
+    CHECK(failures > 5);
 }
 
 TEST_CASE(
