@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "sequencer/order/batch.h"
+#include "sequencer/order/source_fields.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -63,16 +64,7 @@ Status HostLoad::on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const st
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotSource>& source, std::span<const std::byte>) {
-    SourceState state;
-    state.id = source.get<"source">();
-    state.kind = source.get<"kind">();
-    state.name = source.data<"name">();
-    state.epoch = source.get<"epoch">();
-    state.sequence = source.get<"sequence">();
-    state.index = source.get<"index">();
-    state.previous = source.get<"previous">();
-    state.previous_index = source.get<"previousIndex">();
-    state.is_gone = source.get<"isGone">() != 0;
+    SourceState state = source_of(source);
     if (!sbe::known<SourceKindType>(state.kind) || !order_.restore(std::move(state))) {
         return refuse("its source has an invalid kind, id or name");
     }

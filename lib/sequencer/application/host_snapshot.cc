@@ -9,6 +9,7 @@
 #include "base/plant.h"
 #include "fulmar/sbe/encoder.h"
 #include "sequencer/application/snapshot_format.h"
+#include "sequencer/order/source_fields.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -220,18 +221,7 @@ void HostSnapshot::write_order() {
             .template set<"groups">(static_cast<std::uint16_t>(replicas_.size()));
     });
     for (const SourceState& source : order.sources()) {
-        write<SnapshotSource>([&](auto& to) {
-            to.template set<"source">(source.id)
-                .template set<"kind">(source.kind)
-                .template set<"isGone">(std::uint8_t{source.is_gone})
-                .template set<"epoch">(source.epoch)
-                .template set<"sequence">(source.sequence)
-                .template set<"index">(source.index)
-                .template set<"previous">(source.previous)
-                .template set<"previousIndex">(source.previous_index)
-                .template data<"name">(source.name)
-                .template data<"fenced">(std::as_bytes(std::span(source.fenced)));
-        });
+        write<SnapshotSource>([&](auto& to) { put_source_fields<std::uint8_t>(to, source); });
         for (const Writer& writer : source.writers) {
             write<SnapshotWriterOf>([&](auto& to) {
                 to.template set<"clusterSessionId">(writer.session)

@@ -3,21 +3,13 @@
 #include <utility>
 
 #include "fulmar/sbe/decoder.h"
+#include "sequencer/order/source_fields.h"
 
 namespace fulmar::sequencer {
 namespace {
 
 SourceState source_in(const sbe::Decoder<FoundSource>& found) {
-    SourceState source;
-    source.id = found.get<"source">();
-    source.kind = found.get<"kind">();
-    source.name = found.data<"name">();
-    source.epoch = found.get<"epoch">();
-    source.sequence = found.get<"sequence">();
-    source.index = found.get<"index">();
-    source.previous = found.get<"previous">();
-    source.previous_index = found.get<"previousIndex">();
-    source.is_gone = found.get<"isGone">() != 0;
+    SourceState source = source_of(found);
     source.is_halted = found.get<"isHalted">() != 0;
     for (const auto writer : found.group<"writers">()) {
         source.writers.push_back(

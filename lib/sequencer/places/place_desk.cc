@@ -8,6 +8,7 @@
 #include "cluster_member/client_connects.h"
 #include "fulmar/sbe/decoder.h"
 #include "raft/node.h"
+#include "sequencer/order/source_fields.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -28,21 +29,13 @@ std::size_t put_source(const SourceState& source, std::span<std::byte> buffer) {
         return 0;
     }
     sbe::Encoder<FoundSource> to(buffer);
-    to.set<"source">(source.id)
-        .set<"kind">(source.kind)
-        .set<"epoch">(source.epoch)
-        .set<"sequence">(source.sequence)
-        .set<"index">(source.index)
-        .set<"previous">(source.previous)
-        .set<"previousIndex">(source.previous_index)
-        .set<"isGone">(as_flag(source.is_gone))
-        .set<"isHalted">(as_flag(source.is_halted));
+    to.set<"isHalted">(as_flag(source.is_halted));
     auto writers = to.group<"writers">();
     for (const Writer& writer :
         std::span(source.writers).last(std::min(source.writers.size(), kListedWritersMax))) {
         writers.add().set<"openId">(writer.open_id).data<"replica">(writer.replica);
     }
-    to.data<"name">(source.name).data<"fenced">(std::as_bytes(std::span(source.fenced)));
+    put_source_fields<std::uint8_t>(to, source);
     const auto encoded = to.finish();
     return encoded ? encoded->size() : 0;
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sequencer/order/encoded.h"
+#include "sequencer/order/source_fields.h"
 #include "sequencer/state/order_records_schema.h"
 
 namespace fulmar::sequencer {
@@ -37,18 +38,8 @@ std::vector<std::byte> encode_source(const SourceState& source) {
     const auto fenced = std::as_bytes(std::span(source.fenced));
     const std::size_t length = source.name.size() + fenced.size() + source.principal.size();
     auto record = encoded<SnapshotSource>(length, [&](sbe::Encoder<SnapshotSource>& to) {
-        to.set<"source">(source.id)
-            .set<"kind">(source.kind)
-            .set<"epoch">(source.epoch)
-            .set<"sequence">(source.sequence)
-            .set<"index">(source.index)
-            .set<"previous">(source.previous)
-            .set<"previousIndex">(source.previous_index)
-            .set<"isGone">(source.is_gone ? YesNo::kYes : YesNo::kNo)
-            .set<"isHalted">(source.is_halted ? YesNo::kYes : YesNo::kNo)
-            .data<"name">(source.name)
-            .data<"fenced">(fenced)
-            .data<"principal">(source.principal);
+        put_source_fields<YesNo>(to, source);
+        to.set<"isHalted">(source.is_halted ? YesNo::kYes : YesNo::kNo).data<"principal">(source.principal);
     });
     const std::vector<std::byte> dispute = encode_dispute(source.dispute);
     record.insert(record.end(), dispute.begin(), dispute.end());
@@ -109,19 +100,10 @@ Status restore(
 Status restore(
     OrderState& order, const sbe::Decoder<SnapshotSource>& source, std::span<const std::byte> rest) {
     const auto principal = source.data<"principal">();
-    const bool is_next = order.restore({.id = source.get<"source">(),
-        .kind = source.get<"kind">(),
-        .name = std::string(source.data<"name">()),
-        .epoch = source.get<"epoch">(),
-        .sequence = source.get<"sequence">(),
-        .index = source.get<"index">(),
-        .previous = source.get<"previous">(),
-        .previous_index = source.get<"previousIndex">(),
-        .writers = {},
-        .is_gone = source.get<"isGone">() == YesNo::kYes,
-        .is_halted = source.get<"isHalted">() == YesNo::kYes,
-        .principal = {principal.begin(), principal.end()}});
-    if (!is_next) {
+    SourceState state = source_of(source);
+    state.is_halted = source.get<"isHalted">() == YesNo::kYes;
+    state.principal.assign(principal.begin(), principal.end());
+    if (!order.restore(std::move(state))) {
         return invalid("its source does not follow the one before");
     }
     order.restore_fenced(source.data<"fenced">());
