@@ -192,18 +192,24 @@ class FeedAudience final : public sim::Actor {
         if (is_held) {
             return work;
         }
-        return work + reader->poll(
-                          now,
-                          [&](std::span<const std::byte> message, std::int64_t position) {
-                              return on_message(message, position, now);
-                          },
-                          messages_max);
+        const auto handler = [&](std::span<const std::byte> message, std::int64_t position) {
+            if (throws && std::exchange(thrown_at_, position) != position) {
+                throw Thrown{};
+            }
+            return on_message(message, position, now);
+        };
+        try {
+            return work + reader->poll(now, handler, messages_max);
+        } catch (const Thrown&) {
+            return 1;
+        }
     }
 
     [[nodiscard]] Client& client() { return *client_; }
 
     int messages_max = 64;
     bool is_held = false;    ///< its client goes on, and it does not read
+    bool throws = false;     ///< its handler throws once at each message
     std::uint64_t read = 0;  ///< messages of the script
     std::uint64_t wrong = 0;
     Duration longest_pause{};
@@ -211,6 +217,8 @@ class FeedAudience final : public sim::Actor {
     std::unique_ptr<sequencer::FeedReader> reader;
 
   private:
+    struct Thrown {};
+
     bool on_message(std::span<const std::byte> message, std::int64_t position, Instant now) {
         if (position_ > 0) {
             longest_pause = std::max(longest_pause, now - read_at_);
@@ -231,6 +239,7 @@ class FeedAudience final : public sim::Actor {
     const std::uint64_t seed_;
     std::unique_ptr<Client> client_;
     std::int64_t position_ = 0;
+    std::int64_t thrown_at_ = 0;
     Instant read_at_;
 };
 

@@ -84,6 +84,15 @@ TEST_CASE("feed: a reader gets the whole log, once and in order") {
     CHECK(audience.reader->is_live());
 }
 
+TEST_CASE("feed: a message comes again unchanged after its handler has thrown, also one in fragments") {
+    FeedStage stage(2);
+    FeedAudience& audience = stage.listen();
+    stage.run_for(milliseconds(20));
+    audience.throws = true;
+    stage.write(300);
+    require_all_read(stage, audience, 300);
+}
+
 TEST_CASE("feed: who comes late gets the beginning by a replay, and goes over to the feed") {
     FeedStage stage(2);
     stage.write(kMany);

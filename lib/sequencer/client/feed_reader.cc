@@ -217,9 +217,14 @@ int FeedReader::read(Image& image, bool may_change, const Handler& handler, int 
             if (!is_begin && gathered == 0 && !guard_.admits_fragment()) [[unlikely]] {
                 return false;
             }
-            return !is_end ||
-                   (guard_.is_usual(message) ? handler(message, header.position())
-                                             : hand_out_unusual(message, header.position(), handler));
+            try {
+                return !is_end ||
+                       (guard_.is_usual(message) ? handler(message, header.position())
+                                                 : hand_out_unusual(message, header.position(), handler));
+            } catch (...) {
+                message_.resize(gathered);  // The frame comes again.
+                throw;
+            }
         };
         if (is_overwritten_ || !hand_out()) [[unlikely]] {
             is_refused_ = !is_overwritten_;
