@@ -15,6 +15,11 @@ int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, b
         return work;
     }
     report_progress(now, replica_.may_write() ? applied : 0);
+    // The leader's log may lack the end of what the replica has read. The feed finds that out before it
+    // enters the leader's term.
+    if (term < writer_.leader_term()) {
+        return work;
+    }
     if (is_live) {
         report_state(now);
         report_snapshot();

@@ -32,8 +32,8 @@ class ReplicaWriter {
               replica.outbox()) {}
 
     /// applied: the last index that the replica has processed.
-    /// term: the one that the log is in there. Nothing is sent to a leader beyond a branch that the replica
-    /// has not read, because the output may answer messages that the branch has cut off.
+    /// term: the one that the log is in there. No output is sent to the leader of a later term, because it
+    /// may answer messages that this leader's log has lost.
     int poll(Instant now, std::uint64_t applied, std::int64_t term, bool is_live);
     /// The replica can restart from here, so it no longer needs the earlier log.
     void on_snapshot(std::uint64_t index, std::int64_t position) { snapshot_ = SnapshotAt{index, position}; }

@@ -286,7 +286,7 @@ TEST_CASE("source writer: a gateway ends when the order has lost messages that i
     CHECK(at.writer->error()->message.find("lacks them from number 4 on") != std::string::npos);
 }
 
-TEST_CASE("replica writer: sends nothing to a leader beyond a branch that it has not read") {
+TEST_CASE("replica writer: sends nothing to a leader whose term it has not read") {
     Stage stage;
     ScriptedSequencer sequencer(stage);
     FollowerOptions options;
@@ -306,10 +306,15 @@ TEST_CASE("replica writer: sends nothing to a leader beyond a branch that it has
         }
     };
     const std::int64_t read_term = stage.cluster.term;
-    stage.cluster.term += cluster::kRecoveryTermStep;
+    SUBCASE("after a branch") {
+        stage.cluster.term += cluster::kRecoveryTermStep;
+    }
+    SUBCASE("after an election, which may follow the loss of a tail in memory") {
+        ++stage.cluster.term;
+    }
     run_in_term(read_term);
     REQUIRE(writer.has_opened());
     CHECK(sequencer.texts().empty());
-    run_in_term(stage.cluster.term - 1);
+    run_in_term(stage.cluster.term);
     CHECK(sequencer.texts() == std::vector<std::string>{"engine: answer"});
 }
