@@ -1,5 +1,5 @@
 /// A gateway's place in the order. A gateway stores it beside what it has handled, and passes it to its next
-/// open(). It then learns what has survived, even if the cluster was recovered or restored meanwhile.
+/// open(). It then learns what has survived, even if the cluster has lost a part of its log meanwhile.
 /// threads: values, no sharing.
 #pragma once
 
@@ -19,11 +19,13 @@ struct Bookmark {
     std::uint64_t history_low = 0;
     std::uint64_t index = 0;  ///< the last index that the gateway has handled
     std::uint32_t epoch = 0;  ///< counts the openings of the gateway's name
+    std::int64_t term = 0;    ///< the newest leader's term that the gateway has met; 0 if it is unknown
 
     bool operator==(const Bookmark&) const = default;
 };
 
-/// Returns `HISTORY:INDEX:EPOCH`. The history has 32 hexadecimal digits, and the others are decimal.
+/// Returns `HISTORY:INDEX:EPOCH:TERM`. The history has 32 hexadecimal digits, and the others are decimal. An
+/// unknown term is left out.
 [[nodiscard]] inline std::string to_string(const Bookmark& bookmark) {
     constexpr std::string_view kDigits = "0123456789abcdef";
     std::string text;
@@ -32,7 +34,8 @@ struct Bookmark {
             text += kDigits[half >> shift & 0xf];
         }
     }
-    return text + ':' + std::to_string(bookmark.index) + ':' + std::to_string(bookmark.epoch);
+    return text + ':' + std::to_string(bookmark.index) + ':' + std::to_string(bookmark.epoch) +
+           (bookmark.term == 0 ? "" : ':' + std::to_string(bookmark.term));
 }
 
 /// Reads the form that to_string() writes. Returns nothing for any other text.
@@ -48,11 +51,14 @@ struct Bookmark {
     if (second == std::string_view::npos || text[kIndexAt - 1] != ':') {
         return std::nullopt;
     }
+    const std::size_t third = text.find(':', second + 1);
     Bookmark bookmark;
     const bool is_read = read(text.substr(0, kHalf), bookmark.history_high, 16) &&
                          read(text.substr(kHalf, kHalf), bookmark.history_low, 16) &&
                          read(text.substr(kIndexAt, second - kIndexAt), bookmark.index, 10) &&
-                         read(text.substr(second + 1), bookmark.epoch, 10);
+                         read(text.substr(0, third).substr(second + 1), bookmark.epoch, 10) &&
+                         (third == std::string_view::npos ||
+                             (read(text.substr(third + 1), bookmark.term, 10) && bookmark.term > 0));
     return is_read ? std::optional(bookmark) : std::nullopt;
 }
 

@@ -72,7 +72,9 @@ class Gateway {
         std::uint64_t index = 0;
         /// The last message of the bookmark's epoch that is in the order. It is 0 if the epoch is lost.
         std::uint64_t sequence = 0;
-        bool is_history_changed = false;  ///< The cluster was recovered or restored since the bookmark.
+        /// The cluster was recovered or restored since the bookmark. It is also set if the cluster has lost
+        /// the bookmark's index or epoch, because they were only in memory.
+        bool is_history_changed = false;
     };
     /// A handler may take as long as it needs. However, the cluster declares a gateway gone if it is not
     /// polled within the members' `session-timeout`.

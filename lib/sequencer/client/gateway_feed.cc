@@ -19,6 +19,7 @@ GatewayFeed::GatewayFeed(Client& client, cluster_client::Visitor& visitor, const
       opening_(*writer.opening()),
       seed_(writer.open_id()),
       first_position_(start.trace().position),
+      guard_(writer.open_id(), opening_.index, opening_.term),
       inbox_({options.name, opening_.id, opening_.epoch, writer.open_id(), opening_.index}, start.from()) {
     read_from(start.trace(), start.index());
 }
@@ -60,10 +61,7 @@ int GatewayFeed::poll_for_causes(Instant now, const Gateway::Handler& handler, i
         now,
         [&](std::span<const std::byte> message, std::int64_t) {
             cause = inbox_.first_cause(message, causes_until_);
-            if (cause == 0) {
-                (void)inbox_.take(message, handler);
-            }
-            return cause == 0;
+            return cause == 0 && take(message, handler);
         },
         messages_max);
     if (cause != 0) {
@@ -104,7 +102,8 @@ Bookmark GatewayFeed::bookmark() const {
     return {.history_high = history.high,
         .history_low = history.low,
         .index = inbox_.handled(),
-        .epoch = opening_.epoch};
+        .epoch = opening_.epoch,
+        .term = guard_.term()};
 }
 
 }  // namespace fulmar::sequencer

@@ -11,6 +11,7 @@
 
 #include "fulmar/sequencer.h"
 #include "sequencer/client/feed_reader.h"
+#include "sequencer/client/gateway_guard.h"
 #include "sequencer/client/gateway_start.h"
 #include "sequencer/client/inbox.h"
 #include "sequencer/client/locator.h"
@@ -32,10 +33,8 @@ class GatewayFeed {
         }
         return reader_->poll(
             now,
-            [this, &handler](std::span<const std::byte> message, std::int64_t) {
-                (void)inbox_.take(message, handler);
-                return true;
-            },
+            [this, &handler](
+                std::span<const std::byte> message, std::int64_t) { return take(message, handler); },
             messages_max);
     }
 
@@ -43,10 +42,18 @@ class GatewayFeed {
     [[nodiscard]] const FeedReader& reader() const { return *reader_; }
     [[nodiscard]] Bookmark bookmark() const;
     [[nodiscard]] const std::optional<Ending>& error() const {
-        return inbox_.error() ? inbox_.error() : reader_->error();
+        return inbox_.error() ? inbox_.error() : guard_.error() ? guard_.error() : reader_->error();
     }
 
   private:
+    /// Returns false if the message is of another history than the gateway's run.
+    [[nodiscard]] bool take(std::span<const std::byte> message, const Gateway::Handler& handler) {
+        if (!guard_.admits(message)) [[unlikely]] {
+            return false;
+        }
+        (void)inbox_.take(message, handler);
+        return true;
+    }
     void read_from(const Trace& trace, std::uint64_t index);
     int poll_for_causes(Instant now, const Gateway::Handler& handler, int messages_max);
     void go_back();
@@ -57,6 +64,7 @@ class GatewayFeed {
     const SourceWriter::Opening opening_;
     std::uint64_t seed_;
     const std::int64_t first_position_;
+    GatewayGuard guard_;
     Inbox inbox_;
     std::optional<FeedReader> reader_;
     /// The gateway's earlier runs may have messages up to this index that the inbox has not read. It is 0 if

@@ -24,6 +24,7 @@ GatewayStart::GatewayStart(
             .set<"historyLow">(bookmark_.history_low)
             .set<"index">(bookmark_.index)
             .set<"epoch">(bookmark_.epoch)
+            .set<"term">(bookmark_.term)
             .set<"source">(opening_.id)
             .set<"openedAt">(opening_.index);
     };

@@ -18,15 +18,6 @@ constexpr Duration kExplanationPatience = seconds(2);
 /// The pause after a check that a member has refused.
 constexpr Duration kCheckRetry = milliseconds(250);
 
-/// Every event has its term at the same offset.
-std::optional<std::int64_t> term_of_event(std::span<const std::byte> message) {
-    constexpr std::size_t kTermAt = sbe::header_length<Tick> + sbe::offset_of<Tick, "leadershipTerm">;
-    if (message.size() < kTermAt + sizeof(std::int64_t) || !sbe::read_header<SequencerSchema>(message)) {
-        return std::nullopt;
-    }
-    return base::load_le<std::int64_t>(message.data(), kTermAt);
-}
-
 }  // namespace
 
 HistoryGuard::HistoryGuard(cluster_client::Visitor& visitor, const Trace& trace, bool is_checked)

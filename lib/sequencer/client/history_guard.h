@@ -12,10 +12,8 @@
 #include <span>
 #include <string>
 
-#include "base/bytes.h"
-#include "cluster/cluster_schema.h"
+#include "sequencer/client/event_term.h"
 #include "sequencer/client/history_check.h"
-#include "sequencer/order/schema.h"
 
 namespace fulmar::sequencer {
 
@@ -27,10 +25,7 @@ class HistoryGuard {
     /// Whether the message is an event of the present term, and the reader is not held. It needs no other
     /// call then.
     [[nodiscard]] bool is_usual(std::span<const std::byte> message) const {
-        constexpr std::size_t kTermAt = sbe::header_length<Tick> + sbe::offset_of<Tick, "leadershipTerm">;
-        return message.size() >= kTermAt + sizeof(std::int64_t) &&
-               base::load_le<std::int64_t>(message.data(), kTermAt) == usual_term_ &&
-               base::load_le<std::uint16_t>(message.data(), cluster::kSchemaIdAt) == SequencerSchema::kId;
+        return is_event_of_term(message, usual_term_);
     }
     /// Whether another message, which follows `position`, may be handed out now.
     [[nodiscard]] bool admits(std::span<const std::byte> message, std::int64_t position);
@@ -56,8 +51,6 @@ class HistoryGuard {
         kDoubt,     ///< It lasts until a member has confirmed the trace.
         kMismatch,  ///< The history differs. A member is asked only for the reason.
     };
-    /// No entry has this term.
-    static constexpr std::int64_t kNoTerm = INT64_MIN;
 
     [[nodiscard]] bool has_trace() const { return history_.is_set() || term_ != 0; }
     void set_hold(Hold hold);

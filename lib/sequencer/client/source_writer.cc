@@ -43,6 +43,7 @@ struct SourceWriter::Receiver {
         if (history.get<"clusterSessionId">() == writer->session_->id() &&
             history.get<"openId">() == writer->open_id_) {
             writer->history_ = {history.get<"historyHigh">(), history.get<"historyLow">()};
+            writer->answer_term_ = history.get<"term">();
         }
     }
     void operator()(const sbe::Decoder<OpenRefusal>& refusal) const {
@@ -246,7 +247,8 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     }
     if (!opening_) {
         opening_ = Opening{answer.get<"source">(), epoch, sequence, answer.get<"previous">(),
-            answer.get<"previousIndex">(), answer.get<"index">(), answer.get<"position">(), history_};
+            answer.get<"previousIndex">(), answer.get<"index">(), answer.get<"position">(), history_,
+            answer_term_};
     }
     if (max_length_ == 0) {
         max_length_ = session_->message_length() - length_in_batch(0) - kBatchHeader;

@@ -47,6 +47,7 @@ class SourceWriter final : private cluster_client::Companion {
         std::uint64_t index = 0;
         std::int64_t position = 0;     ///< the log position before the opening
         cluster::HistoryId history{};  ///< Only a gateway is told, and only from Level::kHistory on.
+        std::int64_t term = 0;         ///< Only a gateway is told, and not by a leader of an older version.
     };
 
     /// outbox: its owner releases the messages that it has seen in the log.
@@ -136,7 +137,8 @@ class SourceWriter final : private cluster_client::Companion {
     std::uint64_t unanswered_ = 0;
     Confirmation confirmation_ = Confirmation::kNotRequested;
     EndReason refusal_reason_ = EndReason::kRefused;
-    cluster::HistoryId history_;  ///< what precedes the leader's answer
+    cluster::HistoryId history_;  ///< This and the term precede the leader's answer.
+    std::int64_t answer_term_ = 0;
     std::optional<Opening> opening_;
     std::optional<BatchSender> sender_;
     std::int64_t progress_term_ = 0;            ///< the term of the latest progress report

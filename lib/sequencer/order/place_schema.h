@@ -69,7 +69,8 @@ struct HistoryChecked : sbe::Message<PlaceSchema, "HistoryChecked", 5, HistoryHi
 /// VisitFault::kOtherHistory or kGone.
 /// openedAt: the index of the asking gateway's own opening, which has ended the earlier run.
 struct CheckBookmark : sbe::Message<PlaceSchema, "CheckBookmark", 6, HistoryHighField, HistoryLowField,
-                           IndexField, sbe::Field<"openedAt", 1, std::uint64_t>, EpochField, SourceField> {};
+                           IndexField, sbe::Field<"openedAt", 1, std::uint64_t>,
+                           sbe::Field<"term", 30, std::int64_t>, EpochField, SourceField> {};
 
 /// The fields are those of Gateway::Survived.
 struct BookmarkChecked

@@ -76,6 +76,19 @@ HistoryVerdict judge(const ClaimedLog& claimed, const KnownLog& known) {
     return verdict == HistoryVerdict::kLost && is_beyond_cut ? HistoryVerdict::kCut : verdict;
 }
 
+std::optional<LostTail> find_lost_tail(
+    const PlaceIndex& index, const SourceState& gateway, const ClaimedRun& run, std::int64_t until) {
+    const std::optional<PlaceIndex::TermEnd> end = run.term > 0 ? index.term_end(run.term) : std::nullopt;
+    if (!end || end->position >= until) {
+        return std::nullopt;
+    }
+    // The number of a lost epoch is given again.
+    const bool is_epoch_lost =
+        run.epoch > gateway.epoch || index.epoch_begin(gateway.id, run.epoch).value_or(-1) >= end->position;
+    return is_epoch_lost || run.index > end->index ? std::optional(LostTail{end->index, is_epoch_lost})
+                                                   : std::nullopt;
+}
+
 const cluster::Branch* first_cut_after(const cluster::History& history, const cluster::HistoryId& id) {
     const std::optional<std::int64_t> shared = history.shared_until(id);
     const auto cut = std::ranges::find_if(history.branches,

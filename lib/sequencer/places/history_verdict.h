@@ -47,6 +47,24 @@ enum class HistoryVerdict : std::uint8_t {
 
 [[nodiscard]] HistoryVerdict judge(const ClaimedLog& claimed, const KnownLog& known);
 
+/// What a gateway's bookmark says about its run.
+struct ClaimedRun {
+    std::int64_t term = 0;
+    std::uint64_t index = 0;
+    std::uint32_t epoch = 0;
+};
+
+/// What is left of a run whose end the log has lost without a branch.
+struct LostTail {
+    std::uint64_t index = 0;  ///< the last one that has survived
+    bool is_epoch_lost = false;
+};
+
+/// The log is what the run has seen up to the end of the run's term. Returns nothing if all of the run lies
+/// before that end, or if the index knows no such end before the position `until`.
+[[nodiscard]] std::optional<LostTail> find_lost_tail(
+    const PlaceIndex& index, const SourceState& gateway, const ClaimedRun& run, std::int64_t until);
+
 /// Returns the first branch after history `id` that has cut the log, or null.
 [[nodiscard]] const cluster::Branch* first_cut_after(
     const cluster::History& history, const cluster::HistoryId& id);

@@ -264,7 +264,19 @@ void PlaceDesk::on(const sbe::Decoder<CheckBookmark>& request) {
     std::optional<std::uint64_t> sequence = parts_.index.last_sequence(gateway->id, epoch);
     std::optional<std::uint64_t> sequence_at_cut;
     const cluster::Branch* cut = first_cut_after(history, id);
-    if (cut != nullptr) {
+    // Only these can lose entries without a branch. The durability may have been another one then.
+    const bool may_lose = parts_.member.options.durability == raft::Durability::kMemory || !id.is_set();
+    const ClaimedRun run{request.get<"term">(), index, epoch};
+    if (may_lose && !admit_term(run, cut != nullptr)) {
+        return;
+    }
+    const auto lost = may_lose || epoch < gateway->epoch ? find_lost_tail(parts_.index, *gateway, run,
+                                                               cut != nullptr ? cut->position : INT64_MAX)
+                                                         : std::nullopt;
+    if (lost) {
+        index = lost->index;
+        sequence = lost->is_epoch_lost ? std::optional<std::uint64_t>(0) : sequence;
+    } else if (cut != nullptr) {
         index = index_at(*cut);
         const OrderAtBranch* order = parts_.claims.find_branch(cut->position);
         const GatewayAtBranch* then = order == nullptr ? nullptr : order->find(gateway->id);
@@ -293,9 +305,36 @@ void PlaceDesk::on(const sbe::Decoder<CheckBookmark>& request) {
         [&](sbe::Encoder<BookmarkChecked>& answer) {
             answer.set<"index">(index)
                 .set<"sequence">(sequence.value_or(0))
-                .set<"isHistoryChanged">(as_flag(cut != nullptr));
+                .set<"isHistoryChanged">(as_flag(lost || cut != nullptr));
         },
         sbe::encoded_length<BookmarkChecked>));
+}
+
+bool PlaceDesk::admit_term(const ClaimedRun& run, bool has_cut) {
+    const PlaceIndex& index = parts_.index;
+    if (run.term <= 0 || run.term == index.live_term()) {
+        return true;
+    }
+    // The log after the term's end says where the run's epoch has begun.
+    const std::optional<PlaceIndex::TermEnd> end = index.term_end(run.term);
+    const bool is_covered = end && std::ranges::none_of(index.stretches(), [&](const auto& each) {
+        return index.unscanned_until(each.first).value_or(-1) > end->position;
+    });
+    if (!is_covered && (!parts_.has_read_snapshots || parts_.rebuild.hurry_newest())) {
+        refuse_for_rebuild();
+        return false;
+    }
+    const auto oldest = index.find(LocateBy::kOldest, 0, false);
+    const bool may_be_purged =
+        !oldest || (oldest->checkpoint->term > run.term && run.index <= oldest->checkpoint->place.index);
+    if (end || has_cut || may_be_purged || parts_.rebuild.bytes_left() > 0) {
+        return true;
+    }
+    visit_.refuse(VisitFault::kOtherHistory,
+        "the cluster's log has nothing of the bookmark's term " + std::to_string(run.term) +
+            ", so it cannot tell what has survived: it was recovered or replaced, or has lost entries that were "
+            "only in memory; compare with `fulmar sequencer log`, and open the gateway without the bookmark");
+    return false;
 }
 
 void PlaceDesk::refuse_for_rebuild() {

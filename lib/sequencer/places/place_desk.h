@@ -39,6 +39,8 @@ class PlaceDesk {
     void on(const sbe::Decoder<CheckHistory>& request);
     void on(const sbe::Decoder<CheckBookmark>& request);
 
+    /// Refuses the visit, and returns false, if the index cannot tell where the run's term has ended.
+    [[nodiscard]] bool admit_term(const ClaimedRun& run, bool has_cut);
     void send_place(const PlaceIndex::Hit& hit, std::uint32_t first_source);
     void refuse_missing(LocateBy by, std::int64_t value, bool needs_details);
     /// Has the scan of the log that a place belongs to hurried. Returns false if no scan is left there.

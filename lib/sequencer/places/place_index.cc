@@ -32,7 +32,10 @@ std::int64_t PlaceIndex::mark(const OrderState& order, std::int64_t position, st
     if (!live_from_) {
         live_from_ = position;
         stretches_.insert_or_assign(position, Stretch{CheckpointRun(spacing_, true), INT64_MAX});
+    } else if (term != live_term_) {
+        note_term_end(live_term_, {position, order.index()});
     }
+    live_term_ = term;
     CheckpointRun& run = stretch(*live_from_)->run;
     if (position >= run.due_at()) {
         run.add(order, position, term);
@@ -75,7 +78,9 @@ void PlaceIndex::trim(std::int64_t position) {
         each = is_purged && each->first != live_from_ ? stretches_.erase(each) : std::next(each);
     }
     terms_.erase(terms_.begin(), terms_.lower_bound(position));
-    std::erase_if(epoch_ends_, [position](const auto& each) { return each.second.position < position; });
+    const auto is_gone = [position](const auto& each) { return each.second.position < position; };
+    std::erase_if(term_ends_, is_gone);
+    std::erase_if(epoch_ends_, is_gone);
 }
 
 const Checkpoint* PlaceIndex::find_in(const CheckpointRun& run, LocateBy by, std::int64_t value) const {
@@ -134,6 +139,11 @@ PlaceIndex::TermRange PlaceIndex::terms_before(std::int64_t position) const {
     return range;
 }
 
+std::optional<PlaceIndex::TermEnd> PlaceIndex::term_end(std::int64_t term) const {
+    const auto found = term_ends_.find(term);
+    return found == term_ends_.end() ? std::nullopt : std::optional(found->second);
+}
+
 void PlaceIndex::note_opening(
     const OrderState& order, const sbe::Decoder<Opened>& event, std::int64_t position) {
     const SourceState* source = order.find(event.data<"name">());
@@ -141,12 +151,19 @@ void PlaceIndex::note_opening(
     if (source != nullptr && source->kind == SourceKind::kGateway && !source->has_writer(open_id) &&
         !source->is_fenced(open_id)) {
         epoch_ends_[{source->id, source->epoch}] = {position, source->sequence};
+    } else if (source == nullptr && order.sources().size() < OrderState::kSourcesMax) {
+        epoch_ends_[{static_cast<SourceId>(order.sources().size() + 1), 0}] = {position, 0};
     }
 }
 
 std::optional<std::uint64_t> PlaceIndex::last_sequence(SourceId gateway, std::uint32_t epoch) const {
     const auto found = epoch_ends_.find({gateway, epoch});
     return found == epoch_ends_.end() ? std::nullopt : std::optional(found->second.sequence);
+}
+
+std::optional<std::int64_t> PlaceIndex::epoch_begin(SourceId gateway, std::uint32_t epoch) const {
+    const auto found = epoch_ends_.find({gateway, epoch - 1});
+    return found == epoch_ends_.end() ? std::nullopt : std::optional(found->second.position);
 }
 
 }  // namespace fulmar::sequencer

@@ -1,4 +1,4 @@
-/// All that a member knows about places in its log: runs of checkpoints, the beginnings of terms, and the
+/// All that a member knows about places in its log: runs of checkpoints, the bounds of terms, and the
 /// ends of gateways' epochs.
 ///
 /// The live run grows as entries are applied. Every snapshot begins another run. The log before the live run
@@ -39,6 +39,12 @@ class PlaceIndex {
         std::int64_t highest = INT64_MAX;
     };
 
+    /// Where the log has left a term.
+    struct TermEnd {
+        std::int64_t position = 0;  ///< after the term's events, and at or before those of later terms
+        std::uint64_t index = 0;    ///< the last one before that
+    };
+
     /// spacing: as for CheckpointRun.
     explicit PlaceIndex(std::int64_t spacing) : spacing_(spacing) {}
 
@@ -49,7 +55,8 @@ class PlaceIndex {
     /// Where the live run began. It is empty before the first call of mark().
     [[nodiscard]] std::optional<std::int64_t> live_from() const { return live_from_; }
 
-    /// Adds a checkpoint to the live run if one is due. Returns the position of the next one.
+    /// Adds a checkpoint to the live run if one is due. Returns the position of the next one. Call it
+    /// also before the first event of each term.
     std::int64_t mark(const OrderState& order, std::int64_t position, std::int64_t term);
     /// Begins a stretch with the order of a snapshot, unless one has begun there.
     void add_anchor(const OrderState& order, std::int64_t position, std::int64_t term);
@@ -66,11 +73,19 @@ class PlaceIndex {
     void note_term(std::int64_t term, std::int64_t base) { terms_[base] = term; }
     /// Only the terms before the live run are known exactly.
     [[nodiscard]] TermRange terms_before(std::int64_t position) const;
+    void note_term_end(std::int64_t term, const TermEnd& end) { term_ends_[term] = end; }
+    /// Returns nothing if the term has not ended, if the log never had it, or if the index does not cover its
+    /// end.
+    [[nodiscard]] std::optional<TermEnd> term_end(std::int64_t term) const;
+    /// The term of the last call of mark().
+    [[nodiscard]] std::int64_t live_term() const { return live_term_; }
 
     /// The event begins at `position`, and has not been applied to `order` yet.
     void note_opening(const OrderState& order, const sbe::Decoder<Opened>& event, std::int64_t position);
     /// Returns the last message of a gateway's epoch that has ended, if the index covers its end.
     [[nodiscard]] std::optional<std::uint64_t> last_sequence(SourceId gateway, std::uint32_t epoch) const;
+    /// Returns the position of the opening that has begun a gateway's epoch, if the index covers it.
+    [[nodiscard]] std::optional<std::int64_t> epoch_begin(SourceId gateway, std::uint32_t epoch) const;
 
   private:
     struct EpochEnd {
@@ -83,8 +98,10 @@ class PlaceIndex {
     const std::int64_t spacing_;
     std::int64_t log_begin_ = 0;
     std::optional<std::int64_t> live_from_;
+    std::int64_t live_term_ = 0;
     Stretches stretches_;
     std::map<std::int64_t, std::int64_t> terms_;  ///< by the position at which each began
+    std::map<std::int64_t, TermEnd> term_ends_;   ///< by term
     std::map<std::pair<SourceId, std::uint32_t>, EpochEnd> epoch_ends_;
 };
 

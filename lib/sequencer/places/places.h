@@ -33,7 +33,7 @@ class Places {
     Places& operator=(const Places&) = delete;
 
     /// Call it before an event is applied that begins at or after the position that the last call returned.
-    /// That is 0 at first.
+    /// That is 0 at first. Call it also before the first event of each term. Further calls do no harm.
     [[nodiscard]] std::int64_t mark(std::int64_t position);
     /// Call it before an Opened event is applied.
     void before_opening(const sbe::Decoder<Opened>& event, std::int64_t position);

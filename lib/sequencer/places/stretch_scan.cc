@@ -98,6 +98,9 @@ Status StretchScan::take_message(CheckpointRun& run, std::span<const std::byte> 
     const auto header = sbe::read_header<SequencerSchema>(message);
     if (!header) {
         if (const auto event = sbe::Decoder<cluster::NewLeadershipTermEvent>::decode(message)) {
+            if (!run.checkpoints().empty()) {
+                index_.note_term_end(term_, {message_at_, order_.index()});
+            }
             term_ = event->get<"leadershipTermId">();
             index_.note_term(term_, message_at_);
         }

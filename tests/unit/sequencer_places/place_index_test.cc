@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "fulmar/sbe/dispatch.h"
+#include "sequencer/places/history_verdict.h"
 #include "sequencer/places/index_rebuild.h"
 #include "tests/unit/cluster_log/log_rig.h"
 #include "tests/unit/sequencer/order_log.h"
@@ -53,6 +54,7 @@ class RandomLog {
                 append(draw_event());
             }
             truths[rig.sync()] = {order, term_};
+            last_indexes[term_] = order.index();
             (void)rig.end_source();
         }
         term_ -= 2;
@@ -110,6 +112,8 @@ class RandomLog {
     PlaceIndex live{kSpacing};
     std::map<std::int64_t, Truth> truths;
     std::map<std::pair<SourceId, std::uint32_t>, std::uint64_t> last_sequences;
+    std::map<std::pair<SourceId, std::uint32_t>, std::int64_t> opening_terms;
+    std::map<std::int64_t, std::uint64_t> last_indexes;  ///< by term
 
   private:
     test::Bytes draw_event() {
@@ -154,6 +158,7 @@ class RandomLog {
         });
         for (const SourceState& source : order.sources()) {
             last_sequences[{source.id, source.epoch}] = source.sequence;
+            opening_terms.try_emplace({source.id, source.epoch}, term_);
         }
     }
 
@@ -171,6 +176,28 @@ void check_epochs(const RandomLog& log, const PlaceIndex& index) {
     }
 }
 
+/// A bookmark may have any epoch, and any index of its term.
+void check_lost_tails(const RandomLog& log, const PlaceIndex& index) {
+    for (const auto& [epoch, opened_in] : log.opening_terms) {
+        const SourceState& source = *log.order.find(epoch.first);
+        for (std::int64_t term = 1; term < 7 && source.kind == SourceKind::kGateway; term += 2) {
+            const std::uint64_t last = log.last_indexes.at(term);
+            const auto within = find_lost_tail(index, source, {term, last, epoch.second}, INT64_MAX);
+            REQUIRE(within.has_value() == (opened_in > term));
+            const auto beyond = find_lost_tail(index, source, {term, last + 1, epoch.second}, INT64_MAX);
+            REQUIRE(beyond);
+            CHECK(beyond->index == last);
+            CHECK(beyond->is_epoch_lost == (opened_in > term));
+            // A branch there says itself what has survived.
+            CHECK_FALSE(find_lost_tail(
+                index, source, {term, last + 1, epoch.second}, index.term_end(term)->position));
+        }
+    }
+    CHECK_FALSE(index.term_end(2));
+    CHECK_FALSE(index.term_end(7));
+    CHECK(index.live_term() == 7);
+}
+
 }  // namespace
 
 TEST_CASE("place index: finds every index and time, as the log is applied and after a restart") {
@@ -179,6 +206,7 @@ TEST_CASE("place index: finds every index and time, as the log is applied and af
         RandomLog log(seed);
         log.check_finds(log.live, 0);
         check_epochs(log, log.live);
+        check_lost_tails(log, log.live);
 
         PlaceIndex index = log.restarted();
         const auto middle = std::next(log.truths.begin(), 400);
@@ -191,6 +219,7 @@ TEST_CASE("place index: finds every index and time, as the log is applied and af
         CHECK(log.errors.empty());
         log.check_finds(index, 0);
         check_epochs(log, index);
+        check_lost_tails(log, index);
         for (const auto& [position, truth] : log.truths) {
             REQUIRE(index.terms_before(position).lowest == truth.term);
             REQUIRE(index.terms_before(position).highest == truth.term);
