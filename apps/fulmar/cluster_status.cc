@@ -175,12 +175,22 @@ nlohmann::ordered_json members_json(const MemberStatus& status) {
     return members;
 }
 
-nlohmann::ordered_json health_json(const MemberStatus& status) {
+/// The member's own words have placeholders where a command needs its id and its directory.
+std::string unreadiness_of(const MemberStatus& status, const Advice& advice) {
+    const std::int32_t own = status->get<"memberId">();
+    if (seen_by(status, own).standing != Standing::kOtherDisk) {
+        return std::string(status->data<"whyNotReady">());
+    }
+    return "the member has lost its disk and has no vote: take it in with " +
+           advice.command(fmt::format("cluster replace {}", own));
+}
+
+nlohmann::ordered_json health_json(const MemberStatus& status, const Advice& advice) {
     const auto if_known = [](std::int64_t value) {
         return value < 0 ? nullptr : nlohmann::ordered_json(value);
     };
     return {{"standing", word(kStandings, status->get<"standing">().value_or(0))},
-        {"ready", status->data<"whyNotReady">().empty()}, {"why_not_ready", status->data<"whyNotReady">()},
+        {"ready", status->data<"whyNotReady">().empty()}, {"why_not_ready", unreadiness_of(status, advice)},
         {"failures_bearable", status->get<"failuresBearable">().value_or(0)},
         {"needs_recovery", status->get<"needsRecovery">().value_or(0) != 0},
         {"removed", members_that_are(status, Standing::kRemoved)},
@@ -212,7 +222,7 @@ nlohmann::ordered_json status_json(const MemberStatus& status, const Advice& adv
         {"sessions", status->get<"sessions">()}, {"members", members_json(status)},
         {"differences", std::move(differences)}, {"advice", troubles_of(status, advice)}};
     if (status->acting_version() >= kHealthVersion) {
-        object.update(health_json(status));
+        object.update(health_json(status, advice));
     }
     object.update(history_json(status));
     return object;
@@ -241,7 +251,7 @@ void print_members(const MemberStatus& status) {
     }
 }
 
-void print_health(const MemberStatus& status) {
+void print_health(const MemberStatus& status, const Advice& advice) {
     if (status->acting_version() < kHealthVersion) {
         fmt::print("this member is of an older version, and does not report its health\n");
         return;
@@ -253,7 +263,7 @@ void print_health(const MemberStatus& status) {
         fmt::print("{}\n", bearable == 0 ? "the cluster can bear no more failures: the next one stops it"
                                          : "too few voters are there for a quorum");
     }
-    const std::string_view why = status->data<"whyNotReady">();
+    const std::string why = unreadiness_of(status, advice);
     fmt::print("member {} is {}{}", status->get<"memberId">(),
         why.empty() ? "ready" : "not ready: ", base::printable(why));
     if (const std::int64_t free = status->get<"diskFree">().value_or(-1); free >= 0) {
@@ -283,7 +293,7 @@ void print_status(const MemberStatus& status, const Advice& advice) {
     }
     print_history(status, advice);
     print_members(status);
-    print_health(status);
+    print_health(status, advice);
     for (const auto difference : status->group<"differences">()) {
         fmt::print("differs: {}\n", base::printable(difference.data<"text">()));
     }

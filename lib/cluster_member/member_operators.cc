@@ -25,7 +25,8 @@ StatusRole status_role(raft::Role role) {
 /// The reason of a failed snapshot comes from a service, and may be long.
 constexpr std::size_t kSnapshotFailureMax = 512;
 
-void tell_health(sbe::Encoder<StatusAnswer>& answer, const MemberHealth& health, std::int64_t clock_ns) {
+void tell_health(
+    sbe::Encoder<StatusAnswer>& answer, const MemberHealth& health, bool is_apart, std::int64_t clock_ns) {
     answer.set<"standing">(static_cast<std::uint8_t>(health.standing))
         .set<"needsRecovery">(health.needs_recovery ? 1 : 0)
         .set<"isClockWrong">(health.is_clock_wrong ? 1 : 0)
@@ -45,7 +46,9 @@ void tell_health(sbe::Encoder<StatusAnswer>& answer, const MemberHealth& health,
             .set<"hasClock">(peer.clock_difference ? 1 : 0)
             .set<"clockDifference">(peer.clock_difference.value_or(Duration{}).ns);
     }
-    answer.data<"whyNotReady">(health.why_not_ready());
+    answer.data<"whyNotReady">(health.why_not_ready().empty() && is_apart
+                                   ? std::string_view("the member differs from a quorum")
+                                   : health.why_not_ready());
     answer.data<"snapshotFailure">(std::string_view(health.snapshot_failure).substr(0, kSnapshotFailureMax));
 }
 
@@ -125,7 +128,7 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
             }
         }
     }
-    tell_health(answer, health(), clock_ns());
+    tell_health(answer, health(), is_apart(), clock_ns());
     answer.data<"directory">(client_.dir());
     answer.data<"layerTrouble">(layer_ ? layer_->trouble() : std::string_view());
     tell_history(answer);

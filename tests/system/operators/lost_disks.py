@@ -46,6 +46,7 @@ class LostDisks(ClusterTest):
             self.start_member(member, services=[service])
         await_that(lambda: 'differs from a quorum' in self.readiness(2)[1], 'the reason', 30)
         self.assertEqual(self.readiness(2)[0], 503)
+        self.assertFalse(self.status(2)['ready'])
         await_that(lambda: self.readiness(0)[0] == self.readiness(1)[0] == 200, 'the others are ready', 30)
 
     def test_a_member_ends_when_its_directory_is_deleted(self):
@@ -139,6 +140,8 @@ class LostDisks(ClusterTest):
         self.assertFalse(self.seen(emptied, by=leader)['voter'])
         self.assertEqual(self.status(leader)['failures_bearable'], 0)
         self.assertFalse(self.status(emptied)['ready'])
+        await_that(lambda: f'replace {emptied} --dir {self.scratch}/driver{emptied}`' in self.status(emptied)['why_not_ready'],
+                   'a command that is ready to paste', 30)
         await_that(lambda: 'replace' in self.readiness(emptied)[1], 'a probe that names the cure', 30)
         self.assertEqual(self.readiness(emptied)[0], 503)
         self.assert_refused(self.verb(leader, 'transfer', emptied), 1, 'lost its disk')
