@@ -61,6 +61,10 @@ std::string with_commands(const sequencer::RetentionAlarm& alarm, const Advice& 
             text.replace(at, plain.size(), command_on(advice, verb, {.name = alarm.name}));
         }
     }
+    constexpr std::string_view kOfAll = "`fulmar sequencer snapshot`";
+    if (const std::size_t at = text.find(kOfAll); at != std::string::npos) {
+        text.replace(at, kOfAll.size(), advice.command("sequencer snapshot"));
+    }
     return text;
 }
 

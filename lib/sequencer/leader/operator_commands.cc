@@ -87,9 +87,8 @@ std::optional<Status> OperatorCommands::retire(const std::string& name) {
     const bool is_backup = std::ranges::find(backups, name, &cluster::BackupClaim::name) != backups.end();
     const bool is_source = leader_.applied().find(name) != nullptr;
     const bool is_known = is_source || claims.find(name) != nullptr;
-    if (!is_backup && !is_known && !claims.is_retired(name)) {
-        return fail(ErrorCode::kGeneric, "no application, gateway or backup has the name " + quote(name) +
-                                             ": `fulmar sequencer status` lists the names");
+    if (Status allowed = retention_.may_retire(name); !allowed) {
+        return allowed;
     }
     if (is_backup && !member_.appender.append_backup_retired(name)) {
         return std::nullopt;

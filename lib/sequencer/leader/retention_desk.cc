@@ -70,7 +70,8 @@ bool RetentionDesk::answer(Waiting& request) {
 }
 
 std::int64_t RetentionDesk::log_needed_from() const {
-    return std::min(claims_.released().position, snapshots_.needed_from());
+    const std::int64_t released = claims_.released().position;
+    return std::min(released, snapshots_.needed_from(released));
 }
 
 const cluster::History& RetentionDesk::history() const {

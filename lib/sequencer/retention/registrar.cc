@@ -121,9 +121,29 @@ Status check_snapshot(const Situation& at, const cluster::History& history, cons
     if (snapshot.place.position > at.end || snapshot.place.index > at.order.index()) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable, "the leader has not reached its index");
     }
+    if (snapshot.place.time_ns < 0) {
+        return deny("its time lies before 1970: start the replica again");
+    }
     if (application->snapshots.size() > kApplicationSnapshotsMax) {
         return fail(
             ErrorCode::kResourceTemporarilyUnavailable, "the leader is still dropping older snapshots");
+    }
+    return Done{};
+}
+
+Status check_retirement(const Situation& at, std::string_view name) {
+    const bool is_backup = std::ranges::count(at.backups, name, &cluster::BackupClaim::name) > 0;
+    const bool is_retired = at.claims.is_retired(name);
+    const bool is_writer = !is_retired && (at.order.find(name) != nullptr || at.claims.find(name) != nullptr);
+    if (is_backup && is_writer) {
+        return deny(
+            quote(name) +
+            " is the name of a backup, and also of an application or a gateway: retire the backup with "
+            "`fulmar backup retire`, and run this command again only if the other one should go too");
+    }
+    if (!is_backup && !is_writer && !is_retired) {
+        return deny("no application, gateway or backup has the name " + quote(name) +
+                    ": `fulmar sequencer status` lists the names");
     }
     return Done{};
 }
@@ -137,7 +157,9 @@ Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name
     const auto index_of = [](const KeptSnapshot& each) { return each.place.index; };
     const auto found = std::ranges::find(application->snapshots, index, index_of);
     if (found == application->snapshots.end()) {
+        // The tool repeats its command after an election.
         return deny(quote(name) + " has no snapshot at index " + std::to_string(index) +
+                    (application->withdrawn_at >= index ? ", or it is withdrawn already" : "") +
                     ": `fulmar sequencer status` lists its snapshots");
     }
     if (at.is_disputed(*application)) {

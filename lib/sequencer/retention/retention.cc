@@ -35,6 +35,7 @@ Situation Retention::situation() const {
         .claims = claims_,
         .attendees = attendees_,
         .backups = host_.backups(),
+        .lost = host_.lost_snapshots(),
         .now = now_,
         .begin = positions.begin,
         .released = std::max(released_, claims_.released().position),

@@ -41,6 +41,8 @@ class RetentionHost {
     [[nodiscard]] virtual std::optional<Place> oldest_place() const = 0;
     /// Returns a line that says why this member lacks snapshots, or nothing.
     [[nodiscard]] virtual std::string_view snapshots_trouble() const = 0;
+    /// Returns the listed snapshots that no voter holds any more.
+    [[nodiscard]] virtual std::span<const KeptSnapshot> lost_snapshots() const = 0;
     virtual void warn(const std::string& line) = 0;
 
     /// Returns the term if this member leads and serves.
@@ -90,6 +92,9 @@ class Retention {
 
     // ---- operators
 
+    [[nodiscard]] Status may_retire(std::string_view name) const {
+        return check_retirement(situation(), name);
+    }
     /// Logs that a name is retired. Its writers must be halted. Returns false if the log has no room now.
     [[nodiscard]] bool log_retired(std::string_view name);
     [[nodiscard]] Status withdraw(std::string_view name, std::uint64_t index);

@@ -131,7 +131,24 @@ class AlarmFinder {
                 remedy_for(holder));
     }
 
+    void check_lost(const ClaimedApplication& application) {
+        const auto lost = std::find_if(application.snapshots.rbegin(), application.snapshots.rend(),
+            [this](const KeptSnapshot& each) { return at_.is_lost(each); });
+        if (lost == application.snapshots.rend()) {
+            return;
+        }
+        const bool can_start = start_of(at_, application, lost->version) >= at_.begin;
+        raise(Alarm::kSnapshotsLacking, application.name,
+            "no member holds the snapshot of " + quote(application.name) + " at index " +
+                std::to_string(lost->place.index) + " any more, so " +
+                (can_start
+                        ? "its replicas start from an earlier place: run one, and the leader asks it for a new snapshot"
+                        : "only a replica that runs or has it in its folder can take a new one: keep such a replica running") +
+                or_retire(application.name));
+    }
+
     void check_application(const ClaimedApplication& application) {
+        check_lost(application);
         bool is_stub = false;
         for (const VersionUse& use : application.versions) {
             if (!use.unusable.empty() && at_.is_recent(use.seen_ns)) {

@@ -46,7 +46,7 @@ enum class RetentionAlarmKind : std::uint8_t {
     kSnapshotFailed = 7,     ///< The last snapshot that the leader asked of an application has failed.
     kDisputed = 8,           ///< An application takes no snapshots, because its replicas differ.
     kSourceIds = 9,          ///< Four fifths of the source ids are taken.
-    kSnapshotsLacking = 10,  ///< This member cannot get an application's snapshot.
+    kSnapshotsLacking = 10,  ///< A member cannot get an application's snapshot, or all have lost it.
 };
 inline constexpr std::size_t kRetentionAlarmKinds = 11;
 

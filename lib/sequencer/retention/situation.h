@@ -22,6 +22,7 @@ struct Situation {
     const Claims& claims;
     const Attendees& attendees;
     std::span<const cluster::BackupClaim> backups{};
+    std::span<const KeptSnapshot> lost{};  ///< The log lists them, but no voter holds them.
     Instant now{};
     std::int64_t begin = 0;     ///< where this member's log begins
     std::int64_t released = 0;  ///< the released position, counting an entry that is not applied yet
@@ -31,6 +32,9 @@ struct Situation {
 
     /// Every member keeps the log from this position on.
     [[nodiscard]] std::int64_t safe_from() const { return std::max(begin, released); }
+    [[nodiscard]] bool is_lost(const KeptSnapshot& snapshot) const {
+        return std::ranges::find(lost, snapshot) != lost.end();
+    }
     /// How often the leader records in the log that a version is in use.
     [[nodiscard]] Duration seen_interval() const {
         return std::clamp(nanoseconds(retention.ns / 8), seconds(1), seconds(3600));

@@ -39,7 +39,10 @@ const Writer* writer_of(
 std::int64_t backlog_of(const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
     const LastSnapshots last = last_snapshots(at, application, version);
     const std::int64_t start = last.newest.value_or(application.first.position);
-    return start < at.safe_from() ? INT64_MAX : at.end - start;
+    const bool has_lost_newer = std::ranges::any_of(application.snapshots, [&](const KeptSnapshot& each) {
+        return each.version == version && each.place.position > start && at.is_lost(each);
+    });
+    return start < at.safe_from() || has_lost_newer ? INT64_MAX : at.end - start;
 }
 
 /// Whether the replica may still finish the snapshot that it takes or was asked for.

@@ -1,8 +1,8 @@
 /// Decides which replica takes a snapshot, and when.
 ///
-/// A version needs one after each interval of log, and at once if it could not start again. A replica handles
-/// no messages during its snapshot. So an application has one ask at a time, and replicas that do not write
-/// are asked first.
+/// A version needs one after each interval of log, and at once if it could not start again or its newest
+/// one is lost. A replica handles no messages during its snapshot. So an application has one ask at a time,
+/// and replicas that do not write are asked first.
 /// threads: the member's.
 #pragma once
 

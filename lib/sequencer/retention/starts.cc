@@ -20,7 +20,7 @@ LastSnapshots last_snapshots(
     const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
     LastSnapshots last;
     for (const KeptSnapshot& snapshot : application.snapshots) {
-        if (snapshot.version == version && snapshot.place.position >= at.begin) {
+        if (snapshot.version == version && snapshot.place.position >= at.begin && !at.is_lost(snapshot)) {
             last.older = std::exchange(last.newest, snapshot.place.position);
         }
     }
@@ -29,15 +29,17 @@ LastSnapshots last_snapshots(
 
 std::int64_t start_of(const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
     std::int64_t start = application.first.position;
+    std::int64_t of_any_version = start;
     for (const KeptSnapshot& snapshot : application.snapshots) {
-        start = snapshot.version <= version ? snapshot.place.position : start;
+        if (!at.is_lost(snapshot)) {
+            start = snapshot.version <= version ? snapshot.place.position : start;
+            of_any_version = snapshot.place.position;
+        }
     }
     if (start >= at.begin) {
         return start;
     }
-    if (!application.snapshots.empty()) {
-        start = application.snapshots.back().place.position;
-    }
+    start = of_any_version;
     // After an upgrade, a replica's folder may have the only snapshot.
     const SourceState* source = at.source_of(application);
     const ReplicaSnapshot* local = source == nullptr ? nullptr : source->newest_snapshot();

@@ -9,7 +9,7 @@
 
 namespace fulmar::sequencer {
 
-/// The positions of a version's last two snapshots whose log this member has.
+/// The positions of a version's last two snapshots whose log this member has. Lost ones do not count.
 struct LastSnapshots {
     std::optional<std::int64_t> newest;
     std::optional<std::int64_t> older;

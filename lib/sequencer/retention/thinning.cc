@@ -25,7 +25,14 @@ const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& 
     std::vector<std::size_t> older;
     for (std::size_t i = 0; i < all.size(); ++i) {
         const auto later = std::span(all).subspan(i + 1);
-        if (std::ranges::count(later, all[i].version, &KeptSnapshot::version) >= 2 && may_go(all[i])) {
+        const auto is_held = [&at](const KeptSnapshot& each) { return !at.is_lost(each); };
+        if (!is_held(all[i]) && std::ranges::any_of(later, is_held)) {
+            return &all[i];
+        }
+        const auto is_successor = [&](const KeptSnapshot& each) {
+            return each.version == all[i].version && is_held(each);
+        };
+        if (std::ranges::count_if(later, is_successor) >= 2 && may_go(all[i])) {
             older.push_back(i);
         }
     }

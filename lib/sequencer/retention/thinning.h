@@ -1,7 +1,8 @@
 /// Chooses the snapshots of an application that the members need not keep.
 ///
 /// The last two of each version stay while their log is there. A few older ones stay too, spread over
-/// the kept log, so that an operator can go back when a fault has spoiled the newer ones.
+/// the kept log, so that an operator can go back when a fault has spoiled the newer ones. A lost one
+/// goes when a later one is held.
 /// threads: pure functions.
 #pragma once
 

@@ -1,6 +1,7 @@
 #include "sequencer/snapshots/application_snapshots.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <utility>
@@ -24,8 +25,6 @@ namespace {
 constexpr Duration kReviewInterval = milliseconds(20);
 /// How often the others hear of this member although nothing has changed.
 constexpr Duration kTellInterval = milliseconds(200);
-/// A snapshot that is missing for so long, while none arrives, is an alarm.
-constexpr Duration kLackingMax = seconds(20);
 /// Snapshots leave so many segments free, because a member ends when its log has no room.
 constexpr std::int64_t kSegmentsLeftFree = 3;
 
@@ -58,9 +57,10 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
         }
     }
 
-    [[nodiscard]] std::int64_t needed_from() const {
-        return listed().needed_from(files_, member_.log.begin_position());
+    [[nodiscard]] std::int64_t needed_from(std::int64_t released) const {
+        return listed().needed_from(files_, std::max(member_.log.begin_position(), released));
     }
+    [[nodiscard]] std::span<const KeptSnapshot> lost() const { return lost_; }
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
     [[nodiscard]] std::vector<LogAllowance> allowances() const;
     [[nodiscard]] std::string_view trouble() const { return trouble_; }
@@ -89,6 +89,7 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
     void tell_pending();
     void tell_holdings();
     [[nodiscard]] bool has_claimed_log(const MemberHoldings& holdings) const;
+    [[nodiscard]] std::vector<KeptSnapshot> long_lacked() const;
     void look_for_trouble();
 
     const cluster::LayerPorts member_;
@@ -112,7 +113,7 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
     Instant tell_at_{};
     MemberHoldings own_;
     MemberHoldings told_;
-    Instant supplied_at_{};  // when nothing was missing, or something was arriving
+    std::vector<KeptSnapshot> lost_;
     std::string trouble_;
 };
 
@@ -125,7 +126,6 @@ int ApplicationSnapshots::Parts::poll(Instant now) {
             return 0;
         }
         copies_.emplace(member_, files_, peers_);
-        supplied_at_ = now;
     }
     follow_leadership();
     files_.poll(now);
@@ -318,27 +318,39 @@ bool ApplicationSnapshots::Parts::is_complete(raft::MemberId member) const {
     }
     const raft::Member* known = member_.consensus.membership().find(member);
     const MemberHoldings* peer = known == nullptr ? nullptr : peers_.find(*known, now_);
-    return peer != nullptr && !uploads_.is_logging() && peer->held_digest == listed().digest() &&
+    std::uint64_t obtainable = listed().digest();
+    for (const KeptSnapshot& snapshot : lost_) {
+        obtainable -= listed_.contains(SnapshotKey::of(snapshot)) ? digest_of(snapshot) : 0;
+    }
+    return peer != nullptr && !uploads_.is_logging() && peer->held_digest == obtainable &&
            has_claimed_log(*peer);
 }
 
-void ApplicationSnapshots::Parts::look_for_trouble() {
-    const KeptSnapshot* missing = listed_.first_missing(files_);
+/// The newest come first.
+std::vector<KeptSnapshot> ApplicationSnapshots::Parts::long_lacked() const {
+    std::vector<KeptSnapshot> lacked;
     // A member that is far behind has the list of an earlier time.
-    const bool is_behind = member_.health.health().standing == cluster::Standing::kCatchingUp;
-    if (missing == nullptr || copies_->is_moving() || is_behind) {
-        supplied_at_ = now_;
+    if (copies_ && member_.health.health().standing != cluster::Standing::kCatchingUp &&
+        listed_.are_checked(files_)) {
+        std::ranges::copy_if(listed_.all(), std::back_inserter(lacked),
+            [this](const KeptSnapshot& snapshot) { return copies_->has_long_lacked(snapshot, now_); });
     }
-    const bool was_troubled = std::exchange(own_.is_troubled, now_ - supplied_at_ > kLackingMax);
+    return lacked;
+}
+
+void ApplicationSnapshots::Parts::look_for_trouble() {
+    const std::vector<KeptSnapshot> lacked = long_lacked();
+    const bool was_troubled = std::exchange(own_.is_troubled, !lacked.empty());
+    const std::uint64_t held = listed_.held_digest(files_);
+    const bool are_lost = peers_.lack_alike(held, member_.options.id, member_.consensus.membership(), now_);
+    lost_ = are_lost ? lacked : std::vector<KeptSnapshot>();
     trouble_.clear();
-    if (own_.is_troubled && missing != nullptr) {
-        trouble_ =
-            "member " + std::to_string(member_.options.id) + " lacks " + missing->file_name() +
-            (copies_->lacks_room_for(*missing)
-                    ? ", and has no room for it: make room on its disk"
-                    : ", and no other member has sent it: start the members that are down, or withdraw it "
-                      "with `fulmar sequencer snapshot NAME --drop " +
-                          std::to_string(missing->place.index) + "`");
+    if (own_.is_troubled && !are_lost) {
+        trouble_ = "member " + std::to_string(member_.options.id) + " lacks " + lacked.front().file_name() +
+                   (copies_->lacks_room_for(lacked.front())
+                           ? ", and has no room for it: make room on its disk"
+                           : ", and no other member has sent it: start the members that are down, or remove "
+                             "those that are gone for good");
         if (!was_troubled && member_.options.on_error) {
             member_.options.on_error({ErrorCode::kGeneric, trouble_});
         }
@@ -346,15 +358,15 @@ void ApplicationSnapshots::Parts::look_for_trouble() {
     }
     for (const raft::Member& member : member_.consensus.membership().members) {
         const MemberHoldings* peer = peers_.find(member, now_);
-        if (peer != nullptr && peer->is_troubled) {
+        if (peer != nullptr && peer->is_troubled && (lost_.empty() || peer->held_digest != held)) {
             trouble_ = "member " + std::to_string(member.id) +
                        " cannot get an application's snapshot: that member's output says why";
         } else if (peer != nullptr && !member.is_voter && leads() && !has_claimed_log(*peer)) {
-            trouble_ =
-                "member " + std::to_string(member.id) + " gets no vote, because its log begins at position " +
-                std::to_string(peer->log_begin) +
-                " and older log is claimed: run `fulmar sequencer snapshot NAME` twice for the holder that "
-                "the status names";
+            trouble_ = "member " + std::to_string(member.id) +
+                       " gets no vote, because its log begins at position " +
+                       std::to_string(peer->log_begin) +
+                       " and older log is claimed: run `fulmar sequencer snapshot` twice, which moves the "
+                       "applications' claims";
         }
     }
 }
@@ -386,8 +398,12 @@ bool ApplicationSnapshots::on_member_message(
     return is_taken;
 }
 
-std::int64_t ApplicationSnapshots::needed_from() const {
-    return parts_->needed_from();
+std::int64_t ApplicationSnapshots::needed_from(std::int64_t released) const {
+    return parts_->needed_from(released);
+}
+
+std::span<const KeptSnapshot> ApplicationSnapshots::lost() const {
+    return parts_->lost();
 }
 
 bool ApplicationSnapshots::is_complete(raft::MemberId member) const {

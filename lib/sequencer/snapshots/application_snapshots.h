@@ -42,14 +42,16 @@ class ApplicationSnapshots {
     [[nodiscard]] bool on_member_message(const cluster::Direction& way, std::span<const std::byte> message);
 
     /// This member must keep the log from here on, because it lacks an application's newest snapshot. It is
-    /// INT64_MAX if it lacks none.
-    [[nodiscard]] std::int64_t needed_from() const;
-    /// As a leader: whether that member holds every listed snapshot and the log that claims cover.
+    /// INT64_MAX if it lacks none. A snapshot before `released` has given way, and holds nothing.
+    [[nodiscard]] std::int64_t needed_from(std::int64_t released) const;
+    /// Returns the listed snapshots that no voter holds any more.
+    [[nodiscard]] std::span<const KeptSnapshot> lost() const;
+    /// As a leader: whether that member holds the log that claims cover, and every snapshot that is not lost.
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
     /// Returns this member's allowance, and then that of each voter that it hears.
     [[nodiscard]] std::vector<LogAllowance> allowances() const;
-    /// Returns a line for an alarm, or nothing: this member has long lacked a snapshot, or a joining member
-    /// cannot get the claimed log.
+    /// Returns a line for an alarm, or nothing: a member has long lacked a snapshot that is not lost, or a
+    /// joining member cannot get the claimed log.
     [[nodiscard]] std::string_view trouble() const;
 
   private:

@@ -18,6 +18,8 @@ constexpr Duration kCopyPatience = seconds(10);
 constexpr base::Backoff kCopyBackoff(milliseconds(20), seconds(2));
 /// After a whole transfer in vain, or a failure of this member's disk.
 constexpr base::Backoff kCopyErrorBackoff(milliseconds(250), seconds(30));
+/// A snapshot that is missing for so long is an alarm.
+constexpr Duration kLackingMax = seconds(20);
 
 }  // namespace
 
@@ -58,8 +60,12 @@ void Copies::end_fetch(bool is_held, const std::optional<Error>& error, Instant 
     fetch_.reset();
 }
 
+Copies::Attempts& Copies::attempts_for(const KeptSnapshot& snapshot, Instant now) {
+    return attempts_.try_emplace(SnapshotKey::of(snapshot), Attempts{.since = now}).first->second;
+}
+
 void Copies::note_failure(const KeptSnapshot& snapshot, const std::optional<Error>& error, Instant now) {
-    Attempts& attempts = attempts_[SnapshotKey::of(snapshot)];
+    Attempts& attempts = attempts_for(snapshot, now);
     attempts.next_at = now + (error ? kCopyErrorBackoff : kCopyBackoff).wait_after(attempts.failures++);
     attempts.lacks_room = error && error->code == ErrorCode::kStorageSpace;
     if (error && member_.options.on_error) {
@@ -79,7 +85,7 @@ void Copies::fetch(std::span<const KeptSnapshot> wanted, std::int64_t room, Inst
         if (files_.holding(snapshot) != KeptFiles::Holding::kMissing) {
             continue;
         }
-        Attempts& attempts = attempts_[SnapshotKey::of(snapshot)];
+        Attempts& attempts = attempts_for(snapshot, now);
         const raft::MemberId source = next_source(attempts, now);
         if (now < attempts.next_at || source == raft::kNobody) {
             continue;
@@ -121,6 +127,16 @@ raft::MemberId Copies::next_source(const Attempts& attempts, Instant now) const 
 bool Copies::lacks_room_for(const KeptSnapshot& snapshot) const {
     const auto found = attempts_.find(SnapshotKey::of(snapshot));
     return found != attempts_.end() && found->second.lacks_room;
+}
+
+bool Copies::has_long_lacked(const KeptSnapshot& snapshot, Instant now) const {
+    const auto found = attempts_.find(SnapshotKey::of(snapshot));
+    if (found == attempts_.end() || files_.holding(snapshot) != KeptFiles::Holding::kMissing) {
+        return false;
+    }
+    // A transfer that is under way explains the delay only until every member has had its turn.
+    const bool is_waiting = fetch_.received() > 0 && found->second.failures < member_.options.members.size();
+    return now - found->second.since > kLackingMax && !is_waiting;
 }
 
 void Copies::on(raft::MemberId from, const sbe::Decoder<CopyRequest>& request, Instant now) {

@@ -35,20 +35,22 @@ class Copies {
 
     /// Returns whether the last attempt to fetch it has failed for want of space.
     [[nodiscard]] bool lacks_room_for(const KeptSnapshot& snapshot) const;
-    /// Returns whether bytes of a file have been arriving.
-    [[nodiscard]] bool is_moving() const { return fetch_.received() > 0; }
+    /// Returns whether this member has long tried in vain to get a snapshot that is missing.
+    [[nodiscard]] bool has_long_lacked(const KeptSnapshot& snapshot, Instant now) const;
     /// Returns how much is on the disk without a name yet.  units: bytes
     [[nodiscard]] std::int64_t unnamed_bytes() const { return fetch_.received(); }
 
   private:
     /// Of a file that is missing.
     struct Attempts {
+        Instant since{};
         std::size_t failures = 0;
         raft::MemberId source = raft::kNobody;
         Instant next_at{};
         bool lacks_room = false;
     };
 
+    [[nodiscard]] Attempts& attempts_for(const KeptSnapshot& snapshot, Instant now);
     [[nodiscard]] raft::MemberId next_source(const Attempts& attempts, Instant now) const;
     void end_fetch(bool is_held, const std::optional<Error>& error, Instant now);
     void note_failure(const KeptSnapshot& snapshot, const std::optional<Error>& error, Instant now);

@@ -52,17 +52,16 @@ std::int64_t ListedSnapshots::held_bytes(const KeptFiles& files) const {
     return static_cast<std::int64_t>(sum);
 }
 
-const KeptSnapshot* ListedSnapshots::first_missing(const KeptFiles& files) const {
-    const auto found = std::ranges::find_if(all_, [&](const KeptSnapshot& snapshot) {
-        return files.holding(snapshot) == KeptFiles::Holding::kMissing;
+bool ListedSnapshots::are_checked(const KeptFiles& files) const {
+    return std::ranges::none_of(all_, [&](const KeptSnapshot& snapshot) {
+        return files.holding(snapshot) == KeptFiles::Holding::kUnknown;
     });
-    return found == all_.end() ? nullptr : &*found;
 }
 
-std::int64_t ListedSnapshots::needed_from(const KeptFiles& files, std::int64_t log_begin) const {
+std::int64_t ListedSnapshots::needed_from(const KeptFiles& files, std::int64_t kept_from) const {
     std::int64_t lowest = INT64_MAX;
     for (auto lacked = all_.begin(); lacked != all_.end(); ++lacked) {
-        if (files.holds(*lacked) || lacked->place.position < log_begin) {
+        if (files.holds(*lacked) || lacked->place.position < kept_from) {
             continue;
         }
         const auto held = std::ranges::find_if(all_, [&](const KeptSnapshot& other) {

@@ -26,11 +26,11 @@ class ListedSnapshots {
 
     [[nodiscard]] std::uint64_t held_digest(const KeptFiles& files) const;
     [[nodiscard]] std::int64_t held_bytes(const KeptFiles& files) const;
-    /// Returns the newest one that is known to be missing or damaged, or null.
-    [[nodiscard]] const KeptSnapshot* first_missing(const KeptFiles& files) const;
+    /// Returns whether each one is known to be either held or missing.
+    [[nodiscard]] bool are_checked(const KeptFiles& files) const;
     /// Returns the position from which the member needs its log to make up for the newest snapshots that it
-    /// lacks, or INT64_MAX. A snapshot before `log_begin` is of no use anyway.
-    [[nodiscard]] std::int64_t needed_from(const KeptFiles& files, std::int64_t log_begin) const;
+    /// lacks, or INT64_MAX. A snapshot before `kept_from` is of no use anyway.
+    [[nodiscard]] std::int64_t needed_from(const KeptFiles& files, std::int64_t kept_from) const;
 
   private:
     std::vector<KeptSnapshot> read_;  // room for read()

@@ -51,4 +51,16 @@ PeerHoldings::Spread PeerHoldings::spread(std::uint64_t number, raft::Term term,
     return membership.voters() - without_room < membership.quorum() ? Spread::kNoRoom : Spread::kUnderWay;
 }
 
+bool PeerHoldings::lack_alike(
+    std::uint64_t held_digest, raft::MemberId own, const raft::Membership& membership, Instant now) const {
+    return std::ranges::all_of(membership.members, [&](const raft::Member& member) {
+        if (!member.is_voter || member.id == own) {
+            return true;
+        }
+        const MemberHoldings* peer = find(member, now);
+        return peer != nullptr ? peer->is_troubled && peer->held_digest == held_digest
+                               : find(member.id, now) != nullptr;
+    });
+}
+
 }  // namespace fulmar::sequencer

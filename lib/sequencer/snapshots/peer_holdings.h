@@ -29,7 +29,7 @@ struct MemberHoldings {
     LogAllowance allowance{};
     std::int64_t log_begin = 0;
     std::uint64_t held_digest = 0;  ///< the sum of digest_of() over the listed snapshots that it holds
-    bool is_troubled = false;       ///< It has long lacked a listed snapshot.
+    bool is_troubled = false;       ///< It has checked its files, and has long lacked a listed one.
     raft::Term term = 0;            ///< of the leader that has numbered the uploads
     std::vector<Upload> uploads{};
 };
@@ -57,6 +57,11 @@ class PeerHoldings {
     /// `own` leads in `term`, and holds the upload.
     [[nodiscard]] Spread spread(std::uint64_t number, raft::Term term, raft::MemberId own,
         const raft::Membership& membership, Instant now) const;
+
+    /// Returns whether every voter but `own` holds the snapshots of this digest, and has long lacked the
+    /// others. A voter that has lost its disk holds none, and a silent one may hold any.
+    [[nodiscard]] bool lack_alike(
+        std::uint64_t held_digest, raft::MemberId own, const raft::Membership& membership, Instant now) const;
 
   private:
     struct Peer {

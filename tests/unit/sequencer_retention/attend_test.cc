@@ -119,6 +119,9 @@ TEST_CASE("attend: a snapshot is refused if it is of another history, released, 
     other = at.snapshot_here(engine);
     ++other.place.index;
     CHECK(at.retention.may_keep(other, "a", {}).error().code == ErrorCode::kResourceTemporarilyUnavailable);
+    other = at.snapshot_here(engine);
+    other.place.time_ns = INT64_MIN;
+    CHECK(has(refusal_of(at.retention.may_keep(other, "a", {})), "before 1970"));
     other = at.kept("engine").back();
     CHECK(at.retention.may_keep(other, "a", {}));
     ++other.checksum;
@@ -138,6 +141,7 @@ TEST_CASE("attend: an operator withdraws a snapshot, but not a required applicat
     at.step();
     CHECK(at.answer(engine).snapshots == std::vector{kept[0]});
     CHECK(at.answer(engine).withdrawn_at > kept[1].place.index);
+    CHECK(has(refusal_of(at.retention.withdraw("engine", kept[1].place.index)), "withdrawn already"));
     CHECK(has(refusal_of(at.retention.withdraw("engine", kept[0].place.index)), "could not start again"));
 }
 
@@ -152,6 +156,16 @@ TEST_CASE("attend: a snapshot is withdrawn when its replica turns out to have di
     at.step();
     CHECK(at.kept("engine") == std::vector{good});
     CHECK(has(refusal_of(at.retention.may_keep(at.snapshot_here(standby), "s", {})), "diverged"));
+}
+
+TEST_CASE("attend: retiring a backup never gives up an application of the same name") {
+    RetentionScene at;
+    at.start("engine", "a");
+    CHECK(at.retention.may_retire("engine"));
+    CHECK(has(refusal_of(at.retention.may_retire("nightly")), "no application, gateway or backup"));
+    at.backup_claims = {{.name = "engine"}, {.name = "nightly"}};
+    CHECK(at.retention.may_retire("nightly"));
+    CHECK(has(refusal_of(at.retention.may_retire("engine")), "`fulmar backup retire`"));
 }
 
 }  // namespace fulmar::sequencer::test

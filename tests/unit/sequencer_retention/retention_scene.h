@@ -33,6 +33,7 @@ class RetentionScene final : private RetentionHost {
     OrderLog log;
     LogLimits room{.claims = kLimit, .history = kLimit};
     std::vector<cluster::BackupClaim> backup_claims;
+    std::vector<KeptSnapshot> lost;
     std::deque<Attendance> replicas;  ///< Each one attends in every step, unless its `instance` is 0.
     std::vector<std::string> said;
     std::int64_t begin = 0;
@@ -169,6 +170,7 @@ class RetentionScene final : private RetentionHost {
     }
     std::optional<Place> oldest_place() const override { return place_at_or_before(begin); }
     std::string_view snapshots_trouble() const override { return {}; }
+    std::span<const KeptSnapshot> lost_snapshots() const override { return lost; }
     void warn(const std::string& line) override { said.push_back(line); }
     std::optional<std::int64_t> leading_term() const override {
         return term == 0 ? std::nullopt : std::optional(term);

@@ -154,4 +154,41 @@ TEST_CASE("asks: an operator's demand is met only by a snapshot that is asked af
         at.retention.demand_snapshot(engine.application, 0, after) == "no replica is running, so start one");
 }
 
+TEST_CASE("asks: a snapshot that all members have lost is replaced at once, and is not withdrawn") {
+    RetentionScene at;
+    Attendance& engine = at.start("engine", "a");
+    const KeptSnapshot held = at.keep(engine);
+    at.lost = {at.keep(engine), at.keep(engine)};
+    at.room.limited_by = 0;  // Each version then keeps only two.
+    at.step();
+    CHECK(at.kept("engine").front() == held);
+    CHECK(at.retention.view().applications.front().starts_from == held.place.position);
+    CHECK(has(at.alarm(RetentionAlarmKind::kSnapshotsLacking),
+        "snapshot of 'engine' at index " + std::to_string(at.lost.back().place.index)));
+    REQUIRE(at.answer(engine).ask != 0);
+
+    const KeptSnapshot next = at.keep(engine);
+    at.step();
+    CHECK(at.kept("engine") == std::vector{held, next});
+    CHECK(at.answer(engine).withdrawn_at == 0);
+    CHECK(at.answer(engine).ask == 0);
+    CHECK(at.retention.view().alarms.empty());
+}
+
+TEST_CASE("asks: an application whose snapshots are all lost is told that it cannot start again") {
+    RetentionScene at(Duration{});
+    Attendance& engine = at.start("engine", "a");
+    at.serve(engine, 60);
+    at.run(seconds(2));
+    at.lost = at.kept("engine");
+    at.stop(engine);
+    at.run(seconds(3));
+    CHECK(has(at.alarm(RetentionAlarmKind::kSnapshotsLacking), "only a replica that runs"));
+    CHECK(has(at.alarm(RetentionAlarmKind::kLost), "cannot start again"));
+    // A replica's folder may still have it.
+    REQUIRE_FALSE(at.kept("engine").empty());
+    CHECK(at.kept("engine").back() == at.lost.back());
+    CHECK(at.released() <= at.lost.back().place.position);
+}
+
 }  // namespace fulmar::sequencer::test
