@@ -67,10 +67,12 @@ void install_disabled(cluster::MemberOptions& member, const LeaderOptions& optio
 
 Result<std::int64_t> OrderLayer::apply(
     std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions) {
-    if (position >= mark_at_) [[unlikely]] {
+    const auto batch = sbe::Decoder<Batch>::decode(entry);
+    if (position >= mark_at_ || !batch || batch->get<"leadershipTerm">() != batch_term_) [[unlikely]] {
         mark_at_ = on_mark(position);
+        batch_term_ = batch ? batch->get<"leadershipTerm">() : batch_term_;
     }
-    if (const auto batch = sbe::Decoder<Batch>::decode(entry)) [[likely]] {
+    if (batch) [[likely]] {
         FULMAR_TRY_VOID(state_.apply(*batch));
     } else {
         FULMAR_TRY_VOID(apply_rare(entry, position, sessions));

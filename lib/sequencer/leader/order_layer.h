@@ -39,7 +39,7 @@ class OrderLayer : public cluster::Layer {
 
   private:
     /// It is called before an entry is applied that begins at or after the position that it has returned
-    /// last.
+    /// last. It is also called before the first entry of each term, and before every entry that is no batch.
     [[nodiscard]] virtual std::int64_t on_mark(std::int64_t /*position*/) { return INT64_MAX; }
     virtual void before_opened(const sbe::Decoder<Opened>& /*entry*/, std::int64_t /*position*/) {}
     /// An Opened entry that begins at `position` was applied. `source` is null if there was no room for it.
@@ -52,6 +52,7 @@ class OrderLayer : public cluster::Layer {
 
     MemberOrder state_;
     std::int64_t mark_at_ = 0;
+    std::int64_t batch_term_ = 0;  ///< of the last batch
 };
 
 }  // namespace fulmar::sequencer
