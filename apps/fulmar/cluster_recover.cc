@@ -12,6 +12,7 @@
 #include "apps/fulmar/archive_storage.h"
 #include "apps/fulmar/cluster_survivor.h"
 #include "apps/fulmar/cluster_verbs.h"
+#include "apps/fulmar/held_applications.h"
 #include "apps/fulmar/member_line.h"
 #include "cluster/snapshot_search.h"
 #include "cluster_log/log_opening.h"
@@ -101,6 +102,17 @@ void print_plan(const Survivor& survivor, raft::MemberId own, const std::string&
     }
 }
 
+Result<std::vector<std::string>> lost_applications(const std::string& dir, const Survivor& survivor) {
+    FULMAR_TRY(applications, examine_applications(dir, survivor));
+    std::vector<std::string> names;
+    for (const HeldApplication& application : applications) {
+        if (application.is_lost) {
+            names.push_back(application.name);
+        }
+    }
+    return names;
+}
+
 void print_next_steps(const Survivor& survivor, raft::MemberId own, const cluster::BranchPlan& done) {
     fmt::print("Term {} has begun{}.\n", done.term,
         done.history.is_set() ? ", and history " + to_string(done.history) : "");
@@ -173,8 +185,15 @@ Status recover(const RecoverOptions& options) {
                 "--give-up names members {}, and going on from member {} gives up {}: nothing was changed",
                 fmt::join(named, ","), own, fmt::join(lost, ",")));
     }
+    FULMAR_TRY(stateless, lost_applications(options.dir, survivor));
     if (!options.json) {
         print_plan(survivor, own, options.dir);
+        for (const std::string& name : stateless) {
+            fmt::print(
+                "  the application {} cannot start, because this directory has no usable snapshot of it: copy the "
+                "files application-*.snapshot here from another member, or restore the backup instead\n",
+                shell_word(name));
+        }
     }
     std::optional<cluster::BranchPlan> done;
     if (!named.empty()) {
@@ -182,7 +201,9 @@ Status recover(const RecoverOptions& options) {
         done = std::move(begun);
     }
     if (options.json) {
-        print_json(json_of(survivor, own, done));
+        nlohmann::ordered_json result = json_of(survivor, own, done);
+        result["lost_applications"] = stateless;
+        print_json(result);
     } else if (done) {
         print_next_steps(survivor, own, *done);
     } else {

@@ -1,6 +1,7 @@
 // fulmar cluster verify: whether a member's log holds what its checksums say, and whether its snapshots can
 // be read.
 #include <algorithm>
+#include <array>
 #include <fmt/core.h>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -10,6 +11,8 @@
 #include "apps/fulmar/archive_storage.h"
 #include "apps/fulmar/archive_verbs.h"
 #include "apps/fulmar/cluster_verbs.h"
+#include "apps/fulmar/held_applications.h"
+#include "apps/fulmar/member_line.h"
 #include "cluster/snapshot_input.h"
 #include "metrics/units.h"
 
@@ -109,6 +112,60 @@ Result<SnapshotCounts> verify_snapshots(const ArchiveOptions& options) {
     return counts;
 }
 
+struct ApplicationCounts {
+    std::size_t snapshots = 0;
+    std::size_t damaged = 0;
+    std::size_t missing = 0;
+    std::vector<std::string> lost;
+};
+
+void print(const std::string& application, const HeldSnapshot& held, bool json) {
+    constexpr std::array kStates{"sound", "missing", "damaged"};
+    const char* state = kStates.at(static_cast<std::size_t>(held.state));
+    if (json) {
+        print_json({{"application_snapshot", held.listed.file_name()}, {"application", application},
+            {"index", held.listed.place.index}, {"length", held.listed.length}, {"state", state},
+            {"pass", held.state != HeldSnapshot::State::kDamaged}});
+    } else {
+        fmt::print("snapshot {} of {}: {} bytes, {}\n", held.listed.file_name(), shell_word(application),
+            held.listed.length, state);
+    }
+}
+
+Result<ApplicationCounts> verify_applications(const ArchiveOptions& options) {
+    ApplicationCounts counts;
+    // A member that has never followed a leader lists nothing.
+    const auto survivor = examine_survivor(options.dir);
+    if (!survivor) {
+        return counts;
+    }
+    FULMAR_TRY(applications, examine_applications(options.dir, *survivor));
+    for (const HeldApplication& application : applications) {
+        for (const HeldSnapshot& held : application.snapshots) {
+            ++counts.snapshots;
+            counts.damaged += held.state == HeldSnapshot::State::kDamaged ? 1 : 0;
+            counts.missing += held.state == HeldSnapshot::State::kMissing ? 1 : 0;
+            print(application.name, held, options.json);
+        }
+        if (application.is_lost) {
+            counts.lost.push_back(application.name);
+        }
+    }
+    return counts;
+}
+
+void print(const ApplicationCounts& counts) {
+    for (const std::string& name : counts.lost) {
+        fmt::print("the application {} cannot start from this directory: it has no usable snapshot here\n",
+            shell_word(name));
+    }
+    if (counts.snapshots > 0) {
+        fmt::print("{} of applications, {} of them damaged and {} missing{}\n",
+            metrics::count_text(counts.snapshots, "snapshot"), counts.damaged, counts.missing,
+            counts.damaged + counts.missing > 0 ? "; a running member fetches them from the others" : "");
+    }
+}
+
 int verify_member(const ArchiveOptions& options) {
     const auto log = verify_recordings(options, kMemberAdvice);
     if (!log) {
@@ -118,7 +175,11 @@ int verify_member(const ArchiveOptions& options) {
     if (!snapshots) {
         return report("cluster verify", snapshots.error());
     }
-    const bool is_sound = log->bad + snapshots->bad == 0;
+    const auto applications = verify_applications(options);
+    if (!applications) {
+        return report("cluster verify", applications.error());
+    }
+    const bool is_sound = log->bad + snapshots->bad + applications->damaged + applications->lost.size() == 0;
     if (options.json) {
         nlohmann::ordered_json total = {
             {"recordings", log->recordings}, {"bad", log->bad}, {"pass", is_sound}};
@@ -127,8 +188,15 @@ int verify_member(const ArchiveOptions& options) {
             total["bad_snapshots"] = snapshots->bad;
             total["set_aside"] = snapshots->set_aside;
         }
+        if (applications->snapshots > 0) {
+            total["application_snapshots"] = applications->snapshots;
+            total["damaged_application_snapshots"] = applications->damaged;
+            total["missing_application_snapshots"] = applications->missing;
+            total["lost_applications"] = applications->lost;
+        }
         print_json(total);
     } else {
+        print(*applications);
         fmt::print("{}, {} of them not sound; {}, {} of them not readable; {} set aside\n",
             metrics::count_text(log->recordings, "recording"), log->bad,
             metrics::count_text(snapshots->snapshots, "snapshot"), snapshots->bad, snapshots->set_aside);
@@ -144,7 +212,8 @@ Run add_cluster_verify(CLI::App& cluster) {
     add_member_directory(*verb, options->dir, options->json);
     verb->footer(
         "Exit status 1 when the log is not sound, or when a snapshot cannot be read that the member would\n"
-        "start from. Files that were set aside are listed; whether they can be read changes nothing.");
+        "start from. It is also 1 when an application's snapshot is damaged, or when an application cannot start\n"
+        "from the directory. Files that were set aside are listed; whether they can be read changes nothing.");
     return [options] { return verify_member(*options); };
 }
 

@@ -8,71 +8,14 @@
 
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/member_log.h"
+#include "apps/fulmar/member_messages.h"
 #include "apps/fulmar/order_sources.h"
 #include "apps/fulmar/sequencer_log.h"
 #include "cluster/snapshot_file.h"
-#include "cluster_log/frame_reader.h"
-#include "wire/frame.h"
 
 namespace fulmar::cli {
 
 namespace {
-
-/// Feeds the whole messages of a log to the export. It is a job for ArchiveStorage::run.
-class DirectoryFeed {
-  public:
-    DirectoryFeed(archive::StorageHub& hub, const cluster::FrameReader::Subject& subject, std::int64_t end,
-        OrderExport& out, ExportConsole& console)
-        : reader_(hub, subject), begin_(subject.position), end_(end), out_(out), console_(console) {}
-
-    void poll(Instant now) {
-        if (is_stopped_ || reader_.error() || reader_.position() >= end_ || !out_.wants_more()) {
-            is_done_ = reader_.close();
-            return;
-        }
-        (void)reader_.poll(now, {.until = end_, .recorded = end_});
-        const std::int64_t before = reader_.position();
-        for (auto frame = reader_.peek(end_); !frame.bytes.empty() && out_.wants_more();
-             frame = reader_.peek(end_)) {
-            if (!frame.is_padding) {
-                take(frame.bytes);
-            }
-            reader_.pass(frame);
-        }
-        if (reader_.position() > before) {
-            is_stopped_ = stop_requested();
-            console_.show_progress(reader_.position() - begin_, end_ - begin_);
-        }
-    }
-    [[nodiscard]] bool is_done() const { return is_done_; }
-    [[nodiscard]] const std::optional<Error>& error() const { return reader_.error(); }
-
-  private:
-    void take(std::span<const std::byte> frame) {
-        const wire::FrameHeader header = wire::read_frame_header(frame.data());
-        const auto payload =
-            frame.first(static_cast<std::size_t>(header.frame_length)).subspan(wire::kDataHeaderLength);
-        if ((header.flags & wire::flag::kUnfragmented) == wire::flag::kUnfragmented) {
-            return out_.take(payload);
-        }
-        if ((header.flags & wire::flag::kBegin) != 0) {
-            fragments_.clear();
-        }
-        fragments_.insert(fragments_.end(), payload.begin(), payload.end());
-        if ((header.flags & wire::flag::kEnd) != 0) {
-            out_.take(fragments_);
-        }
-    }
-
-    cluster::FrameReader reader_;
-    const std::int64_t begin_;
-    const std::int64_t end_;
-    OrderExport& out_;
-    ExportConsole& console_;
-    std::vector<std::byte> fragments_;
-    bool is_stopped_ = false;
-    bool is_done_ = false;
-};
 
 /// Returns the positions of the member's snapshots. The newest comes first.
 Result<std::vector<std::int64_t>> snapshots_in(const std::string& dir) {
@@ -145,14 +88,21 @@ Status export_from_directory(const std::string& dir, OrderExport& out, ExportCon
     }
     out.begin({.name = "this member's log", .advice = "look in the backup, with --backup-dir"}, start.place,
         std::move(start.names));
-    DirectoryFeed feed(storage.hub(),
+    MemberMessages feed(storage.hub(),
         {.recording_id = log.id,
             .shape = shape,
             .session_id = log.session_id,
             .start_position = log.start_position,
             .position = start.place.position,
             .read_length = 1024 * 1024},
-        *end, out, console);
+        *end,
+        {.take = [&out](std::span<const std::byte> message, std::int64_t /*begin*/) { out.take(message); },
+            .wants_more = [&out] { return out.wants_more(); },
+            .on_progress =
+                [&](std::int64_t position) {
+                    console.show_progress(position - start.place.position, *end - start.place.position);
+                    return !stop_requested();
+                }});
     storage.run(feed);
     if (feed.error() && out.wants_more()) {
         return unreadable(*feed.error());

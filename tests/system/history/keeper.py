@@ -5,7 +5,7 @@ import os
 import shutil
 import sys
 
-from harness import FULMAR, SystemTest, await_that, main, run
+from harness import FULMAR, SystemTest, await_that, json_lines, main, run
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
 from cluster import Cluster  # noqa: E402
@@ -66,6 +66,13 @@ class Keeping(SystemTest):
         self.command('cluster', 'snapshot')
         await_that(lambda: all(member.status()['snapshot'] > before for member in self.cluster.members), 'snapshots')
 
+    def verify(self, member):
+        """Returns the exit status, the state of each application's snapshot, and the applications that cannot start."""
+        done = run([FULMAR, 'cluster', 'verify', member.dir, '--json'])
+        *lines, total = json_lines(done.stdout)
+        states = {line['application_snapshot']: line['state'] for line in lines if 'application_snapshot' in line}
+        return done.returncode, states, total['lost_applications']
+
     def restart_all(self):
         for member in self.cluster.members:
             member.kill()
@@ -100,6 +107,14 @@ class Keeping(SystemTest):
             self.assertNotIn('cluster recover', member.output())
         self.assertIn('from member', self.replica().await_line('began with'))
         self.assertEqual(self.send(), count + 1)
+
+        last = self.cluster.members[0]
+        for member in self.cluster.members:
+            member.kill()
+        for path in files_of(last).values():
+            os.remove(path)
+        self.assertEqual(self.verify(last)[::2], (1, ['tally']))
+        self.assertIn('the application tally cannot start', run([FULMAR, 'cluster', 'recover', last.dir]).stdout)
 
     def test_a_member_joins_at_the_beginning_of_a_log_that_was_never_purged(self):
         self.members()
@@ -142,12 +157,16 @@ class Keeping(SystemTest):
 
         leader = self.cluster.leader()
         follower, other = [member for member in self.cluster.members if member is not leader]
+        self.cluster.await_caught_up(follower)
         follower.kill()
         paths = files_of(follower)
+        self.assertEqual(self.verify(follower), (0, dict.fromkeys(names, 'sound'), []))
         with open(paths[names[0]], 'r+b') as file:
             file.write(b'damaged')
         os.rename(paths[names[1]], paths[names[1]].replace(names[1], 'application-fetched.new'))
         shutil.copy(paths[names[2]], paths[names[2]].replace(names[2], 'application-9-v1-9.snapshot'))
+        status, states, _ = self.verify(follower)
+        self.assertEqual((status, states[names[0]], states[names[1]]), (1, 'damaged', 'missing'))
         self.cluster.start(follower)
         await_that(lambda: f'{names[0]} is damaged' in follower.process.stderr, 'a line about the damage')
         self.assertEqual(self.await_same_files(), names)
