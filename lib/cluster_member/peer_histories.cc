@@ -26,6 +26,15 @@ std::string lineage_text(const Lineage& lineage) {
            " up to position " + std::to_string(lineage.used_until);
 }
 
+/// Without a majority on its side, a member cannot know that the other one has the wrong directory.
+std::string stranger_text(raft::MemberId member, bool has_majority) {
+    const std::string id = std::to_string(member);
+    return "member " + id + " has the directory of another cluster or history, and is not heard: " +
+           (has_majority ? "start it with its own `dir`, or with an empty one and `fulmar cluster replace " +
+                               id + "`"
+                         : "either of the two may be the wrong one, so check `dir` and [members] on both");
+}
+
 }  // namespace
 
 Lineage PeerHistories::own() const {
@@ -112,6 +121,10 @@ void PeerHistories::judge(Instant now) {
     const Lineage lineage = own();
     std::set<raft::MemberId> strangers;
     differences_.clear();
+    const auto agreeing = std::ranges::count_if(reports_, [&lineage](const auto& each) {
+        return each.second.is_recent && are_related(lineage, each.second.lineage);
+    });
+    const bool has_majority = 2 * (agreeing + 1) > std::ssize(parts_.options.members);
     for (const auto& [member, report] : reports_) {
         if (are_related(lineage, report.lineage)) {
             continue;
@@ -121,10 +134,7 @@ void PeerHistories::judge(Instant now) {
         if (!report.is_recent || !parts_.former.hears(member)) {
             continue;
         }
-        differences_.push_back("member " + std::to_string(member) +
-                               " has the directory of another cluster or history, and is not heard: start it "
-                               "with its own `dir`, or with an empty one and `fulmar cluster replace " +
-                               std::to_string(member) + "`");
+        differences_.push_back(stranger_text(member, has_majority));
         if (!strangers_.contains(member) && parts_.options.on_error) {
             parts_.options.on_error({ErrorCode::kGeneric, differences_.back()});
         }
