@@ -104,6 +104,9 @@ Status HostLoad::on(const sbe::Decoder<SnapshotGroup>& group, std::span<const st
     replica.time_ns_ = order_.time_ns();
     replica.outbox_.restart(first - 1);
     replica.has_real_snapshots_ = true;
+    if (only_ != nullptr) {
+        replica.note_empty_state();
+    }
     replica_ = &replica;
     has_found_ = true;
     version_ = group.get<"version">();
@@ -137,6 +140,7 @@ Status HostLoad::on(const sbe::Decoder<SnapshotRun>& run, std::span<const std::b
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotApplication>&, std::span<const std::byte> payload) {
+    replica_->hash_watch_.has_loaded_records = true;
     Status loaded = Done{};
     const Status called = Replica::try_call(
         "load_snapshot", [&] { loaded = replica_->application_.load_snapshot(payload, version_); });
@@ -164,13 +168,14 @@ Status HostLoad::end_group() {
     if (replica_ == nullptr) {
         return Done{};
     }
+    std::uint64_t hash = 0;
+    const Status hashed = Replica::try_call("state_hash", [&] { hash = replica_->sample_state(); });
     // Another version of the application may hash its state differently.
     if (version_ != replica_->version_) {
+        replica_->has_unfinished_snapshot_ = replica_->has_unfinished_snapshot_ || !hashed;
         return Done{};
     }
-    std::uint64_t hash = 0;
-    if (const Status hashed = Replica::try_call("state_hash", [&] { hash = replica_->state_hash(); });
-        !hashed) {
+    if (!hashed) {
         return refuse("'" + replica_->group_ + "' cannot check it: " + hashed.error().message);
     }
     if (hash != hash_) {

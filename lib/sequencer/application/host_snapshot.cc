@@ -172,6 +172,11 @@ Status HostSnapshot::end_application() {
         is_stub_ = !replica().has_real_snapshots_;
         return failure("take_snapshot wrote no record, although state_hash says that the state is not empty");
     }
+    if (has_head_ && calls_to_write_ == 0 && watch.has_loaded_records && !watch.has_changed) {
+        return failure(
+            "take_snapshot wrote no record, although the application has loaded some and state_hash does not "
+            "show that they are gone; write at least one record, even of an empty state");
+    }
     if (calls_to_write_ == 0 && may_be_stub() && !watch.has_changed) {
         is_stub_ = true;
         return failure(

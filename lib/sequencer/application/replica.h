@@ -90,7 +90,7 @@ class Replica final : private Turn {
     /// exist there, and its output continues the numbers of its name.
     void begin_empty(const OrderState& order);
     /// Records the hash of the empty state, by which a snapshot that lacks the state is recognised. Call it
-    /// before the application has received anything, and only if it loads no snapshot.
+    /// before the application has received or loaded anything.
     void note_empty_state();
     /// Advances to the time of an index, and fires the timers that are due.
     void advance_time(std::uint64_t index, std::int64_t time_ns) {
@@ -138,6 +138,7 @@ class Replica final : private Turn {
         std::optional<std::uint64_t> of_empty;
         std::uint64_t last = 0;
         bool has_changed = false;  ///< it has differed from `of_empty` at least once
+        bool has_loaded_records = false;
     };
 
     [[nodiscard]] std::int64_t time_ns() const override { return time_ns_; }

@@ -245,3 +245,40 @@ TEST_CASE("late start: a stub of take_snapshot is recognised") {
     }
     CHECK(replica.may_write());
 }
+
+TEST_CASE("late start: a version that has loaded a state cannot replace it with an empty snapshot") {
+    Scripted first;
+    first.heard = {"state"};
+    ApplicationHost first_host;
+    const OneSnapshot whole = snapshot_of_one(first_host, first_host.add("engine", 1, first));
+
+    struct Forgetful final : Application {
+        void on_message(const Sequenced&, Turn&) override {}
+        bool take_snapshot(SnapshotWriter&, std::size_t) override { return true; }
+        Status load_snapshot(std::span<const std::byte>, std::uint32_t) override {
+            hash += step;
+            return Done{};
+        }
+        [[nodiscard]] std::uint64_t state_hash() const override { return hash; }
+
+        std::uint64_t hash = 0;
+        std::uint64_t step = 0;
+    };
+    for (const std::uint64_t step : {0U, 1U}) {
+        CAPTURE(step);
+        Forgetful second;
+        second.step = step;
+        ApplicationHost host;
+        Replica& replica = host.add("engine", 2, second);
+        HostLoad load(host, replica);
+        REQUIRE(load.take(whole.file));
+        REQUIRE(load.end());
+        host.on_live();
+        const OneSnapshot empty = snapshot_of_one(host, replica, {.may_be_stub = true});
+        CHECK(empty.failure.find("wrote no record") != std::string::npos);
+        CHECK_FALSE(empty.is_stub);  // A stub's log would be given up at the limit.
+
+        second.hash = 0;  // Only a hash that follows the state can show that it is empty again.
+        CHECK(snapshot_of_one(host, replica).failure.empty() == (step == 1));
+    }
+}
