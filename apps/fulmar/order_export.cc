@@ -120,6 +120,25 @@ void OrderExport::flush() {
     waiting_.clear();
 }
 
+void OrderExport::on_caught_up() {
+    if (!wants_more() || std::exchange(has_caught_up_, true)) {
+        return;
+    }
+    flush();
+    for (const std::string& name : selection_.sources) {
+        if (!events_.knows(name)) {
+            ports_.tell(fmt::format("no source is named '{}' yet: the export waits for one", name));
+        }
+    }
+    const Bound& awaited =
+        has_begun_ || selection_.from.is(Bound::Kind::kNone) ? selection_.to : selection_.from;
+    if (awaited.is(Bound::Kind::kNumber) && awaited.number > last_index_ + 1) {
+        ports_.tell(
+            fmt::format("{} ends with index {} for now: the export waits for {}, unless you give --end",
+                origin_.name, last_index_, awaited.text()));
+    }
+}
+
 void OrderExport::on_end_of_log() {
     if (!wants_more()) {
         return;

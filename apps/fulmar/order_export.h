@@ -60,6 +60,8 @@ class OrderExport {
 
     /// Writes the lines that wait in memory.
     void flush();
+    /// The source has no further message yet, and is followed. The first call says what is still missing.
+    void on_caught_up();
     /// The source has no further message.
     void on_end_of_log();
     /// Flushes, and says whether the export is complete as far as it was read.
@@ -84,6 +86,7 @@ class OrderExport {
     bool has_begun_ = false;  // an event has reached the selection's range
     bool is_complete_ = false;
     bool is_at_end_ = false;
+    bool has_caught_up_ = false;
     std::uint64_t lines_ = 0;
     std::uint64_t missing_ = 0;  // indexes
     std::string waiting_;

@@ -49,6 +49,15 @@ void append_pair(std::string_view key, std::string_view value, std::string& out)
     }
 }
 
+/// The fields stay JSON, so only its escapes are used.
+void append_fields(const nlohmann::ordered_json& fields, std::string& out) {
+    std::string json = fields.dump(-1, ' ', true, nlohmann::ordered_json::error_handler_t::replace);
+    for (std::size_t at = json.find(": "); at != std::string::npos; at = json.find(": ", at)) {
+        json.replace(at, 1, "\\u003a");
+    }
+    out += " fields " + json;
+}
+
 void append_json_key(std::string_view key, std::string& out) {
     out += ",\"";
     out += key;
@@ -171,7 +180,9 @@ void OrderFormatter::write_text(const OrderEvent& event, const Decoded& decoded,
         append_pair(detail.key, detail_text(detail), out);
     }
     append_pair("type", decoded.type, out);
-    append_pair("fields", decoded.fields == nullptr ? "" : compact_json(*decoded.fields), out);
+    if (decoded.fields != nullptr) {
+        append_fields(*decoded.fields, out);
+    }
     append_pair("undecoded", decoded.failure, out);
     if (const std::string_view bytes = chars_of_message(event); !bytes.empty()) {
         out += ": ";

@@ -28,6 +28,15 @@ sequencer::Locator::Wanted wanted_place(const Bound& from) {
     return wanted;
 }
 
+/// The advice at the end of a reader's error is meant for programs that have a state.
+Error explain_for_export(const sequencer::Ending& ending) {
+    if (ending.reason != EndReason::kOtherHistory) {
+        return static_cast<const Error&>(ending);
+    }
+    return {ending.code, ending.message.substr(0, ending.message.rfind("; ")) +
+                             "; the last lines may be of a history that is lost, so export them again"};
+}
+
 std::int64_t wall_clock_ns() {
     return drivers::SystemClock().epoch_ms() * 1'000'000;
 }
@@ -84,7 +93,7 @@ class LiveExport {
             constexpr int kMessages = 256;
             const bool is_idle = reader.poll(client_.now(), take, kMessages) == 0;
             if (reader.error()) {
-                return Unexpected{Error(*reader.error())};
+                return Unexpected{explain_for_export(*reader.error())};
             }
             if (!is_idle || reader.is_live()) {
                 note_life();
@@ -95,6 +104,9 @@ class LiveExport {
             }
             console_.show_progress(
                 reader.position() - located.place.position, located.end.position - located.place.position);
+            if (is_idle && reader.is_live() && reader.position() >= located.end.position) {
+                out_.on_caught_up();
+            }
             if (is_idle) {
                 out_.flush();
                 FULMAR_TRY_VOID(wait_for_members(reader.driver_error()));
