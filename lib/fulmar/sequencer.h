@@ -50,6 +50,7 @@ struct GatewayOptions {
     /// The name under which the gateway writes. A newer gateway with the same name fences the older one.
     std::string name;
     /// Messages to this gateway are replayed from this index on, before new ones arrive. 0: no replay.
+    /// An index beyond the end of the order replays nothing either, and is reported to on_error.
     std::uint64_t from = 0;
     /// What Gateway::bookmark() returned in an earlier run. Gateway::survived() then says what is left of
     /// that run. Unless `from` is set, the replay begins after the bookmark, or after the cut if that is

@@ -23,6 +23,8 @@ class Attendant {
     void send(Instant now, const Attendance& attendance);
     /// The replica has news, so the next request is due at once.
     void hurry() { send_at_ = {}; }
+    /// Withdraws the open request.
+    void pause() { question_.cancel(); }
     /// Returns each answer or refusal once. Members of an older version count as Standing::kFirstLevel.
     [[nodiscard]] std::optional<Result<AttendAnswer, Ending>> poll(Instant now);
     /// Says why there is no answer yet. It is empty if nothing is known.

@@ -73,6 +73,8 @@ class FeedReader {
     [[nodiscard]] std::int64_t position() const { return position_; }
     /// Names what the reader has read up to position().
     [[nodiscard]] Trace trace() const { return guard_.trace(position_); }
+    /// True while the reader waits for a member to confirm its history.
+    [[nodiscard]] bool is_held() const { return guard_.is_holding(); }
     /// Says why the reader hands out nothing although the feed may be there, or is empty.
     [[nodiscard]] std::string why_held() const { return guard_.why_holding(); }
     /// True if the reader follows the live feed and needs no replay.

@@ -6,6 +6,7 @@
 #include "base/plant.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/follower_core.h"
+#include "sequencer/order/keeping_schema.h"
 
 namespace fulmar {
 
@@ -70,8 +71,10 @@ int Follower::Core::read(Instant now) {
                 learn_max_length();
             }
             applied = host_.apply(message, position);
-            if (const auto header = sbe::read_header<sequencer::SequencerSchema>(message);
-                header && header->template_id == sequencer::Instruction::kId) [[unlikely]] {
+            if (const auto header = sbe::read_header<sequencer::SequencerSchema>(message); !header)
+                [[unlikely]] {
+                on_unindexed(message);
+            } else if (header->template_id == sequencer::Instruction::kId) [[unlikely]] {
                 on_instruction(message);
             }
             return static_cast<bool>(applied);
@@ -169,6 +172,16 @@ void Follower::Core::on_instruction(std::span<const std::byte> message) {
             // A follower without a name is an observer. It cannot be promoted, because it could not be told
             // from other observers.
             hosted.is_promoted = !options_.replica.empty();
+        }
+    }
+}
+
+void Follower::Core::on_unindexed(std::span<const std::byte> entry) {
+    const auto retired = sbe::Decoder<sequencer::Retired>::decode(entry);
+    for (Hosted& hosted : hosted_) {
+        if (retired && hosted.writer != nullptr && hosted.writer->is_halted() &&
+            hosted.replica->group() == retired->data<"name">()) {
+            hosted.replica->retire(host_.index());
         }
     }
 }

@@ -15,6 +15,10 @@ void Follower::Core::attend(Hosted& hosted, Instant now) {
         hosted.attendant.reset();
         return;
     }
+    // A replica of a history that is lost must not register in the new one.
+    if (feed_ && feed_->is_held() && !taking_) {
+        return hosted.attendant->pause();
+    }
     if (std::exchange(hosted.was_live, is_live()) != is_live()) {
         hosted.attendant->hurry();
     }
@@ -113,14 +117,24 @@ sequencer::Ending Follower::Core::explain(const sequencer::Ending& of_feed) cons
     }
     // A replica that has read nothing would begin at the same place again, unless a newer snapshot has come.
     const auto has_newer = [this](const Hosted& hosted) {
+        const std::int64_t known = std::max(host_.position(), hosted.offered_until);
         return std::ranges::any_of(hosted.registration.kept,
-            [this](const sequencer::KeptSnapshot& kept) { return kept.place.position > host_.position(); });
+            [known](const sequencer::KeptSnapshot& kept) { return kept.place.position > known; });
     };
     if (host_.position() > first_trace_.position || std::ranges::all_of(hosted_, has_newer)) {
         return {EndReason::kMustRestart,
             "the members have purged the log after index " + std::to_string(host_.index()) +
                 ", which this replica has not read; start it again, and it loads "
                 "their newest snapshot"};
+    }
+    const auto has_passed_over = [this](const Hosted& hosted) {
+        return hosted.offered_until > host_.position();
+    };
+    if (std::ranges::all_of(hosted_, has_passed_over)) {
+        return {EndReason::kLogPurged,
+            "the members have purged the log after index " + std::to_string(host_.index()) +
+                ", and this replica could use none of their later snapshots; start the members that are down and "
+                "may have the files, run the version that has written them, or restore the cluster from its backup"};
     }
     return {EndReason::kLogPurged, of_feed.message + std::string(sequencer::kRetireAdvice)};
 }

@@ -88,6 +88,7 @@ class Follower::Core {
         sequencer::Registration registration{};
         bool is_from_zero = false;  ///< its state is known to begin with the order
         std::string origin{};
+        std::int64_t offered_until = -1;  ///< the position of the members' newest snapshot when it began
 
         sequencer::Place stored{};  ///< of its newest snapshot in the folder
         bool is_store_due = false;
@@ -152,6 +153,8 @@ class Follower::Core {
     void start_writing(Hosted& hosted);
     /// Carries out an operator's instruction, if it is addressed to this replica.
     void on_instruction(std::span<const std::byte> instruction);
+    /// Recognises the halt that is a part of a retirement.
+    void on_unindexed(std::span<const std::byte> entry);
     /// Reports once why an application has stopped running or writing.
     void report_stop(Hosted& hosted);
     int do_chores(Instant now);

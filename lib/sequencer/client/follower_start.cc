@@ -1,4 +1,5 @@
 // A follower's start: the leader says where each application begins, each gets its state, and the feed opens.
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -69,6 +70,9 @@ int Follower::Core::start_next(Instant now) {
         return 0;
     }
     if (!start_) {
+        for (const sequencer::KeptSnapshot& kept : hosted.registration.kept) {
+            hosted.offered_until = std::max(hosted.offered_until, kept.place.position);
+        }
         start_.emplace(sequencer::ReplicaStart::Parts{options_, host_, *hosted.replica, hosted.registration,
             snapshots_.get(), *visitor_, *bulk_visitor_});
     }
@@ -136,6 +140,10 @@ std::string Follower::Core::describe_start() const {
         why = start_->why_waiting();
     } else if (started_ < hosted_.size() && hosted_[started_].attendant != nullptr) {
         why = hosted_[started_].attendant->why_waiting();
+    }
+    if (start_ && hosted_[started_].attendant != nullptr && !why.empty()) {
+        return "the leader has answered, but '" + hosted_[started_].replica->group() +
+               "' has no state yet: " + why;
     }
     return "no answer has arrived at " + options_.sequencer.channel + " from " + options_.sequencer.members +
            "; check that the members have a [sequencer] table and a leader, and can reach that address" +

@@ -14,6 +14,16 @@ GatewayStart::GatewayStart(
       question_(visitor),
       from_(options.from),
       trace_{.history = opening.history, .position = opening.position} {
+    if (from_ > opening.index + 1) {
+        from_ = opening.index;
+        if (options.sequencer.on_error) {
+            options.sequencer.on_error({ErrorCode::kGeneric,
+                "'" + options.name + "' wants messages from index " + std::to_string(options.from) +
+                    ", but the order ends at index " + std::to_string(opening.index) +
+                    ", so it gets all new ones; check that the cluster is the right one and was not restored, "
+                    "which a bookmark would show"});
+        }
+    }
     if (bookmark_ == Bookmark{}) {
         survived_ = options.bookmark ? std::optional(Gateway::Survived{}) : std::nullopt;
         locate();

@@ -196,7 +196,8 @@ void ReplicaStart::load() {
     const std::string advice =
         candidate_.file.empty()
             ? "correct the program, or withdraw the snapshot with `fulmar sequencer snapshot " +
-                  parts_.replica.group() + " --drop " + std::to_string(begun_.snapshot.index) + "`"
+                  parts_.replica.group() + " --drop " + std::to_string(begun_.snapshot.index) +
+                  " --dir DIR` on a member's machine, where DIR is its `driver-dir`"
             : "move it out of the folder to begin from the snapshot before it, or from the log";
     error_.emplace(
         EndReason::kSnapshotUnusable, describe(candidate_) + ": " + loaded.error().message + "; " + advice);
@@ -294,7 +295,10 @@ std::string ReplicaStart::progress() const {
                std::to_string((total + kMegabyte - 1) / kMegabyte) + " MB";
     };
     switch (stage_) {
-        case Stage::kFetch: return line("fetching", download_->received(), candidate_.snapshot.length);
+        case Stage::kFetch:
+            return download_->received() == 0
+                       ? ""
+                       : line("fetching", download_->received(), candidate_.snapshot.length);
         case Stage::kCheck: return line("checking", offset_, file_->length());
         case Stage::kLoad: return line("loading", offset_, file_->length());
         default: return "";

@@ -95,6 +95,12 @@ void SnapshotDownload::finish() {
 
 void SnapshotDownload::on_failure(const cluster_client::VisitResult& failure, Instant now) {
     using cluster::VisitFault;
+    // Until one member has answered, the visitor has asked all that it can reach.
+    if (failure.fault == VisitFault::kGone && target_.kind == cluster_client::VisitTarget::Kind::kAny &&
+        chunks_->member() < 0) {
+        untried_.clear();
+        verdict_ = "no member that answers has its file (" + failure.text + ")";
+    }
     chunks_.reset();
     trouble_ = failure.text;
     const bool is_transient = failure.fault == VisitFault::kAgain ||

@@ -138,6 +138,7 @@ class Replicas(SystemTest):
         self.assertNotIn('began with', replica.stdout)
         self.command('sequencer', 'retire', 'tally')
         self.assertEqual((replica.wait(), standby.wait()), (3, 4))
+        self.assertIn('has retired it', replica.stderr)
         replica = self.replica('--snapshots', self.folder)
         self.assertIn('before the application was retired', replica.stderr)
         self.assertEqual(self.send(), 1)

@@ -33,3 +33,19 @@ TEST_CASE("gateway: a flush sends gathered messages without a poll, and nothing 
     CHECK(gateway.flush() == 0);
     CHECK(deliver().size() == 1);
 }
+
+TEST_CASE("gateway: a `from` beyond the end of the order is reported, and hides no new message") {
+    fulmar::sequencer::test::Stage stage;
+    fulmar::cluster_client::Visitor visitor(
+        *stage.client, {.members = std::string(fulmar::cluster_client::test::kEndpoints)});
+    int reports = 0;
+    fulmar::GatewayOptions options;
+    options.sequencer.on_error = [&reports](const fulmar::Error&) { ++reports; };
+    for (const std::uint64_t from : {40U, 41U, 999U}) {
+        options.from = from;
+        fulmar::sequencer::GatewayStart start(visitor, options, {.index = 40});
+        CHECK(start.poll(stage.now()));
+        CHECK(start.from() <= 41);
+        CHECK(reports == (from > 41 ? 1 : 0));
+    }
+}
