@@ -1,5 +1,6 @@
 #include "apps/fulmar/backup_directory.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 
@@ -7,6 +8,7 @@
 #include "apps/fulmar/work_progress.h"
 #include "backup/new_file.h"
 #include "backup/prune.h"
+#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
 
@@ -15,22 +17,54 @@ void add_backup_directory(CLI::App& verb, std::string& dir, bool& json) {
     verb.add_flag("--json", json, "one JSON object per line");
 }
 
-Result<BackupDirectory> BackupDirectory::open(const std::string& dir, Access access) {
+void add_first_manifest(CLI::App& verb, std::uint64_t& number) {
+    verb.add_option("--first-manifest", number,
+            "ignore the manifests before this one, since one of them is lost; the rest needs snapshots of its own")
+        ->type_name("NUMBER")
+        ->check(drivers::positive());
+}
+
+Result<BackupDirectory> BackupDirectory::open(
+    const std::string& dir, Access access, std::uint64_t first_manifest) {
     const std::string advice = ": name the directory into which `fulmar backup run` writes";
     if (std::error_code failed; !std::filesystem::is_directory(dir, failed)) {
         return fail(ErrorCode::kGeneric,
             "cannot open " + dir + " (" + (failed ? failed.message() : "it is no directory") + ")" + advice);
     }
-    FULMAR_TRY(storage, ArchiveStorage::open(dir, access == Access::kRead));
-    BackupDirectory directory(std::move(storage));
-    directory.read_manifests();
+    FULMAR_TRY(storage, ArchiveStorage::open(dir, access == Access::kRead || access == Access::kPlan));
+    BackupDirectory directory(dir, std::move(storage));
+    const backup::LoadOptions options{
+        .keeps_pruned = access == Access::kRead, .first_manifest = first_manifest};
+    directory.read_manifests(options);
     if (directory.fault()) {
-        directory.read_manifests();  // `prune` may have removed some between the listing and the reading.
+        // `prune` may have removed some between the listing and the reading.
+        directory.read_manifests(options);
+    }
+    if (first_manifest > 1 && directory.catalog().is_empty() && !directory.fault()) {
+        return fail(ErrorCode::kGeneric, dir + " ends before " + backup::manifest_name(first_manifest) +
+                                             ": give a lower --first-manifest");
     }
     if (access != Access::kFill && directory.catalog().is_empty() && !directory.fault()) {
         return fail(ErrorCode::kGeneric, dir + " holds no backup, since it has no manifest" + advice);
     }
     return directory;
+}
+
+Status BackupDirectory::check_presence(const backup::FileEntry& file) const {
+    const std::vector<port::DirectoryEntry>& entries = load_->entries();
+    const auto listed = std::ranges::lower_bound(entries, file.name, {}, &port::DirectoryEntry::name);
+    if (listed != entries.end() && listed->name == file.name && listed->length == file.length) {
+        return Done{};
+    }
+    // A listing may skip a file that is created during it.
+    std::error_code failed;
+    if (std::filesystem::file_size(std::filesystem::path(dir_) / file.name, failed) == file.length &&
+        !failed) {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        file.name + (failed ? " is missing" : " has been changed, since it has another length") +
+            ": fetch it from a copy of the backup");
 }
 
 void BackupDirectory::keep_reserve() {
@@ -40,8 +74,8 @@ void BackupDirectory::keep_reserve() {
     run_backup_job(storage_, file, [] {});
 }
 
-void BackupDirectory::read_manifests() {
-    load_ = std::make_unique<backup::CatalogLoad>(storage_.hub());
+void BackupDirectory::read_manifests(const backup::LoadOptions& options) {
+    load_ = std::make_unique<backup::CatalogLoad>(storage_.hub(), options);
     WorkProgress progress;
     run_backup_job(storage_, *load_,
         [&] { progress.show("reading manifests", load_->length_read(), load_->length_listed()); });

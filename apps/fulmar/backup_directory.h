@@ -12,14 +12,16 @@ namespace fulmar::cli {
 class BackupDirectory {
   public:
     enum class Access : std::uint8_t {
-        kRead,
+        kRead,  ///< It also takes the pruned files that are still there.
+        kPlan,  ///< It only reads, and sees what kChange sees.
         kChange,
         kFill,  ///< It may also be empty.
     };
 
     /// Shows its progress if there are many manifests. A broken chain is no error here: see fault().
     /// errors: the directory cannot be read, or holds no backup.
-    [[nodiscard]] static Result<BackupDirectory> open(const std::string& dir, Access access = Access::kRead);
+    [[nodiscard]] static Result<BackupDirectory> open(
+        const std::string& dir, Access access = Access::kRead, std::uint64_t first_manifest = 1);
 
     [[nodiscard]] ArchiveStorage& storage() { return storage_; }
     /// If there is a fault, it has the manifests before it.
@@ -27,14 +29,20 @@ class BackupDirectory {
     [[nodiscard]] const std::optional<Error>& fault() const { return load_->error(); }
     [[nodiscard]] backup::CatalogLoad& load() { return *load_; }
 
+    /// Looks at a file without reading it.  errors: it is missing, or has another length than its manifest
+    /// says.
+    [[nodiscard]] Status check_presence(const backup::FileEntry& file) const;
+
     /// Makes sure that the directory has the reserve by which `prune` works on a full disk, if there is room.
     void keep_reserve();
 
   private:
-    void read_manifests();
+    void read_manifests(const backup::LoadOptions& options);
 
-    explicit BackupDirectory(ArchiveStorage storage) : storage_(std::move(storage)) {}
+    BackupDirectory(std::string dir, ArchiveStorage storage)
+        : dir_(std::move(dir)), storage_(std::move(storage)) {}
 
+    std::string dir_;
     ArchiveStorage storage_;
     std::unique_ptr<backup::CatalogLoad> load_;
 };

@@ -17,6 +17,7 @@ struct BackupListOptions {
     std::string dir;
     bool json = false;
     bool shows_snapshots = false;
+    std::uint64_t first_manifest = 1;
 };
 
 std::uint64_t total_length(const backup::Catalog& catalog) {
@@ -129,7 +130,8 @@ void print_list_text(const backup::Catalog& catalog, bool shows_snapshots) {
 }
 
 Status list_backup(const BackupListOptions& options) {
-    FULMAR_TRY(directory, BackupDirectory::open(options.dir));
+    FULMAR_TRY(directory,
+        BackupDirectory::open(options.dir, BackupDirectory::Access::kRead, options.first_manifest));
     const backup::Catalog& catalog = directory.catalog();
     if (!catalog.is_empty() && options.json) {
         print_list_json(catalog);
@@ -137,7 +139,8 @@ Status list_backup(const BackupListOptions& options) {
         print_list_text(catalog, options.shows_snapshots);
     }
     if (const auto& fault = directory.fault()) {
-        return fail(fault->code, fault->message + "; the list ends before it");
+        return fail(fault->code,
+            fault->message + "; the list ends before it, and --first-manifest shows what follows");
     }
     return Done{};
 }
@@ -149,6 +152,7 @@ Run add_backup_list(CLI::App& backup) {
     auto* verb = backup.add_subcommand("list", "show what can be restored from a backup");
     add_backup_directory(*verb, options->dir, options->json);
     verb->add_flag("--snapshots", options->shows_snapshots, "also print a line for each snapshot");
+    add_first_manifest(*verb, options->first_manifest);
     return [options] {
         const Status listed = list_backup(*options);
         return listed ? kExitPass : report("backup list", listed.error());

@@ -1,9 +1,13 @@
 // fulmar backup prune: removes the oldest part of a backup.
+#include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <fmt/core.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "apps/fulmar/backup_directory.h"
 #include "apps/fulmar/backup_text.h"
@@ -38,8 +42,37 @@ std::optional<Duration> parse_age(const std::string& text) {
     return is_sound ? std::optional(seconds(*count * unit_s)) : std::nullopt;
 }
 
+/// Says why an application keeps a pruning from going further, and what helps.
+std::string holder_text(const backup::Catalog& catalog, const std::string& name) {
+    const auto& cluster = catalog.cluster();
+    const std::string shown = base::printable(name);
+    if (cluster && std::ranges::count(cluster->applications, name, &backup::ApplicationFacts::name) == 0) {
+        return shown +
+               " is retired, but needs older log until the backup has a later snapshot of the members: take one "
+               "with `fulmar cluster snapshot`";
+    }
+    const auto is_ahead = [&](const backup::ApplicationSnapshot& each) {
+        return each.name == name &&
+               each.kept.place.position > catalog.end().value_or(backup::Place{}).position;
+    };
+    if (std::ranges::any_of(catalog.application_snapshots(), is_ahead)) {
+        return shown +
+               " needs older log until the backup's log reaches its newer snapshot: let the backup go on, on a "
+               "larger disk if this one is full";
+    }
+    return fmt::format(
+        "{0} needs older log: take a snapshot with `fulmar sequencer snapshot {0}`; the backup needs "
+        "room for it and for the log up to it",
+        shown);
+}
+
 void print_plan_text(
-    const backup::Catalog& catalog, const backup::PrunePlan& plan, const BackupPruneOptions& options) {
+    BackupDirectory& directory, const backup::PrunePlan& plan, const BackupPruneOptions& options) {
+    const backup::Catalog& catalog = directory.catalog();
+    if (!directory.load().pruned_names().empty()) {
+        fmt::print("{} what an earlier pruning has left of the manifests before {}\n",
+            options.is_confirmed ? "removing" : "would remove", catalog.links().front().number);
+    }
     if (const auto& pruning = plan.pruning) {
         fmt::print("{} manifests {} to {} and their {}, with {}\n",
             options.is_confirmed ? "removing" : "would remove", pruning->first_removed,
@@ -50,14 +83,12 @@ void print_plan_text(
                 backup_place_text(catalog, pruning->end));
         }
     } else {
-        fmt::print("nothing to remove\n");
+        fmt::print("nothing {}to remove\n", directory.load().pruned_names().empty() ? "" : "else ");
     }
     fmt::print("{} are left{}\n", backup_size_text(plan.length_left),
         plan.restorable_from ? ", restorable from " + backup_place_text(catalog, *plan.restorable_from) : "");
     if (!plan.held_by.empty()) {
-        fmt::print(
-            "{0} needs older log: take a snapshot with `fulmar sequencer snapshot {0}`, or retire it\n",
-            base::printable(plan.held_by));
+        fmt::print("{}\n", holder_text(catalog, plan.held_by));
     } else if (options.length_max && plan.length_left > *options.length_max) {
         fmt::print(
             "that is more than --max-size, but the rest can go only after a newer snapshot of the members\n");
@@ -93,14 +124,39 @@ Status carry_out(BackupDirectory& directory, const backup::PrunePlan& plan) {
     return Done{};
 }
 
+/// The backup could not read another user's manifest, nor take that user's lock. A trial file shows whose the
+/// new files would be, since a file server may map users.
+Status check_same_owner(const std::string& dir) {
+    struct stat of_backup {};
+    if (::stat((dir + "/backup.lock").c_str(), &of_backup) != 0 || of_backup.st_uid == ::geteuid()) {
+        return Done{};
+    }
+    std::string trial = dir + "/owner-XXXXXX.new";
+    struct stat of_trial {};
+    bool is_same = false;
+    if (const int fd = ::mkstemps(trial.data(), 4); fd >= 0) {
+        is_same = ::fstat(fd, &of_trial) == 0 && of_trial.st_uid == of_backup.st_uid;
+        ::close(fd);
+        ::unlink(trial.c_str());
+    }
+    if (is_same) {
+        return Done{};
+    }
+    return fail(
+        ErrorCode::kGeneric, fmt::format("the backup runs as user {0}, who could not use this user's files: "
+                                         "prune as that user, for example with sudo -u '#{0}'",
+                                 of_backup.st_uid));
+}
+
 Status prune_backup(const BackupPruneOptions& options) {
     std::optional<drivers::DirectoryLock> lock;
     if (std::error_code failed; options.is_confirmed && std::filesystem::is_directory(options.dir, failed)) {
+        FULMAR_TRY_VOID(check_same_owner(options.dir));
         FULMAR_TRY(taken, drivers::DirectoryLock::take(options.dir, "prune.lock"));
         lock.emplace(std::move(taken));
     }
     using enum BackupDirectory::Access;
-    FULMAR_TRY(directory, BackupDirectory::open(options.dir, options.is_confirmed ? kChange : kRead));
+    FULMAR_TRY(directory, BackupDirectory::open(options.dir, options.is_confirmed ? kChange : kPlan));
     if (const auto& fault = directory.fault()) {
         return fail(fault->code, fault->message + "; a damaged backup is not pruned");
     }
@@ -110,7 +166,7 @@ Status prune_backup(const BackupPruneOptions& options) {
     }
     const backup::PrunePlan plan = backup::plan_prune(directory.catalog(), limits);
     if (!options.json) {
-        print_plan_text(directory.catalog(), plan, options);
+        print_plan_text(directory, plan, options);
         std::fflush(stdout);
     }
     if (options.is_confirmed) {

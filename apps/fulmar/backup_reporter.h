@@ -25,6 +25,7 @@ class BackupReporter {
     /// Serves /metrics, /healthz and /readyz if `http` has an address.  errors: the address cannot be had.
     [[nodiscard]] Status serve(const watch::HttpOptions& http);
     void notice(const std::string& text) const;
+    void warn(const std::string& text) const { print_event("warning", text, true); }
     /// Takes the newest status, and prints what has changed or is due.
     void update(const backup::RunStatus& status, const backup::Catalog& catalog, Instant now);
     /// event: the key `event` of the JSON line, and the first word of the text.

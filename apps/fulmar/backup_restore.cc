@@ -37,6 +37,7 @@ struct RestoreOptions {
     std::string from;
     std::vector<std::string> member_words;
     std::string durability = "quorum";
+    std::uint64_t first_manifest = 1;
 
     backup::RestoreRequest request;
     std::vector<RestoredMember> members;
@@ -88,10 +89,34 @@ Status complete_restore_options(RestoreOptions& options) {
     return Done{};
 }
 
+/// The survey has read only the log after the last member's snapshot.
+Status check_needed_files(BackupDirectory& directory, const backup::RestorePlan& plan) {
+    for (const backup::Piece& piece : directory.catalog().pieces()) {
+        if (piece.end.position > plan.begin.position && piece.begin.position < plan.cut.place.position) {
+            if (const Status present = directory.check_presence(piece.file); !present) {
+                return fail(present.error().code, present.error().message + backup::kLessLogAdvice);
+            }
+        }
+    }
+    const auto check_snapshots = [&](const auto& snapshots) -> Status {
+        for (const auto& each : snapshots) {
+            if (const Status present = directory.check_presence(each.file); !present) {
+                return fail(present.error().code,
+                    present.error().message + ", or do without it by --skip " + each.file.name);
+            }
+        }
+        return Done{};
+    };
+    FULMAR_TRY_VOID(check_snapshots(plan.member_snapshots));
+    return check_snapshots(plan.application_snapshots);
+}
+
 Result<backup::RestorePlan> survey_backup(BackupDirectory& directory, const backup::RestoreRequest& request) {
     const std::optional<Error>& fault = directory.fault();
     if (fault && request.to.is(Bound::Kind::kEnd)) {
-        return fail(fault->code, fault->message + "; or name a place before it with --to");
+        return fail(fault->code,
+            fault->message +
+                "; or name a place before it with --to, or begin after it with --first-manifest");
     }
     backup::RestoreSurvey survey(directory.storage().hub(), directory.catalog(), request);
     WorkProgress progress;
@@ -100,9 +125,11 @@ Result<backup::RestorePlan> survey_backup(BackupDirectory& directory, const back
     if (survey.error()) {
         return fail(survey.error()->code,
             survey.error()->message +
-                (fault ? "; later manifests are ignored, because " + fault->message : ""));
+                (fault ? "; later manifests are ignored without --first-manifest, because " + fault->message
+                       : ""));
     }
     backup::RestorePlan plan = survey.plan();
+    FULMAR_TRY_VOID(check_needed_files(directory, plan));
     if (fault) {
         plan.warnings.push_back(
             "later manifests are ignored, and may withdraw a snapshot that is used here: " + fault->message);
@@ -197,7 +224,8 @@ class RestoreRun {
 };
 
 Status restore_backup(const RestoreOptions& options) {
-    FULMAR_TRY(source, BackupDirectory::open(options.dir));
+    FULMAR_TRY(
+        source, BackupDirectory::open(options.dir, BackupDirectory::Access::kRead, options.first_manifest));
     RestoreRun run(std::move(source));
     FULMAR_TRY(plan, survey_backup(run.source(), options.request));
     const RestoreReport told(run.source().catalog(), plan, options.members);
@@ -242,6 +270,7 @@ Run add_backup_restore(CLI::App& backup) {
             "go on although this required application cannot be rebuilt; it may be repeated")
         ->type_name("NAME")
         ->allow_extra_args(false);
+    add_first_manifest(*verb, options->first_manifest);
     verb->add_option("--durability", options->durability, "the new members' setting of that name")
         ->check(CLI::IsMember({"quorum", "all", "memory"}))
         ->capture_default_str();

@@ -42,11 +42,12 @@ std::vector<std::string> RestoreReport::next_steps() const {
         members.push_back(fmt::format("member {} from {}", member.id, member.dir));
     }
     std::vector<std::string> steps{
-        "Stop every old member that still runs. It must never start from its old directory."};
+        "If the new cluster replaces the old one, stop every old member, and never start it from its old directory. "
+        "If it is only a copy to look at, leave the old cluster alone, and give the copy other addresses."};
     if (cluster.is_sequencer) {
         steps.emplace_back(
-            "Stop gateways and replicas of older versions, and empty their snapshot folders: they cannot be told "
-            "that the history has changed. Newer ones find that out by themselves.");
+            "If it replaces the old one, stop gateways and replicas of older versions, and empty their snapshot folders: "
+            "they cannot be told that the history has changed. Newer ones find that out by themselves.");
     }
     steps.push_back(fmt::format(
         "Start {}, on any addresses. They need log-term-length = {}, log-mtu = {}, and the old cluster's services "

@@ -14,6 +14,7 @@
 #include "apps/fulmar/backup_text.h"
 #include "apps/fulmar/backup_verbs.h"
 #include "apps/fulmar/stream_options.h"
+#include "archive/catalog.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
 
@@ -113,12 +114,29 @@ class BackupLoop {
 
 Result<drivers::DirectoryLock> lock_backup(const std::string& dir) {
     std::error_code failed;
+    if (std::filesystem::exists(std::filesystem::path(dir) / archive::kCatalogFileName, failed)) {
+        return fail(ErrorCode::kGeneric,
+            dir + " is the directory of a member or an archive: give the backup one of its own");
+    }
     std::filesystem::create_directories(dir, failed);
     if (failed) {
         return fail(ErrorCode::kGeneric,
             "cannot create " + dir + ": " + failed.message() + ": name a directory that this user may write");
     }
     return drivers::DirectoryLock::take(dir, "backup.lock");
+}
+
+/// errors: the first piece or snapshot that is missing or has another length.
+Status check_all_present(BackupDirectory& directory) {
+    const auto check = [&](const auto& listed) -> Status {
+        for (const auto& each : listed) {
+            FULMAR_TRY_VOID(directory.check_presence(each.file));
+        }
+        return Done{};
+    };
+    FULMAR_TRY_VOID(check(directory.catalog().pieces()));
+    FULMAR_TRY_VOID(check(directory.catalog().member_snapshots()));
+    return check(directory.catalog().application_snapshots());
 }
 
 Result<int> run_backup(BackupRunFlags& flags) {
@@ -135,6 +153,13 @@ Result<int> run_backup(BackupRunFlags& flags) {
         {flags.dir, flags.run.name, flags.common.json, timeout_of(flags.status_interval_s)});
     FULMAR_TRY_VOID(reporter.serve(flags.http));
     FULMAR_TRY(members, BackupMembers::open(flags.common, flags.login, true));
+    // Old damage is no reason to lose the new log too.
+    const Status is_whole = check_all_present(directory);
+    if (!is_whole) {
+        reporter.warn(
+            is_whole.error().message + "; the backup goes on, and `fulmar backup verify` lists all damage");
+    }
+    const std::int64_t last_gap_ns = directory.catalog().last_gap_ns();
 
     backup::RunOptions options = flags.run;
     options.piece_interval = timeout_of(flags.piece_interval_s);
@@ -142,7 +167,17 @@ Result<int> run_backup(BackupRunFlags& flags) {
     drivers::SystemClock clock;
     backup::BackupRun run(std::move(options), {members.visitor(), directory.storage().hub(), clock},
         std::move(directory.catalog()));
-    return BackupLoop({flags, lock, members.client(), reporter, run}).run();
+    const int status = BackupLoop({flags, lock, members.client(), reporter, run}).run();
+    if (status != kExitPass || !flags.run.is_once) {
+        return status;
+    }
+    // Whoever starts it from a timer sees only the exit status.
+    if (run.catalog().last_gap_ns() != last_gap_ns) {
+        return fail(ErrorCode::kGeneric,
+            "the backup is up to date, but has a new gap, because the members had purged log that it lacked: run it more often, "
+            "or let them keep more");
+    }
+    return is_whole ? kExitPass : kExitFailed;
 }
 
 }  // namespace

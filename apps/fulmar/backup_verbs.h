@@ -12,6 +12,8 @@ Run add_backup(CLI::App& app);
 
 /// Adds DIR and --json.
 void add_backup_directory(CLI::App& verb, std::string& dir, bool& json);
+/// Adds --first-manifest.
+void add_first_manifest(CLI::App& verb, std::uint64_t& number);
 
 Run add_backup_run(CLI::App& backup);
 Run add_backup_list(CLI::App& backup);

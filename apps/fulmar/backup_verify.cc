@@ -12,6 +12,7 @@
 #include "apps/fulmar/backup_text.h"
 #include "apps/fulmar/backup_verbs.h"
 #include "apps/fulmar/work_progress.h"
+#include "backup/utc_text.h"
 #include "backup/verification.h"
 #include "base/printable.h"
 #include "metrics/units.h"
@@ -24,12 +25,14 @@ struct BackupVerifyOptions {
     Common common;
     MemberLogin login;
     std::string head;
+    std::string name;
 };
 
 struct Verdict {
     std::vector<backup::Damage> damage;
     std::vector<std::string> strays;
     std::optional<std::uint64_t> confirmed_until;  ///< the manifest whose hash --head or the members have
+    std::optional<cluster::BackupClaim> claim{};   ///< whose head the chain has
     std::size_t files = 0;
     std::uint64_t length = 0;
 };
@@ -48,8 +51,10 @@ Result<std::uint64_t> find_given_head(const backup::Catalog& catalog, const std:
             first > 1 ? fmt::format(", or the head is older than manifest {} and was pruned", first) : ""));
 }
 
-/// Only this backup's own claim can have a head that is in its chain, so no name is needed.
-Result<std::uint64_t> find_members_head(const backup::Catalog& catalog, const backup::ClaimList& list) {
+/// Returns the claim whose head the chain must reach. A directory that has run under several names has the
+/// heads of all, and the old ones say nothing about its end. So without a name every head must be there.
+Result<cluster::BackupClaim> find_members_head(
+    const backup::Catalog& catalog, const backup::ClaimList& list, const std::string& name) {
     if (list.history != catalog.history()) {
         return fail(ErrorCode::kGeneric,
             fmt::format(
@@ -57,24 +62,32 @@ Result<std::uint64_t> find_members_head(const backup::Catalog& catalog, const ba
                 "one with --head",
                 to_string(list.history), to_string(catalog.history())));
     }
-    std::string heads;
-    for (const cluster::BackupClaim& claim : list.claims) {
-        if (const auto number = catalog.find(claim.head)) {
-            return *number;
-        }
-        heads +=
-            fmt::format("{}{} of '{}'", heads.empty() ? "" : " or ", backup::to_hex(claim.head), claim.name);
+    std::vector<cluster::BackupClaim> claims = list.claims;
+    std::erase_if(claims, [&](const auto& each) { return !name.empty() && each.name != name; });
+    if (claims.empty()) {
+        return fail(
+            ErrorCode::kGeneric, fmt::format("the members know no backup{}, so they have no head to compare: "
+                                             "give one with --head",
+                                     name.empty() ? "" : " '" + name + "'"));
     }
+    const auto number_of = [&](const cluster::BackupClaim& each) { return catalog.find(each.head); };
+    const cluster::BackupClaim oldest = std::ranges::min(claims, {}, number_of);
+    if (number_of(oldest)) {
+        return std::ranges::max(claims, {}, number_of);
+    }
+    const std::string lack =
+        fmt::format("no manifest has the members' head {} of '{}'", backup::to_hex(oldest.head), oldest.name);
     return fail(ErrorCode::kGeneric,
-        heads.empty()
-            ? "the members know no backup, so they have no head to compare: give one with --head"
-            : fmt::format("no manifest has the members' head {}, so the backup's end is missing or replaced "
-                          "(it ends with {}): fetch the rest from a copy of the backup",
-                  heads, backup::manifest_name(catalog.head().number)));
+        claims.size() > 1
+            ? lack +
+                  ", so that is another backup or this one's end is missing: say with --name which one this is"
+            : fmt::format(
+                  "{}, so the backup's end is missing or replaced (it ends with {}): fetch the rest from a copy of the backup",
+                  lack, backup::manifest_name(catalog.head().number)));
 }
 
-Verdict examine(
-    BackupDirectory& directory, const std::string& head, const std::optional<backup::ClaimList>& claims) {
+Verdict examine(BackupDirectory& directory, const BackupVerifyOptions& options,
+    const std::optional<backup::ClaimList>& claims) {
     const backup::Catalog& catalog = directory.catalog();
     backup::Verification verification(directory.storage().hub(), catalog);
     WorkProgress progress;
@@ -86,11 +99,13 @@ Verdict examine(
         verdict.damage.push_back({directory.load().faulty_name(), fault->message});
         return verdict;
     }
+    if (const std::uint64_t number = directory.load().changed_pruned(); number != 0) {
+        const std::string name = backup::manifest_name(number);
+        verdict.damage.push_back(
+            {name, name + " is pruned, and has been changed or cannot be read: fetch it from a "
+                          "copy of the backup, or remove it with `fulmar backup prune`"});
+    }
     verdict.strays = verification.strays(directory.load().entries());
-    std::vector<std::string> pruned = directory.load().pruned_names();
-    std::ranges::sort(pruned);
-    std::erase_if(
-        verdict.strays, [&](const std::string& name) { return std::ranges::binary_search(pruned, name); });
     const auto confirm = [&](const Result<std::uint64_t>& found) {
         if (found) {
             verdict.confirmed_until = std::max(*found, verdict.confirmed_until.value_or(0));
@@ -98,11 +113,17 @@ Verdict examine(
             verdict.damage.push_back({"", found.error().message});
         }
     };
-    if (!head.empty()) {
-        confirm(find_given_head(catalog, head));
+    if (!options.head.empty()) {
+        confirm(find_given_head(catalog, options.head));
     }
     if (claims) {
-        confirm(find_members_head(catalog, *claims));
+        const auto claim = find_members_head(catalog, *claims, options.name);
+        if (claim) {
+            verdict.claim = *claim;
+            confirm(catalog.find(claim->head).value_or(0));
+        } else {
+            confirm(Unexpected{claim.error()});
+        }
     }
     return verdict;
 }
@@ -116,13 +137,14 @@ void print_verdict_json(const backup::Catalog& catalog, const Verdict& verdict) 
     print_json({{"ok", verdict.damage.empty()}, {"history", to_string(catalog.history())},
         {"head", backup::to_hex(catalog.head().hash)}, {"last_manifest", catalog.head().number},
         {"confirmed_until", verdict.confirmed_until ? Json(*verdict.confirmed_until) : Json()},
-        {"files", verdict.files}, {"bytes", verdict.length}, {"gaps", catalog.gaps().size()},
-        {"damage", damage}, {"strays", verdict.strays}});
+        {"members_head_of", verdict.claim ? Json(verdict.claim->name) : Json()}, {"files", verdict.files},
+        {"bytes", verdict.length}, {"gaps", catalog.gaps().size()}, {"damage", damage},
+        {"strays", verdict.strays}});
 }
 
 void print_verdict_text(const backup::Catalog& catalog, const Verdict& verdict) {
     for (const std::string& name : verdict.strays) {
-        fmt::print("{} is in no manifest, so it is not a part of the backup\n", base::printable(name));
+        fmt::print("{} is in no manifest of the chain, so it is not verified\n", base::printable(name));
     }
     // The first damage is the command's error.
     for (std::size_t at = 1; at < verdict.damage.size(); ++at) {
@@ -136,6 +158,14 @@ void print_verdict_text(const backup::Catalog& catalog, const Verdict& verdict) 
         catalog.gaps().empty()
             ? ""
             : "; the log has " + metrics::count_text(catalog.gaps().size(), "recorded gap"));
+    for (const backup::Gap& gap : catalog.gaps()) {
+        fmt::print("gap: the backup lacks the log from {} to {}\n", backup_place_text(catalog, gap.begin),
+            backup_place_text(catalog, gap.end));
+    }
+    if (verdict.claim) {
+        fmt::print("the members have the head that '{}' reported at {}\n",
+            base::printable(verdict.claim->name), backup::utc_text(verdict.claim->time_ns));
+    }
     if (verdict.confirmed_until) {
         fmt::print("the chain is confirmed up to manifest {}\n", *verdict.confirmed_until);
     } else {
@@ -156,7 +186,7 @@ Status verify_backup(const BackupVerifyOptions& options) {
     std::signal(SIGINT, SIG_DFL);
     std::signal(SIGTERM, SIG_DFL);
     FULMAR_TRY(directory, BackupDirectory::open(options.dir));
-    const Verdict verdict = examine(directory, options.head, claims);
+    const Verdict verdict = examine(directory, options, claims);
     (options.common.json ? print_verdict_json : print_verdict_text)(directory.catalog(), verdict);
     if (!verdict.damage.empty()) {
         return fail(ErrorCode::kGeneric, verdict.damage.front().text);
@@ -181,6 +211,10 @@ Run add_backup_verify(CLI::App& backup) {
     verb->get_option("--members")
         ->required(false)
         ->description("the chain must reach the head that these members have: 0=host:port,1=host:port,...");
+    verb->add_option(
+            "--name", options->name, "the name under which this backup runs, where the members know several")
+        ->needs("--members")
+        ->check(backup_name_check());
     return [options] {
         const Status verified = verify_backup(*options);
         return verified ? kExitPass : report("backup verify", verified.error());

@@ -87,7 +87,9 @@ int BackupRun::poll(Instant now) {
         work += log_->poll(now);
     }
     if (may_write()) {
-        work += snapshots_.poll(now);
+        // A snapshot is of no use before the log reaches it, so the log gets the last room on the disk.
+        const bool is_log_stuck = log_ != nullptr && log_->pieces().trouble();
+        work += snapshots_.poll(now, is_log_stuck ? claimed_position().value_or(0) : INT64_MAX);
     }
     check_errors();
     if (log_ != nullptr) {

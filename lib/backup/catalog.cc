@@ -69,7 +69,7 @@ Status Catalog::add(const Manifest& manifest, const Hash& hash, std::uint64_t le
         insert_in_order(applications_, *of_application, manifest.number);
     } else if (const auto* pruning = std::get_if<Pruning>(&manifest.content)) {
         prunings_.push_back({*pruning, manifest.number});
-        forget_before(pruning->first_kept);
+        forget_before(keeps_pruned_ ? 0 : pruning->first_kept);
     }
     return Done{};
 }

@@ -43,6 +43,8 @@ class Catalog {
     /// errors: why it cannot follow the last one: "it ...". The catalog is unchanged then.
     [[nodiscard]] Status add(const Manifest& manifest, const Hash& hash, std::uint64_t length);
 
+    /// From now on a pruning takes nothing out. It is for a directory that still has the pruned files.
+    void keep_pruned() { keeps_pruned_ = true; }
     /// Takes out the manifests before this one.
     void forget_before(std::uint64_t manifest);
 
@@ -112,6 +114,7 @@ class Catalog {
     std::set<SnapshotKey> withdrawn_;
     std::optional<Place> end_;
     std::int64_t last_gap_ns_ = 0;
+    bool keeps_pruned_ = false;
 };
 
 }  // namespace fulmar::backup

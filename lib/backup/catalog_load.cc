@@ -30,8 +30,8 @@ class CatalogLoad::Listing final : public archive::StorageTask {
     std::vector<port::DirectoryEntry>& entries_;
 };
 
-CatalogLoad::CatalogLoad(archive::StorageHub& hub)
-    : hub_(hub), listing_(std::make_unique<Listing>(hub, entries_)) {}
+CatalogLoad::CatalogLoad(archive::StorageHub& hub, const LoadOptions& options)
+    : hub_(hub), options_(options), listing_(std::make_unique<Listing>(hub, entries_)) {}
 
 CatalogLoad::~CatalogLoad() = default;
 
@@ -89,7 +89,7 @@ void CatalogLoad::read_manifests() {
                 fail(ErrorCode::kGeneric, manifest_name(number) + " is out of place, since it is number " +
                                               std::to_string(manifest->number) + kFetchAdvice);
         }
-        found_.push_back({number, read.hash(), read.length_read(), std::move(manifest)});
+        found_.push_back({number, read.hash(), read.length_read(), std::move(manifest), read.is_missing()});
         length_read_ += read.length_read();
         reads_.pop_front();
     }
@@ -102,16 +102,53 @@ void CatalogLoad::read_manifests() {
     }
 }
 
-void CatalogLoad::link_manifests() {
-    std::uint64_t next = 1;
-    Hash previous{};
+/// Returns the number and the hash of the manifest after which the catalog begins, or zeros.
+Catalog::Link CatalogLoad::link_before_first() {
+    Catalog::Link before;
     for (const Found& each : found_) {
         const auto* pruning = each.manifest ? std::get_if<Pruning>(&each.manifest->content) : nullptr;
-        if (pruning != nullptr && pruning->first_kept > next) {
-            next = pruning->first_kept;
-            previous = pruning->last_removed;
+        if (pruning != nullptr && pruning->first_kept - 1 > before.number) {
+            before = {pruning->first_kept - 1, pruning->last_removed};
         }
     }
+    if (options_.keeps_pruned) {
+        catalog_.keep_pruned();
+        before = extend_into_pruned(before);
+    }
+    if (options_.first_manifest > before.number + 1) {
+        const auto first = std::ranges::find(found_, options_.first_manifest, &Found::number);
+        before = {options_.first_manifest - 1,
+            first != found_.end() && first->manifest ? first->manifest->previous : Hash{}};
+    }
+    return before;
+}
+
+Catalog::Link CatalogLoad::extend_into_pruned(Catalog::Link before) {
+    const auto kept = std::ranges::upper_bound(found_, before.number, {}, &Found::number);
+    Catalog::Link wanted = before;
+    for (auto each = std::make_reverse_iterator(kept); each != found_.rend(); ++each) {
+        if (each->number != wanted.number || each->is_missing) {
+            break;
+        }
+        if (!each->manifest || each->hash != wanted.hash) {
+            changed_pruned_ = each->number;
+            break;
+        }
+        wanted = {each->number - 1, each->manifest->previous};
+        // A pruning that is under way has removed the oldest files, and none of their manifests yet.
+        const FileEntry* file = each->manifest->file();
+        if (file != nullptr &&
+            std::ranges::binary_search(entries_, file->name, {}, &port::DirectoryEntry::name)) {
+            before = wanted;
+        }
+    }
+    return before;
+}
+
+void CatalogLoad::link_manifests() {
+    const Catalog::Link before = link_before_first();
+    std::uint64_t next = before.number + 1;
+    Hash previous = before.hash;
     for (std::size_t at = 0; at < found_.size(); ++at) {
         const Found& each = found_[at];
         if (catalog_.is_empty() && each.number < next) {
@@ -122,6 +159,12 @@ void CatalogLoad::link_manifests() {
             continue;
         }
         if (each.number != next) {
+            // One that cannot be read may be the pruning that accounts for the missing beginning.
+            const auto unread = std::ranges::find_if(
+                found_, [&](const Found& other) { return other.number > next && !other.manifest; });
+            if (catalog_.is_empty() && unread != found_.end()) {
+                return stop_at(unread->number, unread->manifest.error().message);
+            }
             return stop_at(next, manifest_name(next) + " is missing" + kFetchAdvice);
         }
         if (!each.manifest) {

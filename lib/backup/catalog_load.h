@@ -18,9 +18,17 @@ namespace fulmar::backup {
 
 class FileRead;
 
+struct LoadOptions {
+    /// The catalog also gets the pruned manifests that are still there and lead up to the rest, as in a copy
+    /// from which nothing is deleted.
+    bool keeps_pruned = false;
+    /// The chain begins here at the earliest. Nothing confirms that it continues the manifests before.
+    std::uint64_t first_manifest = 1;
+};
+
 class CatalogLoad {
   public:
-    explicit CatalogLoad(archive::StorageHub& hub);
+    explicit CatalogLoad(archive::StorageHub& hub, const LoadOptions& options = {});
     ~CatalogLoad();
 
     void poll();
@@ -37,7 +45,11 @@ class CatalogLoad {
     [[nodiscard]] const std::string& faulty_name() const { return faulty_name_; }
     /// Returns all files in the directory, sorted by name.
     [[nodiscard]] const std::vector<port::DirectoryEntry>& entries() const { return entries_; }
-    /// Returns the names of pruned files that are still there. Each comes before its manifest.
+    /// Returns the number of a pruned manifest that is there but changed, or 0. Only `keeps_pruned` finds
+    /// one.
+    [[nodiscard]] std::uint64_t changed_pruned() const { return changed_pruned_; }
+    /// Returns the names of pruned files that may still be there, and that the catalog lacks. Each comes
+    /// before its manifest.
     [[nodiscard]] const std::vector<std::string>& pruned_names() const { return pruned_names_; }
 
   private:
@@ -47,15 +59,19 @@ class CatalogLoad {
         Hash hash{};
         std::uint64_t length = 0;
         Result<Manifest> manifest;
+        bool is_missing = false;
     };
 
     void take_listing();
     void read_manifests();
+    [[nodiscard]] Catalog::Link link_before_first();
+    [[nodiscard]] Catalog::Link extend_into_pruned(Catalog::Link before);
     void link_manifests();
     [[nodiscard]] bool is_confirmed(std::size_t at) const;
     void stop_at(std::uint64_t number, std::string text);
 
     archive::StorageHub& hub_;
+    const LoadOptions options_;
     std::unique_ptr<Listing> listing_;
     std::vector<port::DirectoryEntry> entries_;
     std::vector<std::uint64_t> numbers_;
@@ -65,6 +81,7 @@ class CatalogLoad {
     std::uint64_t length_read_ = 0;
     Catalog catalog_;
     std::vector<std::string> pruned_names_;
+    std::uint64_t changed_pruned_ = 0;
     std::optional<Error> error_;
     std::string faulty_name_;
     bool is_done_ = false;

@@ -48,7 +48,10 @@ void ClaimReport::ask(std::int64_t position) {
 }
 
 void ClaimReport::take(const ClaimList& list) {
-    first_end_ = first_end_.value_or(list.applied_position);
+    if (!first_end_) {
+        first_end_ = list.applied_position;
+        tell_former_names(list);
+    }
     const std::string& name = parts_.options.name;
     const cluster::BackupClaim* claim = list.find(name);
     if (claim == nullptr) {
@@ -71,6 +74,18 @@ void ClaimReport::take(const ClaimList& list) {
     }
     logged_ = *claim;
     is_registered_ = is_registered_ || is_own(*claim);
+}
+
+void ClaimReport::tell_former_names(const ClaimList& list) const {
+    const RunOptions& options = parts_.options;
+    for (const cluster::BackupClaim& claim : list.claims) {
+        if (options.on_notice && claim.name != options.name && parts_.chain.catalog().find(claim.head)) {
+            options.on_notice(
+                "this backup has also run under the name '" + claim.name +
+                "', whose claim still holds the log: unless a copy goes on under that name, end it with `fulmar backup retire " +
+                claim.name + "`");
+        }
+    }
 }
 
 bool ClaimReport::is_own(const cluster::BackupClaim& claim) const {

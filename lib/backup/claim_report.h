@@ -40,6 +40,7 @@ class ClaimReport {
 
     void ask(std::int64_t position);
     void take(const ClaimList& list);
+    void tell_former_names(const ClaimList& list) const;
     [[nodiscard]] bool is_own(const cluster::BackupClaim& claim) const;
 
     const RunParts parts_;

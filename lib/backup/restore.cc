@@ -200,7 +200,7 @@ Status Restore::read_log() {
         FULMAR_TRY_VOID(blocks_->add(message->frames));
     }
     if (reader_->error()) {
-        return Unexpected{*reader_->error()};
+        return fail(reader_->error()->code, reader_->error()->message + kLessLogAdvice);
     }
     if (!reader_->is_done() || tail_.empty()) {
         return Done{};

@@ -25,6 +25,9 @@
 
 namespace fulmar::backup {
 
+/// It ends the error about a piece that the survey has not needed.
+inline constexpr const char* kLessLogAdvice = ", or try --from end, which needs less of the log";
+
 /// Returns how much of its disk a member's directory takes when it is restored.  units: bytes
 [[nodiscard]] std::uint64_t room_for(const RestorePlan& plan);
 

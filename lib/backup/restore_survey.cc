@@ -152,6 +152,11 @@ Status RestoreSurvey::conclude() {
         return fulmar::fail(ErrorCode::kGeneric,
             "nothing had happened up to " + wanted + ": choose a later place from `fulmar backup list`");
     }
+    // The manifests know the time of more kinds of entries, and one position is to have one time.
+    if (const Piece* last = catalog_.piece_at(cut.place.position - 1);
+        !is_sequencer && last != nullptr && last->end.position == cut.place.position) {
+        cut.place.time_ns = std::max(cut.place.time_ns, last->end.time_ns);
+    }
     const sequencer::MemberOrder& state = search_->state();
     FULMAR_TRY(plan, plan_restore(catalog_, request_, range_, std::move(cut), state.order(), state.claims()));
     plan_ = std::move(plan);

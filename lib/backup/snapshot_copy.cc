@@ -184,9 +184,9 @@ void SnapshotCopy::want(const ClusterSurvey& survey, std::int64_t floor) {
     });
 }
 
-int SnapshotCopy::poll(Instant now) {
+int SnapshotCopy::poll(Instant now, std::int64_t until) {
     if (transfer_ == nullptr && !is_stopped_) {
-        begin_next(now);
+        begin_next(now, until);
     }
     if (transfer_ == nullptr) {
         return 0;
@@ -229,12 +229,12 @@ bool SnapshotCopy::is_in_catalog(const Wanted& wanted) const {
     return found != nullptr && found->place.position == wanted.position;
 }
 
-void SnapshotCopy::begin_next(Instant now) {
+void SnapshotCopy::begin_next(Instant now, std::int64_t until) {
     // The oldest is removed soonest, so a slow backup that always chose it might never complete one.
     for (std::size_t at = 0; at < wanted_.size(); ++at) {
         const Wanted& each = wanted_[was_too_slow_ ? wanted_.size() - 1 - at : at];
         const auto failure = failures_.find(each.label);
-        if (failure == failures_.end() || now >= failure->second.retry_at) {
+        if (each.position <= until && (failure == failures_.end() || now >= failure->second.retry_at)) {
             const auto target =
                 failure == failures_.end() ? cluster_client::VisitTarget::any() : failure->second.target;
             transfer_ = std::make_unique<Transfer>(parts_, each, target, is_sequencer_);

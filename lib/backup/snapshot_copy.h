@@ -23,8 +23,8 @@ class SnapshotCopy {
 
     /// From now on it wants the snapshots that the survey lists at or after `floor`.
     void want(const ClusterSurvey& survey, std::int64_t floor);
-    /// Returns the work done.
-    int poll(Instant now);
+    /// It begins no snapshot that lies after the position `until`. Returns the work done.
+    int poll(Instant now, std::int64_t until);
     /// It gives up the snapshot that is under way, and begins no other.
     void stop() { is_stopped_ = true; }
 
@@ -50,7 +50,7 @@ class SnapshotCopy {
     };
 
     [[nodiscard]] bool is_in_catalog(const Wanted& wanted) const;
-    void begin_next(Instant now);
+    void begin_next(Instant now, std::int64_t until);
     void end_transfer(Instant now);
 
     const RunParts parts_;

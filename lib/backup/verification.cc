@@ -35,7 +35,10 @@ Verification::~Verification() = default;
 void Verification::poll() {
     while (!reads_.empty() && reads_.front()->is_done()) {
         const Listed& listed = files_[checked_++];
-        if (auto fault = find_fault(listed, *reads_.front())) {
+        const auto& prunings = catalog_.prunings();
+        const bool is_pruned =
+            reads_.front()->is_missing() && !prunings.empty() && listed.manifest < prunings.back().first_kept;
+        if (auto fault = is_pruned ? std::nullopt : find_fault(listed, *reads_.front())) {
             damage_.push_back({listed.file->name, *std::move(fault)});
         }
         length_checked_ += listed.file->length;

@@ -1,5 +1,5 @@
 /// Reads every file that a backup's catalog names, in the order of the manifests, and checks it against its
-/// manifest.
+/// manifest. A file that a pruning has recorded may be missing.
 /// threads: one owner, which polls the hub too. Like a StorageTask, it is polled until it is done.
 /// bounds: a few pieces in memory.
 #pragma once

@@ -144,7 +144,7 @@ class Commands(PageTest):
     def test_answering_an_auditor(self):
         self.link_checkout()
         self.run_page('apps/manual/audit.md', {'message from bob': 1, 'message from engine': 1, '"NewOrder",,1015,100,2\n': 1,
-                                               'Done. History': 1}, prepare=PROGRAMS)
+                                               'Done. History': 1, '"live":true': 1}, prepare=PROGRAMS)
 
     def test_an_exchange(self):
         self.link_checkout()

@@ -144,7 +144,10 @@ class Sequencer(SequencerBackupTest):
 
         self.assert_found(lambda copy: change_byte(copy / pieces[2], 40), pieces[2], 'changed')
         self.assert_found(lambda copy: change_byte(copy / snapshot, 70000), snapshot, 'changed')
-        self.assert_found(remove(pieces[1]), pieces[1], 'missing')
+        holed = self.assert_found(remove(pieces[1]), pieces[1], 'missing')
+        self.assert_refused(run([FULMAR, 'backup', 'restore', holed, '--to', 'end', '--from', '1']), 1, pieces[1], '--from end')
+        self.assert_refused(self.backup(directory=self.leader.dir), 1, 'directory of a member')
+        self.assert_refused(run(['sh', '-c', f'{FULMAR} backup verify {self.saved} >/dev/full']), 1, 'cannot be written')
         self.assert_found(swap, f'{pieces[1]} is out of order')
         self.assert_found(rewrite(manifests[2]), manifests[2], 'replaced')
         self.assert_found(remove(manifests[0]), manifests[0], 'missing')
@@ -163,14 +166,30 @@ class Sequencer(SequencerBackupTest):
         self.assertEqual(running.wait(), 2, running.output())
         self.assertEqual(self.leader.status()['backups'], [])
 
+        self.once('--name', 'old')
+        self.send(10)
+        self.assertIn('fulmar backup retire old', self.once('--name', 'new').stdout)
+        self.assertEqual(self.ask('backup', 'verify', self.saved, *self.at)['members_head_of'], 'new')
+        last = max(self.saved.glob('manifest-*')).name
+        self.assert_found(remove(last), '--name', args=self.at, by_hand=False)
+        self.assert_found(remove(last), 'end is missing', args=[*self.at, '--name', 'new'], by_hand=False)
+
+        (self.saved / pieces[1]).unlink()
+        warned = self.backup('--once', '--name', 'new')
+        self.assertEqual(warned.wait(), 1, warned.output())
+        self.assertIn(f'{pieces[1]} is missing', warned.stderr)
+
     def test_it_records_a_gap_and_is_pruned_while_it_runs(self):
         self.begin(**{'log-max': '2m'})
         self.send()
         self.once()
         end = self.listed()['stretches'][0]['until']
         self.purge_beyond(end['position'])
+        late = self.backup('--once')
+        self.assertEqual(late.wait(), 1, late.output())
+        self.assertIn(f'purged index {end["index"] + 1} to', late.stdout)
+        self.assertIn('gap: the backup lacks', run([FULMAR, 'backup', 'verify', self.saved]).stdout)
         running = self.backup()
-        self.assertIn(f'index {end["index"] + 1} to', running.await_line('gap:'))
         self.snapshots()
         self.await_claim(lambda: self.send(10))
         await_that(lambda: not self.listed()['stretches'][-1]['lacking'], "the application's snapshot")
@@ -179,6 +198,10 @@ class Sequencer(SequencerBackupTest):
         prune = ['backup', 'prune', self.saved, '--max-size', '0']
         names = self.ask(*prune)['names']
         self.assertTrue(names and all((self.saved / name).exists() for name in names))
+        if IS_ROOT:
+            os.chown(self.saved / 'backup.lock', 1, -1)
+            self.assert_refused(run([FULMAR, *prune, '--yes']), 1, 'runs as user 1')
+            os.chown(self.saved / 'backup.lock', 0, -1)
         self.assertFalse(any((self.saved / name).exists() for name in self.ask(*prune, '--yes')['names']))
         self.send(10)
         self.assertEqual(running.stop(), 0, running.output())

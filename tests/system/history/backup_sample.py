@@ -16,7 +16,7 @@ class Sample(SequencerBackupTest):
         self.assertTrue(self.ask('backup', 'prune', self.saved, '--max-size', '0', '--yes')['removed'])
         self.purge_beyond(self.listed()['stretches'][0]['until']['position'])
         self.snapshots()
-        self.once()
+        self.assertEqual(self.backup('--once').wait(), 1)  # It records the gap.
         listed = self.listed()
         self.assertEqual(len(listed['gaps']), 1)
         GOLDEN.mkdir(exist_ok=True)

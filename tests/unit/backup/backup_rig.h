@@ -60,8 +60,8 @@ class BackupRig {
             hub->poll(8);
         }
     }
-    std::unique_ptr<CatalogLoad> load() {
-        auto loading = std::make_unique<CatalogLoad>(*hub);
+    std::unique_ptr<CatalogLoad> load(const LoadOptions& options = {}) {
+        auto loading = std::make_unique<CatalogLoad>(*hub, options);
         run(*loading);
         return loading;
     }

@@ -166,6 +166,64 @@ TEST_CASE("a pruned snapshot is not wanted again, and is no leftover if it was c
     CHECK(std::ranges::count(rig.load()->pruned_names(), name) == 0);
 }
 
+TEST_CASE("pruned files that are still there can be read, and are verified") {
+    BackupRig rig;
+    fill(rig);
+    const auto pieces = rig.catalog.pieces();
+    rig.append(plan_prune(rig.catalog, kAsMuchAsPossible).pruning.value());
+    const auto damaged_files = [&](CatalogLoad& load) {
+        Verification verification(*rig.hub, load.catalog());
+        rig.run(verification);
+        return verification.damage().size();
+    };
+    std::uint64_t begin = 0;
+    std::size_t damaged = 0;
+    std::uint64_t changed = 0;
+    SUBCASE("all of them") {}
+    SUBCASE("one is changed") {
+        rig.write(pieces[1].file.name, tick(1));
+        damaged = 1;
+    }
+    SUBCASE("some are removed") {
+        (void)rig.disk.remove(pieces[0].file.name);
+        (void)rig.disk.remove(pieces[2].file.name);
+        begin = 5;
+    }
+    SUBCASE("a manifest is changed") {
+        rig.write(manifest_name(1), rig.read(manifest_name(2)));
+        begin = 5;
+        changed = 1;
+    }
+    const auto load = rig.load({.keeps_pruned = true});
+    REQUIRE(!load->error());
+    CHECK(load->catalog().pieces().front().begin == after_index(begin));
+    CHECK(load->catalog().head().hash == rig.catalog.head().hash);
+    CHECK(load->changed_pruned() == changed);
+    CHECK(damaged_files(*load) == damaged);
+    CHECK(rig.load()->catalog().pieces().front().begin == after_index(20));
+}
+
+TEST_CASE("a pruning that cannot be read is named, and not the manifests that it has removed") {
+    BackupRig rig;
+    fill(rig);
+    Prune prune(*rig.hub, rig.catalog, plan_prune(rig.catalog, kAsMuchAsPossible), {}, 0);
+    rig.run(prune);
+    const std::string name = manifest_name(rig.catalog.head().number);
+    rig.write(name, Bytes(10));
+    CHECK(rig.load()->faulty_name() == name);
+}
+
+TEST_CASE("what follows a missing manifest can be read on request") {
+    BackupRig rig;
+    fill(rig);
+    (void)rig.disk.remove(manifest_name(2));
+    CHECK(rig.load()->catalog().end() == after_index(5));
+    const auto load = rig.load({.first_manifest = 3});
+    REQUIRE(!load->error());
+    CHECK(load->catalog().stretches().at(0).restorable_from == after_index(15));
+    CHECK(load->catalog().end() == after_index(35));
+}
+
 TEST_CASE("on a full disk, prune spends the reserve") {
     BackupRig rig(1 << 20);
     fill(rig);
