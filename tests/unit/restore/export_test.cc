@@ -221,3 +221,31 @@ TEST_CASE("a bound is a number, a time or the end") {
         CHECK(!parse_to(wrong));
     }
 }
+
+TEST_CASE("fields in a line of text are JSON, and do not hide where the message begins") {
+    OrderWriter order;
+    const std::vector<Bytes> log{
+        order.opened("desk"), order.batch(1, {std::string("\5\0\1\0\11\0\0\0\1\": \\", 13)})};
+    const std::string line = export_of(log, between("2", ""), OrderFormat::kText, order_schema()).text;
+    const std::size_t begin = line.find('{');
+    CHECK(nlohmann::json::parse(line.substr(begin, line.find(": ") - begin))["symbol"] == "\": \\");
+}
+
+TEST_CASE("an export that follows the order says once what it waits for") {
+    OrderFormatter formatter(OrderFormat::kText, {});
+    OrderSelection selection = between("", "99");
+    selection.sources = {"desk", "dsek"};
+    std::vector<std::string> told;
+    OrderExport out(selection, formatter,
+        {.write = [](std::string_view) -> Status { return Done{}; },
+            .tell = [&](const std::string& line) { told.push_back(line); }});
+    out.begin({"the log", ""}, {}, {});
+    for (const Bytes& message : small_log()) {
+        out.take(message);
+    }
+    out.on_caught_up();
+    out.on_caught_up();
+    REQUIRE(told.size() == 2);
+    CHECK(told[0].starts_with("no source is named 'dsek' yet"));
+    CHECK(told[1].starts_with("the log ends with index 8 for now: the export waits for index 99"));
+}
