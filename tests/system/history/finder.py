@@ -137,6 +137,28 @@ class Finding(SystemTest):
         self.assertEqual((opened['survived_index'], opened['survived_sequence'], opened['is_history_changed']), (cut, 5, 1))
         self.assert_ends(gateway, 'OTHER_HISTORY', 'recovered')
 
+    def test_a_bookmark_shows_a_tail_that_was_only_in_memory(self):
+        self.members(durability='memory')
+        kept = self.gateway('--count', 5)[-1]['done']
+        stored = [FULMAR, 'sequencer', 'log', '--member-dir', self.leader.dir, '--to', index_of(kept)]
+        await_that(lambda: run(stored).returncode == 0, 'the log in the files')
+        disk = f'{self.leader.dir}.disk'
+        shutil.copytree(self.leader.dir, disk)
+        lost = self.gateway('--count', 20)[-1]['done']
+        self.leader.kill()
+        shutil.rmtree(self.leader.dir)
+        os.rename(disk, self.leader.dir)
+        self.cluster.start(self.leader)
+
+        # The new log gives the lost indexes and the lost epoch again.
+        self.gateway('--count', 40, '--quiet', 1)
+        opened = self.gateway('--bookmark', lost)[0]
+        self.assertEqual((opened['survived_sequence'], opened['is_history_changed']), (0, 1))
+        self.assertTrue(index_of(kept) <= opened['survived_index'] < index_of(lost) - 20, (kept, opened, lost))
+        opened = self.gateway('--bookmark', kept)[0]
+        self.assertEqual((opened['survived_index'], opened['survived_sequence'], opened['is_history_changed']),
+                         (index_of(kept), 5, 0))
+
     def test_a_reader_of_a_replaced_cluster_ends(self):
         self.members()
         self.gateway('--count', 20, '--length', 1000)
