@@ -1,6 +1,7 @@
 #include "cluster_member/log_follower.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster_log/log_store.h"
 #include "cluster_member/channels.h"
@@ -40,7 +41,7 @@ void LogFollower::follow(raft::Term term, raft::MemberId leader, Instant now) {
     term_ = term;
     leader_ = leader;
     leader_end_ = 0;
-    reading_ = 0;
+    read_from(0);
     end_seen_ = -1;
     looked_at_ = now;
     end_moved_ = watched_;
@@ -51,20 +52,35 @@ void LogFollower::stop() {
     end_catchup();
     term_ = 0;
     leader_ = raft::kNobody;
-    reading_ = 0;
+    read_from(0);
+}
+
+void LogFollower::read_from(std::int64_t correlation_id) {
+    if (reading_ != correlation_id && reading_ != 0) [[unlikely]] {
+        left_at_[reading_] = end_seen_;
+    }
+    reading_ = correlation_id;
 }
 
 void LogFollower::discard(raft::Term term, const LogStore& log) {
     const std::int32_t oldest_needed = log_session_id(term_ == 0 ? term : term_);
+    // Only the entries of images that are still there are put back.
+    auto before = std::exchange(left_at_, {});
+    const auto left_at = [&](const Image& image) {
+        const auto kept = left_at_.insert(before.extract(image.correlation_id()));
+        return kept.inserted ? kept.position->second : std::int64_t{0};
+    };
     live_.for_each_image([&](Image& image) {
+        const std::int64_t frame_at = left_at(image);
         if (image.session_id() < oldest_needed && !log.uses(image)) {
-            discard_unread(image);
+            discard_unread(image, frame_at);
         }
     });
     catchup_.for_each_image([&](Image& image) {
+        const std::int64_t frame_at = left_at(image);
         const bool is_abandoned = image.session_id() != catchup_session_ && !log.uses(image);
         // The first request to stop may have been lost, and the leader would then go on for ever.
-        if (is_abandoned && discard_unread(image) && leader_ != raft::kNobody) {
+        if (is_abandoned && discard_unread(image, frame_at) && leader_ != raft::kNobody) {
             send_stop(image.session_id());
         }
     });
@@ -79,7 +95,7 @@ Image* LogFollower::join_live(std::int64_t end) {
     if (image->position() > end) {
         return nullptr;
     }
-    reading_ = image->correlation_id();
+    read_from(image->correlation_id());
     end_moved_ = watched_;
     ++counts_.joins;
     end_catchup();
@@ -115,7 +131,7 @@ Image* LogFollower::source(std::int64_t end, Instant now) {
     if (is_catching_up()) {
         Image* image = catchup_.image_by_session_id(catchup_session_);
         if (image != nullptr && !image->is_closed() && silent < kCatchupPatience) {
-            reading_ = image->correlation_id();
+            read_from(image->correlation_id());
             return image;
         }
         const bool has_ended = image != nullptr && image->is_closed() && now - catchup_asked_ > kAskAgain;

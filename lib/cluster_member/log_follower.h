@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -70,6 +71,8 @@ class LogFollower {
 
     void discard(raft::Term term, const LogStore& log);
     void listen_live();
+    /// Goes over to the image with this correlation id, or to none.
+    void read_from(std::int64_t correlation_id);
     [[nodiscard]] Image* join_live(std::int64_t end);
     /// For how long nothing has come, while we looked, although there is more to have.
     [[nodiscard]] Duration silence(std::int64_t end, Instant now);
@@ -89,6 +92,9 @@ class LogFollower {
     raft::MemberId leader_ = raft::kNobody;
     std::int64_t leader_end_ = 0;
     std::int64_t reading_ = 0;  // correlation id of the image that was answered last
+    /// Where the log ended when an image was left, by correlation id. The store may have released such an
+    /// image up to the middle of a frame.
+    std::map<std::int64_t, std::int64_t> left_at_;
 
     std::int32_t catchup_session_ = 0;  // 0: none
     Instant catchup_asked_;

@@ -1,11 +1,21 @@
 #include "cluster_member/subscription_group.h"
 
+#include <algorithm>
+
 #include "cluster_member/channels.h"
 
 namespace fulmar::cluster {
 
-bool discard_unread(Image& image) {
-    return image.block_poll([](std::span<const std::byte>, const BlockInfo&) {}, image.term_length()) > 0;
+bool discard_unread(Image& image, std::int64_t frame_at) {
+    const std::int64_t before = image.position();
+    // An image moves at most to the end of a term at a time.
+    for (std::int64_t at = before; at < frame_at; at = image.position()) {
+        if (!image.set_position(std::min(frame_at, at - at % image.term_length() + image.term_length()))) {
+            return false;
+        }
+    }
+    (void)image.block_poll([](std::span<const std::byte>, const BlockInfo&) {}, image.term_length());
+    return image.position() > before;
 }
 
 void SubscriptionGroup::listen(

@@ -14,7 +14,8 @@ namespace fulmar::cluster {
 
 /// Skips what has arrived in an image that nobody will read, and returns whether there was anything. A driver
 /// keeps an image and its memory until the subscribers have reached its end, also after the sender has gone.
-bool discard_unread(Image& image);
+/// An image whose position may lie within a frame needs `frame_at`, where a frame at or after it begins.
+bool discard_unread(Image& image, std::int64_t frame_at = 0);
 
 class SubscriptionGroup {
   public:
