@@ -17,6 +17,9 @@ DRIVER_SILENCE = 10
 BEHIND_AFTER = 1
 # An application counts as stalled after 3 s. An idle order gets its next tick up to 1 s before they begin.
 STALLED_AFTER = 4
+# A backup lags after two minutes, and the rule waits for half a minute more.
+BACKUP_LAGS_AFTER = 150
+SMALL_LOG = '4m'
 
 Trouble = collections.namedtuple('Trouble', 'name steps timeout alert words')
 TROUBLES = {}
@@ -161,6 +164,50 @@ def held_application(world):
     for replica in wrong:
         replica.stop()
     world.command('sequencer', 'continue', 'counter')
+
+
+@trouble('FulmarClaimNearLimit', 'over four fifths of the limit')
+def holder_near_limit(world):
+    leader = world.start_service(log_max=SMALL_LOG)
+    backup = world.start_backup(f'{world.scratch}/backup')
+    yield leader
+    backup.stop()
+    world.fill_until_held('nightly', 0.82)
+    yield
+    world.command('sequencer', 'retire', 'nightly')
+
+
+@trouble('FulmarSequencerRefusing', "the log is full until 'counter' has a new snapshot", timeout=AWAY_MAX)
+def full_log(world):
+    yield world.start_service(log_max=SMALL_LOG)
+    # No gateway waits for a halted application, so only the limit can stop this one.
+    world.command('sequencer', 'halt', 'counter')
+    gateway = world.peer('ask', '--name', 'flood', '--count', 0, '--window', 1_000_000)
+    await_that(lambda: world.order_status()['inputs'] != 'taken', 'a hold', 60, gateway)
+    gateway.kill()
+    yield
+    world.start_replica('a')
+
+
+@trouble('FulmarDiskAtReserve', 'has only its reserve left')
+def disk_at_reserve(world):
+    disk = world.small_disk()
+    yield world.start_service(first_disk=disk)
+    world.leave_room(disk, 6)
+    yield
+    world.leave_room(disk, 1024)
+
+
+@trouble('FulmarBackupLags', 'over half of the limit', timeout=BACKUP_LAGS_AFTER)
+def lagging_backup(world):
+    disk = world.small_disk()
+    leader = world.start_service(log_max=SMALL_LOG)
+    world.start_backup(f'{disk}/backup')
+    yield leader
+    world.leave_room(disk, 0)
+    world.fill_until_held('nightly', 0.55)
+    yield
+    world.leave_room(disk, 1024)
 
 
 @trouble('FulmarClientSilent', 'its process has been silent for', timeout=CLIENT_SILENCE)

@@ -35,6 +35,7 @@ class World(contextlib.ExitStack):
         self.scratch = tempfile.mkdtemp(prefix='fulmar-alarms-', dir='/dev/shm')
         self.callback(shutil.rmtree, self.scratch, ignore_errors=True)
         self.daemons = {}
+        self.backups = []
         self.has_own_clocks = False
         self.cluster = self.leader = self.followers = self.replica = None
 
@@ -45,7 +46,7 @@ class World(contextlib.ExitStack):
         return self.daemons[name]
 
     def targets(self):
-        return [daemon.http for daemon in self.daemons.values()]
+        return [daemon.http for daemon in self.daemons.values()] + self.backups
 
     def await_no_problems(self, seconds):
         """Asks all daemons, and not only the one that is watched."""
@@ -90,9 +91,10 @@ class World(contextlib.ExitStack):
             file.write(str(seconds_ahead))
         os.replace(file.name, f'{self.scratch}/clock{member_id}')
 
-    def start_cluster(self, first_disk=None):
+    def start_cluster(self, first_disk=None, log_max=None):
         """Starts three members of a sequencer, and returns the leader's daemon."""
-        self.cluster = self.enter_context(Cluster(Loopback(), settings=MEMBER_SETTINGS))
+        sequencer = {**MEMBER_SETTINGS['sequencer'], **({'log-max': log_max} if log_max else {})}
+        self.cluster = self.enter_context(Cluster(Loopback(), settings={**MEMBER_SETTINGS, 'sequencer': sequencer}))
         if first_disk:
             self.cluster.members[0].dir = f'{first_disk}/member'
         self.start_members(*self.cluster.members)
@@ -111,14 +113,40 @@ class World(contextlib.ExitStack):
         for member in members:
             member.await_ready()
 
-    def start_service(self):
+    def start_service(self, **options):
         """Starts a sequencer whose application has answered a gateway, and returns the leader's daemon."""
-        leader = self.start_cluster()
+        leader = self.start_cluster(**options)
         self.start_driver()
         self.replica = self.start_replica('a')
-        gateway = self.peer('ask', '--name', 'desk', '--count', 20)
-        assert gateway.wait(60) == 0, gateway.output()
+        self.ask(20)
         return leader
+
+    def ask(self, count):
+        gateway = self.peer('ask', '--name', 'desk', '--count', count)
+        assert gateway.wait(60) == 0, gateway.output()
+
+    def start_backup(self, directory):
+        """A backup has metrics, but neither a page nor a row in `fulmar top`."""
+        self.backups.append(f'127.0.0.1:{udp_port()}')
+        backup = self.start([FULMAR, 'backup', 'run', directory, '--name', 'nightly', '--piece-interval', 1,
+                             '--http', self.backups[-1], '--dir', self.daemon('clients').driver_dir,
+                             '--members', self.cluster.ingress()])
+        backup.await_line('following', 30)
+        return backup
+
+    def order_status(self):
+        return json.loads(self.command('sequencer', 'status', '--json'))
+
+    def fill_until_held(self, name, share):
+        """Adds to the log until this holder has such a share of the limit."""
+        def held():
+            retention = self.order_status()['retention']
+            return max(each['bytes'] for each in retention['holders'] if each['name'] == name) / retention['limit_bytes']
+        for _ in range(100):
+            if held() >= share:
+                return
+            self.ask(5000)
+        raise AssertionError(f'{name} holds only {held():.2f} of the limit')
 
     def peer(self, role, *args):
         return self.start([PEER, role, '--dir', self.daemon('clients').driver_dir, '--members', self.cluster.ingress(), *args])
@@ -132,6 +160,7 @@ class World(contextlib.ExitStack):
         """Runs a command of `fulmar` on the leader's machine."""
         done = run([FULMAR, *words, '--dir', self.cluster.leader().driver_dir])
         assert done.returncode == 0, f'{words}: {done.output()}'
+        return done.stdout
 
 
 def problems_of(daemon):
