@@ -18,6 +18,7 @@
 #include "config/text.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
+#include "sequencer/leader/operator_schema.h"
 #include "sequencer/order/schema.h"
 
 namespace fulmar::cli {
@@ -36,7 +37,7 @@ struct ControlOptions {
     Common common;
     MemberLogin login;
     std::string name;
-    std::string replica;  ///< or the index of a snapshot that is dropped
+    std::string replica;  ///< or the index of a snapshot that is dropped, or kGiveUp
     std::uint64_t drop = 0;
 };
 
@@ -267,6 +268,9 @@ Run add_sequencer_retire(CLI::App& sequencer) {
         "retire", "give up an application, a gateway or a backup, and all that the members keep for it");
     auto options = add_control_options(*verb);
     add_name(*verb, "NAME", options->name, "the name, as `fulmar sequencer status` shows it")->required();
+    verb->add_flag_callback(
+        "--give-up", [options] { options->replica = sequencer::kGiveUp; },
+        "erase an application's state; without this, an application is not retired");
     verb->footer(
         "The programs that run under the name end. The members remove its snapshots, keep no log for it, and\n"
         "hide it from the status. This cannot be undone: an application that starts again under the name\n"

@@ -128,7 +128,8 @@ nlohmann::ordered_json retention_json(const RetentionView& view, std::int64_t no
 void print_retention(const RetentionView& view, std::int64_t now_ns) {
     fmt::print("the oldest index is {}{}; {} of log cover {}{}; the limit is {}{}\n", view.oldest.index + 1,
         view.oldest.time_ns == 0 ? "" : ", from " + backup::utc_text(view.oldest.time_ns),
-        bytes_kept_text(view.log_bytes), metrics::duration_text(view.time_kept),
+        bytes_kept_text(view.log_bytes),
+        (view.oldest.time_ns == 0 ? "at least " : "") + metrics::duration_text(view.time_kept),
         view.is_shortened ? ", less than the retention of " + metrics::duration_text(view.retention) : "",
         bytes_kept_text(view.limit),
         view.limited_by ? fmt::format(", by the disk of member {}", *view.limited_by) : "");

@@ -94,7 +94,8 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
                     ? "let a standby write with " + command_on(advice, "promote", source)
                     : "start one of its replicas again with the same command line"));
         if (status.retention.is_active) {
-            lines.back() += "; if it is gone for good, run " + command_on(advice, "retire", source);
+            lines.back() +=
+                "; if it is gone for good, give up its state with " + command_on(advice, "retire", source);
         }
     } else if (source.is_held) {
         lines.push_back(fmt::format(
@@ -111,7 +112,9 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
     } else if (is_awaited) {
         lines.push_back("gateways wait for " + name);
     } else if (source.counts && source.counts->state == sequencer::ApplicationState::kAway) {
-        lines.push_back(fmt::format("{} is away; {}", name, cure_for_absence(source, advice)));
+        // Gateways wait only for an application that has written.
+        lines.push_back(fmt::format("{} is away; {}", name,
+            source.sequence == 0 ? "no gateway waits for it" : cure_for_absence(source, advice)));
     }
     if (source.counts && source.counts->state == sequencer::ApplicationState::kStalled) {
         lines.push_back(fmt::format(

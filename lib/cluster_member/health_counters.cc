@@ -5,6 +5,8 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/printable.h"
+#include "cluster/backup_claims.h"
 #include "cluster_member/member_counters.h"
 
 namespace fulmar::cluster {
@@ -46,6 +48,37 @@ void HealthCounters::set_histogram(
     });
 }
 
+void HealthCounters::set_backups(const std::vector<BackupHealth>& backups) {
+    std::erase_if(backups_, [&backups](const auto& each) {
+        return std::ranges::count(backups, each.first, &BackupHealth::name) == 0;
+    });
+    for (const BackupHealth& backup : backups) {
+        const auto show = [&](client::PendingCounter& counter, std::int32_t type_id, const char* what,
+                              std::int64_t value) {
+            if (!counter.is_asked()) {
+                constexpr std::size_t kNameAt = kBackupNameInKey + sizeof(std::int32_t);
+                const std::string name = base::printable(backup.name).substr(0, BackupClaims::kNameMax);
+                std::array<std::byte, kNameAt + BackupClaims::kNameMax> key{};
+                base::store_le<std::int32_t>(key.data(), 0, options_.cluster_id);
+                base::store_le<std::int32_t>(key.data(), kMemberIdInKey, options_.id);
+                base::store_le(key.data(), kBackupNameInKey, static_cast<std::int32_t>(name.size()));
+                std::ranges::copy(std::as_bytes(std::span(name)), key.begin() + kNameAt);
+                const std::string label = std::string(what) + name +
+                                          " - memberId=" + std::to_string(options_.id) +
+                                          " clusterId=" + std::to_string(options_.cluster_id);
+                counter = {client_, {.type_id = type_id, .key = key, .label = label}};
+            }
+            if (counter.poll()) {
+                counter.set(value);
+            }
+        };
+        BackupCounters& counters = backups_[backup.name];
+        show(counters.bytes, counter_type::kBackupClaimBytes, "Cluster backup claim bytes: ", backup.bytes);
+        show(counters.state, counter_type::kBackupClaimState,
+            "Cluster backup claim state: ", static_cast<std::int64_t>(backup.state));
+    }
+}
+
 void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
     namespace type = counter_type;
     next_ = 0;
@@ -65,6 +98,7 @@ void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
         health.snapshot_time_ns == 0 ? -1 : std::max(time_ns - health.snapshot_time_ns, std::int64_t{0}));
     own(type::kSnapshotFailing, "Cluster snapshot failing", health.snapshot_failure.empty() ? 0 : 1);
     own(type::kFailedQueries, "Cluster failed queries", health.failed_queries);
+    set_backups(health.backups);
     for (const PeerHealth& peer : health.peers) {
         set_about(
             peer.id, type::kPeerStanding, "Cluster peer standing", static_cast<std::int64_t>(peer.standing));

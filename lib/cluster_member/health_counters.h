@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
 #include <vector>
 
 #include "client/pending_counter.h"
@@ -27,6 +29,7 @@ class HealthCounters {
     template <class Make>
     void set_next(std::int64_t value, Make&& make);
     void set_about(raft::MemberId member, std::int32_t type_id, const char* name, std::int64_t value);
+    void set_backups(const std::vector<BackupHealth>& backups);
     void set_histogram(
         std::int32_t bucket_type, std::int32_t sum_type, const char* name, const TimeHistogram& times);
 
@@ -36,6 +39,11 @@ class HealthCounters {
     TimeHistogram sync_times_;
     std::vector<client::PendingCounter> counters_;
     std::size_t next_ = 0;
+    struct BackupCounters {
+        client::PendingCounter bytes;
+        client::PendingCounter state;
+    };
+    std::map<std::string, BackupCounters> backups_;
 };
 
 }  // namespace fulmar::cluster

@@ -76,6 +76,7 @@ void HealthWatch::look(Instant now) {
     look_at_members(now);
     look_at_clocks(now);
     look_at_disk(now);
+    look_at_backups(now);
     health_.is_suspended = parts_.state.is_suspended();
     health_.snapshot_time_ns = parts_.snapshots.newest_time_ns();
     health_.snapshot_failure = parts_.snapshots.failure();
@@ -188,6 +189,28 @@ void HealthWatch::look_at_disk(Instant now) {
             " MiB free, and the member ends when it is full: first make room for two snapshots and a segment "
             "on every member's disk; then run `fulmar cluster snapshot`, and again when the status shows the "
             "new snapshot, so that old log is removed");
+    }
+}
+
+void HealthWatch::look_at_backups(Instant now) {
+    health_.backups.clear();
+    health_.backup_trouble.clear();
+    const LogForBackups log = parts_.snapshots.log_for_backups();
+    // A member that catches up has the claims of an earlier time.
+    if (!parts_.state.limits_own_log() && health_.standing == Standing::kVoter) {
+        for (const BackupClaim& claim : parts_.state.backups()) {
+            health_.backups.push_back(judge_backup(claim, log));
+        }
+    }
+    const auto worst = std::ranges::max_element(health_.backups, {}, &BackupHealth::state);
+    const BackupClaimState state = worst == health_.backups.end() ? BackupClaimState::kFine : worst->state;
+    if (state != BackupClaimState::kFine) {
+        health_.backup_trouble = describe_backup(*worst, log, parts_.options.members);
+    }
+    const bool is_lost = state == BackupClaimState::kLost;
+    const bool is_newly_high = high_backup_.is_due(state != BackupClaimState::kFine && !is_lost, now);
+    if (lost_backup_.is_due(is_lost, now) || is_newly_high) {
+        warn(health_.backup_trouble);
     }
 }
 

@@ -65,6 +65,7 @@ class HealthWatch {
     void look_at_clocks(Instant now);
     void look_at_members(Instant now);
     void look_at_disk(Instant now);
+    void look_at_backups(Instant now);
     [[nodiscard]] std::string describe_clocks() const;
     void warn(std::string line) const;
 
@@ -77,6 +78,8 @@ class HealthWatch {
     Instant look_at_{};
     Lasting wrong_clock_;
     Lasting time_ahead_;
+    Lasting high_backup_;
+    Lasting lost_backup_;
 };
 
 }  // namespace fulmar::cluster

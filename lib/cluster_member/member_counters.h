@@ -57,13 +57,18 @@ inline constexpr std::int32_t kCommitTimeSum = 7244;
 inline constexpr std::int32_t kSyncTimeBucket = 7245;  ///< from the log's arrival until it is durable here
 inline constexpr std::int32_t kSyncTimeSum = 7246;
 inline constexpr std::int32_t kClientsLost = 7247;  ///< MemberHealth::has_lost_clients
-inline constexpr std::int32_t kLevel = 7290;        ///< of the log, as far as the member has applied it
+// The keys of these two name a backup. A plain cluster's voters have them, and a sequencer's leader.
+inline constexpr std::int32_t kBackupClaimBytes = 7248;
+inline constexpr std::int32_t kBackupClaimState = 7249;  ///< a BackupClaimState
+inline constexpr std::int32_t kLevel = 7290;             ///< of the log, as far as the member has applied it
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.
 inline constexpr std::size_t kMemberIdInKey = 4;
 /// A bucket's key has its upper bound, a 64-bit number, at this offset.
 inline constexpr std::size_t kBoundInKey = 8;
+/// A backup's key has its name at this offset: the length as 32 bits, and then the characters.
+inline constexpr std::size_t kBackupNameInKey = 8;
 
 /// Asks for a counter whose key and label name the cluster and a member.
 [[nodiscard]] client::PendingCounter counter_about(raft::MemberId member, const MemberOptions& options,

@@ -53,6 +53,20 @@ struct PeerHealth {
     std::optional<Duration> clock_difference;
 };
 
+/// How near a backup's claim on the log is to its limit. The numbers are in counters.
+enum class BackupClaimState : std::uint8_t {
+    kFine = 0,
+    kHalf = 1,
+    kFourFifths = 2,
+    kLost = 3,  ///< It has given way, and its log is removed.
+};
+
+struct BackupHealth {
+    std::string name;
+    std::int64_t bytes = 0;  ///< the log that it holds
+    BackupClaimState state = BackupClaimState::kFine;
+};
+
 struct MemberHealth {
     Standing standing = Standing::kCatchingUp;
     bool has_leader = false;
@@ -82,6 +96,11 @@ struct MemberHealth {
     std::string snapshot_failure;
     /// So many queries failed, because a service threw or its answer was too long.
     std::int64_t failed_queries = 0;
+
+    /// It is empty where a layer limits the log, since that layer then watches the claims.
+    std::vector<BackupHealth> backups;
+    /// Says what is wrong with the most endangered of these claims. It is empty if all are fine.
+    std::string backup_trouble;
 
     /// Says why the next member should not be stopped yet. It is empty if this member is ready.
     [[nodiscard]] constexpr std::string_view why_not_ready() const {

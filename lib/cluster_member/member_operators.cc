@@ -130,7 +130,8 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     }
     tell_health(answer, health(), is_apart(), clock_ns());
     answer.data<"directory">(client_.dir());
-    answer.data<"layerTrouble">(layer_ ? layer_->trouble() : std::string_view());
+    const std::string_view trouble = layer_ ? layer_->trouble() : std::string_view();
+    answer.data<"layerTrouble">(trouble.empty() ? std::string_view(health().backup_trouble) : trouble);
     tell_history(answer);
 }
 

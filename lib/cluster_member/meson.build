@@ -1,5 +1,5 @@
 cluster_member_sources = files(
-    'backup_desk.cc',
+    'backup_desk.cc', 'backup_health.cc',
     'backup_refusals.cc', 'busy_images.cc', 'catchup_server.cc', 'channels.cc', 'client_connects.cc', 'client_service.cc',
     'client_sessions.cc', 'consensus_links.cc', 'egress.cc', 'file_fetch.cc', 'file_server.cc',
     'former_members.cc', 'hand_over.cc', 'health_counters.cc',

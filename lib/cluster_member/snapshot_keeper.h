@@ -30,6 +30,7 @@
 #include "cluster/snapshot_shelf.h"
 #include "cluster/state_machine.h"
 #include "cluster_log/log_store.h"
+#include "cluster_member/backup_health.h"
 #include "cluster_member/catchup_holds.h"
 #include "cluster_member/catchup_server.h"
 #include "cluster_member/consensus_links.h"
@@ -104,6 +105,9 @@ class SnapshotKeeper {
     [[nodiscard]] std::int64_t log_allowed() const { return std::min(options_.layer.log_max, log_room()); }
     /// Returns how much log the disk has room for besides its reserve, or INT64_MAX while that is not known.
     [[nodiscard]] std::int64_t log_room() const;
+    [[nodiscard]] LogForBackups log_for_backups() const {
+        return {log_.begin_position(), log_.end(), std::min(options_.backup_log_max, log_room())};
+    }
     /// The log is kept for the layer only while the disk has its reserve. -1: the space is not known.
     void set_disk_free(std::int64_t bytes) {
         if (std::exchange(disk_free_, bytes) != bytes) {

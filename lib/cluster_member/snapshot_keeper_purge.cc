@@ -61,7 +61,7 @@ std::int64_t SnapshotKeeper::claimed_from() const {
 }
 
 std::int64_t SnapshotKeeper::backups_floor() const {
-    return log_.end() - std::min(options_.backup_log_max, log_room());
+    return log_.end() - log_for_backups().limit;
 }
 
 /// Returns the last place at or before `position` from which this member can rebuild its state: a snapshot in

@@ -87,6 +87,22 @@ void judge_retention(ClusterRow& row, const CounterValues& own) {
     }
 }
 
+void judge_backup_claim(ClusterRow& row, const std::string& name, const CounterValues& values) {
+    using cluster::BackupClaimState;
+    const auto state =
+        values.state<BackupClaimState>(of_cluster::kBackupClaimState).value_or(BackupClaimState::kFine);
+    const std::string who = "backup '" + name + "'";
+    if (state == BackupClaimState::kLost) {
+        add_matter(row, Severity::kCritical, "the log that " + who + " needs is removed");
+    } else if (state != BackupClaimState::kFine) {
+        const bool is_half = state == BackupClaimState::kHalf;
+        add_matter(row, is_half ? Severity::kWarning : Severity::kCritical,
+            who + " holds " +
+                size_text(static_cast<double>(values.known(of_cluster::kBackupClaimBytes).value_or(0))) +
+                " of log, over " + (is_half ? "half" : "four fifths") + " of the limit");
+    }
+}
+
 void judge_holder(ClusterRow& row, const std::string& name, const CounterValues& values) {
     namespace of_order = sequencer::counter_type;
     using sequencer::ClaimState;
@@ -109,7 +125,8 @@ void judge_holder(ClusterRow& row, const std::string& name, const CounterValues&
         case ClaimState::kFull:
             add_matter(row, Severity::kCritical,
                 "the log is full until " + who +
-                    " has a new snapshot; start it, or run `fulmar sequencer retire " + who + "`");
+                    " has a new snapshot; start it, or give up its state with `fulmar sequencer retire " +
+                    who + "`");
             break;
     }
     switch (values.state<SnapshotsState>(of_order::kSnapshotsState).value_or(SnapshotsState::kFine)) {
@@ -158,6 +175,9 @@ std::vector<ClusterRow> ClusterWatch::rows(const Look& look) {
         judge_retention(row, own);
         for (const auto& [name, values] : member.holders) {
             judge_holder(row, name, values);
+        }
+        for (const auto& [name, values] : member.backups) {
+            judge_backup_claim(row, name, values);
         }
         rows.push_back(rows_[member.client] = row);
     }

@@ -26,6 +26,10 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
     if (type >= sequencer::counter_type::kClaimBytes && type <= sequencer::counter_type::kSnapshotBytes) {
         return member.holders[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
     }
+    if (type == kBackupClaimBytes || type == kBackupClaimState) {
+        static_assert(cluster::kBackupNameInKey == sequencer::kNameLengthInKey, "both label metrics alike");
+        return member.backups[std::string(layout::channel_in_key(counter.key, cluster::kBackupNameInKey))];
+    }
     return member.own;
 }
 

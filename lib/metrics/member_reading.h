@@ -23,7 +23,8 @@ struct MemberReading {
     std::map<std::int32_t, CounterValues> peers;        ///< the other members of the membership, by id
     std::map<std::string, CounterValues> applications;  ///< by name
     std::map<std::string, CounterValues> gateways;      ///< by name
-    std::map<std::string, CounterValues> holders;       ///< applications and backups with a claim, by name
+    std::map<std::string, CounterValues> holders;       ///< applications with a claim, by name
+    std::map<std::string, CounterValues> backups;       ///< by name
 
     [[nodiscard]] bool leads() const;
 };

@@ -12,7 +12,8 @@ namespace of_service = cluster::counter_type;
 namespace of_sequencer = sequencer::counter_type;
 
 // These follow the numbers of Standing, sequencer::InputState, sequencer::ApplicationState,
-// sequencer::LogClaim, sequencer::GatewayState, sequencer::ClaimState and sequencer::SnapshotsState.
+// sequencer::LogClaim, sequencer::GatewayState, sequencer::ClaimState, BackupClaimState and
+// sequencer::SnapshotsState.
 constexpr std::array kStandings{
     "voter"sv, "catching_up"sv, "learner"sv, "lost_disk"sv, "unreachable"sv, "removed"sv};
 constexpr std::array kInputStates{"taken"sv, "held"sv, "refused"sv, "suspended"sv};
@@ -21,6 +22,7 @@ constexpr std::array kApplicationStates{
 constexpr std::array kLogClaims{"after_snapshot"sv, "whole_log"sv, "lost"sv};
 constexpr std::array kGatewayStates{"open"sv, "gone"sv, "halted"sv};
 constexpr std::array kClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv, "full"sv};
+constexpr std::array kBackupClaimStates{"fine"sv, "half"sv, "four_fifths"sv, "lost"sv};
 constexpr std::array kSnapshotsStates{"fine"sv, "failing"sv, "unusable"sv, "disputed"sv};
 
 constexpr Family per_member(
@@ -86,6 +88,11 @@ constexpr std::array kServiceFamilies{
     Typed{of_service::kFailedQueries,
         per_member(Family::Kind::kCounter, "fulmar_cluster_failed_queries_total",
             "Queries that failed because a service threw or its answer was too long.")},
+    Typed{of_service::kBackupClaimBytes,
+        source_gauge("fulmar_cluster_backup_claim_bytes", "Log that the members keep for a backup.")},
+    Typed{of_service::kBackupClaimState,
+        one_of(kBackupClaimStates, "fulmar_cluster_backup_claim",
+            "How near a backup's claim on the log is to the limit.", Family::By::kSource)},
     Typed{of_service::kCommitTimeBucket, commit_time(Family::Kind::kBucket)},
     Typed{of_service::kCommitTimeSum, commit_time(Family::Kind::kSum)},
     Typed{of_service::kSyncTimeBucket, sync_time(Family::Kind::kBucket)},
@@ -160,11 +167,11 @@ constexpr std::array kServiceFamilies{
             "1 if any member cannot get an application's snapshot or the claimed log.")},
     Typed{of_sequencer::kSourceIds,
         member_gauge("fulmar_sequencer_source_ids", "Source ids that are taken, of 65535.")},
-    Typed{of_sequencer::kClaimBytes, source_gauge("fulmar_sequencer_claim_bytes",
-                                         "Log that the members keep for an application or a backup.")},
-    Typed{
-        of_sequencer::kClaimState, one_of(kClaimStates, "fulmar_sequencer_claim",
-                                       "How near a claim on the log is to the limit.", Family::By::kSource)},
+    Typed{of_sequencer::kClaimBytes,
+        source_gauge("fulmar_sequencer_claim_bytes", "Log that the members keep for an application.")},
+    Typed{of_sequencer::kClaimState,
+        one_of(kClaimStates, "fulmar_sequencer_claim",
+            "How near an application's claim on the log is to the limit.", Family::By::kSource)},
     Typed{of_sequencer::kSnapshotsState,
         one_of(kSnapshotsStates, "fulmar_sequencer_snapshots",
             "Whether an application sends the snapshots that the leader wants.", Family::By::kSource)},

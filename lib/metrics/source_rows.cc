@@ -35,8 +35,9 @@ void judge_application(SourceRow& row, sequencer::ApplicationState state, const 
             break;
         case sequencer::ApplicationState::kAway:
             add_matter(row, is_awaited ? Severity::kCritical : Severity::kWarning,
-                row.standbys > 0
-                    ? "it has no live replica; run `fulmar sequencer promote '" + row.name + "'`"
+                row.standbys > 0 ? "it has no live replica; run `fulmar sequencer promote '" + row.name + "'`"
+                : !is_awaited
+                    ? "it has no live replica; start one"
                     : "it has no live replica; start one, or stop waiting for it with `fulmar sequencer halt '" +
                           row.name + "'`, after which it answers no gateway's message");
             break;

@@ -414,7 +414,7 @@ tests:
           - exp_labels: {severity: critical, cluster: "0", name: engine}
             exp_annotations:
               summary: Application engine has no live replica.
-              description: Start a replica or promote a standby. Run `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` if the application is gone for good.
+              description: Start a replica or promote a standby. If the application is gone for good, `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` gives up its state.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="stalled"}', values: '0x12 1x24'}
@@ -513,10 +513,22 @@ tests:
       - eval_time: 3m
         alertname: FulmarClaimHigh
         exp_alerts:
-          - exp_labels: {severity: warning, cluster: "0", name: audit}
+          - exp_labels: {severity: warning, cluster: "0", name: audit, kind: application}
             exp_annotations:
-              summary: audit holds more than half of the log that the members may keep.
-              description: Start its replica or its backup, or run `fulmar sequencer retire NAME --dir DRIVER-DIR`.
+              summary: The application audit holds more than half of the log that the members may keep.
+              description: Start its replica or its backup. `fulmar sequencer status --dir DRIVER-DIR` says more, or `fulmar cluster status --dir DRIVER-DIR` in a plain cluster.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_backup_claim{instance="a",cluster="0",member="1",name="audit",state="half"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClaimHigh}
+      - eval_time: 3m
+        alertname: FulmarClaimHigh
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", name: audit, kind: backup}
+            exp_annotations:
+              summary: The backup audit holds more than half of the log that the members may keep.
+              description: Start its replica or its backup. `fulmar sequencer status --dir DRIVER-DIR` says more, or `fulmar cluster status --dir DRIVER-DIR` in a plain cluster.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_claim{instance="a",cluster="0",member="1",name="audit",state="full"}', values: '0x12 1x24'}
@@ -525,9 +537,21 @@ tests:
       - eval_time: 3m
         alertname: FulmarClaimNearLimit
         exp_alerts:
-          - exp_labels: {severity: critical, cluster: "0", name: audit}
+          - exp_labels: {severity: critical, cluster: "0", name: audit, kind: application}
             exp_annotations:
-              summary: audit holds more than four fifths of the log that the members may keep.
+              summary: The application audit holds more than four fifths of the log that the members may keep.
+              description: At the limit its claim gives way, or gateways' messages are refused. `fulmar sequencer status --dir DRIVER-DIR` says which.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_backup_claim{instance="a",cluster="0",member="1",name="audit",state="four_fifths"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClaimNearLimit}
+      - eval_time: 3m
+        alertname: FulmarClaimNearLimit
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", name: audit, kind: backup}
+            exp_annotations:
+              summary: The backup audit holds more than four fifths of the log that the members may keep.
               description: At the limit its claim gives way, or gateways' messages are refused. `fulmar sequencer status --dir DRIVER-DIR` says which.
   - interval: 5s
     input_series:
@@ -537,9 +561,21 @@ tests:
       - eval_time: 3m
         alertname: FulmarClaimLost
         exp_alerts:
-          - exp_labels: {severity: critical, cluster: "0", name: audit}
+          - exp_labels: {severity: critical, cluster: "0", name: audit, kind: application}
             exp_annotations:
-              summary: The members have removed log that audit needs.
+              summary: The members have removed log that the application audit needs.
+              description: An application cannot start again without a new snapshot, and a backup gets a gap. Retire the name if it is gone for good.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_backup_claim{instance="a",cluster="0",member="1",name="audit",state="lost"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClaimLost}
+      - eval_time: 3m
+        alertname: FulmarClaimLost
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", name: audit, kind: backup}
+            exp_annotations:
+              summary: The members have removed log that the backup audit needs.
               description: An application cannot start again without a new snapshot, and a backup gets a gap. Retire the name if it is gone for good.
   - interval: 5s
     input_series:

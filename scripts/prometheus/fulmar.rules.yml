@@ -235,7 +235,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Application {{ $labels.name }} has no live replica.
-          description: Start a replica or promote a standby. Run `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` if the application is gone for good.
+          description: Start a replica or promote a standby. If the application is gone for good, `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` gives up its state.
       - alert: FulmarApplicationStalled
         expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="stalled"} == 1)
         labels: {severity: critical}
@@ -283,25 +283,34 @@ groups:
           summary: Application {{ $labels.name }} could not start again, because the log that it needs is removed.
           description: Keep its replicas running, and run `fulmar sequencer snapshot --dir DRIVER-DIR`.
       - alert: FulmarClaimHigh
-        expr: count without (instance, member, state) (fulmar_sequencer_claim{state=~"half|four_fifths"} == 1)
+        expr: >-
+          count without (instance, member, state) (
+          label_replace(fulmar_sequencer_claim{state=~"half|four_fifths"} == 1, "kind", "application", "", "")
+          or label_replace(fulmar_cluster_backup_claim{state=~"half|four_fifths"} == 1, "kind", "backup", "", ""))
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.name }} holds more than half of the log that the members may keep."
-          description: Start its replica or its backup, or run `fulmar sequencer retire NAME --dir DRIVER-DIR`.
+          summary: "The {{ $labels.kind }} {{ $labels.name }} holds more than half of the log that the members may keep."
+          description: Start its replica or its backup. `fulmar sequencer status --dir DRIVER-DIR` says more, or `fulmar cluster status --dir DRIVER-DIR` in a plain cluster.
       - alert: FulmarClaimNearLimit
-        expr: count without (instance, member, state) (fulmar_sequencer_claim{state=~"four_fifths|full"} == 1)
+        expr: >-
+          count without (instance, member, state) (
+          label_replace(fulmar_sequencer_claim{state=~"four_fifths|full"} == 1, "kind", "application", "", "")
+          or label_replace(fulmar_cluster_backup_claim{state="four_fifths"} == 1, "kind", "backup", "", ""))
         for: 5s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.name }} holds more than four fifths of the log that the members may keep."
+          summary: "The {{ $labels.kind }} {{ $labels.name }} holds more than four fifths of the log that the members may keep."
           description: At the limit its claim gives way, or gateways' messages are refused. `fulmar sequencer status --dir DRIVER-DIR` says which.
       - alert: FulmarClaimLost
-        expr: count without (instance, member, state) (fulmar_sequencer_claim{state="lost"} == 1)
+        expr: >-
+          count without (instance, member, state) (
+          label_replace(fulmar_sequencer_claim{state="lost"} == 1, "kind", "application", "", "")
+          or label_replace(fulmar_cluster_backup_claim{state="lost"} == 1, "kind", "backup", "", ""))
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: The members have removed log that {{ $labels.name }} needs.
+          summary: The members have removed log that the {{ $labels.kind }} {{ $labels.name }} needs.
           description: An application cannot start again without a new snapshot, and a backup gets a gap. Retire the name if it is gone for good.
       - alert: FulmarSnapshotsNotKept
         expr: count without (instance, member, state) (fulmar_sequencer_snapshots{state!="fine"} == 1)

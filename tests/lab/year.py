@@ -98,7 +98,7 @@ class Life:
         # A replica that starts after the retirement would register the name again.
         with self._replicas:
             site.await_ready(f'{leaving}/a')
-            site.operate('sequencer', 'retire', leaving)
+            site.operate('sequencer', 'retire', leaving, '--give-up')
             site.wait(site.services[f'{leaving}/a'].has_ended, f'the end of {leaving}')
             del site.services[f'{leaving}/a']
 

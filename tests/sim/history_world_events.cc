@@ -85,6 +85,7 @@ void HistoryWorld::retire() {
         [this](sbe::Encoder<sequencer::SequencerCommand>& command) {
             command.set<"timeout">(seconds(1).ns).set<"verb">(sequencer::ControlVerb::kRetire);
             command.data<"name">(late_->home.application);
+            command.data<"replica">(sequencer::kGiveUp);
         });
     await("the late application is retired",
         [this] { return oracle_.claims().find(late_->home.application) == nullptr; });

@@ -130,7 +130,7 @@ class SequencerOperators(SequencerTest):
         self.assert_done(self.control('snapshot', 'counter', '--drop', kept()[0], *operator))
         self.assertEqual(len(kept()), 2)
         self.assert_refused(self.control('retire', 'counter', *trader), 1, 'only the `admins`')
-        self.assert_done(self.control('retire', 'counter', *operator))
+        self.assert_done(self.control('retire', 'counter', '--give-up', *operator))
         self.assertEqual(kept(), [])
         for replica in replicas:
             self.assertEqual(replica.wait(30), 1, replica.output())

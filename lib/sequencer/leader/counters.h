@@ -60,7 +60,8 @@ inline constexpr std::int32_t kSnapshotsLacking =
     7304;                                         ///< 1 if this member cannot get an application's snapshot
 inline constexpr std::int32_t kSourceIds = 7305;  ///< how many are taken
 
-// At level 2 the leader has these counters for each application and backup that it keeps something for.
+// At level 2 the leader has these counters for each application that it keeps something for. Backups have
+// the counters of cluster_member/member_counters.h.
 inline constexpr std::int32_t kClaimBytes = 7310;
 inline constexpr std::int32_t kClaimState = 7311;      ///< a ClaimState
 inline constexpr std::int32_t kSnapshotsState = 7312;  ///< a SnapshotsState

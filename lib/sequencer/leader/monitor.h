@@ -72,6 +72,7 @@ class Monitor {
     Subject totals_;
     std::map<SourceId, Subject> sources_;
     std::map<std::string, Subject> holders_;
+    std::map<std::string, Subject> backups_;
     Instant update_due_;
     Instant running_at_;  ///< when the cluster was last seen not suspended
     bool leads_ = false;

@@ -3,6 +3,8 @@
 #include <map>
 #include <string>
 
+#include "cluster_member/member_counters.h"
+#include "cluster_member/member_health.h"
 #include "sequencer/leader/monitor.h"
 
 namespace fulmar::sequencer {
@@ -32,7 +34,7 @@ void note_alarm(HolderFacts& facts, RetentionAlarmKind kind) {
 }
 
 /// If there are too many names, those with an alarm come first, and then those that hold most.
-std::map<std::string, HolderFacts> holder_facts(const RetentionView& view) {
+std::map<std::string, HolderFacts> holder_facts(const RetentionView& view, bool of_backups) {
     std::map<std::string, HolderFacts> all;
     HolderFacts not_shown;
     const auto facts_of = [&](const std::string& name) -> HolderFacts& {
@@ -41,14 +43,15 @@ std::map<std::string, HolderFacts> holder_facts(const RetentionView& view) {
                                                                                        : not_shown;
     };
     for (const RetentionAlarm& alarm : view.alarms) {
-        note_alarm(facts_of(alarm.name), alarm.kind);
+        note_alarm(alarm.is_of_backup == of_backups ? facts_of(alarm.name) : not_shown, alarm.kind);
     }
     for (const LogHolder& holder : view.holders) {
-        HolderFacts& facts = facts_of(holder.name);
+        const bool is_backup = holder.kind == HolderKind::kBackup;
+        HolderFacts& facts = is_backup == of_backups ? facts_of(holder.name) : not_shown;
         facts.bytes = std::max(facts.bytes, holder.bytes);
     }
     for (const ApplicationRetention& application : view.applications) {
-        if (!application.snapshots.empty()) {
+        if (!of_backups && !application.snapshots.empty()) {
             facts_of(application.name).snapshot_bytes =
                 static_cast<std::int64_t>(application.snapshots.front().length);
         }
@@ -72,7 +75,19 @@ void Monitor::update_retention(const RetentionView& view) {
         is_raised(RetentionAlarmKind::kSnapshotsLacking));
     set(totals_, counter_type::kSourceIds, "source ids", std::ssize(applied_.sources()));
 
-    const auto all = leads_ ? holder_facts(view) : std::map<std::string, HolderFacts>();
+    const auto backups = leads_ ? holder_facts(view, true) : std::map<std::string, HolderFacts>();
+    std::erase_if(backups_, [&backups](const auto& each) { return !backups.contains(each.first); });
+    for (const auto& [name, facts] : backups) {
+        static_assert(
+            static_cast<int>(ClaimState::kLost) == static_cast<int>(cluster::BackupClaimState::kLost));
+        Subject& subject = backups_[name];
+        subject.name = name;
+        set(subject, cluster::counter_type::kBackupClaimBytes, "backup claim bytes", facts.bytes);
+        set(subject, cluster::counter_type::kBackupClaimState, "backup claim state",
+            static_cast<std::int64_t>(facts.claim));
+    }
+
+    const auto all = leads_ ? holder_facts(view, false) : std::map<std::string, HolderFacts>();
     std::erase_if(holders_, [&all](const auto& each) { return !all.contains(each.first); });
     for (const auto& [name, facts] : all) {
         Subject& subject = holders_[name];

@@ -73,7 +73,7 @@ bool OperatorCommands::advance(Pending& command, Instant now) {
 
 std::optional<Status> OperatorCommands::append(const ReplicaInstructions::Step& wanted) {
     switch (wanted.verb) {
-        case ControlVerb::kRetire: return retire(wanted.application);
+        case ControlVerb::kRetire: return retire(wanted.application, wanted.replica == kGiveUp);
         case ControlVerb::kDropSnapshot: return drop_snapshot(wanted.application, wanted.replica);
         default: return leader_.halt(wanted.application);
     }
@@ -81,13 +81,13 @@ std::optional<Status> OperatorCommands::append(const ReplicaInstructions::Step& 
 
 /// Each step may be repeated. The halt and the retirement are appended in one call, so that no writer can
 /// open the name between them.
-std::optional<Status> OperatorCommands::retire(const std::string& name) {
+std::optional<Status> OperatorCommands::retire(const std::string& name, bool gives_up) {
     const Claims& claims = retention_.claims();
     const auto backups = member_.state.backups();
     const bool is_backup = std::ranges::find(backups, name, &cluster::BackupClaim::name) != backups.end();
     const bool is_source = leader_.applied().find(name) != nullptr;
     const bool is_known = is_source || claims.find(name) != nullptr;
-    if (Status allowed = retention_.may_retire(name); !allowed) {
+    if (Status allowed = retention_.may_retire(name, gives_up); !allowed) {
         return allowed;
     }
     if (is_backup && !member_.appender.append_backup_retired(name)) {

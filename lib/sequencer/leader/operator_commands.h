@@ -48,7 +48,7 @@ class OperatorCommands {
     [[nodiscard]] bool advance(Pending& command, Instant now);
     // These three append a command's entries. They return nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> append(const ReplicaInstructions::Step& wanted);
-    [[nodiscard]] std::optional<Status> retire(const std::string& name);
+    [[nodiscard]] std::optional<Status> retire(const std::string& name, bool gives_up);
     [[nodiscard]] std::optional<Status> drop_snapshot(const std::string& name, const std::string& index);
 
     const cluster::LayerPorts& member_;

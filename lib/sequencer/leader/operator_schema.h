@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "cluster/operator_schema.h"
 #include "sequencer/order/keeping_schema.h"
@@ -73,6 +74,9 @@ struct SequencerCommand
           sbe::Field<"correlationId", 1, std::int64_t>, sbe::Field<"timeout", 2, std::int64_t>,
           sbe::Field<"verb", 3, ControlVerbType>, sbe::Data<"name", 4, sbe::VarAscii>,
           sbe::Data<"replica", 5, sbe::VarAscii>, sbe::Since<5>> {};
+
+/// With ControlVerb::kRetire, a command has this in place of a replica if an application's state may go.
+inline constexpr std::string_view kGiveUp = "give-up";
 
 /// Lists as many standbys as fit.
 /// source: the id of the standby's application.

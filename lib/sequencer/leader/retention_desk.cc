@@ -5,6 +5,7 @@
 
 #include "cluster/state_machine.h"
 #include "cluster_log/log_store.h"
+#include "cluster_member/backup_health.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "raft/node.h"
 #include "sequencer/leader/leader.h"
@@ -94,6 +95,10 @@ LogLimits RetentionDesk::limits() const {
         rooms.push_back({each.member, log_max, each.disk_bytes, each.is_at_reserve});
     }
     return limits_of(rooms, member_.consensus.membership().quorum(), member_.options.segment_length);
+}
+
+std::string RetentionDesk::backup_remedy(std::string_view name) const {
+    return cluster::backup_remedy(name, member_.options.members);
 }
 
 void RetentionDesk::warn(const std::string& line) {

@@ -65,6 +65,7 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     [[nodiscard]] std::optional<Place> oldest_place() const override { return places_.oldest(); }
     [[nodiscard]] std::string_view snapshots_trouble() const override { return snapshots_.trouble(); }
     [[nodiscard]] std::span<const KeptSnapshot> lost_snapshots() const override { return snapshots_.lost(); }
+    [[nodiscard]] std::string backup_remedy(std::string_view name) const override;
     void warn(const std::string& line) override;
     [[nodiscard]] std::optional<std::int64_t> leading_term() const override;
     [[nodiscard]] EntryStamp stamp() const override;

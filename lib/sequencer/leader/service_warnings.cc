@@ -48,7 +48,7 @@ std::string ServiceWarnings::why_stopped() const {
     }
     if (leader_.admission().cause() == LogPressure::kFull) {
         return "the log is full until " + subject +
-               " has a new snapshot; see that a replica runs and can take one, or give it up with `fulmar sequencer retire " +
+               " has a new snapshot; see that a replica runs and can take one, or give up its state with `fulmar sequencer retire " +
                subject + "`";
     }
     switch (

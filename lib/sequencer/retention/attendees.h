@@ -20,9 +20,10 @@ struct Attendee {
 
     Attendance said;  ///< its last request; `application` is set
     Instant heard;
-    Instant moved_at;      ///< when `needs_from` last changed
-    Instant taking_since;  ///< when `is_taking` last became true
-    bool is_new = true;    ///< The log has not recorded its version since this leader first heard it.
+    Instant moved_at;             ///< when `needs_from` last changed
+    Instant taking_since;         ///< when `is_taking` last became true
+    std::int64_t joined_at = -1;  ///< the log's end when this leader first heard it
+    bool is_new = true;           ///< The log has not recorded its version since this leader first heard it.
 
     // These are for SnapshotAsks.
     bool is_wanted = false;      ///< An operator waits for its snapshot.

@@ -51,18 +51,31 @@ class ClaimFinder {
         });
     }
 
+    /// Returns the version that an operator would start now, or null if none has used snapshots.
+    static const VersionUse* present_version(
+        const ClaimedApplication& application, const std::optional<std::uint32_t>& required) {
+        if (required) {
+            return application.find_version(*required);
+        }
+        const auto last = std::ranges::max_element(application.versions, {},
+            [](const VersionUse& use) { return std::pair(use.seen_ns, use.version); });
+        return last == application.versions.end() || last->seen_ns == 0 ? nullptr : &*last;
+    }
+
     void add_application(const ClaimedApplication& application) {
         const std::size_t first = claims_.size();
         const std::optional<std::uint32_t> required = required_version(at_, application);
+        const VersionUse* present = present_version(application, required);
         for (const VersionUse& use : application.versions) {
             const auto uses_snapshots = [](const Attendee& replica) { return !replica.said.from_start; };
             const auto is_from_start = [](const Attendee& replica) { return replica.said.from_start; };
-            if (use.version == required || at_.is_recent(use.seen_ns) ||
-                attends(application, use.version, uses_snapshots)) {
-                add_version(application, use, use.version == required);
+            const bool is_in_use = &use == present || attends(application, use.version, uses_snapshots);
+            if (is_in_use || at_.is_recent(use.seen_ns)) {
+                add_version(application, use, use.version == required, !is_in_use);
             }
             if (at_.is_recent(use.from_start_ns) || attends(application, use.version, is_from_start)) {
-                add(HolderKind::kOldReplica, application.name, "--from-start", application.first.position);
+                add(HolderKind::kOldReplica, application.name, "--from-start", application.first.position)
+                    .is_quiet = present != nullptr && present->unusable.empty();
             }
         }
         std::int64_t covered = INT64_MAX;
@@ -72,7 +85,8 @@ class ClaimFinder {
         add_readers(application, covered);
     }
 
-    void add_version(const ClaimedApplication& application, const VersionUse& use, bool is_required) {
+    void add_version(
+        const ClaimedApplication& application, const VersionUse& use, bool is_required, bool is_former) {
         const LastSnapshots last = last_snapshots(at_, application, use.version);
         const std::int64_t start = start_of(at_, application, use.version);
         const bool is_attended = attends(application, use.version, [](const Attendee&) { return true; });
@@ -81,7 +95,7 @@ class ClaimFinder {
             return each.version <= use.version && is_usable(each);
         };
         // A former version that has given way is no loss while its successor can start.
-        if (!is_required && !is_attended && application.first.position < at_.begin &&
+        if (is_former && application.first.position < at_.begin &&
             std::ranges::any_of(application.snapshots, is_usable) &&
             std::ranges::none_of(application.snapshots, is_own_usable)) {
             return;
@@ -91,15 +105,17 @@ class ClaimFinder {
                                 : application.role == ReplicaRole::kObserver ? HolderKind::kObserver
                                                                              : HolderKind::kOptional;
         const std::int64_t position = last.older.value_or(last.newest.value_or(start));
-        Claim& claim = add(kind, application.name, "version " + std::to_string(use.version), position);
+        Claim& claim = add(kind, application.name,
+            (is_former ? "former version " : "version ") + std::to_string(use.version), position);
+        claim.is_quiet = is_former;
         if (is_attended) {
             claim.watched = last.newest.value_or(start);
         }
         // An application that has just joined a full log needs time for its first snapshot.
         const bool is_joining = is_attended || at_.order.time_ns() - use.seen_ns < kJoiningTime.ns;
-        if (is_joining && application.snapshots.empty() && use.unusable.empty() &&
-            application.first.position > 0) {
-            claim.limit = at_.limits.readers();
+        if (is_joining && application.snapshots.empty() && use.unusable.empty()) {
+            claim.limit = application.first.position > 0 ? at_.limits.readers() : claim.limit;
+            claim.is_quiet = claim.is_quiet || is_early(application, claim);
         }
         if (is_required && start >= at_.safe_from()) {
             // In a dispute the last snapshot may be the wrong side's.
@@ -109,6 +125,14 @@ class ClaimFinder {
             // A former version writes again, and its own snapshots have just given way.
             claim.firm = application.snapshots.back().place.position;
         }
+    }
+
+    /// Whether the log has hardly grown since the application came, and the claim's limit is not near.
+    [[nodiscard]] bool is_early(const ClaimedApplication& application, const Claim& claim) const {
+        const std::int64_t margin = at_.limits.claims / 8;
+        const auto is_recent = [&](const Attendee& replica) { return at_.end - replica.joined_at < margin; };
+        return !claim.holder.is_lost && claim.holder.bytes < claim.limit - margin &&
+               std::ranges::all_of(at_.attendees.of(application.id), is_recent);
     }
 
     void add_readers(const ClaimedApplication& application, std::int64_t covered) {

@@ -24,6 +24,8 @@ struct Claim {
     /// Alarms measure the log from here on. For a running application it is the last snapshot, because the
     /// older one reaches half of the limit in normal operation.
     std::int64_t watched = 0;
+    /// It raises no alarm, because the application does not depend on it, or has only just joined.
+    bool is_quiet = false;
 };
 
 /// When the replicas of older builds were last connected. The log has no such record, so each member

@@ -131,7 +131,7 @@ Status check_snapshot(const Situation& at, const cluster::History& history, cons
     return Done{};
 }
 
-Status check_retirement(const Situation& at, std::string_view name) {
+Status check_retirement(const Situation& at, std::string_view name, bool gives_up) {
     const bool is_backup = std::ranges::count(at.backups, name, &cluster::BackupClaim::name) > 0;
     const bool is_retired = at.claims.is_retired(name);
     const bool is_writer = !is_retired && (at.order.find(name) != nullptr || at.claims.find(name) != nullptr);
@@ -144,6 +144,17 @@ Status check_retirement(const Situation& at, std::string_view name) {
     if (!is_backup && !is_writer && !is_retired) {
         return deny("no application, gateway or backup has the name " + quote(name) +
                     ": `fulmar sequencer status` lists the names");
+    }
+    const ClaimedApplication* application = at.claims.find(name);
+    const SourceState* source = at.order.find(name);
+    const bool is_application =
+        application != nullptr || (source != nullptr && source->kind == SourceKind::kGroup);
+    if (is_writer && is_application && !gives_up) {
+        const bool is_running = source != nullptr && !source->writers.empty();
+        return deny(
+            "retiring " + quote(name) + (is_running ? ", which is running," : "") +
+            " erases the state of all its versions for good, and nothing was changed: add --give-up to do "
+            "that, or use `halt` to stop it and keep its state");
     }
     return Done{};
 }

@@ -32,8 +32,9 @@ using Principal = std::span<const std::byte>;
 [[nodiscard]] Status check_snapshot(const Situation& at, const cluster::History& history,
     const KeptSnapshot& snapshot, std::string_view replica, Principal principal);
 
-/// Checks that the name means exactly one thing, or is retired already.
-[[nodiscard]] Status check_retirement(const Situation& at, std::string_view name);
+/// Checks that the name means exactly one thing, or is retired already. An application goes only if the
+/// operator `gives_up` its state.
+[[nodiscard]] Status check_retirement(const Situation& at, std::string_view name, bool gives_up);
 
 /// Returns the snapshot that an operator wants to withdraw, if it may go.
 [[nodiscard]] Result<KeptSnapshot> check_withdrawal(

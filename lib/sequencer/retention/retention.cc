@@ -97,13 +97,15 @@ void Retention::plan() {
     plan_ = plan_release(claims, at.end, recent ? recent->position : 0, limits_);
 
     Place oldest = host_.oldest_place().value_or(claims_.released());
+    bool is_time_known = true;
     if (oldest.index == 0) {
         const cluster::Branch& root = host_.history().branches.front();
-        first_time_ns_ = first_time_ns_ == 0 ? order_.time_ns() : first_time_ns_;
-        const bool is_known = root.cause == cluster::BranchCause::kCreated && root.time_ns != 0;
-        oldest.time_ns = is_known ? std::min(root.time_ns, order_.time_ns()) : first_time_ns_;
+        is_time_known = root.cause == cluster::BranchCause::kCreated && root.time_ns != 0;
+        oldest.time_ns = is_time_known ? std::min(root.time_ns, order_.time_ns()) : earliest_known_time();
     }
-    view_ = describe_retention(at, {claims, plan_, asks_, oldest, retention_.has_value()});
+    view_ = describe_retention(at, {claims, plan_, asks_, oldest, retention_.has_value(),
+                                       [this](std::string_view name) { return host_.backup_remedy(name); }});
+    view_.oldest.time_ns = is_time_known ? oldest.time_ns : 0;
     if (const std::string_view trouble = host_.snapshots_trouble(); !trouble.empty()) {
         view_.alarms.push_back({RetentionAlarmKind::kSnapshotsLacking, "", std::string(trouble)});
     }
@@ -117,6 +119,19 @@ void Retention::plan() {
     if (is_settled() && !release(at)) {
         drop_one(at);
     }
+}
+
+/// The member may still be indexing its log, so a later call may find an earlier time.
+std::int64_t Retention::earliest_known_time() {
+    std::int64_t time_ns = order_.time_ns();
+    for (std::int64_t position = host_.positions().applied; position > 0; position /= 2) {
+        if (const std::optional<Place> place = host_.place_at_or_before(position);
+            place && place->index > 0) {
+            time_ns = place->time_ns;
+        }
+    }
+    first_time_ns_ = first_time_ns_ == 0 ? time_ns : std::min(first_time_ns_, time_ns);
+    return first_time_ns_;
 }
 
 bool Retention::append(std::span<const std::byte> entry) {
@@ -189,6 +204,7 @@ Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principa
         return fail(ErrorCode::kGeneric,
             "4,096 replicas already attend this cluster, which is its limit: stop some of them");
     }
+    replica->joined_at = replica->joined_at < 0 ? at.end : replica->joined_at;
     // A replica learns of its divergence only when the order's output arrives, which may be after its
     // snapshot.
     for (Sender& sender : senders_) {

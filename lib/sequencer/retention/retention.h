@@ -43,6 +43,8 @@ class RetentionHost {
     [[nodiscard]] virtual std::string_view snapshots_trouble() const = 0;
     /// Returns the listed snapshots that no voter holds any more.
     [[nodiscard]] virtual std::span<const KeptSnapshot> lost_snapshots() const = 0;
+    /// Says how to help a backup that is behind.
+    [[nodiscard]] virtual std::string backup_remedy(std::string_view name) const = 0;
     virtual void warn(const std::string& line) = 0;
 
     /// Returns the term if this member leads and serves.
@@ -92,8 +94,8 @@ class Retention {
 
     // ---- operators
 
-    [[nodiscard]] Status may_retire(std::string_view name) const {
-        return check_retirement(situation(), name);
+    [[nodiscard]] Status may_retire(std::string_view name, bool gives_up) const {
+        return check_retirement(situation(), name, gives_up);
     }
     /// Logs that a name is retired. Its writers must be halted. Returns false if the log has no room now.
     [[nodiscard]] bool log_retired(std::string_view name);
@@ -121,6 +123,7 @@ class Retention {
     [[nodiscard]] Situation situation() const;
     void follow_leadership();
     void plan();
+    [[nodiscard]] std::int64_t earliest_known_time();
     [[nodiscard]] std::optional<Place> oldest_for_all() const;
     [[nodiscard]] Error register_application(const Attendance& attendance, Principal principal);
     void record(const ClaimedApplication& application, Attendee& replica, Principal principal);
@@ -148,7 +151,7 @@ class Retention {
     ReleasePlan plan_;
     RetentionView view_;
     LogPressure pressure_ = LogPressure::kNone;
-    std::int64_t first_time_ns_ = 0;  ///< the first time seen; an upgraded log does not say when it began
+    std::int64_t first_time_ns_ = 0;  ///< the earliest time seen; an upgraded log does not say when it began
     Instant plan_due_;
     std::int64_t plan_due_position_ = 0;
     std::uint64_t planned_changes_ = 0;

@@ -40,16 +40,7 @@ std::string holder_text(const LogHolder& holder) {
 }
 
 std::string or_retire(std::string_view name) {
-    return ", or end its claim with `fulmar sequencer retire " + quote(name) + "`";
-}
-
-std::string remedy_for(const LogHolder& holder) {
-    switch (holder.kind) {
-        case HolderKind::kBackup:
-            return "see that `fulmar backup run` runs and keeps up" + or_retire(holder.name);
-        case HolderKind::kOldReplica: return "run a replica that takes snapshots" + or_retire(holder.name);
-        default: return "see that a replica runs and can take a snapshot" + or_retire(holder.name);
-    }
+    return "; if it is gone for good, give up its state with `fulmar sequencer retire " + quote(name) + "`";
 }
 
 class AlarmFinder {
@@ -75,12 +66,12 @@ class AlarmFinder {
 
   private:
     /// A name has each kind of alarm once.
-    void raise(Alarm kind, const std::string& name, std::string text) {
+    void raise(Alarm kind, const std::string& name, std::string text, bool is_of_backup = false) {
         const auto is_same = [&](const RetentionAlarm& each) {
-            return each.kind == kind && each.name == name;
+            return each.kind == kind && each.name == name && each.is_of_backup == is_of_backup;
         };
         if (std::ranges::none_of(view_.alarms, is_same)) {
-            view_.alarms.push_back({kind, name, std::move(text)});
+            view_.alarms.push_back({kind, name, std::move(text), is_of_backup});
         }
     }
 
@@ -108,17 +99,40 @@ class AlarmFinder {
         }
     }
 
+    /// Nobody is advised to give up an application that runs.
+    [[nodiscard]] std::string or_retire_idle(const std::string& name) const {
+        const ClaimedApplication* application = at_.claims.find(name);
+        const SourceState* source = at_.order.find(name);
+        const auto is_present = [this](const Attendee& replica) { return replica.is_present(at_.now); };
+        const bool is_running =
+            (source != nullptr && !source->writers.empty()) ||
+            (application != nullptr && std::ranges::any_of(at_.attendees.of(application->id), is_present));
+        return is_running ? "" : or_retire(name);
+    }
+
+    [[nodiscard]] std::string remedy_for(const LogHolder& holder) const {
+        if (holder.kind == HolderKind::kBackup) {
+            return facts_.backup_remedy(holder.name);
+        }
+        return (holder.is_lost ? "keep its replicas running until one has taken a snapshot"
+                   : holder.kind == HolderKind::kOldReplica
+                       ? "run a replica that takes snapshots"
+                       : "see that a replica runs and can take a snapshot") +
+               or_retire_idle(holder.name);
+    }
+
     void check_claim(const Claim& claim) {
         const LogHolder& holder = claim.holder;
-        if (holder.is_lost) {
-            raise(Alarm::kLost, holder.name,
-                holder.kind == HolderKind::kBackup
-                    ? "the members have removed log that " + holder_text(holder) +
-                          " lacks, so it will have a gap: " + remedy_for(holder)
-                    : "the members have removed log that " + holder_text(holder) +
-                          " needs, so it cannot start again: keep its replicas running until one has taken a snapshot" +
-                          or_retire(holder.name));
+        const bool is_backup = holder.kind == HolderKind::kBackup;
+        if (claim.is_quiet) {
             return;
+        }
+        if (holder.is_lost) {
+            return raise(Alarm::kLost, holder.name,
+                "the members have removed log that " + holder_text(holder) +
+                    (is_backup ? " lacks, so it will have a gap: " : " needs, so it cannot start again: ") +
+                    remedy_for(holder),
+                is_backup);
         }
         const std::int64_t held = at_.end - claim.watched;
         const bool is_full = claim.firm && at_.end >= *claim.firm + claim.limit;
@@ -126,9 +140,11 @@ class AlarmFinder {
             return;
         }
         raise(held >= at_.limits.claims / 5 * 4 ? Alarm::kFourFifths : Alarm::kHalf, holder.name,
-            holder_text(holder) + " holds " + size_text(held) + " of log, and at " + limit_text(at_.limits) +
-                (claim.firm ? " gateways' messages are held: " : " its claim gives way: ") +
-                remedy_for(holder));
+            holder_text(holder) + " holds " + size_text(held) + " of log, and at " +
+                (claim.limit > at_.limits.claims ? size_text(claim.limit) : limit_text(at_.limits)) +
+                (claim.firm ? " gateways' messages will be held: " : " its claim gives way: ") +
+                remedy_for(holder),
+            is_backup);
     }
 
     void check_lost(const ClaimedApplication& application) {
@@ -144,7 +160,7 @@ class AlarmFinder {
                 (can_start
                         ? "its replicas start from an earlier place: run one, and the leader asks it for a new snapshot"
                         : "only a replica that runs or has it in its folder can take a new one: keep such a replica running") +
-                or_retire(application.name));
+                (can_start ? "" : or_retire_idle(application.name)));
     }
 
     void check_application(const ClaimedApplication& application) {
@@ -216,7 +232,7 @@ void AlarmPrinter::print_new(std::span<const RetentionAlarm> alarms, Instant now
     const std::function<void(const std::string&)>& print) {
     std::erase_if(raised_at_, [now](const auto& each) { return now - each.second > kAlarmMemory; });
     for (const RetentionAlarm& alarm : alarms) {
-        if (raised_at_.insert_or_assign({alarm.kind, alarm.name}, now).second) {
+        if (raised_at_.insert_or_assign({alarm.kind, alarm.name, alarm.is_of_backup}, now).second) {
             print(alarm.text);
         }
     }

@@ -6,7 +6,8 @@
 #include <map>
 #include <span>
 #include <string>
-#include <utility>
+#include <string_view>
+#include <tuple>
 
 #include "sequencer/retention/release.h"
 #include "sequencer/retention/snapshot_asks.h"
@@ -19,6 +20,8 @@ struct ViewFacts {
     const SnapshotAsks& asks;
     Place oldest;
     bool is_retention_set = false;
+    /// Says how to help the backup of this name.
+    std::function<std::string(std::string_view)> backup_remedy{};
 };
 [[nodiscard]] RetentionView describe_retention(const Situation& at, const ViewFacts& facts);
 
@@ -29,7 +32,7 @@ class AlarmPrinter {
         const std::function<void(const std::string&)>& print);
 
   private:
-    std::map<std::pair<RetentionAlarmKind, std::string>, Instant> raised_at_;
+    std::map<std::tuple<RetentionAlarmKind, std::string, bool>, Instant> raised_at_;
 };
 
 }  // namespace fulmar::sequencer

@@ -52,8 +52,9 @@ inline constexpr std::size_t kRetentionAlarmKinds = 11;
 
 struct RetentionAlarm {
     RetentionAlarmKind kind = RetentionAlarmKind::kHalf;
-    std::string name;  ///< whom it is about, or nothing
-    std::string text;  ///< one printable line that says what is wrong and what to do
+    std::string name;           ///< whom it is about, or nothing
+    std::string text;           ///< one printable line that says what is wrong and what to do
+    bool is_of_backup = false;  ///< Only the member knows this.
 };
 
 struct ApplicationRetention {
@@ -69,9 +70,9 @@ struct ApplicationRetention {
 
 struct RetentionView {
     bool is_active = false;  ///< It is false at the first level, where nothing below is set.
-    Place oldest{};          ///< This member has the order after this place.
-    Place released{};        ///< Every member has the order after this place.
-    Duration time_kept{};    ///< from `oldest` to the last index
+    Place oldest{};        ///< This member has the order after this place. Its time is 0 if it is not known.
+    Place released{};      ///< Every member has the order after this place.
+    Duration time_kept{};  ///< from `oldest` to the last index; a lower bound if that has no time
     Duration retention{};
     bool is_retention_set = false;  ///< An operator has set it.
     bool is_shortened = false;      ///< `retention` has given way.

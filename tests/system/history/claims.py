@@ -92,7 +92,8 @@ class Claims(SystemTest):
         self.assertIn('from member 0', audit.await_line('began with'))
         await_that(lambda: self.status()['inputs'] == 'taken', 'taken inputs', 20)
 
-        self.assertIn("'audit' is retired", self.command('retire', 'audit'))
+        self.assert_refused(self.tool('retire', 'audit'), 1, 'add --give-up')
+        self.assertIn("'audit' is retired", self.command('retire', 'audit', '--give-up'))
         self.assertNotEqual(audit.wait(), 0)
         self.assertNotIn('audit', self.command('status'))
         self.assertNotIn('audit', run([FULMAR, 'stat', '--dir', self.leader.driver_dir]).stdout)

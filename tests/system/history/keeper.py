@@ -146,6 +146,11 @@ class Keeping(SystemTest):
         for member in self.cluster.members:
             self.assertTrue(0 < member.status()['log_begin'] <= claim, member.status())
         grow_until(lambda status: status['log_begin'] > claim, 'the claim to give way')
+        leader = self.cluster.leader()
+        await_that(lambda: any('fulmar backup retire' in line and 'a gap' in line for line in leader.status()['advice']),
+                   'advice about the gap')
+        await_that(lambda: "the log that backup 'backup' needs is removed" in
+                   run([FULMAR, 'top', '--once', '--dir', leader.driver_dir]).stdout, 'an alarm in top')
 
     def test_members_repair_their_files_and_survive_a_death_during_a_transfer(self):
         self.members()

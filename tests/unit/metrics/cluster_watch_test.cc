@@ -72,6 +72,10 @@ TEST_CASE("cluster watch: it names who holds the log, and whose snapshots are mi
     CHECK(
         about_audit(of_order::kClaimState, 2) == "'audit' holds 900 B of log, over four fifths of the limit");
     CHECK(about_audit(of_order::kClaimState, 4).ends_with("`fulmar sequencer retire 'audit'`"));
+    CHECK(about_audit(cluster::counter_type::kBackupClaimState, 1) ==
+          "backup 'audit' holds 0 B of log, over half of the limit");
+    CHECK(about_audit(cluster::counter_type::kBackupClaimState, 3) ==
+          "the log that backup 'audit' needs is removed");
     CHECK(about_audit(of_order::kSnapshotsState, 2) == "'audit' has no usable snapshots");
     CHECK(
         cluster_matter({{of_order::kDiskAtReserve, 1}}).starts_with("a member's disk has only its reserve"));

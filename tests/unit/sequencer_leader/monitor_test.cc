@@ -2,6 +2,7 @@
 #include "sequencer/leader/monitor.h"
 
 #include "base/bytes.h"
+#include "cluster_member/member_counters.h"
 #include "tests/unit/sequencer_leader/leader_scene.h"
 
 namespace fulmar::sequencer::test {
@@ -210,6 +211,20 @@ TEST_CASE("monitor: the number of counters is bounded") {
     }
     at.watch();
     CHECK(at.value(kSourcesNotShown) == 2);
+}
+
+TEST_CASE("monitor: a backup and an application of one name have counters of their own") {
+    Monitored at;
+    const RetentionView view{.is_active = true,
+        .holders = {{.kind = HolderKind::kBackup, .name = "engine", .bytes = 900},
+            {.name = "engine", .bytes = 10}},
+        .alarms = {{RetentionAlarmKind::kFourFifths, "engine", "", true}}};
+    at.facts.log.retention = &view;
+    at.watch(milliseconds(200));
+    CHECK(at.value(kClaimBytes, "engine") == 10);
+    CHECK(at.shows(kClaimState, ClaimState::kFine, "engine"));
+    CHECK(at.value(cluster::counter_type::kBackupClaimBytes, "engine") == 900);
+    CHECK(at.shows(cluster::counter_type::kBackupClaimState, ClaimState::kFourFifths, "engine"));
 }
 
 }  // namespace fulmar::sequencer::test

@@ -65,10 +65,15 @@ TEST_CASE("attend: an application that joins a full log has time for its first s
     at.grow(100);
     Attendance& late = at.start("late", "a");
     const Place first = at.answer(late).first;
-    at.grow(8);
+    at.grow(2);
+    CHECK(at.said.empty());
+    at.grow(6);
     CHECK(at.released() == first.position);
     CHECK(at.retention.pressure() == LogPressure::kNone);
     CHECK(at.answer(late).ask != 0);
+    at.grow(1);
+    CHECK(has(at.alarm(RetentionAlarmKind::kFourFifths), "at 80 MiB gateways' messages will be held"));
+    CHECK_FALSE(has(at.alarm(RetentionAlarmKind::kFourFifths), "retire"));
 }
 
 TEST_CASE("attend: a name is refused if it is a gateway's, another principal's, or too long") {
@@ -158,14 +163,16 @@ TEST_CASE("attend: a snapshot is withdrawn when its replica turns out to have di
     CHECK(has(refusal_of(at.retention.may_keep(at.snapshot_here(standby), "s", {})), "diverged"));
 }
 
-TEST_CASE("attend: retiring a backup never gives up an application of the same name") {
+TEST_CASE("attend: an application is retired only on purpose, and never together with a backup") {
     RetentionScene at;
     at.start("engine", "a");
-    CHECK(at.retention.may_retire("engine"));
-    CHECK(has(refusal_of(at.retention.may_retire("nightly")), "no application, gateway or backup"));
+    CHECK(at.retention.may_retire("gate", false));
+    CHECK(has(refusal_of(at.retention.may_retire("engine", false)), "add --give-up"));
+    CHECK(at.retention.may_retire("engine", true));
+    CHECK(has(refusal_of(at.retention.may_retire("nightly", false)), "no application, gateway or backup"));
     at.backup_claims = {{.name = "engine"}, {.name = "nightly"}};
-    CHECK(at.retention.may_retire("nightly"));
-    CHECK(has(refusal_of(at.retention.may_retire("engine")), "`fulmar backup retire`"));
+    CHECK(at.retention.may_retire("nightly", false));
+    CHECK(has(refusal_of(at.retention.may_retire("engine", true)), "`fulmar backup retire`"));
 }
 
 }  // namespace fulmar::sequencer::test

@@ -82,7 +82,7 @@ TEST_CASE("retention: a required application keeps its last snapshot, and holds 
     at.grow(25);
     CHECK(has(at.alarm(Alarm::kHalf), "application 'engine' (version 1) holds 35 MiB"));
     at.grow(20);
-    CHECK(has(at.alarm(Alarm::kFourFifths), "gateways' messages are held"));
+    CHECK(has(at.alarm(Alarm::kFourFifths), "gateways' messages will be held"));
     at.grow(18);
     CHECK(at.retention.pressure() == LogPressure::kNone);
     at.grow(30);
@@ -159,6 +159,48 @@ TEST_CASE("retention: a version claims the log only while it has been seen withi
     REQUIRE(at.retention.view().holders.size() == 1);
     CHECK(at.retention.view().holders.front().detail == "version 2");
     CHECK(at.said.empty());
+}
+
+TEST_CASE("retention: a former version and --from-start give way without an alarm") {
+    RetentionScene at;
+    Attendance& former = at.start("engine", "a");
+    at.keep(former);
+    Attendance& present = at.start("engine", "b", ReplicaRole::kWriter, 2);
+    at.stop(former);
+    at.replicas.push_back({.name = "engine",
+        .replica = "c",
+        .instance = 9,
+        .version = 2,
+        .role = ReplicaRole::kStandby,
+        .from_start = true,
+        .is_live = true});
+    at.serve(present, 40);
+    CHECK(std::ranges::count(at.retention.view().holders, "former version 1", &LogHolder::detail) == 1);
+    at.serve(present, 60);
+    CHECK(at.released() > 0);
+    CHECK(at.said.empty());
+}
+
+TEST_CASE("retention: an optional application that is down keeps its claim until the limit") {
+    RetentionScene at(Duration{});
+    Attendance& observer = at.start("feed", "x", ReplicaRole::kObserver);
+    const KeptSnapshot last = at.keep(observer);
+    at.stop(observer);
+    at.grow(10);
+    at.run(seconds(60));
+    CHECK(at.kept("feed") == std::vector{last});
+    CHECK(at.released() <= last.place.position);
+    at.grow(60);
+    at.run(seconds(60));
+    CHECK(has(at.alarm(Alarm::kLost), "give up its state with `fulmar sequencer retire 'feed'`"));
+}
+
+TEST_CASE("retention: an upgraded log does not say when it began") {
+    RetentionScene at;
+    at.forget_creation();
+    at.run(seconds(10));
+    CHECK(at.retention.view().oldest.time_ns == 0);
+    CHECK(at.retention.view().time_kept >= seconds(10));
 }
 
 TEST_CASE("retention: a canary's snapshot does not replace the last one of the version that writes") {

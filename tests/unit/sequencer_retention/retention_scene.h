@@ -42,6 +42,7 @@ class RetentionScene final : private RetentionHost {
     int members_snapshots = 0;
     bool commits = true;  ///< If not, the leader's entries wait.
 
+    void forget_creation() { history_.branches.front().cause = cluster::BranchCause::kUpgraded; }
     void lower_level() { history_.level = cluster::Level::kFirst; }
     void put(const Bytes& entry) {
         const Status applied = state.apply(entry, end);
@@ -171,6 +172,7 @@ class RetentionScene final : private RetentionHost {
     std::optional<Place> oldest_place() const override { return place_at_or_before(begin); }
     std::string_view snapshots_trouble() const override { return {}; }
     std::span<const KeptSnapshot> lost_snapshots() const override { return lost; }
+    std::string backup_remedy(std::string_view /*name*/) const override { return "help the backup"; }
     void warn(const std::string& line) override { said.push_back(line); }
     std::optional<std::int64_t> leading_term() const override {
         return term == 0 ? std::nullopt : std::optional(term);
