@@ -136,7 +136,7 @@ class Replicas(SystemTest):
         standby = self.live('replica', 'tally', 1, '--replica', 'b', '--standby', '--halt-status', 4)
         self.assertEqual(self.send(), 7)
         self.assertNotIn('began with', replica.stdout)
-        self.command('sequencer', 'retire', 'tally')
+        self.command('sequencer', 'retire', 'tally', '--give-up')
         self.assertEqual((replica.wait(), standby.wait()), (3, 4))
         self.assertIn('has retired it', replica.stderr)
         replica = self.replica('--snapshots', self.folder)
