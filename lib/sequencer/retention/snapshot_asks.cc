@@ -16,7 +16,7 @@ constexpr base::Backoff kFailureBackoff(milliseconds(500), seconds(32));
 constexpr Duration kStubPause = seconds(600);
 /// Only a replica that was heard this recently is asked.
 constexpr Duration kFreshMax = seconds(1);
-/// A replica must begin its snapshot within this time.
+/// A replica must confirm an ask within this time.
 constexpr Duration kBeginPatience = seconds(10);
 /// One call of take_snapshot may silence a writer. Asking the next one meanwhile would stop the application.
 constexpr Duration kWriterSilenceMax = seconds(10);
@@ -94,12 +94,12 @@ bool SnapshotAsks::settle(const Situation& at, const ClaimedApplication& applica
         failure = "the replicas differ";
     } else if (has_diverged(at, application, replica->said.replica)) {
         failure = "it has diverged, so start it again";
-    } else if (!is_awaited(at, application, *replica)) {
-        failure = replica->is_present(at.now)
-                      ? "it takes too long"
-                      : "it has been silent for seconds, so see whether it hangs or is cut off";
-    } else if (!replica->said.is_taking && at.now - state.ask->since > kBeginPatience) {
-        failure = "it has not begun for seconds, so see whether it has caught up";
+    } else if (!is_awaited(at, application, *replica) ||
+               (!replica->said.is_taking && at.now - state.ask->since > kBeginPatience)) {
+        failure =
+            replica->is_present(at.now)
+                ? "it takes too long"
+                : "it has been silent for seconds, so see whether it is cut off, or whether state_hash or one call of take_snapshot takes too long";
     } else {
         return false;
     }

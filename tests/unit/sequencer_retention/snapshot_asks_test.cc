@@ -191,4 +191,18 @@ TEST_CASE("asks: an application whose snapshots are all lost is told that it can
     CHECK(at.released() <= at.lost.back().place.position);
 }
 
+TEST_CASE("asks: a replica that falls silent when it is asked is said to be silent") {
+    RetentionScene at;
+    Attendance& engine = at.start("engine", "a");
+    const std::uint64_t after = at.retention.last_ask();
+    const std::uint64_t instance = engine.instance;
+    const auto demand = [&] { return at.retention.demand_snapshot(engine.application, instance, after); };
+    REQUIRE_FALSE(demand());
+    at.step();
+    at.stop(engine);
+    at.run(seconds(10));
+    (void)demand();
+    CHECK(has(demand().value_or(""), "state_hash"));
+}
+
 }  // namespace fulmar::sequencer::test
