@@ -77,7 +77,8 @@ Status ClusterSurvey::take_description(const cluster_client::VisitResult& result
     const cluster::HistoryId history = description->history.id();
     if (!history.is_set() && description->commit_position == 0) {
         unused_since_ = unused_since;
-        return unusable(" is of a new cluster that has not begun yet: its first start needs all members");
+        return unusable(
+            " has an empty log: a new cluster begins when all its members run, and one at level 1 needs `fulmar cluster upgrade`");
     }
     if (!history.is_set()) {
         // A member of an upgraded cluster passes through level 1 when it replays its log.
