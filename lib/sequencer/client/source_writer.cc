@@ -293,6 +293,7 @@ bool SourceWriter::end_if_lost(std::uint64_t next) {
 }
 
 void SourceWriter::on_new_leader() {
+    answer_term_ = 0;  // A leader of an older version would not replace it.
     unanswered_ = 0;
     resend_at_ = {};
     if (sender_) {

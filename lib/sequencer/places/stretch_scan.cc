@@ -99,7 +99,8 @@ Status StretchScan::take_message(CheckpointRun& run, std::span<const std::byte> 
     if (!header) {
         if (const auto event = sbe::Decoder<cluster::NewLeadershipTermEvent>::decode(message)) {
             if (!run.checkpoints().empty()) {
-                index_.note_term_end(term_, {message_at_, order_.index()});
+                // Padding before this entry may lie before a branch, and the term must not seem to end there.
+                index_.note_term_end(term_, {reader_.position(), order_.index()});
             }
             term_ = event->get<"leadershipTermId">();
             index_.note_term(term_, message_at_);
