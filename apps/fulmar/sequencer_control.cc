@@ -209,8 +209,8 @@ CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const
     return verb.add_option(what, name, help)->check(check_name);
 }
 
-Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb verb, std::string name) {
-    return [options = std::move(options), asked = verb, name = "sequencer " + std::move(name)] {
+Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std::string name) {
+    return [options = std::move(options), asked, name = "sequencer " + std::move(name)] {
         watch_signals();
         const ControlVerb verb = options->drop == 0 ? asked : ControlVerb::kDropSnapshot;
         if (options->drop != 0) {
