@@ -124,6 +124,23 @@ Status carry_out(BackupDirectory& directory, const backup::PrunePlan& plan) {
     return Done{};
 }
 
+/// Such an application holds nothing, but the operator must know what the pruning costs.
+void warn_of_lost_applications(const backup::Catalog& catalog, const backup::PrunePlan& plan) {
+    const auto& cluster = catalog.cluster();
+    if (!cluster || !plan.pruning) {
+        return;
+    }
+    for (const backup::ApplicationFacts& each : cluster->applications) {
+        if (!each.takes_snapshots && each.first.position >= plan.pruning->begin.position &&
+            each.first.position < plan.pruning->end.position) {
+            (void)report("backup prune",
+                {ErrorCode::kGeneric,
+                    "warning: '" + each.name +
+                        "' takes no usable snapshots, so the backup cannot restore it after this pruning"});
+        }
+    }
+}
+
 /// The backup could not read another user's manifest, nor take that user's lock. A trial file shows whose the
 /// new files would be, since a file server may map users.
 Status check_same_owner(const std::string& dir) {
@@ -165,6 +182,7 @@ Status prune_backup(const BackupPruneOptions& options) {
         limits.keep_from_ns = drivers::SystemClock().epoch_ns() - age->ns;
     }
     const backup::PrunePlan plan = backup::plan_prune(directory.catalog(), limits);
+    warn_of_lost_applications(directory.catalog(), plan);
     if (!options.json) {
         print_plan_text(directory, plan, options);
         std::fflush(stdout);
