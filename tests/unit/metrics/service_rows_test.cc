@@ -50,7 +50,8 @@ TEST_CASE("source rows: an application's trouble is as severe as its effect on t
               .severity == Severity::kCritical);
     CHECK(engine_row(sequencer::ApplicationState::kAway, {{sequencer::counter_type::kStandbys, 1}})
               .matter.ends_with("`fulmar sequencer promote 'engine'`"));
-    CHECK(engine_row(sequencer::ApplicationState::kAway)
+    CHECK(engine_row(sequencer::ApplicationState::kAway).matter == "it has no live replica; start one");
+    CHECK(engine_row(sequencer::ApplicationState::kAway, {{sequencer::counter_type::kApplicationAwaited, 1}})
               .matter.ends_with("halt 'engine'`, after which it answers no gateway's message"));
     CHECK(engine_row(sequencer::ApplicationState::kStalled).state == "stalled");
     CHECK(engine_row(sequencer::ApplicationState::kStalled).severity == Severity::kCritical);
