@@ -342,7 +342,10 @@ void ApplicationSnapshots::Parts::look_for_trouble() {
     const std::vector<KeptSnapshot> lacked = long_lacked();
     const bool was_troubled = std::exchange(own_.is_troubled, !lacked.empty());
     const std::uint64_t held = listed_.held_digest(files_);
-    const bool are_lost = peers_.lack_alike(held, member_.options.id, member_.consensus.membership(), now_);
+    // The verdict stands until the file turns up, although a new voter has not lacked it for long yet.
+    const auto was_lost = [this](const KeptSnapshot& each) { return std::ranges::count(lost_, each) > 0; };
+    const bool are_lost = std::ranges::all_of(lacked, was_lost) ||
+                          peers_.lack_alike(held, member_.options.id, member_.consensus.membership(), now_);
     lost_ = are_lost ? lacked : std::vector<KeptSnapshot>();
     trouble_.clear();
     if (own_.is_troubled && !are_lost) {
