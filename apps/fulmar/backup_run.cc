@@ -171,7 +171,7 @@ Result<int> run_backup(BackupRunFlags& flags) {
     if (status != kExitPass || !flags.run.is_once) {
         return status;
     }
-    // Whoever starts it from a timer sees only the exit status.
+    // A timer that starts it sees only the exit status.
     if (run.catalog().last_gap_ns() != last_gap_ns) {
         return fail(ErrorCode::kGeneric,
             "the backup is up to date, but has a new gap, because the members had purged log that it lacked: run it more often, "
