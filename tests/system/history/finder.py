@@ -137,20 +137,24 @@ class Finding(SystemTest):
         self.assertEqual((opened['survived_index'], opened['survived_sequence'], opened['is_history_changed']), (cut, 5, 1))
         self.assert_ends(gateway, 'OTHER_HISTORY', 'recovered')
 
-    def test_a_bookmark_shows_a_tail_that_was_only_in_memory(self):
-        self.members(durability='memory')
+    def test_a_bookmark_shows_a_loss_that_begins_no_history(self):
+        self.members(3, level=1)
         kept = self.gateway('--count', 5)[-1]['done']
         stored = [FULMAR, 'sequencer', 'log', '--member-dir', self.leader.dir, '--to', index_of(kept)]
         await_that(lambda: run(stored).returncode == 0, 'the log in the files')
         disk = f'{self.leader.dir}.disk'
         shutil.copytree(self.leader.dir, disk)
         lost = self.gateway('--count', 20)[-1]['done']
-        self.leader.kill()
+        for member in self.cluster.members:
+            member.kill()
         shutil.rmtree(self.leader.dir)
         os.rename(disk, self.leader.dir)
+        others = ','.join(str(member.id) for member in self.cluster.members if member is not self.leader)
+        recovered = run([FULMAR, 'cluster', 'recover', self.leader.dir, '--give-up', others])
+        self.assertEqual(recovered.returncode, 0, recovered.output())
         self.cluster.start(self.leader)
 
-        # The new log gives the lost indexes and the lost epoch again.
+        # At level 1 no history begins, and the new log gives the lost indexes and the lost epoch again.
         self.gateway('--count', 40, '--quiet', 1)
         opened = self.gateway('--bookmark', lost)[0]
         self.assertEqual((opened['survived_sequence'], opened['is_history_changed']), (0, 1))
