@@ -14,6 +14,10 @@ int Inbox::take(std::span<const std::byte> message, const Gateway::Handler& hand
     if (!header) {
         return 0;  // an event of the cluster itself
     }
+    // After a fence, the source's messages and their answers are the successor's.
+    if (error_) [[unlikely]] {
+        return 0;
+    }
     // Every event has its index at the same offset.
     index_ = base::load_le<std::uint64_t>(
         message.data(), sbe::header_length<Batch> + sbe::offset_of<Batch, "index">);
