@@ -3,6 +3,7 @@
 //     place_peer gateway FLAGS   opens, prints what it receives, and sends messages
 //     place_peer find FLAGS      reads from the place of an index or a time up to that message
 #include <chrono>
+#include <csignal>
 #include <string>
 #include <thread>
 #include <type_traits>
@@ -70,6 +71,7 @@ int run_gateway(int argc, char** argv) {
     std::uint32_t length = 8;
     std::uint32_t is_quiet = 0;
     std::uint32_t stays = 0;
+    std::uint32_t skips_max = 0;
     CommandLine command("Ends when its messages are in the order, and it has received them.");
     command.add("--dir", driver.dir, "The driver's directory");
     command.require("--members", options.sequencer.members, "0=host:port,1=host:port,...");
@@ -80,6 +82,8 @@ int run_gateway(int argc, char** argv) {
     command.add("--length", length, "Bytes in a message");
     command.add("--quiet", is_quiet, "1: it does not print what it receives");
     command.add("--stay", stays, "1: it goes on until a signal or an error");
+    command.add(
+        "--stop-after-skipping", skips_max, "It stops itself once if it reads so much between two messages");
     command.parse(argc, argv);
     stop_on_signal();
     options.bookmark = parse_bookmark(bookmark);
@@ -96,7 +100,9 @@ int run_gateway(int argc, char** argv) {
     const std::uint64_t open_max = (std::uint64_t{4} << 20) / (length + 8) + 1;
     std::uint64_t sent = 0;
     std::uint64_t received = 0;
+    std::optional<std::int64_t> skipped;
     const Gateway::Handler hear = [&](const Sequenced& heard) {
+        skipped = 0;
         const bool is_own = heard.from == gateway.id();
         received = is_own && heard.index > gateway.previous().index ? heard.sequence : received;
         if (is_quiet == 0) {
@@ -112,7 +118,12 @@ int run_gateway(int argc, char** argv) {
         while (sent < count && sent - received < open_max && gateway.send(message)) {
             ++sent;
         }
-        rest_after(gateway.poll(client->now(), hear));
+        const int work = gateway.poll(client->now(), hear);
+        if (skipped && skips_max > 0 && (*skipped += work) > skips_max) {
+            skips_max = 0;
+            (void)std::raise(SIGSTOP);
+        }
+        rest_after(work);
         if (received == count && !std::exchange(has_told, true)) {
             JsonLine().add_text("done", to_string(gateway.bookmark())).print();
         }

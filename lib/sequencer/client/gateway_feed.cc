@@ -52,8 +52,12 @@ bool GatewayFeed::await(Instant now) {
 int GatewayFeed::poll_for_causes(Instant now, const Gateway::Handler& handler, int messages_max) {
     if (locator_) {
         if (locator_->poll(now)) {
-            go_back();
+            is_overtaken() ? evade_purge() : go_back();
         }
+        return 0;
+    }
+    if (is_overtaken()) {
+        locate_oldest();
         return 0;
     }
     std::uint64_t cause = 0;
@@ -64,6 +68,7 @@ int GatewayFeed::poll_for_causes(Instant now, const Gateway::Handler& handler, i
             return cause == 0 && take(message, handler);
         },
         messages_max);
+    turned_at_ = reader_->position() < turned_at_ ? turned_at_ : 0;
     if (cause != 0) {
         locator_.emplace(visitor_, Locator::Wanted{.by = LocateBy::kIndex,
                                        .value = static_cast<std::int64_t>(cause),
@@ -75,22 +80,40 @@ int GatewayFeed::poll_for_causes(Instant now, const Gateway::Handler& handler, i
     return read;
 }
 
+void GatewayFeed::locate_oldest() {
+    is_locating_oldest_ = true;
+    locator_.emplace(
+        visitor_, Locator::Wanted{.by = LocateBy::kOldest, .needs_details = false, .needs_sources = false});
+}
+
 void GatewayFeed::go_back() {
     const std::optional<Ending>& error = locator_->error();
     if (error && error->reason == EndReason::kLogPurged && !is_locating_oldest_) {
-        is_locating_oldest_ = true;  // Later answers may have causes that are still there.
-        locator_.emplace(visitor_,
-            Locator::Wanted{.by = LocateBy::kOldest, .needs_details = false, .needs_sources = false});
+        locate_oldest();  // Later answers may have causes that are still there.
         return;
     }
     const Located& found = locator_->result();
     const bool is_useful = !error && !found.is_fallback && found.place.index < causes_until_ &&
                            first_position_ - found.place.position <= kCauseDistanceMax;
     if (is_useful) {
+        turned_at_ = std::max(turned_at_, reader_->position());
         inbox_.rewind();
         read_from(found.trace, found.place.index);
     }
     causes_until_ = is_useful && !is_locating_oldest_ ? causes_until_ : 0;
+    locator_.reset();
+}
+
+void GatewayFeed::evade_purge() {
+    const Located& found = locator_->result();
+    if (!locator_->error() && found.trace.position > reader_->position() &&
+        found.trace.position <= turned_at_) {
+        inbox_.rewind();
+        read_from(found.trace, found.place.index);
+    } else {
+        turned_at_ = 0;  // The purge has taken what the handler needs, so the reader's error holds.
+    }
+    causes_until_ = 0;
     locator_.reset();
 }
 

@@ -2,7 +2,8 @@
 ///
 /// An answer is delivered with the number of the message that it answers, which the inbox learns by reading
 /// that message. A replay begins shortly before its first index, so it may meet an answer to a message before
-/// that. The feed then goes back to that message, and delivers nothing twice.
+/// that. The feed then goes back to that message, and delivers nothing twice. If a purge overtakes it there,
+/// it goes on from the oldest place that is left.
 /// threads: one.  errors: error() is permanent.
 #pragma once
 
@@ -28,7 +29,7 @@ class GatewayFeed {
     [[nodiscard]] bool await(Instant now);
     /// Reads up to `messages_max` messages of the log, and returns how many.
     int poll(Instant now, const Gateway::Handler& handler, int messages_max) {
-        if (causes_until_ != 0) [[unlikely]] {
+        if (causes_until_ != 0 || turned_at_ != 0) [[unlikely]] {
             return poll_for_causes(now, handler, messages_max);
         }
         return reader_->poll(
@@ -42,7 +43,10 @@ class GatewayFeed {
     [[nodiscard]] const FeedReader& reader() const { return *reader_; }
     [[nodiscard]] Bookmark bookmark() const;
     [[nodiscard]] const std::optional<Ending>& error() const {
-        return inbox_.error() ? inbox_.error() : guard_.error() ? guard_.error() : reader_->error();
+        if (inbox_.error() || is_overtaken()) {
+            return inbox_.error();
+        }
+        return guard_.error() ? guard_.error() : reader_->error();
     }
 
   private:
@@ -54,9 +58,16 @@ class GatewayFeed {
         (void)inbox_.take(message, handler);
         return true;
     }
+    /// The log is gone at the reader's place, but the handler needs nothing from there.
+    [[nodiscard]] bool is_overtaken() const {
+        return reader_->error() && reader_->error()->reason == EndReason::kLogPurged &&
+               reader_->position() < turned_at_;
+    }
     void read_from(const Trace& trace, std::uint64_t index);
     int poll_for_causes(Instant now, const Gateway::Handler& handler, int messages_max);
+    void locate_oldest();
     void go_back();
+    void evade_purge();
 
     Client& client_;
     cluster_client::Visitor& visitor_;
@@ -70,6 +81,8 @@ class GatewayFeed {
     /// The gateway's earlier runs may have messages up to this index that the inbox has not read. It is 0 if
     /// they have none, or if the feed does not go back any more.
     std::uint64_t causes_until_ = 0;
+    /// The feed had read up to this position when it went back. It is 0 once the feed is there again.
+    std::int64_t turned_at_ = 0;
     std::optional<Locator> locator_;
     bool is_locating_oldest_ = false;
 };

@@ -2,6 +2,7 @@
 import json
 import os
 import shutil
+import signal
 import sys
 
 from harness import FULMAR, SystemTest, await_that, json_lines, main, run
@@ -110,6 +111,25 @@ class Finding(SystemTest):
         self.assertEqual(received(resumed)[:len(rest)], rest)
         foreign = ':'.join(['1' * 32, *bookmark.split(':')[1:]])
         self.assert_ends(self.start([PEER, 'gateway', *self.where, '--bookmark', foreign]), 'OTHER_HISTORY', 'does not descend')
+
+    def test_a_gateway_that_has_gone_back_for_old_causes_outlives_a_purge(self):
+        self.members(level=1)
+        self.gateway('--count', 4000, '--length', 1000, '--quiet', 1)
+        bookmark = self.gateway('--count', 2)[1]['bookmark']
+        # It answers from the first message on, so the gateway goes back to the beginning of the log.
+        self.start([STATE_PEER, 'replica', 'tally', 0, '--replica', 'a', '--snapshots', f'{self.leader.dir}.tally',
+                    *self.where]).await_line('live', 30)
+        gateway = self.start([PEER, 'gateway', *self.where, '--bookmark', bookmark, '--stop-after-skipping', 500])
+        self.assertEqual(os.waitid(os.P_PID, gateway.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT).si_code, os.CLD_STOPPED)
+        stored = run([FULMAR, 'sequencer', 'snapshot', '--dir', self.leader.driver_dir])
+        self.assertEqual(stored.returncode, 0, stored.output())
+        self.snapshot()
+        await_that(lambda: self.leader.status()['log_begin'] > 2 << 20, 'a purge')
+        gateway.child.send_signal(signal.SIGCONT)
+        self.assertEqual(gateway.wait(), 0, gateway.stderr)
+        indexes = [index for index, _, _ in received(json_lines(gateway.stdout))]
+        self.assertEqual(indexes, sorted(set(indexes)))
+        self.assertGreaterEqual(gateway.stdout.count('"answers"'), 4002)
 
     def test_a_recovery_ends_who_has_read_further_and_tells_bookmarks_what_is_left(self):
         self.members(3)
