@@ -38,6 +38,16 @@ class ExclusivePublication final : public client::PublicationBase {
         return told(appender_.append(limit(), pieces, client::gathered_length(pieces), reserved_value));
     }
 
+    /// Offers each of `messages` as a message of its own, in order, until one is refused. It costs less than
+    /// a loop of offers, and passes a term's end by itself. Offer the rest again after back pressure.
+    OfferManyResult offer_many(term::Buffers messages, std::int64_t reserved_value = 0) {
+        if (is_closed()) [[unlikely]] {
+            return {0, OfferResult(OfferResult::kClosed)};
+        }
+        const term::Appended appended = appender_.append_many(limit(), messages, reserved_value);
+        return {appended.count, told(appended.result)};
+    }
+
     /// Claims one frame of at most max_payload_length() to write in place. On success `claim` is open.
     OfferResult try_claim(std::int32_t length, BufferClaim& claim) {
         if (is_closed()) [[unlikely]] {

@@ -2,6 +2,7 @@
 /// threads: value.  source: Aeron publication return codes.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -57,6 +58,17 @@ class [[nodiscard]] OfferResult {
 
   private:
     std::int64_t raw_;
+};
+
+/// What offer_many answered.
+struct [[nodiscard]] OfferManyResult {
+    /// The first `count` messages are in the log, and the others are not.
+    std::size_t count;
+    /// Ok if all were taken, with the position after the last. Otherwise why message `count` was refused.
+    OfferResult result;
+
+    /// All messages were taken.
+    constexpr explicit operator bool() const { return result.is_ok(); }
 };
 
 }  // namespace fulmar

@@ -1,5 +1,5 @@
 /// Sending a stream that several threads and processes may write to.
-/// threads: offer and try_claim from any number of threads; close from one.
+/// threads: offer, offer_many and try_claim from any number of threads; close from one.
 /// source: Aeron concurrent publication.
 #pragma once
 
@@ -30,6 +30,18 @@ class Publication final : public client::PublicationBase {
         }
         return told(term::append_concurrent(
             log(), ids(), limit(), pieces, client::gathered_length(pieces), reserved_value));
+    }
+
+    /// Offers each of `messages` as a message of its own, in order, until one is refused. It costs less than
+    /// a loop of offers. Other writers' messages may come between them. Offer the rest again if the result is
+    /// worth retrying.
+    OfferManyResult offer_many(term::Buffers messages, std::int64_t reserved_value = 0) {
+        if (is_closed()) [[unlikely]] {
+            return {0, OfferResult(OfferResult::kClosed)};
+        }
+        const term::Appended appended =
+            term::append_many_concurrent(log(), ids(), limit(), messages, reserved_value);
+        return {appended.count, told(appended.result)};
     }
 
     /// Claims one frame of at most max_payload_length() to write in place. On success `claim` is open.

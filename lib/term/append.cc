@@ -1,6 +1,7 @@
 #include "term/append.h"
 
 #include "base/plant.h"
+#include "term/append_many.h"
 
 namespace fulmar::term {
 
@@ -44,6 +45,11 @@ std::int64_t refusal(const layout::LogBuffer& log, std::int64_t position, std::i
 }
 
 }  // namespace detail
+
+Appended append_many_concurrent(const layout::LogBuffer& log, StreamIds ids, std::int64_t limit,
+    Buffers messages, std::int64_t reserved_value) {
+    return append_many_concurrent(log, ids, limit, messages, reserved_value, NoKillPoint{});
+}
 
 ExclusiveAppender::ExclusiveAppender(const layout::LogBuffer& log, StreamIds ids)
     : log_(log), ids_(ids), payload_max_(log.mtu() - wire::kDataHeaderLength) {
@@ -89,6 +95,10 @@ std::int64_t ExclusiveAppender::append(
     NoKillPoint nobody;
     detail::write_fragments(term_, spec, payload, message_length, payload_max_, nobody);
     return position;
+}
+
+Appended ExclusiveAppender::append_many(std::int64_t limit, Buffers messages, std::int64_t reserved_value) {
+    return append_many(limit, messages, reserved_value, NoKillPoint{});
 }
 
 std::int64_t ExclusiveAppender::claim(std::int64_t limit, std::int32_t payload_length, ClaimedFrame& out) {
@@ -174,11 +184,12 @@ std::int64_t ExclusiveAppender::append_block(std::int64_t limit, std::span<const
     }
     std::byte* const first = term_ + offset;
     const wire::DataHeader header = wire::read_data_header(block.data());
-    // The first frame as any other: readers and the unblocker stop there until its length is positive.
+    // Readers stop at the first frame until its length is positive. Until then it shows the length of the
+    // whole block, all of which becomes padding if this producer dies.
     const detail::FrameSpec spec{.ids = ids_,
         .term_id = term_id_,
         .term_offset = offset,
-        .frame_length = header.frame_length,
+        .frame_length = length,
         .flags = header.flags,
         .type = header.type};
     detail::store_negative_length(first, spec);

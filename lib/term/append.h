@@ -38,6 +38,13 @@ struct NoKillPoint {
 /// Pieces of a gathered message, in order.
 using Buffers = std::span<const std::span<const std::byte>>;
 
+/// How many messages of a batch were taken. `result` is the position after the last if all were, and
+/// otherwise the negative result for the first that was not.
+struct Appended {
+    std::size_t count = 0;
+    std::int64_t result = 0;
+};
+
 /// Where a claimed frame's payload is; commit() or abort() it.
 struct ClaimedFrame {
     std::byte* frame = nullptr;
@@ -82,6 +89,14 @@ template <class Hook = NoKillPoint>
 std::int64_t append_concurrent(const layout::LogBuffer& log, StreamIds ids, std::int64_t limit,
     Buffers message, std::int32_t message_length, std::int64_t reserved_value, Hook hook = {});
 
+/// Appends each of `messages` as a message of its own, in order, until one is refused. It passes a term's
+/// end. The form with a hook is defined in append_many.h.  threads: any number.
+Appended append_many_concurrent(const layout::LogBuffer& log, StreamIds ids, std::int64_t limit,
+    Buffers messages, std::int64_t reserved_value);
+template <class Hook>
+Appended append_many_concurrent(const layout::LogBuffer& log, StreamIds ids, std::int64_t limit,
+    Buffers messages, std::int64_t reserved_value, Hook hook);
+
 /// Claims one frame for in-place writing; at most mtu - 32 bytes.  threads: any number.
 template <class Hook = NoKillPoint>
 std::int64_t claim_concurrent(const layout::LogBuffer& log, StreamIds ids, std::int64_t limit,
@@ -102,6 +117,10 @@ class ExclusiveAppender {
     /// message_length must be the sum of the pieces.
     std::int64_t append(
         std::int64_t limit, Buffers message, std::int32_t message_length, std::int64_t reserved_value);
+    /// As append_many_concurrent.
+    Appended append_many(std::int64_t limit, Buffers messages, std::int64_t reserved_value);
+    template <class Hook>
+    Appended append_many(std::int64_t limit, Buffers messages, std::int64_t reserved_value, Hook hook);
     std::int64_t claim(std::int64_t limit, std::int32_t payload_length, ClaimedFrame& out);
     /// Appends a PAD frame with `length` bytes behind its header.
     std::int64_t append_padding(std::int64_t limit, std::int32_t length);
