@@ -97,7 +97,8 @@ constexpr std::array kTimeUnitWords{Word<TimeUnit>{cluster::kTimeUnitNames[0], T
     Word<TimeUnit>{cluster::kTimeUnitNames[1], TimeUnit{1}},
     Word<TimeUnit>{cluster::kTimeUnitNames[2], TimeUnit{2}}};
 
-constexpr std::array kLevelWords{Word<Level>{"1", Level::kFirst}, Word<Level>{"2", Level::kHistory}};
+constexpr std::array kLevelWords{
+    Word<Level>{"1", Level::kFirst}, Word<Level>{"2", Level::kHistory}, Word<Level>{"3", Level::kFast}};
 
 constexpr std::array kDivergenceWords{
     Word<OnDivergence>{"continue", OnDivergence::kContinue}, Word<OnDivergence>{"hold", OnDivergence::kHold}};
@@ -278,7 +279,7 @@ void add_history(SettingTable& table, NodeOptions& o) {
             [&m] { return m.open_replays ? config::Switch{}.show(*m.open_replays) : std::string(); },
             "Whether readers may replay a sequencer's log without a login although there is a "
             "credentials-file; programs of older versions need that")
-        .defaults_to("false in a cluster that was created at level 2, else true");
+        .defaults_to("false in a cluster that was created at level 2 or higher, else true");
     table.add({"serve-backups"}, m.serves_backups, config::Switch{},
         "Let `fulmar backup run` read the log and the snapshots of a plain cluster; a sequencer always does");
     table

@@ -95,6 +95,9 @@ class LogText {
     bool on_history(std::int64_t position, const sbe::Decoder<cluster::BackupRetired>& retired) {
         return say(position, "backup", fmt::format("{} is retired", retired.data<"name">()));
     }
+    bool on_history(std::int64_t position, const sbe::Decoder<cluster::LevelRises>& rise) {
+        return say(position, "level", fmt::format("rises to {}", rise.get<"level">()));
+    }
 
     template <class M>
     bool on(std::int64_t position, const sbe::Decoder<M>& event, std::size_t length) {

@@ -18,9 +18,10 @@ namespace fulmar::cluster {
 enum class Level : std::uint16_t {
     kFirst = 1,    ///< the entries of the first releases
     kHistory = 2,  ///< and histories, claims, and applications' snapshots
+    kFast = 3,     ///< and the members may commit and store in ways that older builds do not expect
 };
 
-inline constexpr Level kNewestLevel = Level::kHistory;
+inline constexpr Level kNewestLevel = Level::kFast;
 
 /// A random number. It is zero at Level::kFirst, where a history has no identity.
 struct HistoryId {

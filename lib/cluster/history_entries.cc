@@ -7,13 +7,18 @@
 namespace fulmar::cluster {
 namespace {
 
-Status check_history_entry(const HistoryEntry& entry) {
-    if (entry.level > kNewestLevel) {
+Status check_level_is_known(Level level) {
+    if (level > kNewestLevel) {
         return fail(ErrorCode::kGeneric,
-            "the cluster is at level " + std::to_string(static_cast<int>(entry.level)) +
+            "the cluster is at level " + std::to_string(static_cast<int>(level)) +
                 ", and this program knows only level " + std::to_string(static_cast<int>(kNewestLevel)) +
                 ": install the newer version");
     }
+    return Done{};
+}
+
+Status check_history_entry(const HistoryEntry& entry) {
+    FULMAR_TRY_VOID(check_level_is_known(entry.level));
     if (entry.level < Level::kHistory || entry.branch.cause > BranchCause::kRestored ||
         !entry.branch.id.is_set() || entry.branch.position < 0) {
         return fail(ErrorCode::kGeneric, "a history begins with an invalid level, cause, id or position");
@@ -64,6 +69,17 @@ Status extend(History& history, const HistoryEntry& entry) {
     }
     history.level = entry.level;
     history.branches.push_back(entry.branch);
+    return Done{};
+}
+
+Status raise_level(History& history, Level level) {
+    FULMAR_TRY_VOID(check_level_is_known(level));
+    if (history.branches.empty() || level < history.level) {
+        return fail(ErrorCode::kGeneric,
+            "level " + std::to_string(static_cast<int>(level)) + " cannot follow level " +
+                std::to_string(static_cast<int>(history.level)) + " within a history");
+    }
+    history.level = level;
     return Done{};
 }
 

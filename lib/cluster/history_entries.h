@@ -45,6 +45,10 @@ template <class Decoder>
 /// Adds an entry to `history`.  errors: it cannot follow the present branch; `history` is unchanged.
 [[nodiscard]] Status extend(History& history, const HistoryEntry& entry);
 
+/// Applies a LevelRises.  errors: the level is unknown or lower, or there is no history; `history` is
+/// unchanged.
+[[nodiscard]] Status raise_level(History& history, Level level);
+
 /// Returns a BackupReached for each claim, one after the other.
 [[nodiscard]] std::vector<std::byte> encode_backup_claims(std::span<const BackupClaim> claims);
 /// The reverse. It stops at the first message that cannot be read.

@@ -65,7 +65,17 @@ void HistoryScan::take_message(std::span<const std::byte> message, std::int64_t 
     if (sbe::Decoder<MembershipMessage>::decode(message)) {
         return used_.on_membership();
     }
-    if (error_ || !is_history_entry(message)) {
+    if (error_) {
+        return;
+    }
+    if (const auto rise = sbe::Decoder<LevelRises>::decode(message)) {
+        if (const Status raised = raise_level(lineage_.history, static_cast<Level>(rise->get<"level">()));
+            !raised) {
+            error_ = raised.error();
+        }
+        return;
+    }
+    if (!is_history_entry(message)) {
         return;
     }
     const Result<HistoryEntry> entry = decode_history_entry(message);

@@ -19,7 +19,8 @@ struct Lineage {
     History history;
     std::int64_t used_until = 0;  ///< See UsedLog.
 
-    /// Forgets the branches from `position` on. used_until is not known then, and becomes 0.
+    /// Forgets the branches from `position` on. used_until is not known then, and becomes 0. The level may
+    /// stay too high.
     void truncate(std::int64_t position);
 };
 

@@ -1,5 +1,5 @@
-/// The cluster's log entries of Level::kHistory. A member of an older build ends when it meets one, and a
-/// layer's readers skip them.
+/// The cluster's log entries from Level::kHistory on. A member of an older build ends when it meets one, and
+/// a layer's readers skip them.
 /// threads: values.
 #pragma once
 
@@ -31,7 +31,11 @@ struct BackupReached : sbe::Message<HistorySchema, "BackupReached", 2, Leadershi
 struct BackupRetired : sbe::Message<HistorySchema, "BackupRetired", 3, LeadershipTermId,
                            sbe::Field<"timestamp", 2, ClusterTime>, sbe::Data<"name", 3, sbe::VarUtf8>> {};
 
+/// The log has this level from here on. It has a history already, which goes on.
+struct LevelRises : sbe::Message<HistorySchema, "LevelRises", 4, LeadershipTermId,
+                        sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"level", 3, std::uint16_t>> {};
+
 /// In the order of their template ids.
-using HistoryMessages = sbe::Messages<HistoryBegins, BackupReached, BackupRetired>;
+using HistoryMessages = sbe::Messages<HistoryBegins, BackupReached, BackupRetired, LevelRises>;
 
 }  // namespace fulmar::cluster

@@ -146,6 +146,7 @@ Status StateMachine::apply_any(std::span<const std::byte> message) {
         case kKindOf<HistoryBegins>: return apply_history(message);
         case kKindOf<BackupReached>: return apply_as<BackupReached>(message);
         case kKindOf<BackupRetired>: return apply_as<BackupRetired>(message);
+        case kKindOf<LevelRises>: return apply_as<LevelRises>(message);
         default: break;
     }
     if (state_.layer != nullptr && state_.layer->owns(schema)) {
@@ -302,6 +303,11 @@ Status StateMachine::on(const sbe::Decoder<BackupReached>& entry, std::span<cons
 Status StateMachine::on(const sbe::Decoder<BackupRetired>& entry, std::span<const std::byte>) {
     state_.backups.retire(entry.data<"name">());
     return Done{};
+}
+
+Status StateMachine::on(const sbe::Decoder<LevelRises>& entry, std::span<const std::byte>) {
+    const Status raised = raise_level(state_.history, static_cast<Level>(entry.get<"level">()));
+    return raised ? raised : refuse(raised.error().message);
 }
 
 Status StateMachine::apply_history(std::span<const std::byte> message) {

@@ -159,6 +159,7 @@ class StateMachine final : private ClusterServiceContext {
         const sbe::Decoder<NewLeadershipTermEvent>& event, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<BackupReached>& entry, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<BackupRetired>& entry, std::span<const std::byte> payload);
+    [[nodiscard]] Status on(const sbe::Decoder<LevelRises>& entry, std::span<const std::byte> payload);
     [[nodiscard]] Status apply_history(std::span<const std::byte> message);
     [[nodiscard]] Status apply_membership(std::span<const std::byte> message);
     [[nodiscard]] Status apply_to_layer(std::span<const std::byte> message);

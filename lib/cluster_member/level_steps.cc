@@ -51,6 +51,19 @@ bool LevelSteps::begin_history(Level level, BranchCause cause) {
         return false;
     }
     appended_in_ = parts_.node.term();
+    appended_ = level;
+    return true;
+}
+
+bool LevelSteps::append_newest_level() {
+    if (parts_.state.history().branches.empty()) {
+        return begin_history(kNewestLevel, BranchCause::kUpgraded);
+    }
+    if (!parts_.log.append_level(kNewestLevel)) {
+        return false;
+    }
+    appended_in_ = parts_.node.term();
+    appended_ = kNewestLevel;
     return true;
 }
 
@@ -101,7 +114,8 @@ std::string LevelSteps::upgrade_obstacles() const {
 }
 
 Status LevelSteps::upgrade() {
-    if (parts_.state.history().level == kNewestLevel || appended_in_ == parts_.node.term()) {
+    if (parts_.state.history().level == kNewestLevel ||
+        (appended_in_ == parts_.node.term() && appended_ == kNewestLevel)) {
         return Done{};
     }
     if (const std::string obstacles = upgrade_obstacles(); !obstacles.empty()) {
@@ -114,7 +128,7 @@ Status LevelSteps::upgrade() {
             "member " + std::to_string(*member) +
                 " does not follow the leader yet: see `fulmar cluster status`, and try again");
     }
-    if (!begin_history(kNewestLevel, BranchCause::kUpgraded)) {
+    if (!append_newest_level()) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable, "the log takes nothing now: try again");
     }
     return Done{};

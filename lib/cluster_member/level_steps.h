@@ -63,11 +63,14 @@ class LevelSteps {
     /// Returns a member that has not matched its log with this leader's yet.
     [[nodiscard]] std::optional<raft::MemberId> unmatched_member() const;
     [[nodiscard]] bool begin_history(Level level, BranchCause cause);
+    /// A log that has a history keeps it, so that backups, snapshots and bookmarks stay valid.
+    [[nodiscard]] bool append_newest_level();
     void give_notice();
 
     const Parts parts_;
     const MacKey draws_;
     raft::Term appended_in_ = -1;
+    Level appended_ = Level::kFirst;  // in that term
     bool has_given_notice_ = false;
 };
 

@@ -89,6 +89,14 @@ bool LogAppender::append_history(Level level, const HistoryId& id, BranchCause c
                           {level, {.id = id, .cause = cause, .position = position(), .time_ns = time_ns_}}));
 }
 
+bool LogAppender::append_level(Level level) {
+    sbe::Encoder<LevelRises> entry(buffer_);
+    entry.set<"leadershipTermId">(term_).set<"timestamp">(time_ns_).set<"level">(
+        static_cast<std::uint16_t>(level));
+    const auto bytes = entry.finish();
+    return bytes && offer(*bytes);
+}
+
 bool LogAppender::append_backup_reached(
     std::string_view name, std::int64_t position, const BackupHead& head) {
     sbe::Encoder<BackupReached> entry(buffer_);

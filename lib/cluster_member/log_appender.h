@@ -64,6 +64,7 @@ class LogAppender {
     [[nodiscard]] bool append_backup_reached(
         std::string_view name, std::int64_t position, const BackupHead& head);
     [[nodiscard]] bool append_backup_retired(std::string_view name);
+    [[nodiscard]] bool append_level(Level level);
     /// Returns the end of this term's last BackupRetired, or 0.
     [[nodiscard]] std::int64_t backups_retired_until() const { return backups_retired_until_; }
 

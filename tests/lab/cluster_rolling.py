@@ -75,7 +75,7 @@ def move_for_good(run, cluster, load, old):
     cluster.start(follower)
     cluster.await_caught_up(follower)
     load.await_answers(MORE_ANSWERS)
-    run.say('the cluster is at level 2, and a member of the release ends at its log')
+    run.say('the cluster is at level 3, and a member of the release ends at its log')
 
 
 def longest_silence(history):

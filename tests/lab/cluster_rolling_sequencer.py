@@ -59,7 +59,7 @@ def raise_level(cluster: Cluster) -> None:
     await_that(lambda: not cluster.leader().status()['upgrade_waits_for'], 'all members have reported', 30)
     raised = run([FULMAR, 'cluster', 'upgrade', '--dir', cluster.members[0].driver_dir])
     assert raised.returncode == 0, raised.output()
-    await_that(lambda: all(member.status()['level'] == 2 for member in cluster.members), 'level 2', 30)
+    await_that(lambda: all(member.status()['level'] == 3 for member in cluster.members), 'level 3', 30)
 
 
 def check_logins(cluster: Cluster, old: OldPrograms) -> None:
@@ -90,7 +90,7 @@ def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms
     engines[1] = old.start_engine('b')
     assert engines[0].stop(30) == 0, engines[0].output()
     old.check_orders()
-    say("the release's engines and gateways work at level 2")
+    say("the release's engines and gateways work at level 3")
     assert steady.poll() is None, f'a gateway of the release has ended: {steady.output()}'
     steady.stop(60)
     assert engines[1].stop(30) == 0, engines[1].output()

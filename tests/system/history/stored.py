@@ -51,6 +51,17 @@ class StoredHistory(HistoryTest):
         self.assertNotIn('from member', self.start_replica('a', '--snapshots', f'{self.stored}/a')[1])
         self.assertEqual(self.ask(2), facts['count'] + 2)
 
+    def test_a_rise_from_level_2_keeps_the_history_and_the_snapshots(self):
+        facts, = self.unpack('history')['facts']
+        self.start_from('node0')
+        self.assertEqual(self.leader.status()['level'], 2)
+        self.order_member('cluster', 'upgrade')
+        status = self.leader.status()
+        self.assertEqual((status['level'], status['history'], status['branch']), (3, facts['history'], facts['branch']))
+        self.assertEqual([backup['name'] for backup in status['backups']], ['nightly'])
+        self.assertIn('from member 0', self.start_replica('empty')[1])
+        self.assertEqual(self.ask(2), facts['count'] + 2)
+
     def check_restored(self, folder, facts):
         self.start_from(folder)
         self.assertEqual(self.leader.status()['branch']['cause'], 'restored')
@@ -65,7 +76,7 @@ class StoredHistory(HistoryTest):
         self.tool('backup', 'restore', f'{self.stored}/backup', '--to', 'end', '--member', f'0={self.stored}/today')
         self.check_restored('today', facts)
 
-    def test_the_directories_of_the_release_reach_level_2(self):
+    def test_the_directories_of_the_release_reach_the_newest_level(self):
         sources = self.unpack('release-579fdcf/sequencer')['sources']
         self.start_from('node0', 'node1', 'node2')
         self.assertEqual(self.leader.status()['level'], 1)

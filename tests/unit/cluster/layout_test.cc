@@ -1,5 +1,6 @@
 /// Template id, block length and offsets of every message of a cluster's clients and log, as listed in the
 /// protocol's specification: transcribed from there, not from the descriptions.
+#include "cluster/history_schema.h"
 #include "cluster/mark_file.h"
 #include "cluster/messages.h"
 #include "sequencer/order/keeping_schema.h"
@@ -47,7 +48,8 @@ static_assert(laid<MarkFileHeader>(200, 128,
         {"consensusModuleStreamId", 48}, {"ingressStreamId", 52}, {"memberId", 56}, {"serviceId", 60},
         {"headerLength", 64}, {"errorBufferLength", 68}, {"clusterId", 72}}));
 
-// What is stored at level 2, and is not in tests/golden/history.
+// What is stored from level 2 on, and is not in tests/golden/history.
+static_assert(laid<LevelRises>(4, 18, {{"leadershipTermId", 0}, {"timestamp", 8}, {"level", 16}}));
 static_assert(laid<sequencer::SnapshotsUnusable>(
     4, 24, {{"leadershipTerm", 0}, {"time", 8}, {"application", 16}, {"version", 20}}));
 static_assert(laid<sequencer::Released>(

@@ -23,6 +23,14 @@ const Entry& begin(
     return log.add({bytes.begin(), bytes.end()});
 }
 
+const Entry& rise(Log& log, Level level) {
+    std::vector<std::byte> buffer(sbe::encoded_length<LevelRises>);
+    sbe::Encoder<LevelRises>(buffer)
+        .set<"timestamp">(log.time_ns)
+        .set<"level">(static_cast<std::uint16_t>(level));
+    return log.add(std::move(buffer));
+}
+
 const Entry& reach(Log& log, const std::string& name, std::int64_t position) {
     const BackupClaim claim{name, position, log.time_ns, {std::byte{7}}};
     return log.add(encode_backup_claims({&claim, 1}));
@@ -75,7 +83,7 @@ TEST_CASE("history: a log is unused until it holds more than leaders' first even
     member(log.term(3));
     member(log.term(4));
     CHECK(member.machine.used_until() == used);
-    CHECK(member.machine.history().level == Level::kHistory);
+    CHECK(member.machine.history().level == kNewestLevel);
     CHECK(member.machine.history().id() == HistoryId{0, 9});
 }
 
@@ -133,8 +141,22 @@ TEST_CASE("history: entries that no leader writes end the member") {
     log.term(1);
     std::string wanted;
     SUBCASE("a newer level") {
-        begin(log, 1, BranchCause::kUpgraded, 0, Level{3});
+        begin(log, 1, BranchCause::kUpgraded, 0, Level{4});
         wanted = "install the newer version";
+    }
+    SUBCASE("a rise to a newer level") {
+        begin(log, 1, BranchCause::kUpgraded, 0);
+        rise(log, Level{4});
+        wanted = "install the newer version";
+    }
+    SUBCASE("a rise without a history") {
+        rise(log, Level::kFast);
+        wanted = "cannot follow";
+    }
+    SUBCASE("a level that falls") {
+        begin(log, 1, BranchCause::kUpgraded, 0);
+        rise(log, Level::kHistory);
+        wanted = "cannot follow";
     }
     SUBCASE("no id") {
         begin(log, 0, BranchCause::kUpgraded, 0);
@@ -179,11 +201,27 @@ TEST_CASE("history: a snapshot has new records only from level 2 on, and gives e
         note_snapshot_record(noted, record);
     }
     REQUIRE(loaded.machine.is_loaded());
-    CHECK(loaded.machine.history().level == Level::kHistory);
+    CHECK(loaded.machine.history().level == kNewestLevel);
     CHECK(loaded.machine.history().branches == member.machine.history().branches);
     CHECK(noted.branches == member.machine.history().branches);
     CHECK(std::ranges::equal(loaded.machine.backups(), member.machine.backups()));
     CHECK_FALSE(loaded.machine.is_unused());
+}
+
+TEST_CASE("history: a rise from level 2 keeps the history and the backups, and a snapshot has the level") {
+    Log log;
+    Member member({});
+    member(begin(log, 1, BranchCause::kCreated, 0, Level::kHistory));
+    member(reach(log, "nightly", 0));
+    const std::vector<Branch> before = member.machine.history().branches;
+    member(rise(log, Level::kFast));
+    Member loaded({});
+    for (const Written written(member.machine); const auto& record : written.records) {
+        REQUIRE(loaded.machine.load_snapshot(record));
+    }
+    CHECK(loaded.machine.history().level == Level::kFast);
+    CHECK(loaded.machine.history().branches == before);
+    CHECK(loaded.machine.backups().size() == 1);
 }
 
 TEST_CASE("history: two logs are related if one can grow into the other") {
