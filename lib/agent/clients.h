@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agent/conductor_services.h"
+#include "agent/sweep.h"
 #include "base/heartbeat_watch.h"
 
 namespace fulmar::agent {
@@ -30,9 +31,10 @@ class Clients {
     /// Calls release(client_id) for each that closed, and forgets it. Returns how many.
     template <class Release>
     int release_closed(Release&& release);
-    /// The same for each that has fallen silent, except where is_busy(client_id): it waits for us.
+    /// The same for each that has fallen silent, except where is_busy(client_id): it waits for us. Call
+    /// often: it looks at each client once in a timer interval.
     template <class IsBusy, class Release>
-    void release_silent(IsBusy&& is_busy, Release&& release);
+    void release_silent(Instant now, IsBusy&& is_busy, Release&& release);
 
   private:
     struct Client {
@@ -50,6 +52,7 @@ class Clients {
     ConductorServices& services_;
     std::vector<Client> clients_;
     std::size_t closed_ = 0;  ///< clients that are closed and not released yet
+    Sweep silence_checks_;
 };
 
 template <class Release>
@@ -67,15 +70,14 @@ int Clients::release_closed(Release&& release) {
 }
 
 template <class IsBusy, class Release>
-void Clients::release_silent(IsBusy&& is_busy, Release&& release) {
-    const Instant now = services_.now();
-    for (std::size_t i = clients_.size(); i-- > 0;) {
-        if (is_silent(clients_[i], now) && !is_busy(clients_[i].id)) {
+void Clients::release_silent(Instant now, IsBusy&& is_busy, Release&& release) {
+    silence_checks_.take(now, services_.options.timer_interval, clients_.size(), [&](std::size_t i) {
+        if (is_silent(clients_[i], services_.now()) && !is_busy(clients_[i].id)) {
             announce_timeout(clients_[i]);
             release(clients_[i].id);
             forget(i);
         }
-    }
+    });
 }
 
 }  // namespace fulmar::agent

@@ -182,12 +182,13 @@ int Conductor::poll_life_cycles(Instant now) {
         subscriber_links_.check_untethered(now);
     }
     int work = clients_.release_closed([&](std::int64_t client_id) { release_client(now, client_id); });
+    clients_.release_silent(
+        now, [this](std::int64_t client_id) { return pending_.has(client_id); },
+        [&](std::int64_t client_id) { release_client(now, client_id); });
     work += network_publications_.reap(now);
     work += ipc_publications_.reap(now);
     work += images_.reap(now);
-    const Duration interval = options_.reresolution_check_interval;
-    if (interval.ns > 0 && now >= next_name_check_ && !shutting_down_) {
-        next_name_check_ = now + interval;
+    if (options_.reresolution_check_interval.ns > 0 && !shutting_down_) {
         send_endpoints_.look_up_silent(now);
         receive_endpoints_.look_up_silent(now);
     }
@@ -196,8 +197,6 @@ int Conductor::poll_life_cycles(Instant now) {
 
 void Conductor::on_timer(Instant now) {
     services_.commands.set_consumer_heartbeat_ms(services_.epoch_ms());
-    clients_.release_silent([this](std::int64_t client_id) { return pending_.has(client_id); },
-        [&](std::int64_t client_id) { release_client(now, client_id); });
     subscriber_links_.check_untethered(now);
     subscriber_links_.add_waiting();
     check_for_blocked_command(now);

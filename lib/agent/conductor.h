@@ -158,7 +158,6 @@ class Conductor {
     Instant last_poll_;
     Instant next_life_cycle_;
     Instant next_timer_;
-    Instant next_name_check_;
     bool started_ = false;
     std::uint64_t commands_read_ = 0;
     std::uint64_t commands_read_before_ = 0;  ///< at the last progress check

@@ -107,9 +107,9 @@ void ReceiveEndpoints::start(ReceiveTransport& transport, PendingAdd& add) {
 }
 
 void ReceiveEndpoints::look_up_silent(Instant now) {
-    for (Peer& peer : peers_) {
-        peer.control.look_up_if_silent(services_, now, peer.transport->last_heard());
-    }
+    name_checks_.take(now, services_.options.reresolution_check_interval, peers_.size(), [&](std::size_t i) {
+        peers_[i].control.look_up_if_silent(services_, now, peers_[i].transport->last_heard());
+    });
 }
 
 bool ReceiveEndpoints::on_resolved(const ResourceTask& task) {

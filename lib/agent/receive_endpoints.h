@@ -11,6 +11,7 @@
 #include "agent/endpoint_table.h"
 #include "agent/named_address.h"
 #include "agent/pending_add.h"
+#include "agent/sweep.h"
 #include "config/channel_params.h"
 
 namespace fulmar::agent {
@@ -41,7 +42,8 @@ class ReceiveEndpoints {
     /// The add is over, done or not.
     void on_add_finished(const PendingAdd& add) { endpoints_.end_opening(add); }
 
-    /// Looks up again the names of control addresses by which nothing is heard.
+    /// Looks up again the names of control addresses by which nothing is heard. Call often: it checks each
+    /// name once in the interval for that.
     void look_up_silent(Instant now);
     /// False: the task was none of ours.
     bool on_resolved(const ResourceTask& task);
@@ -67,6 +69,7 @@ class ReceiveEndpoints {
     ConductorServices& services_;
     const ImageRequestQueue& requests_;
     std::vector<Peer> peers_;
+    Sweep name_checks_;
     EndpointTable<ReceiveChannelEndpoint> endpoints_;
     std::int64_t next_receiver_id_;
 };

@@ -214,6 +214,7 @@ void Receiver::on_data(Instant now, ReceiveTransport& transport, const port::RxP
     }
     stream.entries.at(key_of(session_id)) = {
         nullptr, SessionState::kPendingSetup, now + kPendingSetupTimeout};
+    pending_setups_.add(endpoint, stream_id, session_id, now + kPendingSetupTimeout);
     elicit_setup(now, transport, session_id, stream_id, origin_of(transport, packet).control);
 }
 
@@ -246,19 +247,19 @@ void Receiver::elicit_setup(Instant now, ReceiveTransport& transport, std::int32
 }
 
 /// Whoever sends behind a control address learns from this who wants data, and from its repeats that it
-/// still does.
-void Receiver::request_setups(Instant now) {
-    for (ReceiveChannelEndpoint* endpoint : endpoints_) {
-        if (endpoint->streams.empty()) {
-            continue;
+/// still does. Returns when to call again.
+Instant Receiver::request_setups(Instant now) {
+    return setup_requests_.take(now, kPendingCheckInterval, endpoints_.size(), [&](std::size_t i) {
+        if (endpoints_[i]->streams.empty()) {
+            return;
         }
-        for (ReceiveTransport* transport : endpoint->polled) {
+        for (ReceiveTransport* transport : endpoints_[i]->polled) {
             if (transport->asks_for_setups() && now >= transport->next_setup_request) {
                 transport->next_setup_request = now + transport->setup_backoff.next();
                 elicit_setup(now, *transport, 0, 0, transport->control);
             }
         }
-    }
+    });
 }
 
 /// One session is wanted, so that its sender need not be awaited.
@@ -318,28 +319,15 @@ void Receiver::on_setup(Instant now, ReceiveTransport& transport, const port::Rx
         entry->deadline = Instant::never();
     } else {
         entry->deadline = now + kPendingSetupTimeout;
+        pending_setups_.add(endpoint, setup.stream_id, setup.session_id, entry->deadline);
         context_.system[SystemCounter::kConductorProxyFails].increment_shared();
     }
 }
 
 void Receiver::expire_pending(Instant now) {
-    next_pending_check_ = now + kPendingCheckInterval;
-    if (controls_ > 0) {
-        request_setups(now);
-    }
-    for (ReceiveChannelEndpoint* endpoint : endpoints_) {
-        endpoint->streams.for_each([now](std::uint64_t, std::unique_ptr<StreamInterest>& stream) {
-            std::vector<std::uint64_t> over;
-            stream->entries.for_each([now, &over](std::uint64_t key, SessionEntry& entry) {
-                if (entry.state == SessionState::kPendingSetup && entry.image == nullptr &&
-                    now >= entry.deadline) {
-                    over.push_back(key);
-                }
-            });
-            for (const std::uint64_t key : over) {
-                stream->entries.erase(key);
-            }
-        });
+    next_pending_check_ = controls_ > 0 ? request_setups(now) : now + kPendingCheckInterval;
+    if (pending_setups_.expire(now)) {
+        next_pending_check_ = now;
     }
 }
 

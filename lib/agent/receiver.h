@@ -11,6 +11,8 @@
 
 #include "agent/agent_commands.h"
 #include "agent/channel_endpoint.h"
+#include "agent/pending_setups.h"
+#include "agent/sweep.h"
 #include "fulmar/time.h"
 #include "layout/arrivals.h"
 #include "port/clock.h"
@@ -67,7 +69,7 @@ class Receiver {
     void write_timestamps(const config::TimestampOffsets& offsets, const port::RxPacket& packet);
     void elicit_setup(Instant now, ReceiveTransport& transport, std::int32_t session_id,
         std::int32_t stream_id, const port::Endpoint& to);
-    void request_setups(Instant now);
+    Instant request_setups(Instant now);
     void request_setup(Instant now, const ReceiverCommand& command);
     void add_transport(Instant now, ReceiveTransport& transport);
     void remove_transport(ReceiveTransport& transport);
@@ -92,6 +94,8 @@ class Receiver {
     bool is_postponed_ = false;        ///< the last cycle ended before it served the images
     bool started_ = false;
     Instant last_poll_;
+    PendingSetups pending_setups_;
+    Sweep setup_requests_;
 };
 
 }  // namespace fulmar::agent

@@ -85,6 +85,7 @@ void Receiver::remove_endpoint(ReceiveChannelEndpoint& endpoint) {
         remove_transport(*endpoint.polled.back());
     }
     std::erase(endpoints_, &endpoint);
+    pending_setups_.forget(endpoint);
     // SYNC(endpoint.released): release; the conductor may free it from here on.
     endpoint.released.store(true, std::memory_order_release);
 }

@@ -176,14 +176,16 @@ void SendDestinations::on_silent(const SilentDestination& silent) {
 }
 
 void SendDestinations::look_up_silent(Instant now) {
-    for (Destination& destination : destinations_) {
+    const Duration interval = services_.options.reresolution_check_interval;
+    name_checks_.take(now, interval, destinations_.size(), [&](std::size_t i) {
+        Destination& destination = destinations_[i];
         if (destination.address.is_unknown()) {
             destination.address.look_up_if_silent(services_, now, {});
         } else if (destination.is_silent) {
             destination.is_silent = false;
             destination.address.look_up(services_);
         }
-    }
+    });
 }
 
 bool SendDestinations::on_resolved(const ResourceTask& task) {

@@ -10,6 +10,7 @@
 #include "agent/conductor_services.h"
 #include "agent/named_address.h"
 #include "agent/pending_add.h"
+#include "agent/sweep.h"
 #include "config/channel_params.h"
 
 namespace fulmar::agent {
@@ -28,7 +29,7 @@ class SendDestinations {
     /// Its endpoint closes, and takes them along.
     void forget(const SendChannelEndpoint& endpoint);
 
-    /// Nobody answers at a destination: its name is looked up again with the next look_up_silent().
+    /// Nobody answers at a destination: its name is looked up again in the next round of look_up_silent().
     void on_silent(const SilentDestination& silent);
     void look_up_silent(Instant now);
     /// False: the task was none of ours.
@@ -55,6 +56,7 @@ class SendDestinations {
 
     ConductorServices& services_;
     std::vector<Destination> destinations_;
+    Sweep name_checks_;
 };
 
 }  // namespace fulmar::agent

@@ -77,9 +77,9 @@ Result<SendChannelEndpoint*> SendEndpoints::create(PendingAdd& add) {
 
 void SendEndpoints::look_up_silent(Instant now) {
     destinations_.look_up_silent(now);
-    for (Peer& peer : peers_) {
-        peer.address.look_up_if_silent(services_, now, peer.endpoint->transport.last_heard());
-    }
+    name_checks_.take(now, services_.options.reresolution_check_interval, peers_.size(), [&](std::size_t i) {
+        peers_[i].address.look_up_if_silent(services_, now, peers_[i].endpoint->transport.last_heard());
+    });
 }
 
 bool SendEndpoints::on_resolved(const ResourceTask& task) {

@@ -12,6 +12,7 @@
 #include "agent/named_address.h"
 #include "agent/pending_add.h"
 #include "agent/send_destinations.h"
+#include "agent/sweep.h"
 
 namespace fulmar::agent {
 
@@ -30,7 +31,8 @@ class SendEndpoints {
     /// The add is over, done or not.
     void on_add_finished(const PendingAdd& add) { endpoints_.end_opening(add); }
 
-    /// Looks up again the names at whose addresses nobody answers, also of destinations.
+    /// Looks up again the names at whose addresses nobody answers, also of destinations. Call often:
+    /// it checks each name once in the interval for that.
     void look_up_silent(Instant now);
     /// False: the task was none of ours.
     bool on_resolved(const ResourceTask& task);
@@ -52,6 +54,7 @@ class SendEndpoints {
     ConductorServices& services_;
     EndpointTable<SendChannelEndpoint> endpoints_;
     std::vector<Peer> peers_;
+    Sweep name_checks_;
     SendDestinations destinations_;
 };
 

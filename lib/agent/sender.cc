@@ -208,18 +208,19 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
 }
 
 void Sender::check_destinations(Instant now) {
-    next_destination_check_ = now + kDestinationCheckInterval;
-    for (SendChannelEndpoint* endpoint : multi_destination_) {
-        transport::DestinationTracker& destinations = *endpoint->destinations;
+    const auto check = [&](std::size_t i) {
+        transport::DestinationTracker& destinations = *multi_destination_[i]->destinations;
         if (destinations.mode() == transport::DestinationTracker::Mode::kDynamic) {
             destinations.expire(now);
-            continue;
+            return;
         }
         const std::int64_t silent = destinations.next_silent(now);
         if (silent != transport::DestinationTracker::kNoRegistration) {
             report(SenderEvent::kSilentDestination, SilentDestination{silent});
         }
-    }
+    };
+    next_destination_check_ =
+        destination_checks_.take(now, kDestinationCheckInterval, multi_destination_.size(), check);
 }
 
 int Sender::poll_queues(Instant now) {

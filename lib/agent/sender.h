@@ -12,6 +12,7 @@
 #include "agent/agent_commands.h"
 #include "agent/channel_endpoint.h"
 #include "agent/claims.h"
+#include "agent/sweep.h"
 #include "fulmar/time.h"
 #include "port/clock.h"
 #include "port/packet_port.h"
@@ -94,6 +95,7 @@ class Sender {
     transport::TransmitBatch replies_;
     std::vector<port::TxPacket> copies_;  ///< of one burst
     std::vector<port::RxPacket> received_;
+    Sweep destination_checks_;
 };
 
 }  // namespace fulmar::agent

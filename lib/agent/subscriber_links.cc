@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "agent/sweep.h"
 #include "layout/counter_keys.h"
 
 namespace fulmar::agent {
@@ -93,6 +94,9 @@ void SubscriberLinks::remove(const Link& link) {
     services_.free_counter(link.position.id());
     by_stream_.remove(link);
     by_subscription_.remove(link);
+    if (next_checked_ && *next_checked_ != untethered_.all().end() && **next_checked_ == &link) {
+        ++*next_checked_;
+    }
     untethered_.remove(link);
     links_.destroy(link);
 }
@@ -126,9 +130,16 @@ void SubscriberLinks::announce_end(const Link& link) {
 // ---- untethered subscriptions ----------------------------------------------------------------------
 
 void SubscriberLinks::check_untethered(Instant now) {
-    check_at_ = Instant::never();
     const auto links = untethered_.all();
-    for (auto next = links.begin(); next != links.end();) {
+    if (!next_checked_) {
+        next_checked_ = links.begin();
+        round_began_ = now;
+        check_at_ = Instant::never();
+    }
+    // Where calls are rare, a round must not outlast the time-outs.
+    const bool is_late = now - round_began_ >= services_.options.timer_interval;
+    auto& next = *next_checked_;
+    for (std::size_t n = 0; next != links.end() && (n < Sweep::kStep || is_late); ++n) {
         Link& link = **next;
         ++next;  // The link may be removed below.
         const auto is_over = [&](Duration timeout) { return now - link.tether_since >= timeout; };
@@ -162,6 +173,9 @@ void SubscriberLinks::check_untethered(Instant now) {
                 }
                 break;
         }
+    }
+    if (next == links.end()) {
+        next_checked_.reset();
     }
 }
 

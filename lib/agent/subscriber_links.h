@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "agent/conductor_services.h"
@@ -35,14 +36,16 @@ class SubscriberLinks {
         by_stream_.clear();
         by_subscription_.clear();
         untethered_.clear();
+        next_checked_.reset();
         links_.clear();
         waiting_.clear();
     }
 
-    /// Lets untethered subscriptions go and come back; call every timer interval, and when it is due.
+    /// Lets untethered subscriptions go and come back; call every timer interval, and when it is due. A call
+    /// checks only a few, and the next is due at once until the round is over.
     void check_untethered(Instant now);
     /// A stream's time-outs may be far shorter than the timer interval.
-    [[nodiscard]] bool is_check_due(Instant now) const { return now >= check_at_; }
+    [[nodiscard]] bool is_check_due(Instant now) const { return next_checked_ || now >= check_at_; }
     /// Tries again for those that wait for their turn; call every timer interval.
     void add_waiting();
 
@@ -79,6 +82,8 @@ class SubscriberLinks {
     Index<std::int64_t, Link> untethered_;  ///< by the subscription's registration id
     std::vector<Waiting> waiting_;
     Instant check_at_ = Instant::never();
+    std::optional<Index<std::int64_t, Link>::Iterator> next_checked_;  ///< nothing: no round is under way
+    Instant round_began_;
 };
 
 }  // namespace fulmar::agent

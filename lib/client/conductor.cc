@@ -1,6 +1,7 @@
 #include "client/conductor.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "client/conductor_scopes.h"
@@ -12,6 +13,8 @@ namespace {
 constexpr std::size_t kNameMax = 100;
 /// What ImageSet needs so that a poller's mark is surely visible; far beyond any store buffer.
 constexpr Duration kLingerMin = milliseconds(1);
+/// Images and lists of images that one poll frees.
+constexpr std::size_t kReclaimsPerPoll = 16;
 
 ClientOptions checked(ClientOptions options) {
     options.resource_linger = std::max(options.resource_linger, kLingerMin);
@@ -56,7 +59,8 @@ Conductor::Conductor(ClientOptions options, ClientPorts ports, DriverLink link)
       client_id_(link_.next_correlation_id()),
       heartbeat_(client_id_, options_.name.substr(0, kNameMax)),
       last_poll_(ports.clock->now()),
-      next_timer_(last_poll_ + options_.keepalive_interval) {}
+      next_keepalive_(last_poll_ + options_.keepalive_interval),
+      next_timer_(next_keepalive_) {}
 
 Conductor::~Conductor() = default;
 
@@ -79,7 +83,7 @@ int Conductor::poll(Instant now) {
     last_poll_ = now;
     const int work = receive_events();
     if (now >= next_timer_ && !is_closed()) {
-        on_timer(now);
+        return work + on_timer(now);
     }
     return work;
 }
@@ -108,13 +112,28 @@ int Conductor::receive_events() {
     return events;
 }
 
-void Conductor::on_timer(Instant now) {
-    next_timer_ = now + options_.keepalive_interval;
+/// A round of reclaim() begins with each keepalive and takes as many polls as it needs. Returns work done.
+int Conductor::on_timer(Instant now) {
+    std::size_t budget = kReclaimsPerPoll;
+    if (now >= next_keepalive_) {
+        next_keepalive_ = now + options_.keepalive_interval;
+        keep_alive(now);
+        // Polls are too rare for small steps if the last round is not over.
+        budget = is_reclaiming_ ? std::numeric_limits<std::size_t>::max() : budget;
+        next_retiring_ = std::numeric_limits<std::int64_t>::min();
+    }
+    is_reclaiming_ = !is_closed() && reclaim(now, budget);
+    next_timer_ = is_reclaiming_ ? now : next_keepalive_;
+    return is_reclaiming_ ? 1 : 0;
+}
+
+void Conductor::keep_alive(Instant now) {
     if (auto alive = link_.check_driver(now, options_.driver_timeout); !alive) {
         terminate(std::move(alive).error());
         return;
     }
-    if (auto beaten = heartbeat_.beat(link_, ports_.clock->epoch_ms()); !beaten) {
+    const bool has_requested = first_request_ != Instant::never();
+    if (auto beaten = heartbeat_.beat(link_, ports_.clock->epoch_ms(), has_requested); !beaten) {
         terminate(std::move(beaten).error());
         return;
     }
@@ -122,7 +141,6 @@ void Conductor::on_timer(Instant now) {
     if (time_out_requests(now) > 0) {
         signal_progress();
     }
-    reclaim(now);
 }
 
 int Conductor::time_out_requests(Instant now) {
@@ -141,12 +159,26 @@ int Conductor::time_out_requests(Instant now) {
     return timed_out;
 }
 
-void Conductor::reclaim(Instant now) {
-    for (auto& [id, entry] : subscriptions_) {
-        entry.subscription->image_set().reclaim(now);
+bool Conductor::reclaim(Instant now, std::size_t budget) {
+    for (; budget > 0 && !lingering_.empty() && lingering_.front().free_after <= now; --budget) {
+        lingering_.front().images.pop_back();
+        if (lingering_.front().images.empty()) {
+            lingering_.pop_front();
+        }
     }
-    std::erase_if(lingering_, [now](const Lingering& kept) { return kept.free_after <= now; });
-    logs_.sweep();
+    auto next = retiring_.lower_bound(next_retiring_);
+    while (budget > 0 && next != retiring_.end()) {
+        next_retiring_ = *next;
+        ImageSet& images = subscriptions_.at(*next).subscription->image_set();
+        const auto freed = static_cast<std::size_t>(images.reclaim(now, budget));
+        if (freed == budget && images.has_retired()) {
+            return true;
+        }
+        budget -= std::min(budget, freed + 1);
+        next = images.has_retired() ? std::next(next) : retiring_.erase(next);
+        ++next_retiring_;
+    }
+    return budget == 0;
 }
 
 void Conductor::close() {
@@ -229,6 +261,7 @@ void Conductor::close_images(std::int64_t subscription_registration_id, Instant 
         }
         const std::int64_t image_id = images.owned().front()->correlation_id();
         Image* image = images.remove(image_id, now, options_.resource_linger);
+        retiring_.insert(subscription_registration_id);
         if (!at->second.is_muted) {
             const SubscriptionHandlers handlers = at->second.handlers;
             tell_unavailable(handlers, *image);

@@ -9,10 +9,12 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -151,9 +153,11 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
 
     // conductor.cc
     int receive_events();
-    void on_timer(Instant now);
+    int on_timer(Instant now);
+    void keep_alive(Instant now);
     int time_out_requests(Instant now);
-    void reclaim(Instant now);
+    /// Frees up to `budget` things whose linger is over. True: this round has more to free.
+    bool reclaim(Instant now, std::size_t budget);
     void terminate(Error error);
     void close_all();
     /// A subscription that has no handler of its own has the client's, and the client's option decides.
@@ -181,11 +185,15 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     std::map<std::int64_t, OpenSubscription> subscriptions_;
     std::map<std::int64_t, Counter*> counters_;
     std::vector<Removal> unsent_removals_;
-    std::vector<Lingering> lingering_;
+    std::deque<Lingering> lingering_;  ///< the oldest first
+    std::set<std::int64_t> retiring_;  ///< subscriptions whose image sets have something to free
+    std::int64_t next_retiring_ = 0;   ///< where this round of reclaim() goes on
+    bool is_reclaiming_ = false;
 
     Instant last_poll_;
     Instant first_request_ =
         Instant::never();  ///< the driver knows us since then, and expects to hear from us
+    Instant next_keepalive_;
     Instant next_timer_;
     std::optional<Error> terminal_error_;
     // SYNC(client.closed): release when everything was marked closed, acquire in is_closed.

@@ -236,6 +236,7 @@ void Conductor::on_available_image(const layout::AvailableImage& event) {
     const Instant now = ports_.clock->now();
     if (still != subscriptions_.end()) {
         still->second.subscription->image_set().add(std::move(image).value(), now, options_.resource_linger);
+        retiring_.insert(id);
         return;
     }
     (*image)->mark_closed();
@@ -257,6 +258,7 @@ void Conductor::on_unavailable_image(const layout::UnavailableImage& event) {
     Image* image = at->second.subscription->image_set().remove(
         event.image_correlation_id, ports_.clock->now(), options_.resource_linger);
     if (image != nullptr) {
+        retiring_.insert(at->first);
         const SubscriptionHandlers handlers = at->second.handlers;
         tell_unavailable(handlers, *image);
     }
@@ -269,6 +271,9 @@ void Conductor::on_operation_success(const layout::OperationSuccess& event) {
 }
 
 void Conductor::on_counter_ready(const layout::CounterEvent& event) {
+    if (event.correlation_id == client_id_) {
+        heartbeat_.on_announced(event.counter_id);
+    }
     if (Pending* pending = waiting(event.correlation_id, RequestKind::kCounter)) {
         const auto value = link_.counter(event.counter_id);
         if (value.id() == layout::kNullCounterId) {

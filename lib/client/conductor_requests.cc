@@ -295,6 +295,7 @@ bool Conductor::forget(Subscription& subscription) {
         lingering_.push_back({std::move(images), now + options_.resource_linger});
     }
     subscriptions_.erase(at);
+    retiring_.erase(id);
     return true;
 }
 

@@ -9,9 +9,16 @@ namespace fulmar::client {
 
 namespace metadata = layout::counter_metadata_field;
 
-Status Heartbeat::beat(const DriverLink& link, std::int64_t epoch_ms) {
+Status Heartbeat::beat(const DriverLink& link, std::int64_t epoch_ms, bool has_requested) {
+    constexpr std::int32_t kSearchStep = 128;
     if (!is_established()) {
-        find(link);
+        if (is_ours(link.counters(), announced_)) {
+            find(link, announced_, 1);
+        } else if (has_requested) {
+            find(link, 0, link.counters().capacity());
+        } else {
+            find(link, searched_to_, kSearchStep);
+        }
     } else if (!is_ours(link.counters(), counter_.id())) {
         return fail(ErrorCode::kGeneric,
             "the media driver took this client's heartbeat counter away: it timed us out");
@@ -27,12 +34,15 @@ bool Heartbeat::is_ours(const CountersReader& counters, std::int32_t id) const {
            base::load_le<std::int64_t>(counters.key(id).data(), 0) == client_id_;
 }
 
-void Heartbeat::find(const DriverLink& link) {
+void Heartbeat::find(const DriverLink& link, std::int32_t from, std::int32_t count) {
     const auto& counters = link.counters();
-    for (std::int32_t id = 0; id < counters.capacity(); ++id) {
+    const std::int32_t end = std::min(from + count, counters.capacity());
+    searched_to_ = end < counters.capacity() ? end : 0;
+    for (std::int32_t id = from; id < end; ++id) {
         const auto* record =
             link.counter_metadata().data() + static_cast<std::size_t>(id) * layout::kCounterMetadataLength;
         if (base::load_acquire<std::int32_t>(record, metadata::kState) == layout::kCounterUnused) {
+            searched_to_ = 0;
             return;
         }
         if (is_ours(counters, id)) {

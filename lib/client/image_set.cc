@@ -65,7 +65,7 @@ Image* ImageSet::find(std::int64_t correlation_id) const {
     return known == by_correlation_id_.end() ? nullptr : known->second;
 }
 
-int ImageSet::reclaim(Instant now) {
+int ImageSet::reclaim(Instant now, std::size_t at_most) {
     if (retired_.empty()) {
         return 0;
     }
@@ -74,8 +74,10 @@ int ImageSet::reclaim(Instant now) {
     if (in_poll) {
         return 0;
     }
-    const auto freed =
-        std::erase_if(retired_, [now](const Retired& retired) { return retired.free_after <= now; });
+    std::size_t freed = 0;
+    for (; freed < at_most && !retired_.empty() && retired_.front().free_after <= now; ++freed) {
+        retired_.pop_front();
+    }
     return static_cast<int>(freed);
 }
 

@@ -10,6 +10,8 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
+#include <list>
 #include <map>
 #include <memory>
 #include <span>
@@ -61,8 +63,9 @@ class ImageSet {
     Image* remove(std::int64_t correlation_id, Instant now, Duration linger);
     [[nodiscard]] Image* find(std::int64_t correlation_id) const;
     [[nodiscard]] std::size_t size() const { return owned_.size(); }
-    /// Frees what may be freed. Returns how much that was.
-    int reclaim(Instant now);
+    /// Frees what may be freed, oldest first, and at most so many lists and images. Returns how many.
+    int reclaim(Instant now, std::size_t at_most = std::numeric_limits<std::size_t>::max());
+    [[nodiscard]] bool has_retired() const { return !retired_.empty(); }
     /// For who keeps them on when the subscription goes away: all images, open and retired.
     [[nodiscard]] std::vector<std::unique_ptr<Image>> release_images();
     /// The open ones, as the conductor sees them.
@@ -92,7 +95,7 @@ class ImageSet {
     std::unique_ptr<const List> current_owner_;
     std::vector<std::unique_ptr<Image>> owned_;
     std::map<std::int64_t, Image*> by_correlation_id_;
-    std::vector<Retired> retired_;
+    std::list<Retired> retired_;  ///< the oldest first
 };
 
 }  // namespace fulmar::client

@@ -20,11 +20,20 @@ Result<MappedLog> LogMappings::open(std::string_view path) {
         mapping->map_pages(mapping->bytes());
     }
     by_path_.insert_or_assign(std::string(path), mapping);
+    forget_some();
     return MappedLog{std::move(mapping), *log};
 }
 
-void LogMappings::sweep() {
-    std::erase_if(by_path_, [](const auto& entry) { return entry.second.expired(); });
+/// Checks the next few paths, and forgets those that nobody has mapped any more. Each open() adds at most one
+/// path and checks several, so unused ones cannot pile up.
+void LogMappings::forget_some() {
+    constexpr int kChecks = 4;
+    auto next = by_path_.upper_bound(last_checked_);
+    for (int i = 0; i < kChecks && !by_path_.empty(); ++i) {
+        next = next == by_path_.end() ? by_path_.begin() : next;
+        last_checked_ = next->first;
+        next = next->second.expired() ? by_path_.erase(next) : std::next(next);
+    }
 }
 
 }  // namespace fulmar::client

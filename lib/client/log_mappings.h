@@ -25,13 +25,14 @@ class LogMappings {
 
     /// errors: kGeneric or kStorageSpace with the file's name; also when it is not a log.
     Result<MappedLog> open(std::string_view path);
-    /// Forgets files nobody has mapped any more.
-    void sweep();
     [[nodiscard]] std::size_t size() const { return by_path_.size(); }
 
   private:
+    void forget_some();
+
     port::MemoryMap* memory_map_;
     std::map<std::string, std::weak_ptr<port::Mapping>, std::less<>> by_path_;
+    std::string last_checked_;  ///< by forget_some
     bool pre_touch_;
 };
 

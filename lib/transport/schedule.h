@@ -26,6 +26,8 @@ class Schedule {
     static constexpr std::size_t kFew = 16;
     static constexpr Duration kWakeInterval = microseconds(20);
     static constexpr Duration kLateMax = milliseconds(2);
+    static constexpr int kLatePerCall = 4;
+    static constexpr Duration kCatchUpMax = milliseconds(50);
 
     [[nodiscard]] std::size_t size() const { return count_; }
     /// All that a duty cycle serves; any order.
@@ -65,19 +67,34 @@ class Schedule {
         return resting_.empty() || now < resting_.front().due ? nullptr : resting_.front().stream;
     }
 
-    /// Wakes the streams that are due. Among many, it wakes one at a time and the others at most kLateMax
-    /// later. A stream's next timer counts from its turn, so timers that coincided once do not stay together.
+    /// Wakes the streams that are due. Among many, it wakes one at a time, and up to kLatePerCall of those
+    /// that are kLateMax late. If calls are too rare to catch up within kCatchUpMax, it wakes all late ones.
+    /// A stream's next timer counts from its turn, so timers that coincided once do not stay together.
     void wake_due(Instant now) {
         if (next_due(now) == nullptr) [[likely]] {
             return;
         }
-        const bool is_paced = resting_.size() > kFew;
-        if (is_paced && now >= next_wake_) {
+        if (resting_.size() <= kFew) {
+            catch_up_by_ = Instant::never();
+            while (Stream* due = next_due(now)) {
+                wake(*due);
+            }
+            return;
+        }
+        const Instant late = now - kLateMax;
+        int woken = 0;
+        if (now >= next_wake_) {
             next_wake_ = now + kWakeInterval;
             wake(*next_due(now));
+            ++woken;
         }
-        while (Stream* due = next_due(is_paced ? now - kLateMax : now)) {
-            wake(*due);
+        for (; woken < kLatePerCall && next_due(late) != nullptr; ++woken) {
+            wake(*next_due(late));
+        }
+        catch_up_by_ =
+            next_due(late) == nullptr ? Instant::never() : earlier(catch_up_by_, now + kCatchUpMax);
+        while (now >= catch_up_by_ && next_due(late) != nullptr) {
+            wake(*next_due(late));
         }
     }
 
@@ -146,6 +163,7 @@ class Schedule {
 
     std::size_t count_ = 0;
     Instant next_wake_;
+    Instant catch_up_by_ = Instant::never();  ///< set while each call leaves late streams behind
     std::vector<Stream*> active_;
     std::vector<Resting> resting_;
 };

@@ -55,7 +55,13 @@ TEST_CASE("schedule: many streams that are due together wake one by one, and non
     CHECK(schedule.active().size() == 1);
     schedule.wake_due(due + Schedule::kWakeInterval);
     CHECK(schedule.active().size() == 2);
-    schedule.wake_due(due + Schedule::kLateMax);
+    // A stall leaves all of them late.
+    const Instant resumed = due + seconds(1);
+    schedule.wake_due(resumed);
+    CHECK(schedule.active().size() == 2 + Schedule::kLatePerCall);
+    schedule.wake_due(resumed + Schedule::kCatchUpMax - Duration{1});
+    CHECK(schedule.active().size() == 2 + 2 * Schedule::kLatePerCall);
+    schedule.wake_due(resumed + Schedule::kCatchUpMax);
     CHECK(schedule.active().size() == streams.size());
 }
 
