@@ -1,4 +1,5 @@
-// fulmar cluster recover: lets a cluster go on from one member that is left after a quorum of disks was lost.
+// fulmar cluster recover: lets a cluster go on from one member that is left after a quorum of disks was lost,
+// or after a quorum has restarted under durability `memory`.
 #include <algorithm>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -32,15 +33,36 @@ struct RecoverOptions {
 };
 
 /// All members but the one that is left.
-std::vector<raft::MemberId> others(const Survivor& survivor) {
+std::vector<raft::MemberId> others(const Survivor& survivor, raft::MemberId own) {
     std::vector<raft::MemberId> ids;
     for (const raft::Member& member : survivor.membership().members) {
-        if (member.disk != survivor.promise.disk && !raft::stands_for_given_up(member)) {
+        if (member.id != own && !raft::stands_for_given_up(member)) {
             ids.push_back(member.id);
         }
     }
     std::sort(ids.begin(), ids.end());
     return ids;
+}
+
+/// As --give-up takes them.
+std::string list_of(const std::vector<raft::MemberId>& ids) {
+    return ids.empty() ? "none" : fmt::format("{}", fmt::join(ids, ","));
+}
+
+/// Takes an id, or `none`, which becomes raft::kNobody.
+CLI::Validator id_or_none() {
+    const auto check = [](std::string& text) {
+        if (text != "none") {
+            return drivers::non_negative()(text);
+        }
+        text = std::to_string(raft::kNobody);
+        return std::string();
+    };
+    return {check, "ID|none"};
+}
+
+bool ran_in_memory(const Survivor& survivor) {
+    return survivor.promise.owner != raft::kNobody;
 }
 
 nlohmann::ordered_json json_of(const cluster::HistoryId& id) {
@@ -63,11 +85,12 @@ nlohmann::ordered_json json_of(
         {"lost_behind", survivor.log_end}, {"frames_end", survivor.frames_end},
         {"next_term", done ? done->term : survivor.least_next_term()}, {"changed", done.has_value()},
         {"level", static_cast<int>(survivor.history.level)}, {"history", json_of(survivor.history.id())},
-        {"next_history", json_of(done ? done->history : cluster::HistoryId{})}};
+        {"next_history", json_of(done ? done->history : cluster::HistoryId{})},
+        {"in_memory", ran_in_memory(survivor)}};
 }
 
 void print_plan(const Survivor& survivor, raft::MemberId own, const std::string& dir) {
-    const std::vector<raft::MemberId> lost = others(survivor);
+    const std::vector<raft::MemberId> lost = others(survivor, own);
     fmt::print("{} belongs to member {}: its log goes from {} to {}, and its last leadership term is {}\n",
         dir, own, survivor.log.start_position, survivor.log_end, survivor.last_term);
     if (survivor.frames_end > survivor.log_end) {
@@ -83,13 +106,21 @@ void print_plan(const Survivor& survivor, raft::MemberId own, const std::string&
                 member.id == own ? "goes on alone" : "is given up");
         }
     }
+    if (ran_in_memory(survivor)) {
+        fmt::print(
+            "The member ran with durability `memory`. Its log has all that it received if it ended in order. After "
+            "a crash or a power cut, the log may lack acknowledged commands.\n");
+    }
     fmt::print(
         "If the cluster goes on from here:\n"
         "  commands after position {} are lost, even if they were acknowledged\n"
         "  all commands in this log count as committed, even unacknowledged ones after position {}\n"
-        "  a term of at least {} begins, in which member {} is the only voter\n"
-        "  the disks of members {} are refused for ever: each member needs an empty directory\n",
-        survivor.log_end, survivor.snapshot, survivor.least_next_term(), own, fmt::join(lost, ", "));
+        "  a term of at least {} begins, in which member {} is the only voter\n",
+        survivor.log_end, survivor.snapshot, survivor.least_next_term(), own);
+    if (!lost.empty()) {
+        fmt::print("  the disks of members {} are {}: each member needs an empty directory\n",
+            fmt::join(lost, ", "), ran_in_memory(survivor) ? "given up" : "refused for ever");
+    }
     if (survivor.history.id().is_set()) {
         fmt::print(
             "  a new history branches from history {}, and a sequencer's readers that are ahead of it are told so\n"
@@ -116,10 +147,14 @@ Result<std::vector<std::string>> lost_applications(const std::string& dir, const
 void print_next_steps(const Survivor& survivor, raft::MemberId own, const cluster::BranchPlan& done) {
     fmt::print("Term {} has begun{}.\n", done.term,
         done.history.is_set() ? ", and history " + to_string(done.history) : "");
+    if (others(survivor, own).empty()) {
+        fmt::print("Done. Start member {}, which leads alone.\n", own);
+        return;
+    }
     fmt::print(
         "Done. Start member {0}, which leads alone. Then, for each ID of {1}: empty that member's directory, start "
         "it, and run `fulmar cluster replace ID --dir DIR`, where DIR is the `driver-dir` of member {0}.\n",
-        own, fmt::join(others(survivor), ", "));
+        own, fmt::join(others(survivor, own), ", "));
 }
 
 /// As the log was made.
@@ -174,16 +209,19 @@ Status recover(const RecoverOptions& options) {
     FULMAR_TRY_VOID(read_promise(options.dir));  // before a file is made in somebody else's directory
     FULMAR_TRY(lock, drivers::DirectoryLock::take(options.dir));
     FULMAR_TRY(survivor, examine_survivor(options.dir));
-    FULMAR_TRY(next, cluster::surviving_membership(survivor.memberships, survivor.promise.disk));
+    FULMAR_TRY(
+        next, cluster::surviving_membership(survivor.memberships, survivor.promise, survivor.last_term));
     const raft::MemberId own = next.members.front().id;
-    const std::vector<raft::MemberId> lost = others(survivor);
+    const std::vector<raft::MemberId> lost = others(survivor, own);
     std::vector<raft::MemberId> named = options.given_up;
+    const bool is_meant = !named.empty();
+    std::erase(named, raft::kNobody);
     std::sort(named.begin(), named.end());
-    if (!named.empty() && named != lost) {
+    if (is_meant && named != lost) {
         return fail(ErrorCode::kGeneric,
             fmt::format(
                 "--give-up names members {}, and going on from member {} gives up {}: nothing was changed",
-                fmt::join(named, ","), own, fmt::join(lost, ",")));
+                list_of(named), own, list_of(lost)));
     }
     FULMAR_TRY(stateless, lost_applications(options.dir, survivor));
     if (!options.json) {
@@ -196,7 +234,7 @@ Status recover(const RecoverOptions& options) {
         }
     }
     std::optional<cluster::BranchPlan> done;
-    if (!named.empty()) {
+    if (is_meant) {
         FULMAR_TRY(begun, change(options.dir, survivor));
         done = std::move(begun);
     }
@@ -210,7 +248,7 @@ Status recover(const RecoverOptions& options) {
         fmt::print(
             "Nothing was changed. Where several members are left, go on from the one with the highest term "
             "and, among these, the longest log. To do it, run `fulmar cluster recover {} --give-up {}`\n",
-            shell_word(options.dir), fmt::join(lost, ","));
+            shell_word(options.dir), list_of(lost));
     }
     return Done{};
 }
@@ -221,13 +259,13 @@ Run add_cluster_recover(CLI::App& cluster) {
     auto options = std::make_shared<RecoverOptions>();
     auto* verb = cluster.add_subcommand("recover",
         "restart the cluster from one stopped member when a quorum of the cluster's disks is lost for "
-        "good");
+        "good, or a quorum has restarted under durability `memory`");
     add_member_directory(*verb, options->dir, options->json);
     verb->add_option("--give-up", options->given_up,
-            "carry out the recovery: the ids of all other members, such as 0,2; their disks are refused "
-            "from then on")
+            "carry out the recovery: the ids of all other members, such as 0,2, or `none` if there is no "
+            "other; their disks are refused from then on")
         ->delimiter(',')
-        ->check(drivers::non_negative());
+        ->transform(id_or_none());
     verb->footer(
         "Without --give-up it changes nothing, and says what would be lost. Make sure first that the other disks\n"
         "are lost, and that nobody starts members with them: a quorum of them would go on as a cluster of its own.");

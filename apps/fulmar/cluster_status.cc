@@ -49,6 +49,10 @@ SeenMember seen_by(const MemberStatus& status, std::int32_t id) {
     return {};
 }
 
+bool is_in_memory(const MemberStatus& status) {
+    return status->get<"durability">() == static_cast<std::uint8_t>(raft::Durability::kMemory);
+}
+
 bool is_first_start(const MemberStatus& status) {
     bool names_disks = true;
     for (const auto member : status->group<"members">()) {
@@ -71,17 +75,17 @@ std::string look_elsewhere(const MemberStatus& status) {
 }
 
 void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vector<std::string>& lines) {
-    const bool is_in_memory =
-        status->get<"durability">() == static_cast<std::uint8_t>(raft::Durability::kMemory);
     if (status->get<"needsRecovery">().value_or(0) != 0) {
         // This directory may be the last copy of the log, so the advice that keeps it comes first.
-        lines.push_back(fmt::format(
-            "too many members have other disks than this member's log names: see whether {} shows a leader",
+        lines.push_back(fmt::format("{}: see whether {} shows a leader",
+            is_in_memory(status)
+                ? "too many members have restarted under durability `memory`, and lost their votes"
+                : "too many members have other disks than this member's log names",
             look_elsewhere(status)));
         lines.emplace_back(
-            is_in_memory
-                ? "only if no member leads: too many have restarted under durability `memory`: stop all "
-                  "members, empty their directories, and start them"
+            is_in_memory(status)
+                ? "only if no member leads: stop all members, and run `fulmar cluster recover DIR` with the `dir` "
+                  "of each; it says what may be lost, and how to go on"
                 : "only if no member leads: too many disks are lost, so stop a member that still has "
                   "its disk, and run `fulmar cluster recover DIR` with the `dir` of its configuration");
         lines.emplace_back(
@@ -91,6 +95,15 @@ void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vect
     }
     const char* const when = status->get<"leaderId">() < 0 ? "once the voters have a leader, " : "";
     for (const std::int32_t id : members_that_are(status, Standing::kOtherDisk)) {
+        if (is_in_memory(status)) {
+            lines.push_back(fmt::format(
+                "member {} has restarted under durability `memory`, and has no vote until a leader takes it in{}",
+                id,
+                status->get<"leaderId">() < 0
+                    ? ": start every member, and the status then says whether the cluster needs `recover`"
+                    : ""));
+            continue;
+        }
         lines.push_back(fmt::format("member {} has lost its disk and has no vote: {}take it in with {}", id,
             when, advice.command(fmt::format("cluster replace {}", id))));
     }
@@ -178,7 +191,8 @@ nlohmann::ordered_json members_json(const MemberStatus& status) {
 /// The member's own words have placeholders where a command needs its id and its directory.
 std::string unreadiness_of(const MemberStatus& status, const Advice& advice) {
     const std::int32_t own = status->get<"memberId">();
-    if (seen_by(status, own).standing != Standing::kOtherDisk) {
+    if (seen_by(status, own).standing != Standing::kOtherDisk || is_in_memory(status) ||
+        status->get<"needsRecovery">().value_or(0) != 0) {
         return std::string(status->data<"whyNotReady">());
     }
     return "the member has lost its disk and has no vote: take it in with " +
@@ -243,8 +257,8 @@ void print_members(const MemberStatus& status) {
             has_lost_disk                  ? "no vote"
             : member.get<"isVoter">() != 0 ? "voter"
                                            : "learner",
-            has_lost_disk                            ? to_string(Standing::kOtherDisk)
-            : !is_heard                              ? "not heard"
+            has_lost_disk ? (is_in_memory(status) ? "restarted" : to_string(Standing::kOtherDisk))
+            : !is_heard   ? "not heard"
             : seen.standing == Standing::kCatchingUp ? to_string(Standing::kCatchingUp)
                                                      : "connected",
             base::printable(member.data<"ingress">()), notes);

@@ -20,6 +20,7 @@ constexpr std::uint32_t kVoteVersion = 1;
 
 constexpr std::size_t kVoteMagicAt = 0;
 constexpr std::size_t kVoteVersionAt = 8;
+constexpr std::size_t kVoteOwnerAt = 12;
 constexpr std::size_t kSequenceAt = 16;
 constexpr std::size_t kDiskAt = 24;
 constexpr std::size_t kVoteTermAt = 40;
@@ -32,6 +33,7 @@ VoteSlot encode_promise(const Promise& promise) {
     VoteSlot slot{};
     base::store_le(slot.data(), kVoteMagicAt, kVoteMagic);
     base::store_le(slot.data(), kVoteVersionAt, kVoteVersion);
+    base::store_le(slot.data(), kVoteOwnerAt, static_cast<std::uint32_t>(promise.owner) + 1);
     base::store_le(slot.data(), kSequenceAt, promise.sequence);
     base::store_le(slot.data(), kDiskAt, promise.disk.high);
     base::store_le(slot.data(), kDiskAt + 8, promise.disk.low);
@@ -52,7 +54,8 @@ std::optional<Promise> decode_promise(std::span<const std::byte> slot) {
         .disk = {base::load_le<std::uint64_t>(slot.data(), kDiskAt),
             base::load_le<std::uint64_t>(slot.data(), kDiskAt + 8)},
         .state = {.term = base::load_le<std::int64_t>(slot.data(), kVoteTermAt),
-            .voted_for = base::load_le<std::int32_t>(slot.data(), kVotedForAt)}};
+            .voted_for = base::load_le<std::int32_t>(slot.data(), kVotedForAt)},
+        .owner = static_cast<raft::MemberId>(base::load_le<std::uint32_t>(slot.data(), kVoteOwnerAt) - 1)};
 }
 
 VoteFileOpening::VoteFileOpening(archive::StorageHub& hub, const raft::DiskId& fresh)
@@ -128,7 +131,7 @@ int VoteFile::poll() {
         return 0;
     }
     const bool is_durable = step_ != Step::kWrite && step_ != Step::kSync;
-    if (wanted_ > written_ && is_durable) {
+    if ((wanted_ > written_ || has_new_owner_) && is_durable) {
         begin();  // whether or not the one before has its second copy
     }
     if (step_ == Step::kIdle) {
@@ -148,6 +151,7 @@ void VoteFile::begin() {
     ++promise_.sequence;
     slot_ = encode_promise(promise_);
     written_ = wanted_;
+    has_new_owner_ = false;
     step_ = Step::kWrite;
 }
 

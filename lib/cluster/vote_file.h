@@ -1,8 +1,8 @@
 /// The file of what a member has promised: its term, its vote, and the name of its disk.
 ///
 ///   member.vote   two copies of one slot of 64 bytes, at 0 and at 4096; little-endian:
-///     magic:u64  version:u32  reserved:u32  sequence:u64  disk:u64,u64  term:i64  voted_for:i32  crc32c:u32
-///     of all before it, then zeros
+///     magic:u64  version:u32  owner:u32  sequence:u64  disk:u64,u64  term:i64  voted_for:i32  crc32c:u32
+///     of all before it, then zeros. `owner` is Promise::owner plus one; older builds ignore it and write 0.
 ///
 /// A promise is written over the copy that is not the last durable one and is durable with its sync; the
 /// other copy follows in its own time. So a torn write leaves the promise before it, and a sector that goes
@@ -32,6 +32,9 @@ struct Promise {
     std::uint64_t sequence = 0;
     raft::DiskId disk;
     raft::State state;
+    /// The member that last ran here, if it ran under Durability::kMemory. The log may then know it by other
+    /// disks than `disk`.
+    raft::MemberId owner = raft::kNobody;
 
     bool operator==(const Promise&) const = default;
 };
@@ -82,11 +85,18 @@ class VoteFile final : public archive::StorageUser {
 
     /// Replaces what is not on its way yet. `number`: the owner's, which grows.
     void keep(std::uint64_t number, const raft::State& state);
+    /// Stores Promise::owner in the background, if it has changed.
+    void set_owner(raft::MemberId owner) {
+        has_new_owner_ = has_new_owner_ || owner != promise_.owner;
+        promise_.owner = owner;
+    }
     int poll();
     /// The last number whose state, or a later one, survives a power cut.
     [[nodiscard]] std::uint64_t durable() const { return durable_; }
     [[nodiscard]] const raft::DiskId& disk() const { return promise_.disk; }
-    [[nodiscard]] bool is_idle() const { return step_ == Step::kIdle && wanted_ == written_; }
+    [[nodiscard]] bool is_idle() const {
+        return step_ == Step::kIdle && wanted_ == written_ && !has_new_owner_;
+    }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
     void on_storage(port::StorageCompletion& completion) override;
@@ -102,6 +112,7 @@ class VoteFile final : public archive::StorageUser {
     VoteSlot slot_{};
     Step step_ = Step::kIdle;
     bool is_asked_ = false;
+    bool has_new_owner_ = false;
     std::uint64_t durable_copy_;
     std::uint64_t wanted_ = 0;   // number of promise_.state
     std::uint64_t written_ = 0;  // number of what slot_ holds

@@ -84,8 +84,6 @@ void LogOpening::find_recording() {
         return fail(*vote_.error());
     }
     vote_file_ = std::make_unique<VoteFile>(hub_, vote_);
-    const bool in_memory = subject_.options.durability == raft::Durability::kMemory;
-    disk_ = in_memory ? subject_.fresh_disk : vote_.promise().disk;
     catalog_ = std::make_unique<archive::CatalogFile>(
         hub_, start_up_.catalog_file(), start_up_.take_catalog(), true);
     archive::Catalog& catalog = catalog_->catalog();
@@ -212,6 +210,7 @@ void LogOpening::scan(Instant now) {
     }
     if (scan_.position() == recorded_end_ && !error_) {
         facts_.end = scan_.end();
+        name_disk();
         state_ = State::kClosing;
     }
 }
@@ -242,6 +241,14 @@ void LogOpening::note_found() {
     facts_.memberships.insert(
         facts_.memberships.end(), scan_.memberships().begin(), scan_.memberships().end());
     scan_.clear();
+}
+
+void LogOpening::name_disk() {
+    const bool in_memory = subject_.options.durability == raft::Durability::kMemory;
+    const bool is_whole = !in_memory || is_untouched_branch(vote_.promise(), facts_.terms.last_term(),
+                                            facts_.memberships.back().membership);
+    disk_ = is_whole ? vote_.promise().disk : subject_.fresh_disk;
+    vote_file_->set_owner(in_memory ? subject_.member : raft::kNobody);
 }
 
 void LogOpening::make_store(Instant now) {

@@ -11,6 +11,7 @@
 /// promised something.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -20,6 +21,7 @@
 #include "archive/segment_removal.h"
 #include "archive/start_up.h"
 #include "cluster/history_scan.h"
+#include "cluster/used_log.h"
 #include "cluster/vote_file.h"
 #include "cluster_log/frame_reader.h"
 #include "cluster_log/log_options.h"
@@ -28,14 +30,28 @@
 
 namespace fulmar::cluster {
 
+/// Returns whether the log names this disk, and ends in a term of `recover` or `restore` in which the disk
+/// has neither voted nor acknowledged. Such a log lacks nothing that was promised, whatever the durability,
+/// because a member stores a term before it says anything in it.
+[[nodiscard]] inline bool is_untouched_branch(
+    const Promise& promise, raft::Term last_term, const raft::Membership& membership) {
+    return last_term - promise.state.term >= kRecoveryTermStep &&
+           std::ranges::any_of(membership.members, [&promise](const raft::Member& member) {
+               return member.is_voter && member.disk == promise.disk;
+           });
+}
+
 class LogOpening {
   public:
     struct Subject {
         LogOptions options;
         LogBegin begin;
-        /// Names the disk if the directory is new; under Durability::kMemory, which survives nothing, always.
+        /// Names the disk if the directory is new. Under Durability::kMemory it also does if the member may
+        /// have lost what it had acknowledged.
         raft::DiskId fresh_disk;
         std::int64_t epoch_ms = 0;  ///< since 1970, now
+        /// The member that is starting. The vote file keeps it for `recover` (Promise::owner).
+        raft::MemberId member = raft::kNobody;
     };
 
     LogOpening(archive::StorageHub& hub, Subject subject);
@@ -52,6 +68,7 @@ class LogOpening {
     [[nodiscard]] const HistoryScan& history() const { return history_; }
     [[nodiscard]] const raft::DiskId& disk() const { return disk_; }
     [[nodiscard]] const raft::State& promised() const { return vote_.promise().state; }
+    [[nodiscard]] const Promise& promise() const { return vote_.promise(); }
     [[nodiscard]] std::unique_ptr<LogStore> take_store() { return std::move(store_); }
     [[nodiscard]] std::unique_ptr<VoteFile> take_vote_file() { return std::move(vote_file_); }
     /// What recovery did or saw, a line each.
@@ -78,6 +95,7 @@ class LogOpening {
     void scan(Instant now);
     [[nodiscard]] bool scan_next();
     void note_found();
+    void name_disk();
     void make_store(Instant now);
     void fail(Error error);
 

@@ -1,31 +1,65 @@
 #include "cluster_log/quorum_recovery.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 
 #include "raft/given_up_disks.h"
 
 namespace fulmar::cluster {
+namespace {
+
+/// Under Durability::kMemory every restart names new disks, and a cluster may be recovered any number of
+/// times.
+constexpr std::size_t kGivenUpInMemoryMax = 16;
+
+const raft::Member* find_survivor(const raft::Membership& last, const Promise& promise) {
+    if (promise.owner != raft::kNobody) {
+        return last.find(promise.owner);
+    }
+    const auto own = std::ranges::find(last.members, promise.disk, &raft::Member::disk);
+    return own == last.members.end() || !own->disk.is_set() ? nullptr : &*own;
+}
+
+/// The name of a disk ends with its member's process, so only the newest ones can come back.
+void give_up_newest(const raft::Membership& last, raft::Membership& next) {
+    const raft::Member own = next.members.front();
+    std::vector<raft::Member> old = last.members;
+    std::stable_partition(old.begin(), old.end(), std::not_fn(raft::stands_for_given_up));
+    for (const raft::Member& member : old) {
+        if (member.id != own.id && member.disk != own.disk && next.members.size() <= kGivenUpInMemoryMax) {
+            raft::give_up(next, member.disk);
+        }
+    }
+}
+
+}  // namespace
 
 Result<raft::Membership> surviving_membership(
-    const std::vector<raft::MembershipEntry>& known, const raft::DiskId& disk) {
+    const std::vector<raft::MembershipEntry>& known, const Promise& promise, raft::Term last_term) {
     const raft::Membership& last = known.back().membership;
-    const auto own = std::find_if(last.members.begin(), last.members.end(),
-        [&disk](const raft::Member& member) { return member.disk.is_set() && member.disk == disk; });
-    if (own == last.members.end() || raft::stands_for_given_up(*own)) {
+    const raft::Member* own = find_survivor(last, promise);
+    if (own == nullptr || raft::stands_for_given_up(*own)) {
         return fulmar::fail(ErrorCode::kGeneric,
-            "the log does not name this member's disk: it never had a leader, was replaced or given up, or runs with "
-            "durability `memory`; the cluster cannot go on from it");
+            "the log does not name this member's disk: it never had a leader, or was removed, replaced or given up, so "
+            "go on from another member; if an older version ran it with durability `memory`, start it once with this "
+            "version, and try again");
     }
-    if (own->is_voter && last.voters() == 1) {
+    const bool in_memory = promise.owner != raft::kNobody;
+    if (own->is_voter && last.voters() == 1 &&
+        (!in_memory || is_untouched_branch(promise, last_term, last))) {
         return fulmar::fail(ErrorCode::kGeneric,
             "member " + std::to_string(own->id) + " is the only voter already: start it, and it leads");
     }
-    raft::Membership next{{{.id = own->id, .disk = disk, .is_voter = true}}};
+    raft::Membership next{{{.id = own->id, .disk = promise.disk, .is_voter = true}}};
+    if (in_memory) {
+        give_up_newest(last, next);
+        return next;
+    }
     for (const raft::MembershipEntry& entry : known) {
         for (const raft::Member& member : entry.membership.members) {
-            if (member.disk != disk) {
+            if (member.disk != promise.disk) {
                 raft::give_up(next, member.disk);
             }
         }
@@ -38,7 +72,8 @@ Result<BranchPlan> plan_recovery(const LogOpening& opening, const RecoveryDraw& 
         return Unexpected{*opening.history().error()};
     }
     const raft::LogFacts& facts = opening.facts();
-    FULMAR_TRY(membership, surviving_membership(facts.memberships, opening.disk()));
+    FULMAR_TRY(
+        membership, surviving_membership(facts.memberships, opening.promise(), facts.terms.last_term()));
     const Level level = opening.history().lineage().history.level;
     return BranchPlan{
         .term = branch_term(std::max(facts.terms.last_term(), opening.promised().term), draw.term),

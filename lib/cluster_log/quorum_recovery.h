@@ -6,6 +6,8 @@
 /// committed, whether or not a client was told. Only an operator can decide that; nothing else may run on the
 /// directory.
 ///
+/// Under Durability::kMemory a restart loses a disk, so this is also the way on after a quorum has restarted.
+///
 /// From Level::kHistory on, a new history begins there too.
 /// threads: values.
 #pragma once
@@ -19,10 +21,11 @@
 
 namespace fulmar::cluster {
 
-/// The only voter is who has `disk` in the last of `known`, and all other disks of `known` are given up.
+/// The only voter is the member of the last of `known` whose directory holds `promise`, and the other disks
+/// of `known` are given up. `last_term` is the log's.
 /// errors: the survivor is none of the last membership, or there is nothing to recover from.
 [[nodiscard]] Result<raft::Membership> surviving_membership(
-    const std::vector<raft::MembershipEntry>& known, const raft::DiskId& disk);
+    const std::vector<raft::MembershipEntry>& known, const Promise& promise, raft::Term last_term);
 
 /// From the system's randomness.
 struct RecoveryDraw {

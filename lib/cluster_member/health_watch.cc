@@ -136,7 +136,10 @@ void HealthWatch::look_at_members(Instant now) {
     }
     if (health_.needs_recovery && !needed_recovery) {
         warn(
-            "too many members have other disks than this member's log names, so it can elect no leader: "
+            std::string(
+                health_.is_in_memory
+                    ? "too many members have restarted under durability `memory` to elect a leader: "
+                    : "too many members have other disks than this member's log names, so it can elect no leader: ") +
             "if `fulmar cluster status --members ID=HOST:PORT,...` shows a leader, this directory is of another cluster; "
             "if not, stop all members and run `fulmar cluster recover DIR` on the directory that has the "
             "longest log");

@@ -76,6 +76,8 @@ struct MemberHealth {
     int failures_bearable = -1;
     /// So many disks are lost that no leader can be elected. Only `fulmar cluster recover` helps.
     bool needs_recovery = false;
+    /// The durability is `memory`. A member then has another disk after each start, and needs no `replace`.
+    bool is_in_memory = false;
     bool is_suspended = false;
     /// This member leads, its last clients have timed out, and none has come since.
     bool has_lost_clients = false;
@@ -106,6 +108,12 @@ struct MemberHealth {
     [[nodiscard]] constexpr std::string_view why_not_ready() const {
         switch (standing) {
             case Standing::kOtherDisk:
+                if (needs_recovery) {
+                    return "too few members have a vote to elect a leader: `fulmar cluster status` says how to recover";
+                }
+                if (is_in_memory) {
+                    return "the member has restarted under durability `memory`, and has no vote until a leader takes it in";
+                }
                 return "the member has lost its disk and has no vote: take it in with `fulmar cluster replace ID --dir DRIVER-DIR`";
             case Standing::kRemoved: return "the member is not in the cluster's membership";
             default: break;

@@ -21,6 +21,7 @@ MemberOpening::MemberOpening(archive::StorageHub& hub, const MemberOptions& opti
     }
     subject_.fresh_disk = fresh_disk;
     subject_.epoch_ms = epoch_ms;
+    subject_.member = options.id;
 }
 
 void MemberOpening::poll(Instant now) {

@@ -55,7 +55,7 @@ bool MembershipSteps::name_disks() {
         return false;
     }
     if (std::all_of(members.begin(), members.end(),
-            [this](const raft::Member& m) { return disks_.contains(m.id); })) {
+            [this](const raft::Member& m) { return m.disk.is_set() || disks_.contains(m.id); })) {
         Membership next = node_.membership();
         for (raft::Member& member : next.members) {
             member.disk = member.disk.is_set() ? member.disk : disks_.at(member.id);
@@ -146,8 +146,8 @@ void MembershipSteps::watch_admission(Instant now) {
         options_.on_error({ErrorCode::kGeneric,
             what +
                 (options_.durability == raft::Durability::kMemory
-                        ? "after a stop of all members under durability `memory` nobody is left who may "
-                          "vote; empty all their directories to start a new cluster"
+                        ? "under durability `memory` a restart takes a member's vote; start the others, and "
+                          "`fulmar cluster status` says whether the cluster needs `fulmar cluster recover`"
                         : "start the others, and run `fulmar cluster replace " + std::to_string(options_.id) +
                               " --dir DIR` with the `driver-dir` of one of them")});
     }

@@ -65,6 +65,7 @@ void count_failures(MemberHealth& health, raft::MemberId own, const raft::Member
     // A leader has a quorum, even if some of its members are still catching up.
     const bool goes_on = health.has_leader && durability != raft::Durability::kAll;
     health.failures_bearable = goes_on ? std::max(sound - needed, 0) : sound - needed;
+    health.is_in_memory = durability == raft::Durability::kMemory;
     health.needs_recovery = !health.has_leader && membership.names_disks() && voters - lost < quorum;
 }
 

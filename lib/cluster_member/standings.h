@@ -44,7 +44,7 @@ struct MemberFacts {
 };
 [[nodiscard]] Standing standing_of(const MemberFacts& facts, const raft::Membership& membership);
 
-/// Sets failures_bearable and needs_recovery from the standings in `health`.
+/// Sets failures_bearable, needs_recovery and is_in_memory from the standings in `health`.
 void count_failures(MemberHealth& health, raft::MemberId own, const raft::Membership& membership,
     raft::Durability durability);
 

@@ -1,5 +1,5 @@
 """A cluster whose quorum of disks is lost for good goes on from the one that is left, and members that come back
-with a lost disk are refused."""
+with a lost disk are refused. A cluster with the durability `memory` goes on in the same way after a restart."""
 import json
 import os
 import shutil
@@ -37,10 +37,10 @@ class ClusterRecovery(ClusterTest):
         os.rename(f'{self.directory(member)}.lost', self.directory(member))
         return self.launch(member, services=SERVICES)
 
-    def take_in(self, member):
+    def take_in(self, member, **options):
         """With an empty directory."""
         shutil.rmtree(self.directory(member), ignore_errors=True)
-        self.start_node(member, services=SERVICES)
+        self.start_node(member, services=SERVICES, **options)
 
         def is_voter():
             self.verb(self.leader(), 'replace', member)  # refused until it was heard, and once it is done
@@ -93,6 +93,43 @@ class ClusterRecovery(ClusterTest):
         status = self.status(self.leader())
         self.assertEqual(status['member'], 0)
         self.assertGreater(status['term'], before['term'])
+
+    def test_goes_on_after_a_restart_of_all_members_in_memory(self):
+        for members, given_up in ((MEMBERS, '1,2'), ((0,), 'none')):
+            options = {'members': members, 'more': 'durability = "memory"'}
+            self.nodes = {}
+
+            def start_all():
+                for member in members:
+                    self.start_node(member, services=SERVICES, **options)
+
+            def stop_all():
+                for member in reversed(members):
+                    self.assertEqual(self.nodes[member].stop(), 0)
+
+            for member in members:
+                shutil.rmtree(self.directory(member), ignore_errors=True)
+            start_all()
+            self.assertEqual(self.count(self.leader(), 5)[-1], 5)
+            history = self.assert_equal_states()[0]['history']
+            stop_all()
+            start_all()
+            await_that(lambda: self.status(0)['needs_recovery'], 'the need of a recovery', 30)
+            advice = self.verb(0, 'status').stdout
+            self.assertRegex(advice, r'(?s)restarted under durability `memory`.*`fulmar cluster recover DIR`')
+            self.assertNotIn('cluster replace', advice)
+            stop_all()
+
+            self.assertRegex(self.recover(0).stdout, rf'(?s)may lack acknowledged commands.*--give-up {given_up}`')
+            self.assert_refused(self.recover(0, '--give-up', '1'), 1, f'gives up {given_up}')
+            done = self.recover(0, '--give-up', given_up)
+            self.assertEqual(done.returncode, 0, done.output())
+            self.start_node(0, services=SERVICES, **options)
+            self.assertNotEqual(self.status(self.leader())['history'], history)
+            for member in members[1:]:
+                self.take_in(member, **options)
+            self.assertEqual(self.count(0, 2), [6, 7])
+            stop_all()
 
 
 if __name__ == '__main__':

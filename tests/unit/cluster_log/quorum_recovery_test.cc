@@ -1,6 +1,8 @@
 // The log of a member that goes on alone, wherever its log ends and whenever the process dies meanwhile.
 #include "cluster_log/quorum_recovery.h"
 
+#include <functional>
+
 #include "cluster/history_entries.h"
 #include "log_rig.h"
 #include "raft/given_up_disks.h"
@@ -134,10 +136,10 @@ TEST_CASE("quorum recovery: nothing changes where the member leads alone already
     CHECK(at.store->end() == end);
 
     const std::vector<raft::MembershipEntry> known{{100, three_members}};
-    CHECK_FALSE(surviving_membership(known, kReplaced));
-    auto next = surviving_membership(known, kFirst);
+    CHECK_FALSE(surviving_membership(known, {.disk = kReplaced, .state = {}}, 3));
+    auto next = surviving_membership(known, {.disk = kFirst, .state = {}}, 3);
     REQUIRE(next);
-    CHECK_FALSE(surviving_membership({{200, *next}}, kSecond));
+    CHECK_FALSE(surviving_membership({{200, *next}}, {.disk = kSecond, .state = {}}, 3));
 }
 
 TEST_CASE("quorum recovery: a log of level 1 gets no history, and one of a newer level is left alone") {
@@ -155,4 +157,28 @@ TEST_CASE("quorum recovery: a log of level 1 gets no history, and one of a newer
     CHECK(refused->message.find("install the newer version") != std::string::npos);
     REQUIRE(newer.start());
     CHECK(newer.opening->facts().end == newer_end);
+}
+
+TEST_CASE(
+    "quorum recovery: in memory a member is known by its id, and may be recovered any number of times") {
+    Promise promise{.disk = kDisk, .state = {.term = 3}, .owner = 1};
+    raft::Membership last = three_members;
+    for (std::uint64_t life = 10; life < 110; ++life) {
+        std::erase_if(last.members, std::not_fn(raft::stands_for_given_up));
+        for (raft::MemberId id = 0; id < 3; ++id) {
+            last.members.push_back({id, {life, static_cast<std::uint64_t>(id)}, true});
+        }
+        last = surviving_membership({{100, last}}, promise, 3).value();
+        CHECK(last.is_voter(1, kDisk));
+        CHECK(raft::is_given_up(last, {life, 0}));
+        CHECK(raft::is_given_up(last, {life, 2}));
+    }
+    CHECK(last.members.size() < 20);
+
+    const raft::Term branch = branch_term(3, 0);
+    CHECK_FALSE(surviving_membership({{100, last}}, promise, branch));  // It has not run since.
+    promise.state.term = branch;
+    CHECK(surviving_membership({{100, last}}, promise, branch));
+    promise.owner = 0;
+    CHECK_FALSE(surviving_membership({{100, last}}, promise, branch));
 }
