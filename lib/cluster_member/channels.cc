@@ -5,8 +5,10 @@
 namespace fulmar::cluster {
 namespace {
 
-std::string log_tag(raft::Term term) {
-    return std::to_string(std::int64_t{7'100'000'000'000} + log_session_id(term));
+/// Each attempt has an endpoint of its own, since the driver may still hold the session of the last one.
+std::string log_tag(raft::Term term, std::uint16_t attempt) {
+    return std::to_string(
+        std::int64_t{7'100'000'000'000} + (std::int64_t{attempt} << 31) + log_session_id(term));
 }
 
 }  // namespace
@@ -33,16 +35,16 @@ std::string consensus_channel(const std::string& address) {
     return "aeron:udp?endpoint=" + address + "|term-length=64k|linger=0";
 }
 
-std::string log_channel(
-    const MemberOptions& options, raft::Term term, std::int64_t position, std::size_t followers) {
+std::string log_channel(const MemberOptions& options, raft::Term term, std::int64_t position,
+    std::size_t followers, std::uint16_t attempt) {
     const std::string flow = followers == 0 ? "ssc=true" : "fc=quorum,g:/" + std::to_string(followers);
-    return "aeron:udp?control-mode=manual|tags=" + log_tag(term) +
+    return "aeron:udp?control-mode=manual|tags=" + log_tag(term, attempt) +
            "|session-id=" + std::to_string(log_session_id(term)) + "|linger=0|" + flow +
            log_shape(options, position);
 }
 
-std::string log_spy_channel(raft::Term term) {
-    return "aeron-spy:aeron:udp?tags=" + log_tag(term) +
+std::string log_spy_channel(raft::Term term, std::uint16_t attempt) {
+    return "aeron-spy:aeron:udp?tags=" + log_tag(term, attempt) +
            "|session-id=" + std::to_string(log_session_id(term));
 }
 

@@ -23,10 +23,11 @@ namespace fulmar::cluster {
 
 /// A leader's log from `position` on, to as many as destinations are added; it goes on when `followers` of
 /// them have room for it, and by itself when that is 0.
-[[nodiscard]] std::string log_channel(
-    const MemberOptions& options, raft::Term term, std::int64_t position, std::size_t followers);
+/// `attempt` tells apart the streams that one member makes for one term.
+[[nodiscard]] std::string log_channel(const MemberOptions& options, raft::Term term, std::int64_t position,
+    std::size_t followers, std::uint16_t attempt);
 /// By which a leader reads its own.
-[[nodiscard]] std::string log_spy_channel(raft::Term term);
+[[nodiscard]] std::string log_spy_channel(raft::Term term, std::uint16_t attempt);
 /// A snapshot's bytes, to one who lacks it.
 [[nodiscard]] std::string snapshot_channel(
     const MemberOptions& options, const std::string& address, std::int32_t session_id);

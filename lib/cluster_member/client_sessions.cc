@@ -14,6 +14,8 @@ constexpr std::size_t kSessionsPerCheck = 128;
 /// A check that is so late shows that the member stood still.
 constexpr Duration kStandstill = milliseconds(200);
 constexpr Duration kAssureHeldInterval = milliseconds(100);
+/// Each spare stream takes a buffer here and one at its client, and most silences end without an election.
+constexpr std::size_t kSpareStreamsMax = 64;
 
 std::string_view to_text(CloseReason why) {
     switch (why) {
@@ -22,6 +24,11 @@ std::string_view to_text(CloseReason why) {
         case CloseReason::kTimeout: return session_detail::kTimeout;
     }
     return "";
+}
+
+bool is_listed(const SessionTable& open, SessionId id) {
+    const SessionTable::Session* session = open.find_from(id);
+    return session != nullptr && session->opening.id == id;
 }
 
 }  // namespace
@@ -35,13 +42,35 @@ ClientSessions::Session& ClientSessions::add(
     }
     Session& session = place->second;
     session.id = opening.id;
-    session.egress = egress != nullptr ? std::move(egress)
-                                       : std::make_unique<Egress>(
-                                             client_, opening.response_channel, opening.response_stream_id);
+    session.egress = egress != nullptr ? std::move(egress) : stream_to(opening);
     session.correlation_id = opening.correlation_id;
     session.principal = opening.principal;
     session.heard = now;
     return session;
+}
+
+std::unique_ptr<Egress> ClientSessions::stream_to(const SessionTable::Opening& opening) {
+    if (auto spare = spare_.extract(opening.id)) {
+        (void)spare.mapped()->poll();
+        if (!spare.mapped()->is_broken()) {
+            return std::move(spare.mapped());
+        }
+    }
+    return std::make_unique<Egress>(client_, opening.response_channel, opening.response_stream_id);
+}
+
+void ClientSessions::open_spare_streams(const SessionTable& open) {
+    std::erase_if(spare_, [&open](const auto& spare) { return !is_listed(open, spare.first); });
+    for (const SessionTable::Session* session = open.find_from(0);
+         session != nullptr && spare_.size() < kSpareStreamsMax;
+         session = open.find_from(session->opening.id + 1)) {
+        const SessionTable::Opening& opening = session->opening;
+        // The client's driver would take a second stream with a fixed session id for the leader's.
+        if (!spare_.contains(opening.id) &&
+            opening.response_channel.find("session-id") == std::string::npos) {
+            spare_.emplace(opening.id, stream_to(opening));
+        }
+    }
 }
 
 void ClientSessions::prepare(const SessionTable& open, Instant now) {
@@ -55,10 +84,7 @@ void ClientSessions::prepare(const SessionTable& open, Instant now) {
 
 void ClientSessions::lead(raft::Term term, const SessionTable& open, Instant now) {
     term_ = term;
-    std::erase_if(sessions_, [&open](const auto& prepared) {
-        const SessionTable::Session* session = open.find_from(prepared.first);
-        return session == nullptr || session->opening.id != prepared.first;
-    });
+    std::erase_if(sessions_, [&open](const auto& prepared) { return !is_listed(open, prepared.first); });
     prepare(open, now);
     for (const SessionId id : checked_) {
         if (Session* session = find(id)) {

@@ -45,6 +45,10 @@ class ClientSessions {
     ClientSessions(const MemberOptions& options, Client& client, LogAppender& log)
         : options_(options), client_(client), log_(log), endpoints_(ingress_endpoints(options)) {}
 
+    /// This member may be elected soon. It opens streams to the first few clients, which prepare() takes
+    /// over.
+    void open_spare_streams(const SessionTable& open);
+    void drop_spare_streams() { spare_.clear(); }
     /// This member is elected: the ways to these are made while its log makes ready.
     void prepare(const SessionTable& open, Instant now);
     /// It leads from now on: each open session hears of it.
@@ -103,6 +107,8 @@ class ClientSessions {
   private:
     /// Makes a way to the client if `egress` is null.
     Session& add(const SessionTable::Opening& opening, std::unique_ptr<Egress> egress, Instant now);
+    /// Returns the spare stream to the client if that is sound, or else a new one.
+    [[nodiscard]] std::unique_ptr<Egress> stream_to(const SessionTable::Opening& opening);
     void make_due(Session& session) {
         if (!std::exchange(session.is_due, true)) {
             due_.push_back(session.id);
@@ -123,6 +129,7 @@ class ClientSessions {
     const std::string endpoints_;
     raft::Term term_ = 0;
     std::unordered_map<SessionId, Session> sessions_;
+    std::unordered_map<SessionId, std::unique_ptr<Egress>> spare_;
     /// Of sessions that have closed: until what was said is on its way.
     std::vector<std::unique_ptr<Egress>> leaving_;
     /// Only these sessions have something to send or to log, so a round looks at no others. Here and in

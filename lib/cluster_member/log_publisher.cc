@@ -12,15 +12,43 @@ constexpr Duration kDestinationRetry = seconds(1);
 
 }  // namespace
 
+bool LogPublisher::prepare(raft::Term term, std::int64_t position, const raft::Membership& members) {
+    const Beginning beginning{term, position, members.majority() - 1};
+    if (is_started() || prepared_ == beginning) {
+        return false;
+    }
+    drop_prepared();
+    prepared_ = beginning;
+    (void)ask(beginning);  // start() asks again, and reports an error that lasts.
+    return true;
+}
+
+void LogPublisher::drop_prepared() {
+    if (prepared_) {
+        stop();
+    }
+}
+
+Status LogPublisher::ask(const Beginning& beginning) {
+    const auto [term, position, followers] = beginning;
+    ++attempts_;
+    FULMAR_TRY_VOID(publication_.ask(
+        client_, log_channel(options_, term, position, followers, attempts_), options_.log_stream_id));
+    return spy_.ask(client_, log_spy_channel(term, attempts_), options_.log_stream_id);
+}
+
 void LogPublisher::start(raft::Term term, std::int64_t position, const raft::Membership& members) {
     FULMAR_ASSERT(!is_started(), "one stream at a time");
-    term_ = term;
-    members_ = members;
     error_.reset();
     followers_needed_ = members.majority() - 1;
-    check(publication_.ask(
-        client_, log_channel(options_, term, position, followers_needed_), options_.log_stream_id));
-    check(spy_.ask(client_, log_spy_channel(term), options_.log_stream_id));
+    const Beginning beginning{term, position, followers_needed_};
+    if (prepared_ != beginning || !publication_.is_asked() || !spy_.is_asked()) {
+        drop_prepared();
+        check(ask(beginning));
+    }
+    prepared_.reset();
+    term_ = term;
+    set_members(members);
 }
 
 void LogPublisher::stop() {
@@ -30,6 +58,7 @@ void LogPublisher::stop() {
     publication_ = {};
     spy_ = {};
     destinations_.clear();
+    prepared_.reset();
     term_ = 0;
 }
 
@@ -89,6 +118,11 @@ void LogPublisher::open_destination(Destination& destination, Instant now) {
 }
 
 void LogPublisher::poll(Instant now) {
+    if (prepared_) [[unlikely]] {
+        (void)publication_.look();
+        (void)spy_.look();
+        return;
+    }
     if (publication_ == nullptr) {
         check(publication_.look());
         if (publication_ != nullptr) {

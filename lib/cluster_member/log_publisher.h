@@ -22,6 +22,10 @@ class LogPublisher {
   public:
     LogPublisher(const MemberOptions& options, Client& client) : options_(options), client_(client) {}
 
+    /// Asks for the stream that start() would need for these arguments, in place of one that was prepared for
+    /// others. It has no destinations, so nothing is sent. Returns whether it has asked for one.
+    bool prepare(raft::Term term, std::int64_t position, const raft::Membership& members);
+    void drop_prepared();
     /// Publishes from `position` on, the log's end, in a term that has not published yet.
     void start(raft::Term term, std::int64_t position, const raft::Membership& members);
     /// Nothing is sent any more. What was offered stays in image() for as long as that lives.
@@ -50,6 +54,16 @@ class LogPublisher {
         Instant retry_at{};
     };
 
+    /// A stream is made for these, and cannot change them.
+    struct Beginning {
+        raft::Term term = 0;
+        std::int64_t position = 0;
+        std::size_t followers = 0;
+
+        bool operator==(const Beginning&) const = default;
+    };
+
+    [[nodiscard]] Status ask(const Beginning& beginning);
     void choose_destinations();
     void open_destination(Destination& destination, Instant now);
     void check(const Status& status);
@@ -59,6 +73,8 @@ class LogPublisher {
     raft::Term term_ = 0;
     raft::Membership members_;
     std::size_t followers_needed_ = 0;
+    std::optional<Beginning> prepared_;  // of publication_ and spy_, while they are not started
+    std::uint16_t attempts_ = 0;
     client::Requested<ExclusivePublication> publication_;
     client::Requested<Subscription> spy_;
     std::vector<Destination> destinations_;

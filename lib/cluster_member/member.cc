@@ -80,6 +80,8 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       levels_({options_, node_, links_, histories_, state_, appender_}, derive(init.draw, "history")),
       clients_({options_, client_, node_, state_, appender_, health_}),
       hand_over_(options_, node_, links_, comparison_),
+      succession_({options_, node_, links_, comparison_, health_.health(), streams_.publisher(),
+          state_.sessions(), clients_.sessions()}),
       backups_({options_, state_, clients_.leadership(), appender_}),
       layer_(options_.layer.make
                  ? options_.layer.make({options_, client_, storage_, node_, *log_, state_, snapshots_,
@@ -316,7 +318,8 @@ void Member::fail(const Error& error) {
 bool Member::on_comparison(const Direction& way, std::span<const std::byte> message) {
     if (former_.on_message(way, message) || histories_.on_message(way, message, now_) ||
         comparison_.on_message(way, message) || health_.on_message(way, message) ||
-        desk_.on_message(way, message) || (hears(way.from) && snapshots_.on_message(way, message))) {
+        desk_.on_message(way, message) || succession_.on_message(way, message) ||
+        (hears(way.from) && snapshots_.on_message(way, message))) {
         return true;
     }
     return layer_ && message.size() >= sbe::header_length<Command> && hears(way.from) &&

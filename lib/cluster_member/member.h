@@ -36,6 +36,7 @@
 #include "cluster_member/options.h"
 #include "cluster_member/peer_histories.h"
 #include "cluster_member/snapshot_keeper.h"
+#include "cluster_member/succession.h"
 #include "cluster_member/visit_requests.h"
 #include "cluster_member/visit_server.h"
 #include "cluster_member/vote_keeper.h"
@@ -85,6 +86,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] bool is_serving() const { return clients_.leadership().is_ours; }
     [[nodiscard]] const ClientSessions& sessions() const { return clients_.sessions(); }
     [[nodiscard]] const LogFollower& follower() const { return streams_.follower(); }
+    /// Returns the follower that the leader has named to campaign first, as far as this member knows.
+    [[nodiscard]] raft::MemberId successor() const { return succession_.successor(); }
     /// Returns what stands on this cluster (MemberOptions::layer), or null.
     [[nodiscard]] const Layer* layer() const { return layer_.get(); }
     /// It has installed another member's snapshot: from now on it does nothing. A new one, made of the
@@ -199,6 +202,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     LevelSteps levels_;
     ClientService clients_;
     HandOver hand_over_;
+    Succession succession_;
     BackupDesk backups_;
     std::unique_ptr<Layer> layer_;
 

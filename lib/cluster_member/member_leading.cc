@@ -57,6 +57,7 @@ int Member::attend_leadership() {
     if (has_begun_term_) {
         hand_over_.if_apart();
     }
+    succession_.poll(now_);
     const int work = clients_.do_chores(now_);
     if (is_serving()) {
         renew_stream();

@@ -11,7 +11,7 @@ cluster_member_sources = files(
     'peer_vitals.cc', 'pending_reads.cc', 'quorum_clock.cc', 'snapshot_fetch.cc',
     'snapshot_keeper.cc', 'snapshot_keeper_fetch.cc', 'snapshot_keeper_purge.cc',
     'standings.cc', 'state_hashes.cc', 'status_server.cc',
-    'subscription_group.cc', 'visit.cc', 'visit_chunks.cc', 'visit_guest.cc', 'visit_log.cc', 'visit_login.cc',
+    'subscription_group.cc', 'succession.cc', 'visit.cc', 'visit_chunks.cc', 'visit_guest.cc', 'visit_log.cc', 'visit_login.cc',
     'visit_requests.cc', 'visit_server.cc', 'visit_tickets.cc')
 cluster_member_deps = [cluster_log_dep, cluster_dep, archive_streams_dep, raft_dep, client_dep]
 cluster_member_lib = static_library('fulmar_cluster_member', cluster_member_sources,

@@ -6,17 +6,52 @@
 
 namespace fulmar::raft {
 
+/// All followers miss their leader at about the same time, so they campaign in a fixed order: its successor
+/// first, and then the others by their ids.
+void Node::take_place() {
+    const auto voters = static_cast<std::int64_t>(std::max<std::size_t>(membership().voters(), 1));
+    place_ = std::ranges::count_if(membership().members, [this](const Member& member) {
+        return member.is_voter && member.id != leader_ && options_.id != successor_ &&
+               (member.id == successor_ || member.id < options_.id);
+    });
+    place_ += campaigns_last_ ? voters : 0;
+    patience_ = options_.election_timeout + options_.election_timeout * place_ / (2 * voters);
+}
+
+void Node::on_successor(MemberId from, Term term, MemberId successor) {
+    if (role_ != Role::kLeader && from == leader_ && term == state_.term) {
+        successor_ = successor;
+        take_place();
+    }
+}
+
+Term Node::term_in_sight() const {
+    if (role_ == Role::kCandidate) {
+        return state_.term;
+    }
+    const bool is_next = role_ != Role::kLeader && leader_ != kNobody && place_ == 0 && may_campaign();
+    // After two timeouts an election has failed, or this member is cut off.
+    const bool is_silent = (is_leader_gone_ || now_ >= leader_silent_at()) &&
+                           now_ < leader_heard_ + options_.election_timeout * 2;
+    return is_next && is_silent ? state_.term + 1 : 0;
+}
+
+/// The time is drawn, so that members whose attempts have collided do not collide again.
+void Node::restart_election_timer(Instant now) {
+    // The others may learn a little later that the leader is gone, so the first request is repeated soon.
+    const bool is_hurried = is_leader_gone_ && now < leader_heard_ + options_.election_timeout;
+    const Duration timeout = is_hurried ? options_.heartbeat_interval : options_.election_timeout;
+    const auto jitter = prng_.below(static_cast<std::uint64_t>(timeout.ns) / 2);
+    const Duration delay = campaigns_last_ ? timeout * 3 / 2 : timeout;
+    election_due_ = now + delay + Duration{static_cast<std::int64_t>(jitter)};
+}
+
 void Node::on_leader_unreachable() {
     if (!is_leader_late()) {
         return;
     }
     is_leader_gone_ = true;
-    // All followers learn of it at about the same time, so they campaign in the order of their ids.
-    const auto place = std::ranges::count_if(membership().members, [this](const Member& member) {
-        return member.is_voter && member.id != leader_ && member.id <= options_.id;
-    });
-    const std::int64_t yielded = campaigns_last_ ? std::ssize(membership().members) : 0;
-    election_due_ = std::min(election_due_, now_ + options_.heartbeat_interval / 8 * (place + yielded));
+    election_due_ = std::min(election_due_, now_ + options_.heartbeat_interval / 4 * place_);
 }
 
 void Node::ask_for_votes(bool pre, bool transfer, Instant now) {
@@ -110,6 +145,10 @@ void Node::on(const VoteReply& reply, const Message& message, Instant now) {
     const Term asked = reply.is_pre ? state_.term + 1 : state_.term;
     if (reply.is_granted && role_ == asking && message.term == asked && is_voter(message)) {
         count_vote(message.from, now);
+    } else if (reply.is_pre && !reply.is_granted && role_ == Role::kPreCandidate && leader_ != kNobody &&
+               now < leader_heard_ + patience_ + options_.heartbeat_interval) {
+        // The other may have heard the leader a moment longer than this member has.
+        election_due_ = std::min(election_due_, now + options_.heartbeat_interval / 16);
     }
 }
 

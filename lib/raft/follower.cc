@@ -52,7 +52,7 @@ void Node::on(const Heartbeat& heartbeat, const Message& message, Instant now) {
     }
     leader_heard_ = now;
     is_leader_gone_ = false;
-    restart_election_timer(now);
+    await_leader(now);
     const bool only_moves_commit = heartbeat.round == heartbeat_round_ && heartbeat.commit > leader_commit_;
     heartbeat_round_ = std::max(heartbeat_round_, heartbeat.round);
     leader_commit_ = std::max(leader_commit_, heartbeat.commit);

@@ -27,6 +27,7 @@ Node::Node(const Options& options, const State& state, LogFacts log, std::uint64
         ++state_number_;
     }
     role_ = resting_role();
+    take_place();
     restart_election_timer(now);
 }
 
@@ -55,6 +56,18 @@ void Node::tick(Instant now) {
             restart_election_timer(now);
         }
     }
+}
+
+Instant Node::next_due() const {
+    // tick() would take a longer sleep for a standstill.
+    Instant due = ticked_ + options_.election_timeout / 8;
+    if (role_ == Role::kLeader) {
+        return std::min(due, heartbeat_due_);
+    }
+    for (const Instant at : {leader_late_at(), leader_silent_at()}) {
+        due = leader_ != kNobody && at > ticked_ ? std::min(due, at) : due;
+    }
+    return std::min(due, election_due_);
 }
 
 void Node::step(const Message& message, Instant now) {
@@ -176,6 +189,8 @@ void Node::become_follower(Term term, MemberId leader, Instant now) {
         told_position_ = -1;
         heartbeat_round_ = 0;
         leader_commit_ = 0;
+        successor_ = kNobody;
+        take_place();
         restart_election_timer(now);
     }
 }
@@ -196,6 +211,7 @@ bool Node::may_campaign() const {
 }
 
 void Node::take_role() {
+    take_place();
     if (role_ == Role::kFollower || role_ == Role::kLearner) {
         role_ = resting_role();
     } else if (role_ != Role::kLeader && !may_campaign()) {
@@ -217,15 +233,6 @@ void Node::stop_log() {
 void Node::give(Order order) {
     FULMAR_ASSERT(!order_, "one order at a time");
     order_ = order;
-}
-
-void Node::restart_election_timer(Instant now) {
-    // The others may learn a little later that the leader is gone, so the first request is repeated soon.
-    const bool is_hurried = is_leader_gone_ && now < leader_heard_ + options_.election_timeout;
-    const Duration timeout = is_hurried ? options_.heartbeat_interval : options_.election_timeout;
-    const auto jitter = prng_.below(static_cast<std::uint64_t>(timeout.ns) / 2);
-    const Duration delay = campaigns_last_ ? timeout * 3 / 2 : timeout;
-    election_due_ = now + delay + Duration{static_cast<std::int64_t>(jitter)};
 }
 
 }  // namespace fulmar::raft

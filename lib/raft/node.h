@@ -68,8 +68,9 @@ struct Options {
     MemberId id = 0;
     DiskId disk;
     Durability durability = Durability::kQuorum;
-    /// A follower that hears nothing for this long, and up to half of it more, drawn anew each time, asks for
-    /// an election. A leader that hears of no quorum for this long is none.
+    /// A follower that hears nothing for this long asks for an election. It waits up to half of it more: by
+    /// its place among the followers at first, and by a draw in further attempts. A leader that hears of no
+    /// quorum for this long is none.
     Duration election_timeout = milliseconds(100);
     Duration heartbeat_interval = milliseconds(20);
 };
@@ -112,6 +113,8 @@ class Node {
     Node(const Options& options, const State& state, LogFacts log, std::uint64_t seed, Instant now);
 
     void tick(Instant now);
+    /// Returns when time alone next changes something. An owner that sleeps calls tick() by then.
+    [[nodiscard]] Instant next_due() const;
     void step(const Message& message, Instant now);
     void on_state_durable(std::uint64_t number);
     void on_log(const LogUpdate& update);
@@ -120,8 +123,7 @@ class Node {
     /// Whether this member follows a leader whose heartbeat is overdue, and the election timeout has not
     /// passed.
     [[nodiscard]] bool is_leader_late() const {
-        return role_ != Role::kLeader && hears_a_leader(now_) &&
-               now_ >= leader_heard_ + options_.heartbeat_interval * 7 / 6;
+        return role_ != Role::kLeader && hears_a_leader(now_) && now_ >= leader_late_at();
     }
     /// The network reports that the leader cannot be reached. If the leader is late as well, this member
     /// campaigns and votes without waiting for the election timeout. A false report costs at most an
@@ -131,7 +133,16 @@ class Node {
     [[nodiscard]] bool hears_leader() const { return hears_a_leader(now_); }
     /// While this is set, the member waits longer than any other before it asks for votes. It still
     /// campaigns, because it may be the only one that can win.
-    void campaign_last(bool is_last) { campaigns_last_ = is_last; }
+    void campaign_last(bool is_last) {
+        campaigns_last_ = is_last;
+        take_place();
+    }
+    /// `from`, as the leader of `term`, wants `successor` to campaign first when it falls silent. This only
+    /// moves a timer.
+    void on_successor(MemberId from, Term term, MemberId successor);
+    /// Returns the term that this member will probably lead soon, or 0. It asks for votes in that term, or is
+    /// first in line after a leader that has missed two heartbeats.
+    [[nodiscard]] Term term_in_sight() const;
     /// Of a log that was read from a snapshot on: the terms that begin before that, from `begin` on.
     void on_older_terms(std::int64_t begin, const std::vector<TermEntry>& older) {
         terms_.extend(begin, older);
@@ -227,9 +238,16 @@ class Node {
         send(to, std::move(body), state_.term);
     }
     void give(Order order);
-    void restart_election_timer(Instant now);
 
     // election.cc
+    [[nodiscard]] Instant leader_late_at() const {
+        return leader_heard_ + options_.heartbeat_interval * 7 / 6;
+    }
+    [[nodiscard]] Instant leader_silent_at() const { return leader_heard_ + options_.heartbeat_interval * 2; }
+    void take_place();
+    /// When the leader was heard.
+    void await_leader(Instant now) { election_due_ = now + patience_; }
+    void restart_election_timer(Instant now);
     void ask_for_votes(bool pre, bool transfer, Instant now);
     void count_vote(MemberId id, Instant now);
     void on(const VoteRequest& request, const Message& message, Instant now);
@@ -288,6 +306,9 @@ class Node {
     Instant election_due_{};
     bool is_leader_gone_ = false;  // it is late and unreachable
     bool campaigns_last_ = false;
+    MemberId successor_ = kNobody;  // as the leader has named it
+    std::int64_t place_ = 0;        // so many followers campaign before this one
+    Duration patience_{};           // with the leader's silence, at that place
 
     // A candidate's.
     std::vector<MemberId> votes_;

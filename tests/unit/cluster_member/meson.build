@@ -6,5 +6,9 @@ unit_groups += {
             'standings_test.cc', 'state_hashes_test.cc'),
         'deps': [cluster_member_dep, agent_dep, memory_map_dep, packet_loop_dep],
     },
+    'cluster_member whole': {
+        'files': files('failover_test.cc', 'memory_restart_test.cc'),
+        'deps': [cluster_member_dep, cluster_client_dep, cluster_services_dep, agent_dep, memory_map_dep, packet_loop_dep, storage_memory_dep],
+    },
     'cluster_member images': {'files': files('busy_images_test.cc'), 'deps': [cluster_member_dep] + client_test_deps},
 }

@@ -632,3 +632,58 @@ TEST_CASE("raft node: a leader that hears no quorum asks its furthest follower t
     REQUIRE(asked.size() == 1);
     CHECK(asked[0].to == 2);
 }
+
+TEST_CASE("raft node: followers campaign in a fixed order, which begins with the leader's successor") {
+    const auto patience = [](MemberId from, Term term, MemberId successor) {
+        Alone at(5);
+        at.hear(1, 1, Heartbeat{.round = 1});
+        at.node.on_successor(from, term, successor);
+        at.hear(1, 1, Heartbeat{.round = 2});
+        const Instant heard = at.now;
+        while (at.node.role() == Role::kFollower) {
+            at.now = at.node.next_due();
+            at.node.tick(at.now);
+        }
+        return (at.now - heard).ns / 1'000'000;
+    };
+    CHECK(patience(1, 1, 0) == 100);
+    CHECK(patience(1, 1, 3) == 110);
+    // Without a word of its own leader, the lowest id comes first.
+    CHECK(patience(2, 1, 3) == 100);
+    CHECK(patience(1, 2, 3) == 100);
+}
+
+TEST_CASE("raft node: the first in line expects to lead after two missed heartbeats, but not for ever") {
+    Alone at;
+    at.hear(1, 1, Heartbeat{.round = 1});
+    at.pass(milliseconds(39));
+    CHECK(at.node.term_in_sight() == 0);
+    at.pass(milliseconds(1));
+    CHECK(at.node.term_in_sight() == 2);
+    SUBCASE("another is named") {
+        at.node.on_successor(1, 1, 2);
+    }
+    SUBCASE("the leader is back") {
+        at.hear(1, 1, Heartbeat{.round = 2});
+    }
+    SUBCASE("nobody answers") {
+        at.pass(milliseconds(160));
+    }
+    CHECK(at.node.term_in_sight() == 0);
+}
+
+TEST_CASE("raft node: a first request that comes a moment too early for the others is repeated soon") {
+    Alone at;
+    at.hear(1, 1, Heartbeat{.round = 1});
+    at.pass(milliseconds(100));
+    int repeats = 0;
+    for (int i = 0; i < 40; ++i) {
+        if (!of<VoteRequest>(at.ready()).empty()) {
+            ++repeats;
+            at.hear(2, 1, VoteReply{.is_pre = true});
+        }
+        at.pass(milliseconds(2));
+    }
+    // The repeats end after one heartbeat's interval.
+    CHECK(repeats == 11);
+}

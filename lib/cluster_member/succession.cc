@@ -1,0 +1,95 @@
+#include "cluster_member/succession.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "cluster/successor_schema.h"
+
+namespace fulmar::cluster {
+namespace {
+
+constexpr Duration kNamingInterval = milliseconds(100);
+/// Prepared streams stay this long, so that a leader that stalls again and again does not make the clients'
+/// drivers create buffers each time.
+constexpr Duration kPreparedLife = seconds(5);
+
+}  // namespace
+
+void Succession::poll(Instant now) {
+    const raft::Node& node = parts_.node;
+    if (node.role() == raft::Role::kLeader) {
+        if (now >= name_at_ || led_ != node.term()) {
+            name_successor(now);
+        }
+    } else if (const raft::Term term = node.term_in_sight(); term != 0 && now >= prepare_at_) [[unlikely]] {
+        prepare(term, now);
+    }
+    if (drop_at_ && now >= *drop_at_) [[unlikely]] {
+        drop_at_.reset();
+        parts_.publisher.drop_prepared();
+        parts_.sessions.drop_spare_streams();
+    }
+}
+
+bool Succession::on_message(const Direction& way, std::span<const std::byte> message) {
+    const auto named = sbe::Decoder<SuccessorNamed>::decode(message);
+    if (!named || direction_of(*named) != way) {
+        return false;
+    }
+    if (way.from == parts_.node.leader()) {
+        successor_ = named->get<"successor">();
+        parts_.node.on_successor(way.from, named->get<"term">(), successor_);
+    }
+    return true;
+}
+
+/// A fit successor stays, since the follower with the longest log changes with every packet.
+void Succession::name_successor(Instant now) {
+    const raft::Node& node = parts_.node;
+    if (std::exchange(led_, node.term()) != node.term()) {
+        successor_ = raft::kNobody;
+        mark_ = node.commit();
+    }
+    if (!is_fit(successor_)) {
+        successor_ = raft::kNobody;
+        for (const PeerHealth& peer : parts_.health.peers) {
+            if (is_fit(peer.id) && node.acknowledged_by(peer.id) > node.acknowledged_by(successor_)) {
+                successor_ = peer.id;
+            }
+        }
+    }
+    mark_ = node.commit();
+    name_at_ = now + (successor_ == raft::kNobody ? parts_.options.heartbeat_interval : kNamingInterval);
+    if (successor_ == raft::kNobody) {
+        return;
+    }
+    for (const PeerHealth& peer : parts_.health.peers) {
+        if (parts_.links.is_connected(peer.id)) {
+            parts_.links.send<SuccessorNamed>(peer.id, [&](sbe::Encoder<SuccessorNamed>& named) {
+                named.set<"term">(led_).set<"successor">(successor_);
+            });
+        }
+    }
+}
+
+/// A member of an older build would not know that it is named, and one with a wrong clock campaigns last.
+bool Succession::is_fit(raft::MemberId member) const {
+    const raft::Member* listed = parts_.node.membership().find(member);
+    const auto peer = std::ranges::find(parts_.health.peers, member, &PeerHealth::id);
+    return listed != nullptr && listed->is_voter && peer != parts_.health.peers.end() &&
+           peer->standing != Standing::kUnreachable && parts_.node.acknowledged_by(member) >= mark_ &&
+           std::abs(peer->clock_difference.value_or(Duration{}).ns) <= kClockDifferenceMax.ns &&
+           !parts_.comparison.is_apart(member) && parts_.links.protocol(member) >= SuccessorSchema::kProtocol;
+}
+
+/// The log may still grow during the silence. Its stream is then replaced, but at most once in each interval.
+void Succession::prepare(raft::Term term, Instant now) {
+    if (parts_.publisher.prepare(term, parts_.node.log_end(), parts_.node.membership())) {
+        prepare_at_ = now + parts_.options.heartbeat_interval;
+        drop_at_ = now + kPreparedLife;
+        parts_.sessions.open_spare_streams(parts_.open_sessions);
+    }
+}
+
+}  // namespace fulmar::cluster

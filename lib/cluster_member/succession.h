@@ -1,0 +1,60 @@
+/// Makes a fail-over short. A leader names the follower that campaigns first when it falls silent. A member
+/// that is likely to lead soon asks its driver for a leader's streams, so that they are there when it is
+/// elected. Nothing is sent on them before that, and they are dropped if the election does not come.
+/// threads: the member's.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "cluster/session_table.h"
+#include "cluster_member/client_sessions.h"
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/log_publisher.h"
+#include "cluster_member/member_comparison.h"
+#include "cluster_member/member_health.h"
+#include "raft/node.h"
+
+namespace fulmar::cluster {
+
+class Succession {
+  public:
+    /// All of these outlive this object.
+    struct Parts {
+        const MemberOptions& options;
+        raft::Node& node;
+        ConsensusLinks& links;
+        const MemberComparison& comparison;
+        const MemberHealth& health;
+        LogPublisher& publisher;
+        const SessionTable& open_sessions;
+        ClientSessions& sessions;
+    };
+    explicit Succession(const Parts& parts) : parts_(parts) {}
+
+    /// Call it after the consensus's tick. Only raft::Node::next_due() has to be met exactly.
+    void poll(Instant now);
+    /// False: no message of SuccessorSchema.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
+
+    /// Returns the successor that this member last named or was told of.
+    [[nodiscard]] raft::MemberId successor() const { return successor_; }
+
+  private:
+    void name_successor(Instant now);
+    [[nodiscard]] bool is_fit(raft::MemberId member) const;
+    void prepare(raft::Term term, Instant now);
+
+    const Parts parts_;
+
+    raft::MemberId successor_ = raft::kNobody;
+    raft::Term led_ = 0;  // the last term in which this member has named one
+    Instant name_at_{};
+    std::int64_t mark_ = 0;  // the commit position when a successor was last named
+
+    Instant prepare_at_{};
+    std::optional<Instant> drop_at_;  // set while streams are prepared
+};
+
+}  // namespace fulmar::cluster

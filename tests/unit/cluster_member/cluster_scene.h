@@ -1,0 +1,230 @@
+/// Whole members and one client in virtual time. Each has a driver of its own, the network loses nothing, and
+/// disks take no time.
+/// threads: one.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "cluster_client/connector.h"
+#include "cluster_log/quorum_recovery.h"
+#include "cluster_member/member.h"
+#include "cluster_services/builtin.h"
+#include "drivers/storage_memory/memory_disk.h"
+#include "drivers/storage_memory/memory_storage.h"
+#include "fulmar/cluster_client.h"
+#include "tests/unit/agent/driver_harness.h"
+
+namespace fulmar::cluster::test {
+
+class ClusterScene {
+  public:
+    static constexpr Duration kTurn = microseconds(200);
+
+    explicit ClusterScene(int members, raft::Durability durability = raft::Durability::kQuorum)
+        : world_({.port_count = members + 1, .separate_queues = true, .drop_when_full = true}),
+          hosts_(static_cast<std::size_t>(members)) {
+        options.durability = durability;
+        options.log_term_length = 64 * 1024;
+        options.segment_length = 256 * 1024;
+        for (int id = 0; id < members; ++id) {
+            const std::string at = address(id) + ":2000";
+            options.members.push_back({id, at + "0", at + "1", at + "2", at + "3", ""});
+        }
+        for (int id = 0; id < members; ++id) {
+            start(id);
+        }
+    }
+
+    MemberOptions options;
+    /// Everybody has one turn in this time, so a packet takes about as long.
+    Duration turn_time = kTurn;
+
+    void start(int id) {
+        auto process = std::make_unique<Process>(host(id).disk, ++lives_);
+        make_client(id, process->driver, process->client);
+        Member::Init init{.options = options, .services = {}, .draw = {}};
+        init.options.id = id;
+        init.draw.fill(static_cast<std::byte>(lives_));
+        init.services.push_back(cluster_services::make_builtin_service("echo").value());
+        MemberOpening opening(process->hub, init.options, {lives_, 1}, world_.clock.epoch_ms());
+        finish(opening, process->hub);
+        process->member = std::make_unique<Member>(
+            std::move(init), Member::Ports{process->client.get(), &world_.clock, &process->hub}, opening);
+        host(id).process = std::move(process);
+    }
+    /// The member ends in order.
+    void shut_down(int id) {
+        member(id).close();
+        await([&] { return member(id).is_closed(); });
+        host(id).process.reset();
+    }
+    void cut_power(int id) {
+        host(id).process.reset();
+        base::Prng draws(lives_);
+        host(id).disk.power_cut({}, draws);
+    }
+    void empty_disk(int id) { host(id).disk = drivers::MemoryDisk(); }
+    /// As SIGSTOP and SIGCONT.
+    void set_stopped(int id, bool is_stopped) { host(id).is_stopped = is_stopped; }
+    /// The packets that wait for a member are lost.
+    void drop_waiting(int id) {
+        port::PacketQueue& queue = world_.network.port(id).queue(port::PacketPort::Role::kReceiver);
+        std::array<port::RxPacket, 1> packet;
+        while (queue.receive(now(), packet) > 0) {
+            queue.release(packet);
+        }
+    }
+    /// Does to a stopped member's directory what `fulmar cluster recover` does.
+    void recover(int id, const std::function<void(BranchPlan&)>& amend = {}) {
+        Process tool(host(id).disk, ++lives_);
+        MemberOptions as_tool = options;
+        as_tool.id = id;
+        as_tool.durability = raft::Durability::kQuorum;
+        MemberOpening opening(tool.hub, as_tool, {lives_, 1}, world_.clock.epoch_ms());
+        finish(opening, tool.hub);
+        Result<BranchPlan> plan =
+            plan_recovery(opening.log(), {lives_, {lives_, 1}}, world_.clock.epoch_ms());
+        if (plan && amend) {
+            amend(*plan);
+        }
+        LogBranching branching(opening.log().take_store(), plan);
+        finish(branching, tool.hub);
+    }
+
+    [[nodiscard]] Member& member(int id) { return *host(id).process->member; }
+    [[nodiscard]] agent::DriverCore& driver(int id) { return *host(id).process->driver; }
+    /// Returns the running member that serves clients, or raft::kNobody.
+    [[nodiscard]] int serving() {
+        const auto found = std::ranges::find_if(
+            hosts_, [](const Host& each) { return each.runs() && each.process->member->is_serving(); });
+        return found == hosts_.end() ? raft::kNobody : static_cast<int>(found - hosts_.begin());
+    }
+    int await_leader() {
+        await([&] { return serving() != raft::kNobody; });
+        return serving();
+    }
+
+    /// From now on a client sends one command after another, a millisecond apart.
+    void connect() {
+        const int port = static_cast<int>(hosts_.size());
+        make_client(port, client_driver_, client_);
+        ClusterClientOptions wanted;
+        for (const MemberAddress& each : options.members) {
+            wanted.ingress_endpoints +=
+                (each.id == 0 ? "" : ",") + std::to_string(each.id) + "=" + each.ingress;
+        }
+        wanted.egress_channel = "aeron:udp?endpoint=" + address(port) + ":20010";
+        wanted.term_length = 64 * 1024;
+        wanted.on_reply = [this](const ClusterReply& reply) {
+            CHECK(reply.outcome == ClusterOutcome::kOk);
+            send_at_ = now() + milliseconds(1);
+        };
+        const auto connecting = cluster_client::async_connect(*client_, std::move(wanted)).value();
+        await([&] { return (session_ = connecting->poll().value()) != nullptr; });
+        await_answer();
+    }
+    /// Returns how long it takes until a command that is sent after this call has its answer.
+    Duration await_answer() {
+        const std::uint64_t wanted = sent_ + 1;
+        return await([&] { return sent_ - session_->open_commands() >= wanted; });
+    }
+
+    /// Returns how long it took.
+    Duration await(const std::function<bool()>& is_done) {
+        const Instant begin = now();
+        while (!is_done()) {
+            if (now() - begin > seconds(5)) {
+                FAIL("waited in vain");
+            }
+            turn();
+        }
+        return now() - begin;
+    }
+    void run(Duration time) {
+        await([this, end = now() + time] { return now() >= end; });
+    }
+    [[nodiscard]] Instant now() { return world_.clock.now(); }
+
+  private:
+    struct Process {
+        Process(drivers::MemoryDisk& disk, std::uint64_t seed)
+            : storage(std::make_unique<drivers::MemoryStorage>(
+                  disk, drivers::MemoryStorage::Options{.seed = seed})) {}
+        /// The requests that are under way end before the memory that they use.
+        ~Process() { storage.reset(); }
+
+        std::unique_ptr<agent::DriverCore> driver;
+        std::unique_ptr<Client> client;
+        std::unique_ptr<drivers::MemoryStorage> storage;
+        archive::StorageHub hub{*storage};
+        std::unique_ptr<Member> member;
+    };
+    struct Host {
+        drivers::MemoryDisk disk;
+        std::unique_ptr<Process> process;
+        bool is_stopped = false;
+
+        [[nodiscard]] bool runs() const { return process != nullptr && !is_stopped; }
+    };
+
+    static std::string address(int port) { return "10.77.0." + std::to_string(port + 1); }
+    Host& host(int id) { return hosts_[static_cast<std::size_t>(id)]; }
+
+    void make_client(int port, std::unique_ptr<agent::DriverCore>& driver, std::unique_ptr<Client>& client) {
+        ClientOptions wanted;
+        wanted.dir = "/driver" + std::to_string(++lives_);
+        wanted.own_thread = false;
+        driver = world_.make_driver(world_.network.port(port), agent::small_options(wanted.dir), lives_);
+        driver->poll_inline(now());
+        client = Client::try_connect(std::move(wanted), {&world_.memory, &world_.clock}).value();
+    }
+    template <class Job>
+    void finish(Job& job, archive::StorageHub& hub) {
+        while (!job.is_done()) {
+            (void)hub.poll(256);
+            job.poll(now());
+        }
+        REQUIRE_MESSAGE(!job.error(), (job.error() ? job.error()->message : ""));
+    }
+    void turn() {
+        world_.clock.advance(turn_time);
+        for (Host& each : hosts_) {
+            if (each.runs()) {
+                each.process->driver->poll_inline(now());
+                each.process->member->poll(now());
+                if (const auto& error = each.process->member->error()) {
+                    FAIL(error->message);
+                }
+            }
+        }
+        if (client_ != nullptr) {
+            client_driver_->poll_inline(now());
+            client_->poll(now());
+        }
+        if (session_ != nullptr) {
+            session_->poll(now());
+            const std::array<std::byte, 32> command{};
+            if (session_->open_commands() == 0 && now() >= send_at_ && session_->send(command).is_ok()) {
+                ++sent_;
+            }
+        }
+    }
+
+    agent::World world_;
+    std::vector<Host> hosts_;
+    std::uint64_t lives_ = 0;
+    std::unique_ptr<agent::DriverCore> client_driver_;
+    std::unique_ptr<Client> client_;
+    std::uint64_t sent_ = 0;
+    Instant send_at_{};
+    std::unique_ptr<ClusterClient> session_;
+};
+
+}  // namespace fulmar::cluster::test

@@ -1,0 +1,127 @@
+// A fail-over costs the election timeout and little more.
+#include "tests/unit/cluster_member/cluster_scene.h"
+
+namespace fulmar::cluster::test {
+namespace {
+
+/// Waits until all members have caught up and know one successor, and returns it.
+int await_successor(ClusterScene& scene) {
+    const int leader = scene.await_leader();
+    const raft::Node& node = scene.member(leader).consensus();
+    const std::int64_t commit = node.commit();
+    scene.await([&] {
+        const int named = scene.member(leader).successor();
+        return named != raft::kNobody && std::ranges::all_of(scene.options.members, [&](const auto& each) {
+            const Member& member = scene.member(each.id);
+            return member.successor() == named && member.consensus().commit() >= commit;
+        });
+    });
+    scene.run(scene.options.heartbeat_interval);
+    return scene.member(leader).successor();
+}
+
+std::int64_t mapped_bytes(ClusterScene& scene, int member) {
+    return agent::system_counter(scene.driver(member), layout::SystemCounter::kBytesCurrentlyMapped);
+}
+
+}  // namespace
+
+TEST_CASE("fail-over: the successor of a stopped leader answers within 10 ms of the timeout") {
+    ClusterScene scene(3);
+    scene.await_leader();
+    scene.connect();
+    std::vector<Duration> silences;
+    for (int round = 0; round < 21; ++round) {
+        const int successor = await_successor(scene);
+        const int leader = scene.serving();
+        const raft::Term term = scene.member(leader).consensus().term();
+        scene.run(ClusterScene::kTurn * round);
+        scene.set_stopped(leader, true);
+        scene.turn_time = microseconds(50);
+        silences.push_back(scene.await_answer());
+        scene.turn_time = ClusterScene::kTurn;
+        CHECK(scene.serving() == successor);
+        CHECK(scene.member(scene.serving()).consensus().term() == term + 1);
+        scene.set_stopped(leader, false);
+        scene.await([&] { return !scene.member(leader).is_serving(); });
+    }
+    std::ranges::sort(silences);
+    MESSAGE("median ", silences[10].ns / 1000, " us, longest ", silences.back().ns / 1000, " us");
+    CHECK(silences[10].ns <= (scene.options.election_timeout + milliseconds(10)).ns);
+    CHECK(silences.back().ns <= (scene.options.election_timeout * 2).ns);
+}
+
+TEST_CASE("fail-over: stalls of 50 ms cause no election, and the streams that were prepared go away") {
+    ClusterScene scene(3);
+    scene.await_leader();
+    const int successor = await_successor(scene);
+    const int leader = scene.serving();
+    const raft::Term term = scene.member(leader).consensus().term();
+    const auto stall = [&](int round) {
+        scene.run(milliseconds(20 + round));
+        scene.set_stopped(leader, true);
+        scene.run(milliseconds(50));
+        scene.set_stopped(leader, false);
+    };
+    // An idle leader's last heartbeat may be a whole interval old when it stops.
+    for (int round = 0; round < 15; ++round) {
+        stall(round);
+    }
+    scene.connect();
+    for (int round = 0; round < 5; ++round) {
+        stall(round);
+        scene.await_answer();
+    }
+    CHECK(scene.serving() == leader);
+    CHECK(scene.member(leader).consensus().term() == term);
+
+    SUBCASE("the log has grown since, and the next fail-over needs another stream") {
+        scene.set_stopped(leader, true);
+        CHECK(scene.await_answer().ns <= (scene.options.election_timeout * 2).ns);
+    }
+    SUBCASE("nobody needs them") {
+        scene.run(seconds(4));
+        const int other = 3 - leader - successor;
+        CHECK(mapped_bytes(scene, successor) > mapped_bytes(scene, other));
+        scene.await([&] { return mapped_bytes(scene, successor) == mapped_bytes(scene, other); });
+    }
+}
+
+TEST_CASE("fail-over: another member is elected within two timeouts if the successor is dead or behind") {
+    for (const bool is_dead : {true, false}) {
+        CAPTURE(is_dead);
+        ClusterScene scene(is_dead ? 5 : 3);
+        scene.await_leader();
+        scene.connect();
+        const int successor = await_successor(scene);
+        const int leader = scene.serving();
+        if (is_dead) {
+            scene.cut_power(successor);
+        } else {
+            scene.set_stopped(successor, true);
+            scene.await_answer();
+            scene.await_answer();
+        }
+        REQUIRE(scene.member(leader).successor() == successor);
+        scene.set_stopped(leader, true);
+        if (!is_dead) {
+            scene.drop_waiting(successor);
+            scene.set_stopped(successor, false);
+        }
+        CHECK(scene.await_answer().ns <= (scene.options.election_timeout * 2).ns);
+        CHECK(scene.serving() != successor);
+    }
+}
+
+TEST_CASE("fail-over: the leader names another successor when its first one falls behind") {
+    ClusterScene scene(3);
+    scene.await_leader();
+    scene.connect();
+    const int first = await_successor(scene);
+    const int leader = scene.serving();
+    scene.set_stopped(first, true);
+    const int other = 3 - leader - first;
+    CHECK(scene.await([&] { return scene.member(other).successor() == other; }).ns < milliseconds(210).ns);
+}
+
+}  // namespace fulmar::cluster::test

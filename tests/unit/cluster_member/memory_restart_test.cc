@@ -1,0 +1,86 @@
+// Under the durability `memory` a cluster stops when a quorum has restarted, and `recover` brings it back.
+#include "raft/given_up_disks.h"
+#include "tests/unit/cluster_member/cluster_scene.h"
+
+namespace fulmar::cluster::test {
+namespace {
+
+void await_votes(ClusterScene& scene, int members) {
+    scene.await([&] {
+        for (int id = 0; id < members; ++id) {
+            const raft::Node& node = scene.member(id).consensus();
+            if (node.membership().voters() != static_cast<std::size_t>(members) ||
+                !node.membership().names_disks() || !node.membership().is_voter(id, node.disk())) {
+                return false;
+            }
+        }
+        return true;
+    });
+    scene.run(milliseconds(250));  // until the logs are synced
+}
+
+}  // namespace
+
+TEST_CASE("memory: after each restart of all members, one is recovered and takes the others in") {
+    for (const int members : {1, 3}) {
+        CAPTURE(members);
+        ClusterScene scene(members, raft::Durability::kMemory);
+        await_votes(scene, members);
+        const int last = members - 1;
+        if (members > 1) {
+            // The log then knows it by another disk than its vote file has.
+            scene.cut_power(last);
+            scene.start(last);
+            await_votes(scene, members);
+        }
+        for (const bool is_orderly : {true, false}) {
+            CAPTURE(is_orderly);
+            const HistoryId history = scene.member(last).state().history().id();
+            const std::int64_t position = scene.member(last).state().position();
+            const auto end_all = [&] {
+                for (int id = 0; id < members; ++id) {
+                    is_orderly ? scene.shut_down(id) : scene.cut_power(id);
+                }
+            };
+            end_all();
+            for (int id = 0; id < members; ++id) {
+                scene.start(id);
+            }
+            scene.await([&] { return scene.member(last).health().needs_recovery; });
+            scene.run(scene.options.election_timeout * 3);
+            CHECK(scene.serving() == raft::kNobody);
+            CHECK(scene.member(last).health().why_not_ready().find("recover") != std::string::npos);
+            end_all();
+
+            scene.recover(last);
+            scene.start(last);
+            CHECK(scene.await_leader() == last);
+            const Branch branch = scene.member(last).state().history().branches.back();
+            CHECK(branch.id != history);
+            CHECK(branch.cause == BranchCause::kRecovered);
+            CHECK(branch.position >= position);
+            for (int id = 0; id < last; ++id) {
+                scene.empty_disk(id);
+                scene.start(id);
+                scene.await([&] { return scene.member(last).replace(id).has_value(); });
+            }
+            await_votes(scene, members);
+        }
+    }
+}
+
+/// `backup restore --durability memory` writes such a membership.
+TEST_CASE("memory: a leader names its voters' disks although the membership has disks that were given up") {
+    ClusterScene scene(1, raft::Durability::kMemory);
+    await_votes(scene, 1);
+    scene.shut_down(0);
+    scene.recover(0, [](BranchPlan& plan) {
+        plan.membership.members.front().disk = {};
+        raft::give_up(plan.membership, {99, 99});
+    });
+    scene.start(0);
+    await_votes(scene, 1);
+    CHECK(raft::is_given_up(scene.member(0).consensus().membership(), {99, 99}));
+}
+
+}  // namespace fulmar::cluster::test
