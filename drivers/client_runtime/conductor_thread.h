@@ -8,6 +8,7 @@
 
 #include "client/runner.h"
 #include "fulmar/time.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::client {
 class Conductor;
@@ -28,6 +29,7 @@ class ConductorThread final : public client::Runner {
 
     std::shared_ptr<client::Conductor> conductor_;
     Duration idle_max_;
+    Waiter waiter_;
     // relaxed: only asks the loop to end, publishes nothing
     std::atomic<bool> stop_{false};
     std::thread thread_;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "client/conductor.h"
+#include "client/waiter_core.h"
 #include "drivers/client_runtime/conductor_thread.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
@@ -56,18 +57,22 @@ Result<std::unique_ptr<Client>> Client::connect(ClientOptions options) {
     }
     FULMAR_TRY(dir, drivers::expand_home(options.dir));
     options.dir = std::move(dir);
-    if (!options.on_wait) {
+    const bool has_default_wait = !options.on_wait;
+    if (has_default_wait) {
         options.on_wait = [idle = BackoffIdle()]() mutable { idle.idle(0); };
     }
-    if (!options.own_thread) {
-        return connect(std::move(options), machine_ports());
+    FULMAR_TRY(conductor, client::Conductor::await_driver(options, machine_ports()));
+    std::unique_ptr<client::Runner> thread;
+    if (options.own_thread) {
+        thread = std::make_unique<drivers::ConductorThread>(conductor, options.idle_max);
+    } else if (has_default_wait && conductor->bells() != nullptr) {
+        conductor->sleep_in_waits();
     }
-    const ClientPorts ports = machine_ports();
-    const Duration idle_max = options.idle_max;
-    FULMAR_TRY(conductor, client::Conductor::await_driver(options, ports));
-    auto thread = std::make_unique<drivers::ConductorThread>(conductor, idle_max);
     return std::make_unique<Client>(std::move(conductor), std::move(thread));
 }
+
+Waiter::Waiter()
+    : Waiter(std::make_unique<Core>(*machine_ports().clock, machine_ports().memory_map->wakeups())) {}
 
 Status request_driver_termination(const std::string& dir, std::span<const std::byte> token) {
     const auto ports = machine_ports();

@@ -45,9 +45,16 @@ Status AgentRunner::prepare() const {
 
 void AgentRunner::run() {
     Idle idle(options_.idle);
+    const bool sleeps = options_.idle == config::IdleStrategy::kWake;
+    if (sleeps && options_.watch) {
+        options_.watch(waiter_);
+    }
     // relaxed: only asks the loop to end, publishes nothing.
     while (!stop_.load(std::memory_order_relaxed)) {
-        idle.idle(poll_(clock_.now()));
+        const Instant now = clock_.now();
+        const int work = poll_(now);
+        const bool has_deadline = sleeps && work == 0 && options_.deadline;
+        idle.idle(work, waiter_, has_deadline ? options_.deadline(now) : Instant::never());
         base::count(polls_);
     }
 }
@@ -59,6 +66,7 @@ bool AgentRunner::has_polled() {
 
 void AgentRunner::stop() {
     stop_.store(true, std::memory_order_relaxed);  // relaxed: see run()
+    waker().wake();
     if (thread_.joinable()) {
         thread_.join();
     }

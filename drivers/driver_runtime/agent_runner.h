@@ -11,6 +11,7 @@
 #include "config/settings.h"
 #include "fulmar/result.h"
 #include "fulmar/time.h"
+#include "fulmar/waiter.h"
 #include "port/clock.h"
 
 namespace fulmar::drivers {
@@ -22,6 +23,10 @@ class AgentRunner {
         int cpu = -1;      ///< -1: wherever the scheduler likes
         config::IdleStrategy idle = config::IdleStrategy::kBackoff;
         bool polls_devices = false;  ///< needs an identity in the device library
+        /// For the strategy `wake`: is called once on the thread, and tells its waiter what to watch.
+        std::function<void(Waiter&)> watch;
+        /// For the strategy `wake`: when the next poll is due after one without work. Default: never.
+        std::function<Instant(Instant now)> deadline;
     };
     using Poll = std::function<int(Instant)>;
 
@@ -36,6 +41,8 @@ class AgentRunner {
     void stop();
     /// The thread has finished a poll since the last call.
     [[nodiscard]] bool has_polled();
+    /// Ends the thread's sleep.
+    [[nodiscard]] Waker waker() const { return waiter_.waker(); }
 
   private:
     [[nodiscard]] Status prepare() const;
@@ -44,6 +51,7 @@ class AgentRunner {
     Options options_;
     port::Clock& clock_;
     Poll poll_;
+    Waiter waiter_;
     std::atomic<bool> stop_{false};
     std::uint64_t polls_ = 0;  ///< a statistic of the thread
     std::uint64_t polls_seen_ = 0;

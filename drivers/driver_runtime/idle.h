@@ -7,6 +7,7 @@
 #include "base/backoff.h"
 #include "config/settings.h"
 #include "fulmar/idle.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::drivers {
 
@@ -46,11 +47,22 @@ class Idle {
     explicit Idle(config::IdleStrategy strategy, Duration park_max = milliseconds(1))
         : strategy_(strategy), backoff_(park_max) {}
 
+    /// The strategy `wake` sleeps in `waiter`, at most until `deadline`. The others ignore both.
+    void idle(int work, Waiter& waiter, Instant deadline = Instant::never()) {
+        if (strategy_ == config::IdleStrategy::kWake) {
+            waiter.idle(work, deadline);
+        } else {
+            idle(work);
+        }
+    }
+
+    /// Without a waiter, `wake` backs off.
     void idle(int work) {
         switch (strategy_) {
             case config::IdleStrategy::kNoOp: break;
             case config::IdleStrategy::kSpin: spin_.idle(work); break;
             case config::IdleStrategy::kYield: yield_.idle(work); break;
+            case config::IdleStrategy::kWake:
             case config::IdleStrategy::kBackoff: backoff_.idle(work); break;
             case config::IdleStrategy::kSleep:
                 if (work == 0) {
@@ -63,8 +75,7 @@ class Idle {
 
     /// The next cycle without work is slept through.
     [[nodiscard]] bool is_parking() const {
-        return strategy_ == config::IdleStrategy::kSleep ||
-               (strategy_ == config::IdleStrategy::kBackoff && backoff_.is_parking());
+        return strategy_ == config::IdleStrategy::kSleep || backoff_.is_parking();
     }
 
   private:

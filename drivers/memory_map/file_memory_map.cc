@@ -19,6 +19,7 @@
 
 #include "base/bytes.h"
 #include "drivers/memory_map/mapped_files.h"
+#include "drivers/memory_map/system_wakeups.h"
 #include "drivers/memory_map/transparent_pages.h"
 
 namespace fulmar::drivers {
@@ -332,6 +333,10 @@ Result<port::DirectoryHold> FileMemoryMap::hold_directory(const std::string& pat
         // Its last owner deleted it meanwhile.
         FULMAR_TRY_VOID(make_directory(path));
     }
+}
+
+port::Wakeups* FileMemoryMap::wakeups() {
+    return &system_wakeups();
 }
 
 bool FileMemoryMap::let_others_run(Duration length) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/conductor_scopes.h"
+#include "client/waiter_core.h"
 
 namespace fulmar::client {
 
@@ -260,7 +261,7 @@ void Conductor::close_images(std::int64_t subscription_registration_id, Instant 
             return;
         }
         const std::int64_t image_id = images.owned().front()->correlation_id();
-        Image* image = images.remove(image_id, now, options_.resource_linger);
+        Image* image = remove_image(*at->second.subscription, image_id, now);
         retiring_.insert(subscription_registration_id);
         if (!at->second.is_muted) {
             const SubscriptionHandlers handlers = at->second.handlers;
@@ -302,6 +303,29 @@ void Conductor::tell_unavailable(const SubscriptionHandlers& handlers, Image& im
 void Conductor::signal_progress() {
     progress_.fetch_add(1, std::memory_order_release);
     progress_.notify_all();
+    listeners_.wake_all();
+}
+
+Image* Conductor::remove_image(Subscription& subscription, std::int64_t image_id, Instant now) {
+    Image* image = subscription.image_set().remove(image_id, now, options_.resource_linger);
+    if (image != nullptr) {
+        listeners_.remove(image->log().frame_listeners());
+    }
+    return image;
+}
+
+std::unique_ptr<Waiter::Core> Conductor::make_waiter() const {
+    return std::make_unique<Waiter::Core>(*ports_.clock, ports_.memory_map->wakeups());
+}
+
+void Conductor::join(const void* owner, std::uint64_t seat, Waker waker) {
+    const Guard guard(*this);
+    listeners_.join(owner, seat, std::move(waker));
+}
+
+void Conductor::leave(const void* owner) {
+    const Guard guard(*this);
+    listeners_.leave(owner);
 }
 
 std::int64_t Conductor::channel_status(std::int32_t counter_id) const {

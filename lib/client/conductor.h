@@ -20,6 +20,7 @@
 
 #include "client/driver_link.h"
 #include "client/heartbeat.h"
+#include "client/listeners.h"
 #include "client/log_mappings.h"
 #include "client/pending.h"
 #include "fulmar/client.h"
@@ -84,6 +85,19 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     void remove_counter(Counter& counter);
     Result<std::int64_t> remove_publication_tracked(PublicationBase& publication);
     Result<std::int64_t> remove_subscription_tracked(Subscription& subscription);
+
+    // For waiters.
+    /// Returns one that watches nothing yet.
+    [[nodiscard]] std::unique_ptr<Waiter::Core> make_waiter() const;
+    /// From now on await() sleeps until the driver answers, and does not call on_wait.
+    void sleep_in_waits() { sleeps_in_waits_ = true; }
+    /// See Listeners::join.
+    void join(const void* owner, std::uint64_t seat, Waker waker);
+    void leave(const void* owner);
+    [[nodiscard]] const Listeners& listeners() const { return listeners_; }
+    [[nodiscard]] const std::shared_ptr<wake::Bells>& bells() const { return link_.bells(); }
+    /// When poll() has work without an event. threads: the one that polls.
+    [[nodiscard]] Instant next_timer() const { return is_closed() ? Instant::never() : next_timer_; }
 
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_acquire); }
     [[nodiscard]] std::optional<Error> terminal_error();
@@ -169,6 +183,8 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     void tell_available(const SubscriptionHandlers& handlers, Image& image);
     void tell_unavailable(const SubscriptionHandlers& handlers, Image& image);
     void signal_progress();
+    /// Takes an image out of its subscription; null if it is not there.
+    Image* remove_image(Subscription& subscription, std::int64_t image_id, Instant now);
 
     ClientOptions options_;
     ClientPorts ports_;
@@ -176,6 +192,8 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     LogMappings logs_;
     std::int64_t client_id_;
     Heartbeat heartbeat_;
+    Listeners listeners_;
+    bool sleeps_in_waits_ = false;
     std::recursive_mutex mutex_;
     int handler_depth_ = 0;
 

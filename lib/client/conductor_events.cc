@@ -137,6 +137,7 @@ Result<PublicationInit> Conductor::publication_init(
     init.mapping = std::move(log.mapping);
     init.log = log.log;
     init.bell = link_.bell();
+    init.audience = layout::Audience(log.log.frame_listeners(), link_.bells().get());
     if (pending.channel.starts_with("aeron:ipc")) {
         init.arrivals = link_.arrivals();
     }
@@ -159,7 +160,10 @@ void Conductor::on_publication_ready(const layout::PublicationReady& event, Requ
     if (!init) {
         pending->outcome = std::move(init).error();
         send_removal({layout::CommandType::kRemovePublication, event.correlation_id, 0});
-    } else if (kind == RequestKind::kPublication) {
+        return;
+    }
+    listeners_.add(init->log.room_listeners(), false);
+    if (kind == RequestKind::kPublication) {
         auto publication = std::make_unique<Publication>(std::move(init).value());
         publications_.emplace(event.correlation_id, publication.get());
         pending->outcome = std::move(publication);
@@ -235,6 +239,8 @@ void Conductor::on_available_image(const layout::AvailableImage& event) {
     const auto still = subscriptions_.find(id);
     const Instant now = ports_.clock->now();
     if (still != subscriptions_.end()) {
+        const layout::LogBuffer& log = (*image)->log();
+        listeners_.add(log.frame_listeners(), log.read_metadata().type != layout::LogType::kImage);
         still->second.subscription->image_set().add(std::move(image).value(), now, options_.resource_linger);
         retiring_.insert(id);
         return;
@@ -255,8 +261,7 @@ void Conductor::on_unavailable_image(const layout::UnavailableImage& event) {
     if (at == subscriptions_.end()) {
         return;
     }
-    Image* image = at->second.subscription->image_set().remove(
-        event.image_correlation_id, ports_.clock->now(), options_.resource_linger);
+    Image* image = remove_image(*at->second.subscription, event.image_correlation_id, ports_.clock->now());
     if (image != nullptr) {
         retiring_.insert(at->first);
         const SubscriptionHandlers handlers = at->second.handlers;

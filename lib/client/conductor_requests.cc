@@ -1,8 +1,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/client_watch.h"
 #include "client/conductor.h"
 #include "client/conductor_scopes.h"
+#include "client/waiter_core.h"
 #include "config/channel_params.h"
 
 namespace fulmar::client {
@@ -199,6 +201,11 @@ Status Conductor::check_may_wait() {
 }
 
 Result<Outcome> Conductor::await(std::int64_t id, RequestKind kind) {
+    std::unique_ptr<Waiter::Core> waiter;
+    if (sleeps_in_waits_) {
+        waiter = make_waiter();
+        waiter->watch(std::make_unique<EventsWatch>(shared_from_this()));
+    }
     for (;;) {
         // SYNC(client.progress): acquire, before looking: what comes after our look wakes us.
         const auto seen = progress_.load(std::memory_order_acquire);
@@ -206,7 +213,11 @@ Result<Outcome> Conductor::await(std::int64_t id, RequestKind kind) {
         if (!outcome || outcome->index() != 0) {
             return outcome;
         }
-        if (!wait_step()) {
+        if (waiter != nullptr) {
+            // A poll may end the request by its timeout and count no work.
+            const int work = poll();
+            waiter->idle(progress_.load(std::memory_order_relaxed) != seen ? 1 : work, Instant::never());
+        } else if (!wait_step()) {
             progress_.wait(seen, std::memory_order_acquire);
         }
     }
@@ -275,7 +286,11 @@ void Conductor::retry_removals() {
 
 bool Conductor::forget(PublicationBase& publication) {
     publication.mark_closed();
-    return publications_.erase(publication.registration_id()) > 0;
+    if (publications_.erase(publication.registration_id()) == 0) {
+        return false;
+    }
+    listeners_.remove(publication.log().room_listeners());
+    return true;
 }
 
 bool Conductor::forget(Subscription& subscription) {

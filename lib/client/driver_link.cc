@@ -54,6 +54,12 @@ Result<DriverLink> DriverLink::open(const std::string& dir, port::MemoryMap& mem
         return not_yet(dir, alive.error().message);
     }
     link.watch_ = sight.watch;
+    if (cnc.has_bells() && memory_map.wakeups() != nullptr) {
+        // A client without bells works as a stock one does, and the driver reports it as silent.
+        if (auto bells = wake::Bells::open(memory_map, dir)) {
+            link.bells_ = std::move(bells).value();
+        }
+    }
     return link;
 }
 

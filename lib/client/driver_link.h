@@ -18,6 +18,7 @@
 #include "port/memory_map.h"
 #include "ring/shm_broadcast.h"
 #include "ring/shm_mpsc_ring.h"
+#include "wake/bells.h"
 
 namespace fulmar::client {
 
@@ -50,7 +51,13 @@ class DriverLink {
             ring::ShmMpscRing::abort(claim);
             return refused(ring::ShmWriteResult::kInvalid, command.encoded_length());
         }
+        if (bells_ != nullptr) {
+            bells_->file().show_ringing(command.client_id);
+        }
         ring::ShmMpscRing::commit(claim);
+        if (bells_ != nullptr) {
+            bells_->tell(layout::Topic::kConductor);
+        }
         return Done{};
     }
 
@@ -62,6 +69,8 @@ class DriverLink {
     [[nodiscard]] observe::Counter counter(std::int32_t id) const;
     [[nodiscard]] layout::Arrivals arrivals() const { return cnc_.arrivals(); }
     [[nodiscard]] layout::Bell bell() const { return cnc_.bell(); }
+    /// Null: the driver has none, or this process cannot use them.
+    [[nodiscard]] const std::shared_ptr<wake::Bells>& bells() const { return bells_; }
     [[nodiscard]] std::span<std::byte> counter_metadata() const { return cnc_.counter_metadata(); }
     [[nodiscard]] Duration client_liveness_timeout() const { return {cnc_.client_liveness_timeout_ns()}; }
 
@@ -73,6 +82,7 @@ class DriverLink {
 
     std::unique_ptr<port::Mapping> mapping_;
     layout::CncFile cnc_;
+    std::shared_ptr<wake::Bells> bells_;
     ring::ShmMpscRing ring_;
     ring::BroadcastReceiver events_;
     CountersReader counters_;

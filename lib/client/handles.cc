@@ -5,6 +5,35 @@ namespace fulmar {
 
 namespace client {
 
+OfferResult PublicationBase::tell_all(std::int64_t position) const {
+    tell_driver(position);
+    // Of the refusals, only an admin action may have written something: the padding at a term's end.
+    if (position >= 0 || position == OfferResult::kAdminAction) {
+        init_.audience.tell();
+    }
+    return OfferResult(position);
+}
+
+OfferResult PublicationBase::tell_of_claim(std::int64_t position) const {
+    if (position < 0) {
+        return tell_all(position);
+    }
+    tell_driver(position);
+    return OfferResult(position);
+}
+
+void PublicationBase::tell_driver(std::int64_t position) const {
+    if (init_.log.is_resting()) {
+        wake_readers();
+    }
+    if (position == OfferResult::kBackPressured && init_.conductor->bells() != nullptr) {
+        if (const std::int64_t at = limit(); at != asked_at_.load(std::memory_order_relaxed)) {
+            asked_at_.store(at, std::memory_order_relaxed);
+            init_.conductor->bells()->ask_for_room();
+        }
+    }
+}
+
 void PublicationBase::wake_readers() const {
     if (!init_.arrivals.valid()) {
         return ring_bell();

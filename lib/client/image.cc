@@ -46,7 +46,24 @@ Image::Image(client::ImageInit init)
     : init_(std::move(init)),
       stream_{init_.session_id, init_.stream_id, init_.log.initial_term_id(), init_.log.shift()},
       join_position_(init_.join_position),
-      position_(init_.join_position) {}
+      position_(init_.join_position) {
+    if (init_.conductor == nullptr || init_.conductor->bells() == nullptr) {
+        return;
+    }
+    // A limit moves when an eighth of its window was read, and a status message is due after a quarter.
+    constexpr std::int64_t kStepMax = 128 * 1024;
+    const layout::LogMetadata metadata = init_.log.read_metadata();
+    is_from_network_ = metadata.type == layout::LogType::kImage;
+    const std::int32_t window =
+        is_from_network_ ? metadata.receiver_window_length : metadata.publication_window_length;
+    tell_step_ = std::clamp<std::int64_t>(window / 8, wire::kFrameAlignment, kStepMax);
+    tell_at_ = join_position_ + tell_step_;
+}
+
+void Image::tell_driver() {
+    tell_at_ = position() + tell_step_;
+    init_.conductor->bells()->tell(is_from_network_ ? layout::Topic::kReceiver : layout::Topic::kConductor);
+}
 
 bool Image::is_publication_revoked() const {
     return base::load_acquire<std::uint8_t>(init_.log.metadata(), layout::log_field::kIsPublicationRevoked) ==

@@ -2,9 +2,9 @@
 client_version = vcs_tag(input: 'version.cc.in', output: 'client_version.cc',
     command: ['git', 'rev-parse', '--short=10', 'HEAD'], fallback: 'unknown')
 client_sources = files(
-    'client.cc', 'conductor.cc', 'conductor_events.cc', 'conductor_requests.cc', 'counters_reader.cc',
+    'client.cc', 'client_watch.cc', 'conductor.cc', 'conductor_events.cc', 'conductor_requests.cc', 'counters_reader.cc',
     'driver_link.cc', 'fragment_assembler.cc', 'handles.cc', 'heartbeat.cc', 'hosts.cc', 'image.cc', 'image_set.cc',
-    'log_mappings.cc', 'wildcard_port.cc')
+    'listeners.cc', 'log_mappings.cc', 'waiter.cc', 'waiter_core.cc', 'wildcard_port.cc')
 # It is a library of its own, so that a commit does not recompile the whole client.
 client_version_lib = static_library('fulmar_client_version', client_version,
     cpp_args: '-DFULMAR_VERSION="' + meson.project_version() + '"',

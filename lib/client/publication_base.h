@@ -14,6 +14,7 @@
 #include "fulmar/offer_result.h"
 #include "fulmar/result.h"
 #include "layout/arrivals.h"
+#include "layout/audience.h"
 #include "layout/bell.h"
 #include "layout/log_buffer.h"
 #include "observe/counters.h"
@@ -33,6 +34,7 @@ struct PublicationInit {
     observe::Counter limit;
     layout::Bell bell;
     layout::Arrivals arrivals;  ///< valid for IPC, where readers take the place of the sender
+    layout::Audience audience;  ///< those who sleep until the log has frames
     std::string channel;
     std::int64_t registration_id = 0;
     std::int64_t original_registration_id = 0;
@@ -116,16 +118,37 @@ class PublicationBase {
     [[nodiscard]] const layout::LogBuffer& log() const { return init_.log; }
     [[nodiscard]] term::StreamIds ids() const { return {init_.session_id, init_.stream_id}; }
     [[nodiscard]] std::int64_t limit() const { return init_.limit.get_acquire(); }
-    /// Returns the answer of an append, and wakes the sender or the readers of a resting log.
+    /// Returns the answer of an append. It wakes the sender or the readers if the log rests or they sleep.
     [[nodiscard]] OfferResult told(std::int64_t position) const {
-        if (init_.log.is_resting()) [[unlikely]] {
-            wake_readers();
+        if (position < 0 || init_.log.is_heeded()) [[unlikely]] {
+            return tell_all(position);
         }
         return OfferResult(position);
     }
+    /// The same for a batch, which may have been taken in part.
+    [[nodiscard]] OfferManyResult told(const term::Appended& appended) const {
+        const OfferResult result = told(appended.result);
+        if (appended.result < 0 && appended.count > 0) [[unlikely]] {
+            init_.audience.tell();
+        }
+        return {appended.count, result};
+    }
+    /// The same for a claim, whose commit wakes the sleepers.
+    [[nodiscard]] OfferResult claimed(std::int64_t position) const {
+        if (position < 0 || init_.log.is_resting()) [[unlikely]] {
+            return tell_of_claim(position);
+        }
+        return OfferResult(position);
+    }
+    [[nodiscard]] const layout::Audience& audience() const { return init_.audience; }
     void ring_bell() const { init_.bell.ring(init_.original_registration_id); }
 
   private:
+    friend class Conductor;
+
+    OfferResult tell_all(std::int64_t position) const;
+    OfferResult tell_of_claim(std::int64_t position) const;
+    void tell_driver(std::int64_t position) const;
     void wake_readers() const;
 
     PublicationInit init_;
@@ -133,6 +156,8 @@ class PublicationBase {
     std::int32_t message_max_;
     // SYNC(publication.closed): release in mark_closed, acquire in is_closed.
     std::atomic<bool> closed_{false};
+    /// The limit at which room was last asked for. relaxed: a race costs one more request.
+    mutable std::atomic<std::int64_t> asked_at_{-1};
 };
 
 /// Length of a gathered message; -1 when it cannot be a message at all.

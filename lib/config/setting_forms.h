@@ -155,7 +155,7 @@ struct Maybe {
     }
 };
 
-/// backoff, yield, spin, noop or sleep, or the class names that Aeron's Java driver takes.
+/// backoff, yield, spin, noop, sleep or wake, or the class names that Aeron's Java driver takes.
 [[nodiscard]] Words<IdleStrategy> idle_strategy_words();
 
 }  // namespace fulmar::config

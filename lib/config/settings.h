@@ -15,6 +15,7 @@ enum class IdleStrategy : std::uint8_t {
     kSpin,  ///< with a pause instruction
     kNoOp,
     kSleep,
+    kWake,  ///< sleep until there is work
 };
 
 }  // namespace fulmar::config

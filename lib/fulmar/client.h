@@ -68,7 +68,8 @@ struct ClientOptions {
     /// Polled mode: the thread that polls this client polls its driver before it. Both stand still together,
     /// and the driver times nobody out for that.
     bool has_inline_driver = false;
-    /// Longest pause of that thread between rounds without work.
+    /// Longest pause of the conductor's thread between rounds without work, with a driver that rings no
+    /// bell. Fulmar's driver wakes the thread.
     Duration idle_max = milliseconds(1);
     /// Touch each page of a log when it is mapped, instead of on first use.
     bool pre_touch = false;
@@ -81,7 +82,7 @@ struct ClientOptions {
     std::function<void(const PublicationErrorInfo&)> on_publication_error;
     std::function<void()> on_close;
     /// Polled mode: called while a waiting function waits, and must let time pass (an inline driver polls
-    /// here, a simulation advances its clock). Default: nothing, the wait spins.
+    /// here, a simulation advances its clock). Default: the wait sleeps, or spins on the caller's ports.
     std::function<void()> on_wait;
     /// Destroying this client or one of its subscriptions calls no handler; only close() does. Set it when
     /// the handlers use the object that owns the client, whose other members may be destroyed first.
@@ -199,6 +200,8 @@ class Client {
     void close();
 
   private:
+    friend class Waiter;
+
     std::shared_ptr<client::Conductor> conductor_;
     std::unique_ptr<client::Runner> runner_;
 };

@@ -15,6 +15,8 @@
 
 namespace fulmar {
 
+class Waiter;
+
 struct MediaDriverOptions {
     enum class Threading : std::uint8_t {
         kInline,         ///< none: the application calls poll()
@@ -75,6 +77,11 @@ class MediaDriver {
 
   protected:
     MediaDriver() = default;
+
+  private:
+    friend class Waiter;
+    /// See Waiter::watch.
+    virtual void join(Waiter& /*waiter*/) {}
 };
 
 }  // namespace fulmar

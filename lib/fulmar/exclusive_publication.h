@@ -45,7 +45,7 @@ class ExclusivePublication final : public client::PublicationBase {
             return {0, OfferResult(OfferResult::kClosed)};
         }
         const term::Appended appended = appender_.append_many(limit(), messages, reserved_value);
-        return {appended.count, told(appended.result)};
+        return told(appended);
     }
 
     /// Claims one frame of at most max_payload_length() to write in place. On success `claim` is open.
@@ -56,9 +56,10 @@ class ExclusivePublication final : public client::PublicationBase {
         term::ClaimedFrame frame;
         const auto position = appender_.claim(limit(), length, frame);
         if (position >= 0) {
+            frame.audience = audience();
             claim = BufferClaim(frame);
         }
-        return told(position);
+        return claimed(position);
     }
 
     /// Copies frames that were of this stream before, such as a recording's: whole frames whose headers say

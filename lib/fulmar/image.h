@@ -179,14 +179,22 @@ class Image {
         if (!is_closed()) {
             // SYNC(counter.value): release; the frames below were read before the driver may clean them.
             init_.position.set_release(position);
+            if (position >= tell_at_) [[unlikely]] {
+                tell_driver();
+            }
         }
     }
+    /// Wakes the driver's agent that moves the window.
+    void tell_driver();
 
     client::ImageInit init_;
     Header::Stream stream_;
     std::int64_t join_position_ = 0;
-    mutable std::int64_t come_to_ = 0;             ///< as far as somebody looked; the polling thread's
-    mutable bool is_ahead_ = false;                ///< set_position() went beyond what has come
+    mutable std::int64_t come_to_ = 0;  ///< as far as somebody looked; the polling thread's
+    mutable bool is_ahead_ = false;     ///< set_position() went beyond what has come
+    std::int64_t tell_at_ = kNoLimit;   ///< the driver may sleep until we have read this far
+    std::int64_t tell_step_ = 0;
+    bool is_from_network_ = false;
     std::int64_t final_end_of_stream_ = kNoLimit;  // written before closed_ is set
     // The private copy decides: the counter lies in memory that others could scribble on.
     std::atomic<std::int64_t> position_{0};

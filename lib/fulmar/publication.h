@@ -41,7 +41,7 @@ class Publication final : public client::PublicationBase {
         }
         const term::Appended appended =
             term::append_many_concurrent(log(), ids(), limit(), messages, reserved_value);
-        return {appended.count, told(appended.result)};
+        return told(appended);
     }
 
     /// Claims one frame of at most max_payload_length() to write in place. On success `claim` is open.
@@ -52,9 +52,10 @@ class Publication final : public client::PublicationBase {
         term::ClaimedFrame frame;
         const auto position = term::claim_concurrent(log(), ids(), limit(), length, frame);
         if (position >= 0) {
+            frame.audience = audience();
             claim = BufferClaim(frame);
         }
-        return told(position);
+        return claimed(position);
     }
 
     /// Stream position producers have reached; -4 when closed.

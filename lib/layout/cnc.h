@@ -45,6 +45,7 @@ inline constexpr std::size_t kStartTimestampMs = 32;         // i64
 inline constexpr std::size_t kPid = 40;                      // i64
 inline constexpr std::size_t kFilePageSize = 48;             // i32
 // Ours, far behind what Aeron may add:
+inline constexpr std::size_t kHasBells = 72;  // i32: this driver made bells.dat and rings
 inline constexpr std::size_t kArrivals = 80;
 inline constexpr std::size_t kBell = 120;  // u64
 static_assert(kArrivals + Arrivals::kBytes <= kBell);
@@ -103,6 +104,11 @@ class CncFile {
     [[nodiscard]] std::span<std::byte> error_log() const;
     [[nodiscard]] Arrivals arrivals() const { return Arrivals(mapping_.data() + cnc_field::kArrivals); }
     [[nodiscard]] Bell bell() const { return Bell(mapping_.data() + cnc_field::kBell); }
+    /// The driver says so before mark_ready(), which orders it. A bells.dat alone may be an earlier driver's.
+    void show_bells() const { base::store_relaxed<std::int32_t>(mapping_.data(), cnc_field::kHasBells, 1); }
+    [[nodiscard]] bool has_bells() const {
+        return base::load_relaxed<std::int32_t>(mapping_.data(), cnc_field::kHasBells) == 1;
+    }
 
     [[nodiscard]] std::int64_t client_liveness_timeout_ns() const {
         return params_.client_liveness_timeout_ns;

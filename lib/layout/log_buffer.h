@@ -63,6 +63,9 @@ inline constexpr std::size_t kMarksEnd = 4032;
 inline constexpr std::size_t kRingsBell = 4033;
 inline constexpr std::size_t kIsResting = 4034;
 inline constexpr std::size_t kIsUnreachable = 4035;
+// u64, ours: seats as in doorbells.h
+inline constexpr std::size_t kFrameListeners = 4040;
+inline constexpr std::size_t kRoomListeners = 4048;
 }  // namespace log_field
 
 enum class LogType : std::uint8_t { kConcurrentPublication = 0, kExclusivePublication = 1, kImage = 2 };
@@ -228,6 +231,13 @@ class LogBuffer {
         // SYNC(log.resting): acquire; pairs with set_resting().
         return base::load_acquire<std::uint8_t>(metadata_, log_field::kIsResting) != 0;
     }
+    /// Whether the log rests or has listeners, in one branch. It is asked after the frame was committed.
+    [[nodiscard]] bool is_heeded() const {
+        std::atomic_signal_fence(std::memory_order_seq_cst);  // The compiler must keep that order.
+        // relaxed: the caller reads both again.
+        return (base::load_relaxed<std::uint8_t>(metadata_, log_field::kIsResting) |
+                   base::load_relaxed<std::uint64_t>(metadata_, log_field::kFrameListeners)) != 0;
+    }
     /// The sender has learned that its destination cannot be reached.
     void set_unreachable(bool unreachable) const {
         // SYNC(log.unreachable): release; pairs with is_unreachable().
@@ -237,6 +247,9 @@ class LogBuffer {
         // SYNC(log.unreachable): acquire; pairs with set_unreachable().
         return base::load_acquire<std::uint8_t>(metadata_, log_field::kIsUnreachable) != 0;
     }
+    /// The word of the seats that wait for frames, and of those that wait for the publisher limit.
+    [[nodiscard]] std::byte* frame_listeners() const { return metadata_ + log_field::kFrameListeners; }
+    [[nodiscard]] std::byte* room_listeners() const { return metadata_ + log_field::kRoomListeners; }
     [[nodiscard]] LogMetadata read_metadata() const;
 
     /// Position the producers have claimed up to: derived from active term count and tail, clamped to

@@ -13,6 +13,8 @@
 
 namespace fulmar::port {
 
+class Wakeups;
+
 /// Keeps memory mapped while it lives. threads: the bytes are shared, the object has one owner.
 class Mapping {
   public:
@@ -69,6 +71,8 @@ class MemoryMap {
     /// Blocks while the other processes that share these files run on; for start-up only. False: there are
     /// none, as in a simulation.
     [[nodiscard]] virtual bool let_others_run(Duration /*length*/) { return false; }
+    /// How those processes wake each other; null: they cannot block, as in a simulation. threads: any.
+    [[nodiscard]] virtual Wakeups* wakeups() { return nullptr; }
 };
 
 }  // namespace fulmar::port

@@ -120,6 +120,9 @@ class PacketQueue {
 
     /// Whether receive() makes a system call even when nothing has come, and does no other work.
     [[nodiscard]] virtual bool is_costly_to_poll() const { return false; }
+    /// After a receive() that found nothing: a descriptor that is readable when the next one has work. It may
+    /// differ from call to call. -1: the queue has to be polled.
+    [[nodiscard]] virtual int descriptor() const { return -1; }
 
     [[nodiscard]] virtual const QueueStats& stats() const = 0;
 };

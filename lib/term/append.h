@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <span>
 
+#include "layout/audience.h"
 #include "layout/log_buffer.h"
 #include "wire/frame.h"
 
@@ -49,6 +50,7 @@ struct Appended {
 struct ClaimedFrame {
     std::byte* frame = nullptr;
     std::int32_t frame_length = 0;  ///< header included, unaligned
+    layout::Audience audience{};    ///< is told of the commit
 
     [[nodiscard]] std::span<std::byte> payload() const {
         return {frame + wire::kDataHeaderLength,

@@ -328,12 +328,12 @@ inline std::int64_t ExclusiveAppender::append_frame(
 inline void commit(const ClaimedFrame& claim) {
     // SYNC(term.frame): release; pairs with wire::frame_length_acquire in read and scan.
     wire::frame_length_release(claim.frame, claim.frame_length);
+    claim.audience.tell();
 }
 
 inline void abort(const ClaimedFrame& claim) {
     base::store_le(claim.frame, wire::field::kType, static_cast<std::uint16_t>(wire::FrameType::kPad));
-    // SYNC(term.frame): release; pairs with wire::frame_length_acquire in read and scan.
-    wire::frame_length_release(claim.frame, claim.frame_length);
+    commit(claim);
 }
 
 }  // namespace fulmar::term

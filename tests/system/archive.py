@@ -234,7 +234,7 @@ class CommandLine(ArchiveTest):
                 (['--threading', 'many'], ['--threading', "'many'", 'dedicated, shared or inline']),
                 (['--sync', 'often'], ['--sync', "'often'", 'batch, interval:TIME or none']),
                 (['--segment-file-length', '100k'], ['--segment-file-length', 'power of two']),
-                (['--idle', 'sometimes'], ['--idle', 'backoff, yield, spin, noop or sleep']),
+                (['--idle', 'sometimes'], ['--idle', 'backoff, yield, spin, noop, sleep or wake']),
                 (['--control-channel', 'udp://x'], ['--control-channel', 'aeron:udp?endpoint=host:port']),
                 (['--connect-timeout', '0'], ['--connect-timeout', 'at least 1ns']),
                 (['--archive-id', 'one'], ['--archive-id', 'whole number']),

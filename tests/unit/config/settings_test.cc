@@ -138,7 +138,7 @@ TEST_CASE("config: a wrong value is refused by source, key, value and limit") {
              Row{"mtu-length", "", "not a length"}, Row{"mtu-length", "32", "64 to 65504"},
              Row{"driver-timeout", "0", "1ms to 60s"}, Row{"driver-timeout", "ten", "not a duration"},
              Row{"group-tag", "6", "-5 to 5"}, Row{"group-tag", "many", "not a whole number"},
-             Row{"idle", "lazy", "must be backoff, yield, spin, noop or sleep"},
+             Row{"idle", "lazy", "must be backoff, yield, spin, noop, sleep or wake"},
              Row{"strict", "maybe", "must be true or false"}}) {
         CAPTURE(std::string(row.name));
         Loading loading;

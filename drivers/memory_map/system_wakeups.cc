@@ -1,0 +1,153 @@
+#include "drivers/memory_map/system_wakeups.h"
+
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <system_error>
+#include <unistd.h>
+#include <vector>
+
+#include "drivers/memory_map/system_blocker.h"
+
+namespace fulmar::drivers {
+
+namespace {
+
+/// As for the driver's other files, the umask decides who may use it.
+constexpr mode_t kPipeMode = 0666;
+constexpr int kPipeBytes = 4096;
+
+Unexpected<Error> pipes_failure(const std::string& what, const std::string& path) {
+    return fail(
+        ErrorCode::kGeneric, "cannot " + what + " " + path + ": " + std::generic_category().message(errno));
+}
+
+class NamedPipe final : public port::Pipe {
+  public:
+    explicit NamedPipe(int descriptor) : descriptor_(descriptor) {}
+    ~NamedPipe() override { (void)::close(descriptor_); }
+    NamedPipe(const NamedPipe&) = delete;
+    NamedPipe& operator=(const NamedPipe&) = delete;
+
+    [[nodiscard]] int descriptor() const override { return descriptor_; }
+    void drain() override {
+        std::array<char, kPipeBytes> bytes;
+        [[maybe_unused]] const ssize_t count = ::read(descriptor_, bytes.data(), bytes.size());
+    }
+
+  private:
+    int descriptor_;
+};
+
+class NamedPipes final : public port::Pipes {
+  public:
+    NamedPipes(int folder, std::size_t count) : folder_(folder), writers_(count) {
+        for (std::atomic<int>& writer : writers_) {
+            writer.store(-1, std::memory_order_relaxed);
+        }
+    }
+    ~NamedPipes() override {
+        for (const std::atomic<int>& writer : writers_) {
+            if (const int descriptor = writer.load(std::memory_order_relaxed); descriptor >= 0) {
+                (void)::close(descriptor);
+            }
+        }
+        (void)::close(folder_);
+    }
+    NamedPipes(const NamedPipes&) = delete;
+    NamedPipes& operator=(const NamedPipes&) = delete;
+
+    void write(std::size_t seat) override {
+        // SYNC(pipes.writer): acquire and release; the descriptor is open for whoever reads its number.
+        int descriptor = writers_[seat].load(std::memory_order_acquire);
+        if (descriptor < 0) {
+            const int opened = open_pipe(seat);
+            if (opened < 0) {
+                return;  // The sleeper wakes at its deadline, and the next write tries again.
+            }
+            if (writers_[seat].compare_exchange_strong(descriptor, opened, std::memory_order_acq_rel)) {
+                descriptor = opened;
+            } else {
+                (void)::close(opened);
+            }
+        }
+        const char byte = 0;
+        // A full pipe refuses the byte, and is readable already.
+        [[maybe_unused]] const ssize_t count = ::write(descriptor, &byte, 1);
+    }
+
+    [[nodiscard]] std::unique_ptr<port::Pipe> take(std::size_t seat) override {
+        const int descriptor = open_pipe(seat);
+        if (descriptor < 0) {
+            return nullptr;
+        }
+        auto pipe = std::make_unique<NamedPipe>(descriptor);
+        if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0) {
+            return nullptr;
+        }
+        (void)::fcntl(descriptor, F_SETPIPE_SZ, kPipeBytes);  // A user's pipes share a quota of pages.
+        return pipe;
+    }
+
+  private:
+    /// Everybody opens a pipe for reading and writing. A writer is then its own reader and never gets
+    /// SIGPIPE, and a reader never sees a hang-up. Anything but a pipe is left alone.
+    [[nodiscard]] int open_pipe(std::size_t seat) const {
+        const std::string name = std::to_string(seat);
+        struct stat facts {};
+        if (::fstatat(folder_, name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISFIFO(facts.st_mode)) {
+            return -1;
+        }
+        const int descriptor =
+            ::openat(folder_, name.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC | O_NOFOLLOW | O_NOCTTY);
+        if (descriptor >= 0 && (::fstat(descriptor, &facts) != 0 || !S_ISFIFO(facts.st_mode))) {
+            (void)::close(descriptor);
+            return -1;
+        }
+        return descriptor;
+    }
+
+    const int folder_;  ///< A later driver has a new folder, whose pipes are not ours.
+    std::vector<std::atomic<int>> writers_;
+};
+
+class SystemWakeups final : public port::Wakeups {
+  public:
+    [[nodiscard]] std::unique_ptr<port::Blocker> make_blocker() override {
+        return std::make_unique<SystemBlocker>();
+    }
+    [[nodiscard]] Status create_pipes(const std::string& folder, std::size_t count) override {
+        for (std::size_t seat = 0; seat < count; ++seat) {
+            const std::string path = folder + "/" + std::to_string(seat);
+            if (::mkfifo(path.c_str(), kPipeMode) != 0) {
+                return pipes_failure("make the pipe", path);
+            }
+        }
+        return Done{};
+    }
+    [[nodiscard]] Result<std::unique_ptr<port::Pipes>> open_pipes(
+        const std::string& folder, std::size_t count) override {
+        const int descriptor = ::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+        if (descriptor < 0) {
+            return pipes_failure("open", folder);
+        }
+        std::unique_ptr<port::Pipes> pipes = std::make_unique<NamedPipes>(descriptor, count);
+        // A process that may not write to the pipes must not claim that it rings.
+        if (::faccessat(descriptor, "0", R_OK | W_OK, AT_EACCESS) != 0) {
+            return pipes_failure("use the pipes in", folder);
+        }
+        return pipes;
+    }
+};
+
+}  // namespace
+
+port::Wakeups& system_wakeups() {
+    static auto* wakeups = new SystemWakeups();
+    return *wakeups;
+}
+
+}  // namespace fulmar::drivers

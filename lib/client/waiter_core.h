@@ -1,0 +1,90 @@
+/// Decides when a thread polls again, spins, announces its sleep, and blocks.
+/// threads: one owner.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "base/backoff.h"
+#include "fulmar/waiter.h"
+#include "port/clock.h"
+#include "port/wakeups.h"
+#include "wake/wake_flag.h"
+#include "wake/watched.h"
+
+namespace fulmar {
+
+class Waker::Core {
+  public:
+    wake::WakeFlag flag;
+    std::unique_ptr<port::Blocker> blocker;
+};
+
+class Waiter::Core {
+  public:
+    /// The longest sleep while work may come unannounced. The kernel may add its timer slack of 50 us.
+    static constexpr Duration kLookInterval = microseconds(900);
+    /// After so many rounds with work and no announcement, writers need not heed this thread.
+    static constexpr std::uint32_t kBusyRounds = 256;
+
+    /// Without wakeups it never sleeps. Both outlive it.
+    Core(port::Clock& clock, port::Wakeups* wakeups);
+    ~Core();
+    Core(const Core&) = delete;
+    Core& operator=(const Core&) = delete;
+
+    void watch(std::unique_ptr<wake::Watched> watched);
+    void watch(int descriptor);
+    void forget(int descriptor);
+
+    void idle(int work, Instant deadline);
+    [[nodiscard]] bool may_block(int work, Instant deadline);
+    [[nodiscard]] int descriptor() { return shared_ != nullptr ? shared_->blocker->descriptor() : -1; }
+    [[nodiscard]] Waker waker() const { return Waker(shared_); }
+    [[nodiscard]] Instant now() const { return clock_.now(); }
+    [[nodiscard]] const Counts& counts() const { return counts_; }
+
+  private:
+    /// Spinning pays when the answer comes sooner than a sleep and a wake-up take. Where it does not, it
+    /// takes the core from the thread that would answer, so each failure makes the next attempt rarer.
+    class Spin {
+      public:
+        void on_work();
+        /// True: poll again.
+        [[nodiscard]] bool goes_on(Instant now);
+        void on_woken(Duration slept);
+
+      private:
+        Instant until_ = Instant::never();  ///< never: not spinning
+        bool is_due_ = false;               ///< work was done, and the last sleep suggests a spin
+        bool is_promising_ = false;
+        std::uint32_t skips_ = 0;
+        std::uint32_t penalty_ = 1;
+    };
+
+    /// True: nap_ is planned and the flag says asleep. end_sleep() must follow.
+    [[nodiscard]] bool prepare(int work, Instant deadline);
+    void on_work();
+    [[nodiscard]] bool plan(Instant now, Instant deadline);
+    void end_sleep(bool is_woken);
+    void withdraw(std::span<const port::Readable> seen);
+
+    port::Clock& clock_;
+    std::shared_ptr<Waker::Core> shared_;  ///< null: it never sleeps
+    std::vector<std::unique_ptr<wake::Watched>> watched_;
+    std::vector<int> descriptors_;
+    wake::Nap nap_;
+    Instant slept_at_;
+    Spin spin_;
+    base::Backoff look_;
+    Counts counts_;
+    std::uint32_t busy_rounds_ = 0;
+    std::uint32_t yields_ = 0;
+    bool is_announced_ = false;
+    bool is_delegated_ = false;  ///< another event loop does the sleeping
+    bool ends_with_look_ = false;
+};
+
+}  // namespace fulmar
