@@ -1,32 +1,39 @@
-"""Measures the disk alone: how long a short write takes to become durable."""
+"""Measures the disk of the working directory alone: how long a short write takes to become durable.
+
+usage: disk.py SECONDS"""
 from __future__ import annotations
 
+import json
 import os
-import pathlib
+import sys
 import tempfile
 import time
 
-from page import PERCENTILES
-from programs import Figures
+sys.dont_write_bytecode = True
+from page import PERCENTILES  # noqa: E402
+from programs import Figures  # noqa: E402
 
-RECORD = bytes(128)
-FILE_LENGTH = 64 << 20
+BLOCK = bytes(4096)
+BLOCKS = 1024
 
 
-def write_and_sync(folder: pathlib.Path, seconds: float) -> Figures:
-    """Appends records to an allocated file in `folder`, as a log does, and syncs after each one."""
-    times = []
-    with tempfile.TemporaryFile(dir=folder) as file:
-        os.posix_fallocate(file.fileno(), 0, FILE_LENGTH)
+def write_and_sync(seconds: float) -> Figures:
+    """Overwrites one block after the other, and syncs after each. Blocks that were never written would cost a second flush."""
+    times: list[int] = []
+    with tempfile.TemporaryFile(dir='.') as file:
+        for block in range(BLOCKS):
+            os.pwrite(file.fileno(), BLOCK, block * len(BLOCK))
         os.fsync(file.fileno())
         end = time.monotonic() + seconds
-        for offset in range(0, FILE_LENGTH, len(RECORD)):
+        while not times or time.monotonic() < end:
             begin = time.monotonic_ns()
-            os.pwrite(file.fileno(), RECORD, offset)
+            os.pwrite(file.fileno(), BLOCK, len(times) % BLOCKS * len(BLOCK))
             os.fdatasync(file.fileno())
             times.append(time.monotonic_ns() - begin)
-            if time.monotonic() > end:
-                break
     times.sort()
     return {'rate_msgs_per_s': len(times) * 1e9 / sum(times), 'rate_target': 'max',
             'rtt_ns': {name: times[int(percent / 100 * (len(times) - 1))] for name, percent in PERCENTILES.items()}}
+
+
+if __name__ == '__main__':
+    print(json.dumps(write_and_sync(float(sys.argv[1]))))

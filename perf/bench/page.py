@@ -8,7 +8,7 @@ from typing import Any
 from programs import Figures
 
 PERCENTILES = {'p50': 50.0, 'p90': 90.0, 'p99': 99.0, 'p999': 99.9, 'p9999': 99.99}
-COLOURS = ('#0b6e99', '#c0562b', '#6b7f2a')
+COLOURS = ('#0b6e99', '#c0562b', '#6b7f2a', '#8a4f9e')
 WIDTH, HEIGHT, LEFT, BOTTOM = 560, 220, 60, 28
 STYLE = '''body{font:15px/1.5 system-ui,sans-serif;max-width:76em;margin:2em auto;padding:0 1em;color:#222;background:#fff}
 h1{font-size:1.6em}h2{font-size:1.1em;margin:2.2em 0 .4em}table{border-collapse:collapse;margin:.6em 0}
@@ -21,9 +21,10 @@ code,svg text{color:#aaa;fill:#aaa}}'''
 
 
 def duration(ns: float) -> str:
-    for limit, unit, scale in ((1e4, 'ns', 1.0), (1e7, 'us', 1e3), (1e10, 'ms', 1e6)):
-        if ns < limit:
-            return f'{ns / scale:,.0f} {unit}' if scale == 1 else f'{ns / scale:,.1f} {unit}'
+    """With three significant digits."""
+    for unit, scale in (('ns', 1.0), ('us', 1e3), ('ms', 1e6)):
+        if ns / scale < 999.5:
+            return f'{ns / scale:#.3g}'.rstrip('.') + f' {unit}'
     return f'{ns / 1e9:,.1f} s'
 
 
@@ -41,7 +42,7 @@ def _place(percentile: float) -> float:
     return LEFT + (WIDTH - LEFT - 20) * (-math.log10(1 - percentile / 100) - 0.25) / 3.85
 
 
-def curves(sides: dict[str, Figures]) -> str:
+def _curves(sides: dict[str, Figures]) -> str:
     """Percentiles of each side, both axes logarithmic."""
     values = [figures['rtt_ns'][name] for figures in sides.values() for name in PERCENTILES]
     low, high = math.floor(math.log10(max(min(values), 1))), math.ceil(math.log10(max(*values, 2)))
@@ -50,7 +51,7 @@ def curves(sides: dict[str, Figures]) -> str:
     def level(ns: float) -> float:
         return 10 + (HEIGHT - BOTTOM - 10) * (high - math.log10(max(ns, 1))) / (high - low)
 
-    parts = [f'<svg viewBox="0 0 {WIDTH} {HEIGHT}" width="{WIDTH}" role="img" aria-label="percentiles">']
+    parts = []
     for exponent in range(low, high + 1):
         y = level(10 ** exponent)
         parts.append(f'<line x1="{LEFT}" x2="{WIDTH - 10}" y1="{y:.1f}" y2="{y:.1f}" stroke="#8884"/>'
@@ -60,7 +61,23 @@ def curves(sides: dict[str, Figures]) -> str:
     for colour, figures in zip(COLOURS, sides.values()):
         points = ' '.join(f'{_place(at):.1f},{level(figures["rtt_ns"][name]):.1f}' for name, at in PERCENTILES.items())
         parts.append(f'<polyline points="{points}" fill="none" stroke="{colour}" stroke-width="2.5"/>')
-    return ''.join([*parts, '</svg>'])
+    return '\n'.join(parts)
+
+
+def curves(sides: dict[str, Figures]) -> str:
+    return f'<svg viewBox="0 0 {WIDTH} {HEIGHT}" width="{WIDTH}" role="img" aria-label="percentiles">{_curves(sides)}</svg>'
+
+
+def picture(row: dict[str, Any]) -> str:
+    """A row's curves as a file of their own, with a title and a legend."""
+    top = 26 + 16 * len(row['sides'])
+    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {top + HEIGHT}" width="{WIDTH}" '
+             'font-family="sans-serif" font-size="11" fill="#444">', '<rect width="100%" height="100%" fill="#fff"/>',
+             f'<text x="{LEFT}" y="18" font-size="13" font-weight="bold">{html.escape(row["name"])}</text>']
+    for i, (colour, name) in enumerate(zip(COLOURS, row['sides'])):
+        parts.append(f'<rect x="{LEFT}" y="{31 + 16 * i}" width="14" height="3" fill="{colour}"/>'
+                     f'<text x="{LEFT + 20}" y="{36 + 16 * i}">{html.escape(name)}</text>')
+    return '\n'.join([*parts, f'<g transform="translate(0 {top})">', _curves(row['sides']), '</g></svg>\n'])
 
 
 def bars(sides: dict[str, Figures]) -> str:
@@ -86,16 +103,22 @@ def _table(row: dict[str, Any]) -> str:
     return '<table>' + ''.join(f'<tr>{line}</tr>' for line in lines) + '</table>'
 
 
+def stamp(result: dict[str, Any]) -> str:
+    """Where and how it was measured."""
+    facts = ', '.join(f'{name} {value}' for name, value in result['env'].items())
+    hosts = ' The ends ran on {} and {}.'.format(*result['hosts']) if result.get('hosts') else ''
+    runs = f'medians of {result["runs"]} runs, in which the sides took turns' if result['runs'] > 1 else 'from one run'
+    return f'Measured with {facts}.{hosts} The figures are {runs}.'
+
+
 def page(result: dict[str, Any]) -> str:
-    stamp = ', '.join(f'{html.escape(str(name))} {html.escape(str(value))}' for name, value in result['env'].items())
-    runs = f'medians of {result["runs"]} runs, in which the sides took turns' if result['runs'] > 1 else 'one run'
     parts = ['<!doctype html><html lang="en"><head><meta charset="utf-8"><title>How fast Fulmar is here</title>',
              f'<meta name="viewport" content="width=device-width"><style>{STYLE}</style></head><body>',
-             f'<h1>How fast Fulmar is here</h1><p>{stamp}; {runs}.</p>']
+             f'<h1>How fast Fulmar is here</h1><p>{html.escape(stamp(result))}</p>']
     for row in result['rows']:
-        picture = curves(row['sides']) if row['is_latency'] else bars(row['sides'])
-        parts.append(f'<h2>{html.escape(row["name"])}</h2><div class="row">{picture}{_table(row)}</div>'
-                     f'<code>fulmar-perf {html.escape(row["command"])}</code>')
+        drawn = curves(row['sides']) if row['is_latency'] else bars(row['sides'])
+        parts.append(f'<h2>{html.escape(row["subject"].capitalize())}: {html.escape(row["name"])}</h2>'
+                     f'<div class="row">{drawn}{_table(row)}</div><code>{html.escape(row["command"])}</code>')
     for name, why in result['failed'].items():
         parts.append(f'<h2>{html.escape(name)}</h2><p class="late">{html.escape(why)}</p>')
     return ''.join([*parts, '</body></html>\n'])

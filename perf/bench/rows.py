@@ -1,182 +1,230 @@
 """What is measured, and beside what: each row has sides that take turns, so that both meet the same machine."""
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import functools
-import os
-import tempfile
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 
-import disk
-import wires
 from programs import Figures, Programs
+from wires import Wire
 
-CHANNEL = 'aeron:udp?endpoint=10.99.7.1:40123'
-LOOPBACK = 'aeron:udp?endpoint=127.0.0.1:40123'
-REPLIES = 'aeron:udp?endpoint=127.0.0.1:40124'
+REQUESTS, REPLIES = 40123, 40124
+ECHO, STREAM = ('ping', 'pong'), ('pub', 'sub')
 FULMAR = 'Fulmar'
 DEVICE = 'the device alone'
 PEER = 'stock driver'
 
+Side = Callable[[], Figures]
+
 
 @dataclasses.dataclass(frozen=True)
 class Row:
-    """`is_latency`: round trips are compared, else messages a second."""
+    """`is_latency`: round trips are compared, else messages a second. `picture` names the file that gets its curves."""
+    subject: str
     name: str
     command: str
     is_latency: bool
-    sides: Mapping[str, Callable[[], Figures]]
+    sides: Mapping[str, Side]
     is_quick: bool = True
+    picture: str | None = None
 
 
-def _joined_by_memif(programs: Programs, test: str, roles: tuple[str, str], arguments: list[str]) -> Figures:
-    """Two processes with a driver each, or with the device alone, over shared memory. The second comes first, and ends with
-    the first."""
-    with tempfile.TemporaryDirectory(prefix='fulmar-bench-') as folder:
-        def end(role: str, side: str, address: int) -> list[str]:
-            return [test, f'--role={role}', '--inline', '--port', f'memif:{side}:{folder}/s.sock,ip=10.99.7.{address}/24',
-                    '--channel', CHANNEL, *arguments]
-        return programs.measure([*end(roles[0], 'client', 2), '--duration', str(programs.seconds)],
-                                end(roles[1], 'server', 1))
+def _perf(*arguments: str) -> str:
+    return ' '.join(['fulmar-perf', *arguments])
 
 
-def _joined_by_veth(programs: Programs, device: str, test: str, roles: tuple[str, str], arguments: list[str]) -> Figures:
-    """The same between two network namespaces."""
-    with wires.veth_pair() as ends:
-        def end(role: str, interface: str, address: int) -> list[str]:
-            return [test, f'--role={role}', '--inline', '--port', f'{device}:{interface},ip=10.99.7.{address}/24',
-                    '--channel', CHANNEL, *arguments]
-        (first, one), (second, other) = ends
-        return programs.measure([*end(roles[0], one, 2), '--duration', str(programs.seconds)], end(roles[1], other, 1),
-                                (first, second))
+def _of_one_run(run: Callable[[], tuple[Figures, Figures]]) -> tuple[Side, Side]:
+    """Two sides of a program that measures its own floor."""
+    floors: list[Figures] = []
+
+    def first() -> Figures:
+        figures, floor = run()
+        floors.append(floor)
+        return figures
+    return first, floors.pop
 
 
-def _by_driver(programs: Programs, is_peer: bool, test: str, roles: tuple[str, str] | None, arguments: list[str]) -> Figures:
-    """fulmar-perf as the client of a driver in a process of its own."""
-    with programs.driver(is_peer) as directory:
-        def end(role: str | None) -> list[str]:
-            return [test, *([f'--role={role}'] if role else []), '--dir', directory,
-                    *(['--channel', LOOPBACK] if test != 'ipc' else []), *arguments]
-        length = ['--duration', str(programs.seconds)]
-        return programs.measure([*end(None), *length]) if roles is None \
-            else programs.measure([*end(roles[0]), *length], end(roles[1]))
+# ---- two ends on a wire
 
 
-def _echo(programs: Programs, size: int, rate: int | None) -> Row:
-    length = ['--size', str(size)] + ([] if rate is None else ['--rate', str(rate)])
-    at = 'one at a time' if rate is None else f'{rate:,}/s'
-    return Row(f'round trip of {size} B over memif, {at}', f'echo {" ".join(length)}', True, {
-        FULMAR: functools.partial(_joined_by_memif, programs, 'echo', ('ping', 'pong'), length),
-        DEVICE: functools.partial(_joined_by_memif, programs, 'raw', ('ping', 'pong'), length)},
-        is_quick=rate is None or size == 32)
+def _channel(address: str, port: int) -> str:
+    return f'aeron:udp?endpoint={address}:{port}'
 
 
-def _among_idle(programs: Programs, name: str, pace: list[str]) -> Row:
+def _inline(programs: Programs, wire: Wire, test: str, roles: tuple[str, str], arguments: Sequence[str]) -> Side:
+    """Two processes, each with its driver inside or with the device alone."""
+    def run() -> Figures:
+        with wire.ends() as (first, other):
+            both = ['--inline', '--channel', _channel(other.address, REQUESTS), *arguments]
+            if roles == ECHO and first.port == 'udp':
+                both += ['--reply-channel', _channel(first.address, REPLIES)]
+            return programs.measure(
+                [test, f'--role={roles[0]}', '--port', first.port, *both, '--duration', str(programs.seconds)],
+                [test, f'--role={roles[1]}', '--port', other.port, *both], (first.host, other.host))
+    return run
+
+
+def _attached(programs: Programs, wire: Wire, is_peer: bool, test: str, roles: tuple[str, str],
+              arguments: Sequence[str]) -> Figures:
+    """Two clients of a driver in a process of its own. Each machine has one driver."""
+    with contextlib.ExitStack() as stack:
+        first, other = stack.enter_context(wire.ends())
+        drivers = {host: stack.enter_context(programs.driver(host, is_peer)) for host in {first.host, other.host}}
+        both = ['--channel', _channel(other.address, REQUESTS), *arguments]
+        if roles == ECHO:
+            both += ['--reply-channel', _channel(first.address, REPLIES)]
+        figures = programs.measure(
+            [test, f'--role={roles[0]}', '--dir', drivers[first.host], *both, '--duration', str(programs.seconds)],
+            [test, f'--role={roles[1]}', '--dir', drivers[other.host], *both], (first.host, other.host))
+    return figures
+
+
+def _echo(programs: Programs, wire: Wire, size: int, rate: int | None = None, picture: str | None = None) -> Row:
+    arguments = ['--size', str(size), *([] if rate is None else ['--rate', str(rate)])]
+    sides = {FULMAR: _inline(programs, wire, 'echo', ECHO, arguments), DEVICE: _inline(programs, wire, 'raw', ECHO, arguments)}
+    return Row('round trips', f'{size} B over {wire.name}' + ('' if rate is None else f', {rate:,}/s'),
+               _perf('echo', *arguments), True, sides, picture=picture)
+
+
+def _among_idle(programs: Programs, wire: Wire, name: str, pace: Sequence[str]) -> Row:
     arguments = ['--size', '32', *pace]
     idle = [*arguments, '--idle', '1000']
-    return Row(f'{name} over memif, beside 1,000 idle streams each way', f'echo {" ".join(idle)}', True, {
-        FULMAR: functools.partial(_joined_by_memif, programs, 'echo', ('ping', 'pong'), idle),
-        'without them': functools.partial(_joined_by_memif, programs, 'echo', ('ping', 'pong'), arguments)})
+    return Row('round trips', f'{name} over {wire.name}', _perf('echo', *idle), True, {
+        'beside 1,000 idle streams each way': _inline(programs, wire, 'echo', ECHO, idle),
+        'without them': _inline(programs, wire, 'echo', ECHO, arguments)})
 
 
-def _stream(programs: Programs, size: int) -> Row:
+def _stream(programs: Programs, wire: Wire, size: int, is_quick: bool = True) -> Row:
     arguments = ['--size', str(size), '--check', 'header']
-    return Row(f'stream of {size} B over memif', f'stream {" ".join(arguments)}', False, {
-        FULMAR: functools.partial(_joined_by_memif, programs, 'stream', ('pub', 'sub'), arguments),
-        f'{DEVICE}, one copy on each side': functools.partial(
-            _joined_by_memif, programs, 'raw', ('pub', 'sub'), [*arguments, '--copy'])})
+    return Row('streams', f'{size} B over {wire.name}', _perf('stream', *arguments), False, {
+        FULMAR: _inline(programs, wire, 'stream', STREAM, arguments),
+        f'{DEVICE}, one copy on each side': _inline(programs, wire, 'raw', STREAM, [*arguments, '--copy'])}, is_quick)
 
 
-def _over_veth(programs: Programs, device: str) -> list[Row]:
-    def side(test: str, roles: tuple[str, str], arguments: list[str]) -> Callable[[], Figures]:
-        return functools.partial(_joined_by_veth, programs, device, test, roles, arguments)
-    length, header = ['--size', '32'], ['--size', '1344', '--check', 'header']
-    return [
-        Row(f'round trip of 32 B over {device}', f'echo {" ".join(length)}', True, {
-            FULMAR: side('echo', ('ping', 'pong'), length), DEVICE: side('raw', ('ping', 'pong'), length)}),
-        Row(f'stream of 1344 B over {device}', f'stream {" ".join(header)}', False, {
-            FULMAR: side('stream', ('pub', 'sub'), header), DEVICE: side('raw', ('pub', 'sub'), header)}, is_quick=False)]
-
-
-class _Recording:
-    """What is recorded of a stream, and what a plain program writes of the same in the same run."""
-
-    def __init__(self, programs: Programs, sync: str) -> None:
-        self._programs = programs
-        self._arguments = ['archive', '--sync', sync, '--bytes', '256m', '--rounds', '1', '--duration', '0.2']
-        self._last: Figures = {}
-
-    def row(self) -> Row:
-        return Row(f'recording of 288 B messages, {" ".join(self._arguments[1:3])}', ' '.join(self._arguments), False, {
-            FULMAR: self._recorded, 'a plain writer': self._plain}, is_quick='batch' in self._arguments)
-
-    def _recorded(self) -> Figures:
-        self._last = self._programs.measure(self._arguments)
-        return self._figures(self._last['record_msgs_s'])
-
-    def _plain(self) -> Figures:
-        return self._figures(self._last['record_msgs_s'] / self._last['ratio'])
-
-    def _figures(self, messages: float) -> Figures:
-        return {'rate_msgs_per_s': messages, 'rate_target': 'max', 'env': self._last['environment']}
-
-
-def _beside_peer(programs: Programs, name: str, is_latency: bool, test: str, roles: tuple[str, str] | None,
-                 arguments: list[str]) -> Row:
-    sides = {FULMAR: functools.partial(_by_driver, programs, False, test, roles, arguments)}
-    if programs.aeronmd is not None:
-        sides[PEER] = functools.partial(_by_driver, programs, True, test, roles, arguments)
-    return Row(name, f'{test} {" ".join(arguments)}', is_latency, sides)
-
-
-def _alone(programs: Programs, name: str, is_latency: bool, arguments: list[str], is_quick: bool = True) -> Row:
-    return Row(name, ' '.join(arguments), is_latency, {FULMAR: functools.partial(programs.measure, arguments)}, is_quick)
-
-
-def _durable_command(programs: Programs) -> Row:
-    def command(members: str) -> list[str]:
-        return ['cluster', '--members', members, '--memif', '--durability', 'quorum', '--duration', str(programs.seconds)]
-    return Row('a durable command over memif, one at a time', ' '.join(command('3')), True, {
-        'one member': functools.partial(programs.measure, command('1')),
-        'three members on one disk': functools.partial(programs.measure, command('3')),
-        'one write and sync of the disk': functools.partial(disk.write_and_sync, programs.out, programs.seconds)})
-
-
-def all_rows(programs: Programs) -> list[Row]:
-    rows = [_echo(programs, 32, None), _echo(programs, 288, None), _echo(programs, 32, 50_000),
-            _among_idle(programs, 'round trip', []),
+def device_rows(programs: Programs, wire: Wire) -> list[Row]:
+    return [_echo(programs, wire, 32, picture='round-trip'), _echo(programs, wire, 288), _echo(programs, wire, 32, 50_000),
+            _among_idle(programs, wire, 'a busy stream of 32 B', []),
             # At this rate the measured stream rests between two messages, too.
-            _among_idle(programs, 'round trip of a first message', ['--rate', '200']),
-            *(_stream(programs, size) for size in (32, 288, 1344))]
-    rows += [
-        _beside_peer(programs, 'round trip of 32 B over kernel sockets', True, 'echo', ('ping', 'pong'),
-                     ['--size', '32', '--reply-channel', REPLIES, '--warmup', '1000']),
-        _beside_peer(programs, 'stream of 32 B over kernel sockets', False, 'stream', ('pub', 'sub'),
-                     ['--size', '32', '--check', 'header']),
-        _beside_peer(programs, 'stream of 1344 B over kernel sockets', False, 'stream', ('pub', 'sub'),
-                     ['--size', '1344', '--check', 'header'])]
-    rows += [
-        _beside_peer(programs, 'round trip of 32 B between processes of one machine', True, 'ipc', None, ['--size', '32']),
-        _beside_peer(programs, 'stream of 32 B between processes of one machine', False, 'ipc', ('pub', 'sub'),
-                     ['--size', '32', '--check', 'header']),
-        _beside_peer(programs, 'stream of 1024 B between processes of one machine', False, 'ipc', ('pub', 'sub'),
-                     ['--size', '1024', '--check', 'header'])]
-    if wires.is_possible():
-        rows += _over_veth(programs, 'af_packet') + _over_veth(programs, 'af_xdp')
-    rows += [_Recording(programs, sync).row() for sync in ('none', 'batch')]
-    rows.append(_durable_command(programs))
-    for medium in ('memif', 'udp'):
-        by = ['--memif'] if medium == 'memif' else []
-        members = ['--members', '3', *by, '--durability', 'memory', '--logs', programs.logs,
-                   '--duration', str(programs.seconds)]
-        rows += [
-            _alone(programs, f'a command to a cluster of three over {medium}, one at a time', True, ['cluster', *members]),
-            _alone(programs, f'commands to it over {medium}, 500 in flight', False,
-                   ['cluster', *members, '--in-flight', '500']),
-            _alone(programs, f'a message through a sequencer and its answer over {medium}, one at a time', True,
-                   ['sequencer', *members]),
-            _alone(programs, f'messages and answers through it over {medium}, 4,000 in flight', False,
-                   ['sequencer', *members, '--in-flight', '4000'])]
-    if os.cpu_count() == 1:
-        rows = [row for row in rows if DEVICE not in row.sides]  # two that poll would wait for each other
-    return rows
+            _among_idle(programs, wire, 'a first message of 32 B', ['--rate', '200']),
+            *(_stream(programs, wire, size) for size in (32, 288, 1344))]
+
+
+def second_device_rows(programs: Programs, wire: Wire) -> list[Row]:
+    return [_echo(programs, wire, 32), _stream(programs, wire, 1344, is_quick=False)]
+
+
+def _with_peer(programs: Programs, side: Callable[[bool], Figures]) -> dict[str, Side]:
+    drivers = {FULMAR: False} if programs.peer is None else {FULMAR: False, PEER: True}
+    return {name: functools.partial(side, is_peer) for name, is_peer in drivers.items()}
+
+
+def socket_rows(programs: Programs, wire: Wire) -> list[Row]:
+    def row(subject: str, size: int, test: str, roles: tuple[str, str], *more: str) -> Row:
+        arguments = ['--size', str(size), *more]
+        return Row(subject, f'{size} B over {wire.name}, through a separate driver', _perf(test, *arguments), roles == ECHO,
+                   _with_peer(programs, lambda is_peer: _attached(programs, wire, is_peer, test, roles, arguments)))
+    return [row('round trips', 32, 'echo', ECHO, '--warmup', '1000'),
+            *(row('streams', size, 'stream', STREAM, '--check', 'header') for size in (32, 1344))]
+
+
+# ---- one machine
+
+
+def relay_rows(programs: Programs, loopback: Wire) -> list[Row]:
+    def relay(way: str, sockets: int) -> Side:
+        command = [programs.here.program('perf/micro/socket_relay'), way, str(sockets), str(programs.seconds)]
+        return functools.partial(programs.run, command)
+    return [Row('round trips', '32 B over kernel sockets on loopback', _perf('echo --size 32 --inline --port udp'), True,
+                {FULMAR: _inline(programs, loopback, 'echo', ECHO, ['--size', '32']), 'a bare relay': relay('recvmmsg', 1)}),
+            Row('sockets', 'a bare relay that watches 8 sockets', 'socket_relay WAY 8 SECONDS', True,
+                {way: relay(way, 8) for way in ('recvmmsg', 'epoll', 'io_uring', 'io_uring-deferred')}, is_quick=False)]
+
+
+def ipc_rows(programs: Programs) -> list[Row]:
+    def run(roles: tuple[str, str] | None, arguments: Sequence[str], offers: Sequence[str], is_peer: bool) -> Figures:
+        with programs.driver(programs.here, is_peer) as directory:
+            both = ['ipc', '--dir', directory, *arguments]
+            first = [*both, *offers, '--duration', str(programs.seconds)]
+            return programs.measure(first) if roles is None \
+                else programs.measure([*first, f'--role={roles[0]}'], [*both, f'--role={roles[1]}'])
+
+    def stream(size: int, name: str = '', *offers: str) -> Row:
+        arguments = ['--size', str(size), '--check', 'header']
+        return Row('streams', f'{size} B over IPC{name}', _perf('ipc', *arguments, *offers), False,
+                   _with_peer(programs, functools.partial(run, STREAM, arguments, offers)))
+    return [Row('round trips', '32 B over IPC', _perf('ipc --size 32'), True,
+                _with_peer(programs, functools.partial(run, None, ['--size', '32'], []))),
+            stream(32), stream(32, ', 32 in one offer', '--batch', '32'), stream(1024)]
+
+
+def archive_rows(programs: Programs) -> list[Row]:
+    def row(sync: str) -> Row:
+        arguments = ['archive', '--sync', sync, '--bytes', '256m', '--rounds', '1', '--duration', '0.2']
+
+        def run() -> tuple[Figures, Figures]:
+            found = programs.measure(arguments)
+            recorded = {'rate_msgs_per_s': found['record_msgs_s'], 'rate_target': 'max', 'env': found['environment']}
+            return recorded, {**recorded, 'rate_msgs_per_s': found['record_msgs_s'] / found['ratio']}
+        return Row('archive', f'recording 288 B with --sync {sync}', _perf(*arguments), False,
+                   dict(zip((FULMAR, 'a plain writer'), _of_one_run(run))), is_quick=sync == 'batch')
+    return [row('none'), row('batch')]
+
+
+def _members(programs: Programs, test: str, count: int, medium: str, durability: str, *more: str) -> list[str]:
+    # Logs that are not synced stay off the disk, whose writes would be measured too.
+    return [test, '--members', str(count), *(['--memif'] if medium == 'memif' else []), '--durability', durability,
+            *(['--logs', '/dev/shm'] if durability == 'memory' else []), *more, '--duration', str(programs.seconds)]
+
+
+def _disk(programs: Programs) -> Side:
+    return functools.partial(programs.run, ['python3', str(programs.here.top / 'perf/bench/disk.py'), str(programs.seconds)])
+
+
+def _of_members(programs: Programs, subject: str, name: str, commands: Mapping[str, list[str]], is_latency: bool,
+                floor: Mapping[str, Side] | None = None, picture: str | None = None) -> Row:
+    sides = {side: functools.partial(programs.measure, command) for side, command in commands.items()}
+    return Row(subject, name, _perf(*next(iter(commands.values()))), is_latency, {**sides, **(floor or {})}, picture=picture)
+
+
+def cluster_rows(programs: Programs) -> list[Row]:
+    def command(count: int, medium: str, durability: str, *more: str) -> list[str]:
+        return _members(programs, 'cluster', count, medium, durability, *more)
+    many = ['--in-flight', '500']
+    return [
+        _of_members(programs, 'cluster', 'one command at a time, three members in memory',
+                    {medium: command(3, medium, 'memory') for medium in ('memif', 'udp')}, True),
+        _of_members(programs, 'cluster', 'one command at a time, at quorum over memif',
+                    {'one member': command(1, 'memif', 'quorum'), 'three members on one disk': command(3, 'memif', 'quorum')},
+                    True, {'one write and sync of the disk': _disk(programs)}, picture='durable-command'),
+        _of_members(programs, 'cluster', '500 commands at a time, three members',
+                    {'memory, memif': command(3, 'memif', 'memory', *many), 'memory, udp': command(3, 'udp', 'memory', *many),
+                     'quorum, memif': command(3, 'memif', 'quorum', *many)}, False)]
+
+
+def sequencer_rows(programs: Programs) -> list[Row]:
+    def commands(*more: str) -> dict[str, list[str]]:
+        return {f'{durability}, {medium}': _members(programs, 'sequencer', 3, medium, durability, *more)
+                for durability in ('memory', 'quorum') for medium in ('memif', 'udp')}
+    many = ['--in-flight', '4000']
+    jumbo = {name: command for name, command in commands(*many, '--mtu', '8192').items() if 'memif' in name}
+    return [_of_members(programs, 'sequencer', 'one message and its answer at a time', commands(), True, picture='sequencer'),
+            _of_members(programs, 'sequencer', '4,000 at a time', commands(*many), False),
+            _of_members(programs, 'sequencer', '4,000 at a time, with an MTU of 8,192', jumbo, False)]
+
+
+def separate_process_rows(programs: Programs) -> list[Row]:
+    def row(durability: str, rate: int) -> Row:
+        arguments = ['--durability', durability, '--rates', str(rate), '--seconds', f'{2 * programs.seconds:g}']
+
+        def run() -> tuple[Figures, Figures]:
+            found = programs.run(['env', '-C', str(programs.here.top), 'python3', '-B', 'tests/lab/separate_processes.py',
+                                  *arguments, '--idle-seconds', '1', '--json'])
+            paced = {'rate_msgs_per_s': rate, 'rate_target': rate}
+            return ({**paced, 'rtt_ns': found['rows'][0]['rtt_ns'], 'idle': found['idle'][durability]},
+                    {**paced, 'rtt_ns': found['rows'][0]['chain_ns']})
+        return Row('separate processes', f'{rate:,} orders/s, {durability}',
+                   ' '.join(['scripts/lab separate-processes', *arguments]), True,
+                   dict(zip((FULMAR, 'a bare chain of relays'), _of_one_run(run))), is_quick=rate == 200,
+                   picture='separate-processes' if (durability, rate) == ('memory', 200) else None)
+    return [row(durability, rate) for durability in ('memory', 'quorum') for rate in (200, 4000)]

@@ -1,38 +1,84 @@
-"""Two network namespaces joined by a veth pair, for drivers that take an interface from the kernel."""
+"""What joins the two ends of a measurement: shared memory, a veth pair between network namespaces, or two machines' cards."""
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import os
 import shutil
-import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
-from programs import Failed
+from hosts import Host
 
 
-def is_possible() -> bool:
+@dataclasses.dataclass(frozen=True)
+class End:
+    """`port` is what fulmar-perf takes after --port, and `address` is its IP address."""
+    host: Host
+    port: str
+    address: str
+
+
+Ends = tuple[End, End]
+
+
+@dataclasses.dataclass(frozen=True)
+class Wire:
+    """`ends` lays the wire for one run. The first end asks or publishes."""
+    name: str
+    ends: Callable[[], contextlib.AbstractContextManager[Ends]]
+
+
+def _end(host: Host, device: str, number: int) -> End:
+    return End(host, f'{device},ip=10.99.7.{number}/24', f'10.99.7.{number}')
+
+
+def memif(here: Host) -> Wire:
+    @contextlib.contextmanager
+    def ends() -> Iterator[Ends]:
+        folder = here.ask('mktemp', '-d', '-t', 'fulmar-bench-XXXXXX')
+        try:
+            yield _end(here, f'memif:client:{folder}/s.sock', 2), _end(here, f'memif:server:{folder}/s.sock', 1)
+        finally:
+            here.ask('rm', '-rf', '--', folder)
+    return Wire('memif', ends)
+
+
+def can_make_veth() -> bool:
     return os.geteuid() == 0 and shutil.which('ip') is not None
 
 
-def _ip(*arguments: str) -> None:
-    done = subprocess.run(['ip', *arguments], capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise Failed(f'ip {" ".join(arguments)}: {done.stderr.strip()}')
+def veth(here: Host, device: str) -> Wire:
+    """Two network namespaces, which go afterwards, for devices that take an interface from the kernel."""
+    @contextlib.contextmanager
+    def ends() -> Iterator[Ends]:
+        spaces = [f'fulmar-bench-{side}-{os.getpid()}' for side in 'ab']
+        interfaces = [f'f{side}{os.getpid()}' for side in 'ab']
+        with contextlib.ExitStack() as stack:
+            for space in spaces:
+                here.ask('ip', 'netns', 'add', space)
+                stack.callback(here.ask, 'ip', 'netns', 'del', space)
+            here.ask('ip', 'link', 'add', interfaces[0], 'netns', spaces[0], 'type', 'veth',
+                     'peer', 'name', interfaces[1], 'netns', spaces[1])
+            for space, interface in zip(spaces, interfaces):
+                here.ask('ip', '-n', space, 'link', 'set', interface, 'up')
+            yield (_end(here.within(spaces[0]), f'{device}:{interfaces[0]}', 2),
+                   _end(here.within(spaces[1]), f'{device}:{interfaces[1]}', 1))
+    return Wire(f'{device} on veth', ends)
 
 
-@contextlib.contextmanager
-def veth_pair() -> Iterator[list[tuple[str, str]]]:
-    """Gives name and interface of both namespaces, which go afterwards."""
-    tag = os.getpid()
-    ends = [(f'fulmar-bench-{side}-{tag}', f'f{side}{tag}') for side in 'ab']
-    try:
-        for namespace, _ in ends:
-            _ip('netns', 'add', namespace)
-        (first, one), (second, other) = ends
-        _ip('link', 'add', one, 'netns', first, 'type', 'veth', 'peer', 'name', other, 'netns', second)
-        for namespace, interface in ends:
-            _ip('-n', namespace, 'link', 'set', interface, 'up')
-        yield ends
-    finally:
-        for namespace, _ in ends:
-            subprocess.run(['ip', 'netns', 'del', namespace], capture_output=True, check=False)
+def address_of(port: str) -> str | None:
+    """The IP address that a port's description names."""
+    return next((each[3:].split('/')[0] for each in port.split(',') if each.startswith('ip=')), None)
+
+
+def cards(hosts: tuple[Host, Host], ports: tuple[str, str]) -> Wire:
+    """A port without an address gets one. That is enough between two cards of one network segment."""
+    def end(side: int) -> End:
+        address = address_of(ports[side])
+        return _end(hosts[side], ports[side], 2 - side) if address is None else End(hosts[side], ports[side], address)
+    return Wire(ports[0].split(':')[0], lambda: contextlib.nullcontext((end(0), end(1))))
+
+
+def sockets(hosts: tuple[Host, Host], addresses: tuple[str, str]) -> Wire:
+    ends = End(hosts[0], 'udp', addresses[0]), End(hosts[1], 'udp', addresses[1])
+    return Wire('kernel sockets', lambda: contextlib.nullcontext(ends))
