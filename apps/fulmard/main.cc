@@ -64,10 +64,13 @@ const char* wait_for_end(int signal_fd, MediaDriver& driver, daemon::Supervisor&
 const char* poll_until_end(
     MediaDriver& driver, config::IdleStrategy strategy, int signal_fd, daemon::Supervisor& supervisor) {
     drivers::Idle idle(strategy);
+    Waiter waiter;
+    waiter.watch(driver);
+    waiter.watch(signal_fd);
     int rounds = 0;
     while (!driver.terminate_requested()) {
         const int work = driver.poll();
-        idle.idle(work);
+        idle.idle(work, waiter);
         if (work == 0 || ++rounds % 1024 == 0) {
             supervisor.tell_alive();
             if (drivers::is_signalled(signal_fd)) {

@@ -165,9 +165,9 @@ void add_threads(SettingTable& table, DriverSettings& s) {
         "Core of the sender, and of the thread that sends and receives in shared-network mode; -1 for none.");
     table.add({"receiver-cpu-affinity", "aeron.receiver.cpu.affinity"}, s.receiver_cpu, kCpu,
         "Core of the receiver; -1 for none.");
-    const auto idle = config::idle_strategy_words();
+    const auto idle = config::driver_idle_words();
     table.add({"conductor-idle-strategy", "aeron.conductor.idle.strategy"}, s.conductor_idle, idle,
-        "backoff, yield, spin, noop or sleep.");
+        "auto, wake, backoff, yield, spin, noop or sleep. auto spins on a core of its own, and is wake elsewhere.");
     table.add({"sender-idle-strategy", "aeron.sender.idle.strategy"}, s.sender_idle, idle,
         "As conductor-idle-strategy.");
     table.add({"receiver-idle-strategy", "aeron.receiver.idle.strategy"}, s.receiver_idle, idle,

@@ -34,11 +34,11 @@ struct DriverSettings : agent::DriverOptions {
     std::int32_t conductor_cpu = -1;
     std::int32_t sender_cpu = -1;
     std::int32_t receiver_cpu = -1;
-    config::IdleStrategy conductor_idle = config::IdleStrategy::kBackoff;
-    config::IdleStrategy sender_idle = config::IdleStrategy::kBackoff;
-    config::IdleStrategy receiver_idle = config::IdleStrategy::kBackoff;
-    config::IdleStrategy shared_network_idle = config::IdleStrategy::kBackoff;
-    config::IdleStrategy shared_idle = config::IdleStrategy::kBackoff;
+    config::IdleStrategy conductor_idle = config::IdleStrategy::kAuto;
+    config::IdleStrategy sender_idle = config::IdleStrategy::kAuto;
+    config::IdleStrategy receiver_idle = config::IdleStrategy::kAuto;
+    config::IdleStrategy shared_network_idle = config::IdleStrategy::kAuto;
+    config::IdleStrategy shared_idle = config::IdleStrategy::kAuto;
 
     std::int64_t nak_retry_ratio = 100;  ///< nak_retry in multiples of nak_delay
     bool print_configuration = false;

@@ -49,7 +49,7 @@ class Idle {
 
     /// The strategy `wake` sleeps in `waiter`, at most until `deadline`. The others ignore both.
     void idle(int work, Waiter& waiter, Instant deadline = Instant::never()) {
-        if (strategy_ == config::IdleStrategy::kWake) {
+        if (strategy_ == config::IdleStrategy::kWake || strategy_ == config::IdleStrategy::kAuto) {
             waiter.idle(work, deadline);
         } else {
             idle(work);
@@ -62,6 +62,7 @@ class Idle {
             case config::IdleStrategy::kNoOp: break;
             case config::IdleStrategy::kSpin: spin_.idle(work); break;
             case config::IdleStrategy::kYield: yield_.idle(work); break;
+            case config::IdleStrategy::kAuto:
             case config::IdleStrategy::kWake:
             case config::IdleStrategy::kBackoff: backoff_.idle(work); break;
             case config::IdleStrategy::kSleep:

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "agent/driver_core.h"
+#include "agent/driver_watch.h"
+#include "client/waiter_core.h"
 #include "config/port_spec.h"
 #include "config/settings_loader.h"
 #include "config/text.h"
@@ -51,6 +53,14 @@ std::uint64_t random_seed() {
     return (std::uint64_t{device()} << 32) | device();
 }
 
+agent::Agents agents_of(const std::string& role) {
+    const bool is_shared = role == "driver";
+    const bool is_network = is_shared || role == "network";
+    return {.conductor = is_shared || role == "conductor",
+        .sender = is_network || role == "sender",
+        .receiver = is_network || role == "receiver"};
+}
+
 class RunningDriver final : public MediaDriver {
   public:
     RunningDriver(DriverCallbacks callbacks, bool has_resource_thread)
@@ -84,6 +94,16 @@ class RunningDriver final : public MediaDriver {
     [[nodiscard]] bool agents_have_polled();
 
   private:
+    void join(Waiter& waiter) override {
+        if (inline_ && core_ != nullptr) {
+            watch_of({true, true, true, !has_resource_thread_})(waiter);
+        }
+    }
+    std::function<void(Waiter&)> watch_of(agent::Agents agents) {
+        return [this, agents](Waiter& waiter) {
+            waiter.core().watch(std::make_unique<agent::DriverWatch>(*core_, agents));
+        };
+    }
     Status start_threads();
     Status start_resource_thread();
     Status run(AgentRunner::Options options, AgentRunner::Poll poll);
@@ -178,6 +198,9 @@ Status RunningDriver::start(DriverSettings settings) {
         telemetry_ = make_driver_telemetry(core_->cnc(), ports_.ports);
     }
     describe(notes);
+    if (!core_->bells_trouble().empty()) {
+        describe({"WARNING: " + core_->bells_trouble()});
+    }
     describe(ports_.description);
     describe({plan_.description + ports_.queues});
     inline_ = plan_.mode == ThreadingMode::kInvoker;
@@ -221,6 +244,8 @@ Status RunningDriver::run(AgentRunner::Options options, AgentRunner::Poll poll) 
 Status RunningDriver::start_resource_thread() {
     AgentRunner::Options options;
     options.name = "fulmar-resource";
+    options.idle = config::IdleStrategy::kWake;
+    options.watch = watch_of({.resource = true});
     return run(std::move(options), [this](Instant now) { return core_->poll_resource(now); });
 }
 
@@ -230,6 +255,7 @@ Status RunningDriver::start_threads() {
         options.name = "fulmar-" + thread.role;
         options.cpu = thread.cpu;
         options.idle = thread.idle;
+        options.watch = watch_of(agents_of(thread.role));
         options.polls_devices = ports_.has_devices && thread.role != "conductor";
         FULMAR_TRY_VOID(run(std::move(options), poll_of(thread.role)));
     }

@@ -135,8 +135,11 @@ Result<ThreadingPlan> plan_threading(const DriverSettings& settings, bool one_ne
         if (thread.cpu < 0 && owned) {
             thread.cpu = assigned.cpu;
         }
-        if (owned && assigned.exclusive && thread.idle == IdleStrategy::kBackoff) {
+        const bool would_rest = thread.idle == IdleStrategy::kAuto || thread.idle == IdleStrategy::kBackoff;
+        if (owned && assigned.exclusive && would_rest) {
             thread.idle = IdleStrategy::kSpin;
+        } else if (thread.idle == IdleStrategy::kAuto) {
+            thread.idle = IdleStrategy::kWake;
         }
         out.description += (i == 0 ? " " : ", ") + text_of(thread);
         // A processor that the user has named is obeyed, also where another driver has it.

@@ -42,9 +42,12 @@ class HeapMemoryMap final : public port::MemoryMap {
         const std::string& path, std::int64_t length) override;
     [[nodiscard]] Result<port::DirectoryHold> hold_directory(const std::string& path) override;
     [[nodiscard]] bool let_others_run(Duration length) override;
+    [[nodiscard]] port::Wakeups* wakeups() override { return wakeups_; }
 
     /// What other processes do while one lets them run; without it there are none.
     void set_others(std::function<void(Duration)> others) { others_ = std::move(others); }
+    /// Without them nobody can block.
+    void set_wakeups(port::Wakeups* wakeups) { wakeups_ = wakeups; }
     /// Changes the bound, so that a simulation can let space run out.
     void set_space_max(std::int64_t space_max);
 
@@ -59,6 +62,7 @@ class HeapMemoryMap final : public port::MemoryMap {
     std::set<std::string> directories_;
     std::map<std::string, std::weak_ptr<void>> holds_;
     std::function<void(Duration)> others_;
+    port::Wakeups* wakeups_ = nullptr;
 };
 
 }  // namespace fulmar::drivers

@@ -66,6 +66,10 @@ class FaultQueue final : public port::PacketQueue {
     [[nodiscard]] bool resolve(Instant now, port::Endpoint remote) override {
         return inner_.resolve(now, remote);
     }
+    /// Held packets become due by time alone.
+    [[nodiscard]] int descriptor() const override {
+        return rx_.held.empty() && tx_.held.empty() ? inner_.descriptor() : -1;
+    }
     /// Of the port below: what it received and sent.
     [[nodiscard]] const port::QueueStats& stats() const override { return inner_.stats(); }
 

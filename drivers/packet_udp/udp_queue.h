@@ -30,6 +30,7 @@ class UdpQueue final : public port::PacketQueue {
     void release(std::span<const port::RxPacket> packets) override;
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override;
     [[nodiscard]] bool is_costly_to_poll() const override { return true; }
+    [[nodiscard]] int descriptor() const override { return epoll_fd_; }
     [[nodiscard]] const port::QueueStats& stats() const override { return stats_; }
 
     /// Packets the kernel refused for good (no route, too long for the path, filtered): taken and lost.

@@ -39,6 +39,7 @@ bool ClientEvents::spend(std::size_t length) {
         return false;
     }
     allowance_bytes_ -= cost;
+    has_news_ = true;
     return true;
 }
 

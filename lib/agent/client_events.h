@@ -9,6 +9,7 @@
 #include <deque>
 #include <functional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "fulmar/time.h"
@@ -40,6 +41,8 @@ class ClientEvents {
     /// Refills the allowance and sends what waits. Returns work done.
     int flush(Instant now);
     [[nodiscard]] bool backlogged() const { return !waiting_.empty(); }
+    /// Whether anything was broadcast since the last call.
+    [[nodiscard]] bool take_news() { return std::exchange(has_news_, false); }
 
   private:
     struct Waiting {
@@ -57,6 +60,7 @@ class ClientEvents {
     Instant last_refill_;
     std::deque<Waiting> waiting_;
     std::vector<std::byte> buffer_;
+    bool has_news_ = false;
 };
 
 }  // namespace fulmar::agent

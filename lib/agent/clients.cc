@@ -29,9 +29,21 @@ Status Clients::admit(std::int64_t client_id) {
     if (heartbeat.id() == layout::kNullCounterId) {
         return fail(ErrorCode::kGeneric, ConductorServices::kNoCounter);
     }
-    clients_.push_back({client_id, heartbeat, {}, false});
+    const bool rings = services_.bells == nullptr || services_.bells->file().is_ringing(client_id);
+    clients_.push_back({client_id, heartbeat, {}, false, rings});
+    if (!rings) {
+        count_without_bell(1);
+    }
     services_.events.send(layout::EventType::kCounterReady, layout::CounterEvent{client_id, heartbeat.id()});
     return Done{};
+}
+
+/// The event that follows wakes the clients, so that they see the change too.
+void Clients::count_without_bell(int change) {
+    without_bell_ += change;
+    services_.bells->file().show_silent_client(without_bell_ > 0);
+    services_.bells->tell(layout::Topic::kSender);
+    services_.bells->tell(layout::Topic::kReceiver);
 }
 
 void Clients::on_keepalive(std::int64_t client_id) {
@@ -69,6 +81,9 @@ void Clients::announce_timeout(const Client& client) {
 void Clients::forget(std::size_t index) {
     const Client client = clients_[index];
     clients_.erase(clients_.begin() + static_cast<std::ptrdiff_t>(index));
+    if (!client.rings) {
+        count_without_bell(-1);
+    }
     services_.free_counter(client.heartbeat.id());
     services_.events.unavailable_counter(client.id, client.heartbeat.id());
 }

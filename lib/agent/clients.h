@@ -42,16 +42,19 @@ class Clients {
         observe::Counter heartbeat;  ///< epoch ms, written by the client
         base::HeartbeatWatch watch;
         bool is_closed = false;
+        bool rings = true;
     };
 
     [[nodiscard]] Client* find(std::int64_t client_id);
     [[nodiscard]] bool is_silent(Client& client, Instant now) const;
     void announce_timeout(const Client& client);
     void forget(std::size_t index);
+    void count_without_bell(int change);
 
     ConductorServices& services_;
     std::vector<Client> clients_;
     std::size_t closed_ = 0;  ///< clients that are closed and not released yet
+    int without_bell_ = 0;    ///< clients that ring no bell
     Sweep silence_checks_;
 };
 

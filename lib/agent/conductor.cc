@@ -14,6 +14,12 @@ constexpr int kAgentEventsPerPoll = 16;
 constexpr std::int32_t kUnknownKeysCounterType = layout::counter_type::kFulmarFirst + 2;
 /// Many streams are checked in short steps, because packets may wait for the same thread.
 constexpr Duration kLifeCycleStep = microseconds(50);
+/// A sleeping conductor looks this often at life cycles, and for the first command of a client without a
+/// bell.
+constexpr Duration kQuietLook = milliseconds(10);
+/// With more streams it looks once in Turns::kPeriod, so that each still has a turn within 100 ms.
+constexpr std::size_t kQuietStreamsMax = 160;
+constexpr Duration kLivelyFor = milliseconds(10);
 
 }  // namespace
 
@@ -62,7 +68,46 @@ int Conductor::poll(Instant now) {
         on_timer(now);
         ++work;
     }
+    if (services_.bells != nullptr) {
+        ring_others(now);
+    }
     return work;
+}
+
+void Conductor::ring_others(Instant now) {
+    const auto tell_if = [&](bool has_news, layout::Topic topic) {
+        if (has_news) {
+            services_.bells->tell(topic);
+            lively_until_ = now + kLivelyFor;
+        }
+    };
+    tell_if(services_.to_sender.take_news(), layout::Topic::kSender);
+    tell_if(services_.to_receiver.take_news(), layout::Topic::kReceiver);
+    tell_if(services_.resources.take_news(), layout::Topic::kResource);
+    if (services_.events.take_news()) {
+        services_.bells->tell_clients();
+        lively_until_ = now + kLivelyFor;
+        has_told_clients_ = true;
+    }
+}
+
+void Conductor::plan_sleep(bool has_silent_client, wake::Nap& nap) {
+    // A new subscriber gives room to a publisher whose limit may rest.
+    const bool is_asked = services_.bells != nullptr && services_.bells->file().take_room_request();
+    if (std::exchange(has_told_clients_, false) || is_asked) {
+        network_publications_.look_at_all_limits();
+        ipc_publications_.look_at_all_limits();
+        nap.end_by(last_poll_);
+    }
+    if (network_publications_.owes_looks() || ipc_publications_.owes_looks()) {
+        nap.end_by(last_poll_);
+    }
+    nap.must_look |= has_silent_client;
+    const std::size_t streams = network_publications_.size() + ipc_publications_.size() + images_.size();
+    const bool is_lively = last_poll_ < lively_until_ || streams > kQuietStreamsMax ||
+                           services_.events.backlogged() || services_.to_sender.is_backlogged() ||
+                           services_.to_receiver.is_backlogged();
+    nap.end_by(earlier(last_poll_ + (is_lively ? Turns::kPeriod : kQuietLook), next_timer_));
 }
 
 /// This poll is the first, or the first after a stall.
@@ -136,6 +181,7 @@ bool Conductor::read_command(Instant now) {
         return false;
     }
     ++commands_read_;
+    lively_until_ = now + kLivelyFor;
     if (type != static_cast<std::int32_t>(layout::CommandType::kClientKeepalive)) {
         services_.add_to_history(type, record_);
     }

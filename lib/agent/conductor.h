@@ -37,6 +37,7 @@
 #include "agent/subscriptions.h"
 #include "layout/commands.h"
 #include "layout/fulmar_commands.h"
+#include "wake/watched.h"
 
 namespace fulmar::agent {
 
@@ -53,6 +54,9 @@ class Conductor {
 
     /// One duty cycle; returns work done. Idle, it costs a few loads per queue and per publication.
     int poll(Instant now);
+
+    /// For DriverWatch.
+    void plan_sleep(bool has_silent_client, wake::Nap& nap);
 
     /// A client asked for it and the validator agreed.
     [[nodiscard]] bool terminate_requested() const { return terminate_requested_; }
@@ -73,6 +77,7 @@ class Conductor {
 
   private:
     // conductor.cc: duty cycle
+    void ring_others(Instant now);
     int poll_resource(Instant now);
     int poll_commands(Instant now);
     bool read_command(Instant now);
@@ -158,6 +163,8 @@ class Conductor {
     Instant last_poll_;
     Instant next_life_cycle_;
     Instant next_timer_;
+    Instant lively_until_;           ///< life cycles take their next steps soon after any change
+    bool has_told_clients_ = false;  ///< since the last sleep
     bool started_ = false;
     std::uint64_t commands_read_ = 0;
     std::uint64_t commands_read_before_ = 0;  ///< at the last progress check

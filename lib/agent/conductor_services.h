@@ -26,6 +26,7 @@
 #include "port/clock.h"
 #include "ring/shm_mpsc_ring.h"
 #include "transport/system_counters.h"
+#include "wake/bells.h"
 
 namespace fulmar::agent {
 
@@ -52,6 +53,7 @@ struct ConductorContext {
     ImageRequestQueue* image_requests = nullptr;
     ResourceQueue* to_resource = nullptr;
     ResourceQueue* from_resource = nullptr;
+    const wake::Bells* bells = nullptr;  ///< none: nobody sleeps on one
     std::uint64_t seed = 0;
 };
 
@@ -61,6 +63,7 @@ class ConductorServices {
         : options(*context.options),
           ports(context.ports),
           system(context.system),
+          bells(context.bells),
           commands(context.commands),
           events(context.events, [this](std::int32_t type,
                                      std::span<const std::byte> message) { add_to_history(type, message); }),
@@ -132,6 +135,7 @@ class ConductorServices {
     const DriverOptions& options;
     const PortTable ports;
     const transport::SystemCounters system;
+    const wake::Bells* const bells;
     ring::ShmMpscRing commands;  ///< from clients
     ClientEvents events;
     ResourceClient resources;

@@ -43,6 +43,8 @@ class CycleMonitor {
         }
         last_ = now;
     }
+    /// The next cycle counts only by how much later than `until` it begins.
+    void allow_sleep_until(Instant until) { last_ = last_ < until ? until : last_; }
 
   private:
     TimeMonitor times_;

@@ -64,6 +64,7 @@ Status DriverCore::start() {
     FULMAR_TRY(events, ring::BroadcastTransmitter::attach(files_.cnc.to_clients()));
     commands_ = commands;
     register_system_counters();
+    create_bells();
     if (parts_.add_counters) {
         parts_.add_counters(counters_, parts_.clock->epoch_ms());
     }
@@ -100,6 +101,7 @@ Status DriverCore::start() {
     context.image_requests = &image_requests_;
     context.to_resource = &to_resource_;
     context.from_resource = &from_resource_;
+    context.bells = files_.bells.get();
     context.seed = parts_.seed;
     conductor_ = std::make_unique<Conductor>(std::move(context));
 
@@ -108,6 +110,22 @@ Status DriverCore::start() {
     commands_.set_consumer_heartbeat_ms(parts_.clock->epoch_ms());
     files_.cnc.mark_ready();
     return Done{};
+}
+
+/// A driver works without them, also on a file system that has no pipes.
+void DriverCore::create_bells() {
+    if (parts_.memory->wakeups() == nullptr) {
+        return;
+    }
+    auto bells = wake::Bells::create(*parts_.memory, parts_.options.dir, parts_.options.page_size);
+    if (!bells) {
+        bells_trouble_ = "idle threads look for work once a millisecond: " + bells.error().message +
+                         "; choose a --dir in /dev/shm";
+        parts_.notes.push_back(bells_trouble_);
+        return;
+    }
+    files_.bells = std::move(bells).value();
+    files_.cnc.show_bells();
 }
 
 void DriverCore::register_system_counters() {
@@ -165,6 +183,7 @@ void DriverCore::create_network_agents() {
     sender.commands = &to_sender_;
     sender.events = &sender_events_;
     sender.bell = files_.cnc.bell();
+    sender.bells = files_.bells.get();
     sender.system = system_;
     sender.clock = parts_.clock;
     sender.status_poll_ratio = parts_.options.send_to_status_poll_ratio;
@@ -173,6 +192,7 @@ void DriverCore::create_network_agents() {
     receiver.commands = &to_receiver_;
     receiver.requests = &image_requests_;
     receiver.arrivals = files_.cnc.arrivals();
+    receiver.bells = files_.bells.get();
     receiver.system = system_;
     receiver.clock = parts_.clock;
     receiver.stall_threshold = parts_.options.stall_threshold;
@@ -209,7 +229,11 @@ int DriverCore::poll_receiver(Instant now) {
 }
 
 int DriverCore::poll_resource(Instant now) {
-    return resource_->poll(now);
+    const int work = resource_->poll(now);
+    if (work > 0 && files_.bells != nullptr) {
+        files_.bells->tell(layout::Topic::kConductor);
+    }
+    return work;
 }
 
 int DriverCore::poll_network(Instant now) {
@@ -256,6 +280,7 @@ void DriverCore::close(Instant now) {
         return;
     }
     closed_ = true;
+    *self_ = nullptr;
     conductor_->shut_down();
     for (int cycle = 0; cycle < kCloseCyclesMax && !conductor_->is_shut_down(); ++cycle) {
         // Time moves on by itself here, also where the clock is virtual: life cycles are looked at per

@@ -48,6 +48,14 @@ struct DriverParts {
     std::function<void(const std::string& line)> on_notice;
 };
 
+/// The agents that one thread polls.
+struct Agents {
+    bool conductor = false;
+    bool sender = false;
+    bool receiver = false;
+    bool resource = false;
+};
+
 class DriverCore {
   public:
     /// errors: kGeneric when another driver is active in the directory, or what creating its files met.
@@ -86,12 +94,24 @@ class DriverCore {
     [[nodiscard]] const Conductor& conductor() const { return *conductor_; }
     [[nodiscard]] const transport::SystemCounters& system_counters() const { return system_; }
 
+    /// Why the driver has no doorbells, for its user; empty if it has some or its ports cannot block.
+    [[nodiscard]] const std::string& bells_trouble() const { return bells_trouble_; }
+
   private:
+    friend class DriverWatch;
+
     DriverCore(DriverParts parts, port::DirectoryHold hold, SharedFiles files);
     Status start();
     void register_system_counters();
     void label_time_counters();
+    void create_bells();
     void create_network_agents();
+    /// The next poll_inline serves the timers and the conductor.
+    void postpone_nothing() {
+        has_flushed_ = false;
+        answer_expected_until_ = {};
+        conductor_polled_ = {};
+    }
     int poll_active_streams(Instant now);
 
     DriverParts parts_;
@@ -99,6 +119,8 @@ class DriverCore {
     SharedFiles files_;
     bool needs_one_network_thread_;
     bool closed_ = false;
+    std::shared_ptr<DriverCore*> self_ = std::make_shared<DriverCore*>(this);  ///< for watches
+    std::string bells_trouble_;
 
     observe::CountersManager counters_;
     transport::SystemCounters system_;

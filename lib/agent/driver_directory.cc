@@ -67,13 +67,14 @@ void say_good_bye_for(port::MemoryMap& memory, const std::string& dir) {
 
 /// What a dead driver left, and nothing else: the directory may be one that somebody chose by mistake.
 Status delete_own_files(port::MemoryMap& memory, const DriverOptions& options) {
-    for (const std::string_view name :
-        {layout::kCncFileName, layout::kLossReportFileName, layout::kHistoryFileName}) {
+    for (const std::string_view name : {layout::kCncFileName, layout::kLossReportFileName,
+             layout::kHistoryFileName, layout::kBellsFileName}) {
         const std::string path = options.dir + "/" + std::string(name);
         if (memory.exists(path)) {
             FULMAR_TRY_VOID(memory.remove(path));
         }
     }
+    FULMAR_TRY_VOID(memory.remove_directory(wake::Bells::folder_of(options.dir)));
     FULMAR_TRY_VOID(memory.remove_directory(log_root(options) + "/publications"));
     return memory.remove_directory(log_root(options) + "/images");
 }

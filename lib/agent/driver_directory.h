@@ -12,6 +12,7 @@
 #include "port/abandoned.h"
 #include "port/clock.h"
 #include "port/memory_map.h"
+#include "wake/bells.h"
 
 namespace fulmar::agent {
 
@@ -31,6 +32,7 @@ struct SharedFiles {
     layout::CncFile cnc;
     std::unique_ptr<port::Mapping> loss_report;
     std::unique_ptr<port::Mapping> history;
+    std::shared_ptr<wake::Bells> bells;  ///< none: nobody can be woken
 };
 
 /// Creates cnc.dat, not yet marked ready, the loss report and the history. Only the queues have all their

@@ -42,7 +42,10 @@ class IpcPublications {
     void reject(Instant now, IpcPublicationState& publication, std::string_view reason);
 
     /// Moves the publishers' limits; call every duty cycle. Returns work done.
-    int update_limits() { return limits_.update(); }
+    int update_limits() { return limits_.update(services_.bells); }
+    /// See PublisherLimits.
+    void look_at_all_limits() { limits_.look_at_all(); }
+    [[nodiscard]] bool owes_looks() const { return limits_.owes_looks(); }
     /// Advances the life cycles of publications, of many some in turn. Returns work done.
     int reap(Instant now);
     void on_conductor_stall();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <utility>
 
 #include "observe/counters.h"
 
@@ -14,6 +15,7 @@ class Outbox {
     Outbox(Queue* queue, const observe::Counter& fails) : queue_(queue), fails_(fails) {}
 
     void send(const Command& command) {
+        has_news_ = true;
         if (waiting_.empty() && queue_->try_push(command)) {
             return;
         }
@@ -25,15 +27,21 @@ class Outbox {
         int work = 0;
         while (!waiting_.empty() && queue_->try_push(waiting_.front())) {
             waiting_.pop_front();
+            has_news_ = true;
             ++work;
         }
         return work;
     }
 
+    /// Whether anything was sent since the last call.
+    [[nodiscard]] bool take_news() { return std::exchange(has_news_, false); }
+    [[nodiscard]] bool is_backlogged() const { return !waiting_.empty(); }
+
   private:
     Queue* queue_;
     observe::Counter fails_;
     std::deque<Command> waiting_;
+    bool has_news_ = false;
 };
 
 }  // namespace fulmar::agent

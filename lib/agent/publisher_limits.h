@@ -7,14 +7,16 @@
 #include <cstddef>
 #include <cstdint>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "layout/log_buffer.h"
 #include "transport/schedule.h"
+#include "wake/bells.h"
 
 namespace fulmar::agent {
 
-/// Publication: has a `core` with update_publisher_limit(), is_settled() and log().
+/// Publication: has a `core` with update_publisher_limit(), is_settled(), counters(), options() and log().
 template <class Publication>
 class PublisherLimits {
   public:
@@ -35,8 +37,14 @@ class PublisherLimits {
     }
     void clear() { *this = {}; }
 
-    /// One duty cycle. Returns work done.
-    int update() {
+    /// The next cycles look at every publisher once.
+    void look_at_all() { looks_owed_ = all_.size(); }
+    [[nodiscard]] bool owes_looks() const {
+        return looks_owed_ > 0 && schedule_.active().size() < all_.size();
+    }
+
+    /// One duty cycle. Returns work done. `bells` may be null.
+    int update(const wake::Bells* bells) {
         look_around();
         int work = 0;
         for (std::size_t i = schedule_.active().size(); i-- > 0;) {
@@ -45,6 +53,9 @@ class PublisherLimits {
             const std::uint64_t mark = mark_of(entry.log);
             const int moved = entry.publication->core->update_publisher_limit();
             work += moved;
+            if (bells != nullptr) {
+                wake_waiters(*bells, entry);
+            }
             entry.idle_cycles = moved > 0 || mark != entry.mark ? 0 : entry.idle_cycles + 1;
             entry.mark = mark;
             if (entry.idle_cycles >= kIdleCycles && entry.publication->core->is_settled()) {
@@ -59,6 +70,8 @@ class PublisherLimits {
     static constexpr std::size_t kLooksPerCycle = 16;
     /// A limit rests after so many in which it did not move.
     static constexpr int kIdleCycles = 100;
+    /// A producer that asks for its window before it offers may wait this far before the limit.
+    static constexpr std::int64_t kNearMax = 256 * 1024;
 
     struct Entry {
         Publication* publication = nullptr;
@@ -67,6 +80,8 @@ class PublisherLimits {
         std::uint64_t mark = 0;
         int idle_cycles = 0;
         transport::Turn turn{};
+        std::int64_t limit = 0;  ///< as of wake_waiters(), and so is spied
+        std::int64_t spied = 0;
     };
 
     /// Differs when a producer has claimed something, or somebody has come to hear it.
@@ -74,10 +89,33 @@ class PublisherLimits {
         return layout::LogBuffer::claims_mark(log.metadata()) * 2 + (log.is_connected() ? 1 : 0);
     }
 
+    /// Wakes the producers if they were at or near the old limit, and the sender if it has spies to follow.
+    static void wake_waiters(const wake::Bells& bells, Entry& entry) {
+        const auto& core = *entry.publication->core;
+        if constexpr (requires { core.spied_position(); }) {
+            if (std::exchange(entry.spied, core.spied_position()) != core.spied_position()) {
+                bells.tell(layout::Topic::kSender);
+            }
+        }
+        const std::int64_t before = std::exchange(entry.limit, core.counters().publisher_limit.get_relaxed());
+        const layout::Audience producers(entry.log.room_listeners(), &bells);
+        if (entry.limit <= before || producers.listeners() == 0) {
+            return;
+        }
+        // Pairs with the fence in PublicationBase::ask_for_room: we see the tail, or the producer sees the
+        // limit.
+        wake::store_load_fence();
+        const std::int64_t near = std::min<std::int64_t>(core.options().term_window_length / 2, kNearMax);
+        if (entry.log.producer_position() >= before - near) {
+            producers.tell();
+        }
+    }
+
     void look_around() {
         if (schedule_.active().size() == all_.size()) {
             return;
         }
+        looks_owed_ -= std::min(looks_owed_, kLooksPerCycle);
         for (std::size_t n = std::min(all_.size(), kLooksPerCycle); n > 0; --n) {
             next_look_ = next_look_ + 1 < all_.size() ? next_look_ + 1 : 0;
             Entry& entry = *all_[next_look_];
@@ -91,6 +129,7 @@ class PublisherLimits {
     std::vector<Entry*> all_;
     transport::Schedule<Entry> schedule_;  ///< a limit has no timer, so only look_around() wakes one
     std::size_t next_look_ = 0;
+    std::size_t looks_owed_ = 0;
 };
 
 }  // namespace fulmar::agent

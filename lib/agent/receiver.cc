@@ -90,11 +90,35 @@ int Receiver::poll_queues(Instant now) {
             }
         }
         if (count > 0) {
+            if (listeners_ != 0) [[unlikely]] {
+                context_.bells->ring(std::exchange(listeners_, 0));
+            }
             queue->release({received_.data(), count});
             work += static_cast<int>(count);
         }
     }
     return work;
+}
+
+void Receiver::end_quiet() {
+    for (transport::Image* image : images_.active()) {
+        image->turn.quiet_until = {};
+    }
+}
+
+void Receiver::plan_sleep(bool has_silent_client, wake::Nap& nap) const {
+    nap.must_look |= has_silent_client && !is_idle();
+    for (const transport::Image* image : images_.active()) {
+        if (const Instant due = image->sleep_until(last_poll_); due > last_poll_) {
+            nap.end_by(due);
+        } else {
+            nap.must_look = true;
+        }
+    }
+    nap.end_by(earlier(images_.first_due(), next_pending_check_));
+    for (const port::PacketQueue* queue : context_.queues) {
+        nap.end_on(queue->descriptor());
+    }
 }
 
 int Receiver::transmit(Instant now) {
@@ -119,7 +143,15 @@ int Receiver::transmit(Instant now) {
 
 int Receiver::transmit(Instant now, transport::Image& image) {
     batch_.clear();
-    image.poll_transmit(now, batch_);
+    if (image.options().reliable) [[likely]] {
+        image.poll_transmit(now, batch_);
+    } else {
+        const std::int64_t rebuilt = image.rebuild_position();
+        image.poll_transmit(now, batch_);
+        if (image.rebuild_position() != rebuilt) {
+            tell_readers(image);  // A gap was filled with padding.
+        }
+    }
     image.on_timer(now);
     if (batch_.empty()) {
         return 0;
@@ -194,9 +226,8 @@ void Receiver::on_data(Instant now, ReceiveTransport& transport, const port::RxP
         images_.wake(image);
         image.on_data(
             now, origin_of(transport, packet), packet.bytes, static_cast<std::int32_t>(packet.length));
-        if (image.log().is_resting() && !is_heartbeat(packet)) [[unlikely]] {
-            image.log().set_resting(false);
-            context_.arrivals.post(image.correlation_id());
+        if (image.log().is_heeded()) [[unlikely]] {
+            note_arrival(image, packet);
         }
         return;
     }
@@ -216,6 +247,19 @@ void Receiver::on_data(Instant now, ReceiveTransport& transport, const port::RxP
         nullptr, SessionState::kPendingSetup, now + kPendingSetupTimeout};
     pending_setups_.add(endpoint, stream_id, session_id, now + kPendingSetupTimeout);
     elicit_setup(now, transport, session_id, stream_id, origin_of(transport, packet).control);
+}
+
+/// A heartbeat concerns subscribers only if it ends the stream.
+void Receiver::note_arrival(const transport::Image& image, const port::RxPacket& packet) {
+    const layout::LogBuffer& log = image.log();
+    if (log.is_resting() && !is_heartbeat(packet)) {
+        log.set_resting(false);
+        context_.arrivals.post(image.correlation_id());
+    }
+    const auto flags = base::load_le<std::uint8_t>(packet.bytes, wire::field::kFlags);
+    if (!is_heartbeat(packet) || (flags & wire::flag::kEndOfStream) != 0) {
+        listeners_ |= layout::Audience(log.frame_listeners(), context_.bells).listeners();
+    }
 }
 
 /// No port says when the medium had a packet, so both times are the one at which we have it.
@@ -317,6 +361,9 @@ void Receiver::on_setup(Instant now, ReceiveTransport& transport, const port::Rx
     if (context_.requests->try_push({&transport, setup, packet.source})) {
         entry->state = SessionState::kInitInProgress;
         entry->deadline = Instant::never();
+        if (context_.bells != nullptr) {
+            context_.bells->tell(layout::Topic::kConductor);
+        }
     } else {
         entry->deadline = now + kPendingSetupTimeout;
         pending_setups_.add(endpoint, setup.stream_id, setup.session_id, entry->deadline);

@@ -20,6 +20,8 @@
 #include "transport/image.h"
 #include "transport/system_counters.h"
 #include "transport/transmit_batch.h"
+#include "wake/bells.h"
+#include "wake/watched.h"
 
 namespace fulmar::agent {
 
@@ -36,6 +38,7 @@ struct ReceiverContext {
     /// Set when sender and receiver share queues and thread: its datagrams go there.
     Sender* sender = nullptr;
     layout::Arrivals arrivals;
+    const wake::Bells* bells = nullptr;  ///< none: nobody sleeps on one
     transport::SystemCounters system;
     port::Clock* clock = nullptr;  ///< for the times that channels want in their messages
     std::int32_t stream_session_limit = 0x7FFFFFFF;
@@ -55,6 +58,16 @@ class Receiver {
 
     void on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
 
+    /// Wakes the subscribers that sleep on an image. Call this after writing to its log.
+    void tell_readers(const transport::Image& image) const {
+        layout::Audience(image.log().frame_listeners(), context_.bells).tell();
+    }
+
+    // For DriverWatch:
+    /// The next poll gives each active image a turn.
+    void end_quiet();
+    void plan_sleep(bool has_silent_client, wake::Nap& nap) const;
+
   private:
     void check_for_stall(Instant now);
     int drain_commands(Instant now);
@@ -64,6 +77,7 @@ class Receiver {
     void execute(Instant now, const ReceiverCommand& command);
     std::size_t send(Instant now, std::span<const port::TxPacket> packets);
     void on_data(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
+    void note_arrival(const transport::Image& image, const port::RxPacket& packet);
     void on_setup(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
     void on_rtt_measurement(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
     void write_timestamps(const config::TimestampOffsets& offsets, const port::RxPacket& packet);
@@ -91,6 +105,7 @@ class Receiver {
     Instant next_pending_check_;
     std::size_t controls_ = 0;         ///< transports that ask for setups by themselves
     std::int64_t bytes_received_ = 0;  ///< not added to the shared counter yet
+    std::uint64_t listeners_ = 0;      ///< of the images that this burst has written to
     bool is_postponed_ = false;        ///< the last cycle ended before it served the images
     bool started_ = false;
     Instant last_poll_;

@@ -259,6 +259,7 @@ void ResourceClient::push_waiting() {
         (void)waiting_.front().release();
         waiting_.pop_front();
         ++outstanding_;
+        has_news_ = true;
     }
 }
 

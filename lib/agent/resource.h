@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/cycle_monitor.h"
@@ -95,6 +96,8 @@ class Resource {
 
     /// Executes one task, or several that delete logs: some take long, and an inline driver polls in between.
     int poll(Instant now);
+    /// A look-up or a worker has not finished. Neither wakes the agent.
+    [[nodiscard]] bool has_tasks() const { return !look_ups_.empty() || !files_.empty(); }
 
   private:
     /// A log file in the hands of a worker.
@@ -139,6 +142,8 @@ class ResourceClient {
     /// The next result, or null.
     [[nodiscard]] std::unique_ptr<ResourceTask> next_result();
     [[nodiscard]] std::size_t outstanding() const { return outstanding_ + waiting_.size(); }
+    /// Whether a task was passed on since the last call.
+    [[nodiscard]] bool take_news() { return std::exchange(has_news_, false); }
 
   private:
     void push_waiting();
@@ -148,6 +153,7 @@ class ResourceClient {
     std::deque<std::unique_ptr<ResourceTask>> waiting_;
     std::size_t outstanding_ = 0;
     std::uint64_t next_id_ = 1;
+    bool has_news_ = false;
 };
 
 }  // namespace fulmar::agent

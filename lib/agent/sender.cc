@@ -127,6 +127,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
             publications_.add(publication);
             at_rest_.reserve(publications_.size());
             claims_.add(publication);
+            listen_to(publication);
             break;
         }
         case Kind::kRemovePublication: {
@@ -183,7 +184,11 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
     }
     if (batch_.empty()) {
         // Following spies is work as well: a sender that idled after each step would hold their publisher up.
-        return publication.sender_position() != position ? 1 : 0;
+        if (publication.sender_position() == position) {
+            return 0;
+        }
+        tell_progress(publication);
+        return 1;
     }
     SendChannelEndpoint& endpoint = send_endpoint_of(Transport::of(*publication.options().binding));
     if (const auto& offset = endpoint.timestamps.channel_send) {
@@ -196,7 +201,11 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
     if (endpoint.transport.binding->is_unreachable && !endpoint.has_group()) [[unlikely]] {
         publication.on_unreachable();
     }
+    if (publication.sender_position() >= publication.tell_at) [[unlikely]] {
+        tell_progress(publication);
+    }
     if (taken < batch_.size()) {
+        was_send_short_ = true;
         context_.system[SystemCounter::kShortSends].increment_shared();
     }
     std::int64_t bytes = 0;
@@ -327,6 +336,9 @@ bool Sender::on_status_message(Instant now, transport::NetworkPublication& publi
     const bool accepted = publication.on_status_message(now, message, source);
     if (!was_connected && publication.is_connected()) {
         last_connection_ = now;
+        if (context_.bells != nullptr) {
+            context_.bells->ask_for_room();
+        }
     }
     if (publication.options().is_response && !was_heard && publication.has_receivers()) {
         report(SenderEvent::kResponseConnected,
@@ -346,6 +358,9 @@ bool Sender::report(SenderEvent type, const Event& event, std::string_view text)
     std::memcpy(record, &event, sizeof event);
     std::ranges::copy(std::as_bytes(std::span(text)), record + sizeof event);
     context_.events->commit();
+    if (context_.bells != nullptr) {
+        context_.bells->tell(layout::Topic::kConductor);
+    }
     return true;
 }
 

@@ -19,6 +19,8 @@
 #include "transport/network_publication.h"
 #include "transport/system_counters.h"
 #include "transport/transmit_batch.h"
+#include "wake/bells.h"
+#include "wake/watched.h"
 
 namespace fulmar::agent {
 
@@ -27,6 +29,7 @@ struct SenderContext {
     SenderEventQueue* events = nullptr;      ///< to the conductor
     std::vector<port::PacketQueue*> queues;  ///< polled by this agent; empty when the receiver polls for it
     layout::Bell bell;                       ///< our clients'
+    const wake::Bells* bells = nullptr;      ///< none: nobody sleeps on one
     transport::SystemCounters system;
     port::Clock* clock = nullptr;  ///< for the times that channels want in their messages
     /// Not polled for longer than this: deadlines that others keep are re-based.
@@ -51,7 +54,18 @@ class Sender {
     /// A datagram for one of our endpoints; also called by the receiver when both share a queue (and thread).
     void on_datagram(Instant now, SendChannelEndpoint& endpoint, const port::RxPacket& packet);
 
+    // sender_sleep.cc, for DriverWatch:
+    /// Producers ring this seat from now on.
+    void listen(std::uint64_t seat);
+    void stop_listening(std::uint64_t seat);
+    /// Changes when the seats begin to listen to another log.
+    [[nodiscard]] std::uint64_t additions() const { return additions_; }
+    void plan_sleep(bool has_silent_client, wake::Nap& nap);
+    void on_woken(std::span<const port::Readable> seen);
+
   private:
+    void listen_to(const transport::NetworkPublication& publication);
+    void tell_progress(transport::NetworkPublication& publication) const;
     void check_for_stall(Instant now);
     int drain_commands(Instant now);
     int poll_queues(Instant now);
@@ -87,6 +101,9 @@ class Sender {
     Instant next_costly_look_;
     std::size_t destination_turn_ = 0;
     Instant next_destination_check_;
+    std::uint64_t seats_ = 0;
+    std::uint64_t additions_ = 0;
+    bool was_send_short_ = false;  ///< since the last sleep
     bool started_ = false;
     Instant last_poll_;
     Instant last_connection_;

@@ -69,7 +69,10 @@ const UntetheredTimeouts& SubscribedStream::untethered() const {
 std::int64_t SubscribedStream::join_position(const ImageReaders& readers) const {
     return std::visit(
         ByKind{[&](const ImageState* image) { return join_position_of(*image, readers); },
-            [](const IpcPublicationState* publication) { return publication->core->join_position(); },
+            [](const IpcPublicationState* publication) {
+                publication->core->look_at_subscribers();  // The conductor may have slept while they read.
+                return publication->core->join_position();
+            },
             [](const NetworkPublicationState* spied) { return spied->core->sender_position(); }},
         stream_);
 }

@@ -55,7 +55,7 @@ Result<DriverLink> DriverLink::open(const std::string& dir, port::MemoryMap& mem
     }
     link.watch_ = sight.watch;
     if (cnc.has_bells() && memory_map.wakeups() != nullptr) {
-        // A client without bells works as a stock one does, and the driver reports it as silent.
+        // A client without bells works as a stock one does, and the driver takes it for one.
         if (auto bells = wake::Bells::open(memory_map, dir)) {
             link.bells_ = std::move(bells).value();
         }

@@ -27,10 +27,24 @@ void PublicationBase::tell_driver(std::int64_t position) const {
         wake_readers();
     }
     if (position == OfferResult::kBackPressured && init_.conductor->bells() != nullptr) {
-        if (const std::int64_t at = limit(); at != asked_at_.load(std::memory_order_relaxed)) {
-            asked_at_.store(at, std::memory_order_relaxed);
-            init_.conductor->bells()->ask_for_room();
-        }
+        ask_for_room();
+    }
+}
+
+/// Wakes the driver's conductor, once for each limit.
+void PublicationBase::ask_for_room() const {
+    if (limit() == asked_at_.load(std::memory_order_relaxed)) {
+        return;
+    }
+    const wake::Bells& bells = *init_.conductor->bells();
+    // Pairs with the fence in PublisherLimits::wake_waiters: the conductor sees the tail, or we see the
+    // limit.
+    wake::store_load_fence();
+    if (const std::int64_t at = limit(); at > init_.log.producer_position()) {
+        layout::Audience(init_.log.room_listeners(), &bells).tell();  // It has moved since the refusal.
+    } else {
+        asked_at_.store(at, std::memory_order_relaxed);
+        bells.ask_for_room();
     }
 }
 

@@ -149,6 +149,7 @@ class PublicationBase {
     OfferResult tell_all(std::int64_t position) const;
     OfferResult tell_of_claim(std::int64_t position) const;
     void tell_driver(std::int64_t position) const;
+    void ask_for_room() const;
     void wake_readers() const;
 
     PublicationInit init_;

@@ -93,13 +93,17 @@ bool Waiter::Core::may_block(int work, Instant deadline) {
     return is_delegated_;
 }
 
+void Waiter::Core::end_delegated_sleep() {
+    if (std::exchange(is_delegated_, false)) {
+        end_sleep(shared_->blocker->block(nap_.descriptors, Duration{}));
+    }
+}
+
 bool Waiter::Core::prepare(int work, Instant deadline) {
     if (shared_ == nullptr) {
         return false;
     }
-    if (std::exchange(is_delegated_, false)) {
-        end_sleep(shared_->blocker->block(nap_.descriptors, Duration{}));
-    }
+    end_delegated_sleep();
     if (work > 0) {
         on_work();
         return false;

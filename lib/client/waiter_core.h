@@ -41,6 +41,8 @@ class Waiter::Core {
 
     void idle(int work, Instant deadline);
     [[nodiscard]] bool may_block(int work, Instant deadline);
+    /// The sleep that may_block() allowed is over. Its next call would find that out too.
+    void end_delegated_sleep();
     [[nodiscard]] int descriptor() { return shared_ != nullptr ? shared_->blocker->descriptor() : -1; }
     [[nodiscard]] Waker waker() const { return Waker(shared_); }
     [[nodiscard]] Instant now() const { return clock_.now(); }

@@ -47,11 +47,12 @@ constexpr std::array kSwitchWords{Word<bool>{"true", true}, Word<bool>{"false", 
     Word<bool>{"yes", true}, Word<bool>{"no", false}};
 
 // Names of Aeron's C driver first, then those its Java driver takes.
-constexpr std::array kIdleWords{Word<IdleStrategy>{"backoff", IdleStrategy::kBackoff},
-    Word<IdleStrategy>{"yield", IdleStrategy::kYield}, Word<IdleStrategy>{"spin", IdleStrategy::kSpin},
-    Word<IdleStrategy>{"noop", IdleStrategy::kNoOp}, Word<IdleStrategy>{"sleep", IdleStrategy::kSleep},
-    Word<IdleStrategy>{"wake", IdleStrategy::kWake}, Word<IdleStrategy>{"yielding", IdleStrategy::kYield},
-    Word<IdleStrategy>{"spinning", IdleStrategy::kSpin}, Word<IdleStrategy>{"busy_spin", IdleStrategy::kSpin},
+constexpr std::array kIdleWords{Word<IdleStrategy>{"auto", IdleStrategy::kAuto},
+    Word<IdleStrategy>{"backoff", IdleStrategy::kBackoff}, Word<IdleStrategy>{"yield", IdleStrategy::kYield},
+    Word<IdleStrategy>{"spin", IdleStrategy::kSpin}, Word<IdleStrategy>{"noop", IdleStrategy::kNoOp},
+    Word<IdleStrategy>{"sleep", IdleStrategy::kSleep}, Word<IdleStrategy>{"wake", IdleStrategy::kWake},
+    Word<IdleStrategy>{"yielding", IdleStrategy::kYield}, Word<IdleStrategy>{"spinning", IdleStrategy::kSpin},
+    Word<IdleStrategy>{"busy_spin", IdleStrategy::kSpin},
     Word<IdleStrategy>{"sleep_ns", IdleStrategy::kSleep},
     Word<IdleStrategy>{"sleeping", IdleStrategy::kSleep},
     Word<IdleStrategy>{"org.agrona.concurrent.BackoffIdleStrategy", IdleStrategy::kBackoff},
@@ -144,6 +145,10 @@ bool is_same_word(std::string_view a, std::string_view b) {
 }
 
 Words<IdleStrategy> idle_strategy_words() {
+    return {std::span(kIdleWords).subspan(1)};
+}
+
+Words<IdleStrategy> driver_idle_words() {
     return {kIdleWords};
 }
 

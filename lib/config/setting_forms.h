@@ -157,5 +157,7 @@ struct Maybe {
 
 /// backoff, yield, spin, noop, sleep or wake, or the class names that Aeron's Java driver takes.
 [[nodiscard]] Words<IdleStrategy> idle_strategy_words();
+/// The same, and auto.
+[[nodiscard]] Words<IdleStrategy> driver_idle_words();
 
 }  // namespace fulmar::config

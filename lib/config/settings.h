@@ -16,6 +16,7 @@ enum class IdleStrategy : std::uint8_t {
     kNoOp,
     kSleep,
     kWake,  ///< sleep until there is work
+    kAuto,  ///< of a driver's thread: spin on a core of its own, else wake
 };
 
 }  // namespace fulmar::config

@@ -167,6 +167,20 @@ Instant Image::next_turn(Instant now) const {
     return can_move_window ? now : earlier(next, now + kReadersInterval);
 }
 
+Instant Image::sleep_until(Instant now) const {
+    if (state_.load(std::memory_order_relaxed) == State::kLinger) {  // relaxed: only this agent writes it
+        return Instant::never();
+    }
+    if (is_rejected()) {
+        return sm_deadline_;
+    }
+    Instant next = sm_due_ ? now : sm_deadline_;
+    for (std::size_t i = 0; i < gaps_.size(); ++i) {
+        next = earlier(next, gaps_[i].next_nak);
+    }
+    return consumed_position_ == gaps_.contiguous() ? next : earlier(next, now + kReadersInterval);
+}
+
 void Image::on_timer(Instant now) {
     switch (state_.load(std::memory_order_relaxed)) {  // relaxed: only this agent writes it
         case State::kActive: {

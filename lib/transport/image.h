@@ -126,6 +126,9 @@ class Image {
     /// When poll_transmit() and on_timer() have something to do, unless a packet or the conductor gives them
     /// something earlier; `now`: at once.
     [[nodiscard]] Instant next_turn(Instant now) const;
+    /// The same for a thread that sleeps for a tenth of a second at most, and is woken by subscribers when
+    /// they can move the window. `now` or earlier: the last turn has left something undone.
+    [[nodiscard]] Instant sleep_until(Instant now) const;
     /// More may follow.
     [[nodiscard]] bool has_just_received(Instant now) const { return now - last_data_ < kBusyAfterData; }
     /// Ends a turn of an image that stays active, and notes how long the receiver can skip it.

@@ -61,6 +61,8 @@ class IpcPublication {
 
     /// Where a new subscriber starts: nothing before it is guaranteed to be there still.
     [[nodiscard]] std::int64_t join_position() const;
+    /// Brings join_position() up to date.
+    void look_at_subscribers() { read_positions(log_.producer_position()); }
     /// Whoever joins finds something to read, now or later: also when the publisher has closed, as long as
     /// some subscriber has not read everything.
     [[nodiscard]] bool takes_subscribers() const {

@@ -165,6 +165,10 @@ class NetworkPublication {
     [[nodiscard]] bool is_end_due() const { return end_of_stream_.load(std::memory_order_relaxed); }
     [[nodiscard]] bool is_connected() const { return connected_.load(std::memory_order_acquire); }
     [[nodiscard]] std::int64_t producer_position() const { return log_.producer_position(); }
+    /// How far the sender may follow the spies. relaxed: only the conductor writes it.
+    [[nodiscard]] std::int64_t spied_position() const {
+        return spied_position_.load(std::memory_order_relaxed);
+    }
     /// Producers wait until the log's file gets more pages.
     [[nodiscard]] bool lacks_space() const { return pages_.lacks_space(); }
     /// End of what was sent; where a spy joins.
@@ -189,7 +193,8 @@ class NetworkPublication {
         log_.set_resting(resting);
         return true;
     }
-    Turn turn;  ///< sender
+    Turn turn;                 ///< sender
+    std::int64_t tell_at = 0;  ///< sender: it wakes the conductor when it has sent this far
 
     /// The sender no longer knows this publication; the conductor may free it.
     /// SYNC(publication.released): release by sender; pairs with acquire by conductor.

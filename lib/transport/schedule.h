@@ -67,6 +67,11 @@ class Schedule {
         return resting_.empty() || now < resting_.front().due ? nullptr : resting_.front().stream;
     }
 
+    /// When the first stream that rests is due.
+    [[nodiscard]] Instant first_due() const {
+        return resting_.empty() ? Instant::never() : resting_.front().due;
+    }
+
     /// Wakes the streams that are due. Among many, it wakes one at a time, and up to kLatePerCall of those
     /// that are kLateMax late. If calls are too rare to catch up within kCatchUpMax, it wakes all late ones.
     /// A stream's next timer counts from its turn, so timers that coincided once do not stay together.

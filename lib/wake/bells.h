@@ -2,6 +2,7 @@
 /// threads: any.
 #pragma once
 
+#include <atomic>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -15,6 +16,13 @@
 #include "port/wakeups.h"
 
 namespace fulmar::wake {
+
+/// Orders a store before a later load. TSan does not model fences, and no data race depends on this one.
+inline void store_load_fence() {
+#if !defined(__SANITIZE_THREAD__)
+    std::atomic_thread_fence(std::memory_order_seq_cst);
+#endif
+}
 
 class Bells final : public layout::Ringer {
   public:

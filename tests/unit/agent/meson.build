@@ -8,7 +8,7 @@ unit_groups += {
         'deps': agent_test_deps,
     },
     'agent threads': {
-        'files': files('threads_test.cc'),
+        'files': files('sleep_test.cc', 'threads_test.cc'),
         'deps': agent_test_deps + [client_dep, client_runtime_dep, packet_udp_dep],
         'suites': ['threads'],
     },

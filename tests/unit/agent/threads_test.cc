@@ -4,18 +4,23 @@
 #include <array>
 #include <atomic>
 #include <cstring>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
 #include <thread>
+#include <unistd.h>
 #include <vector>
 
 #include <doctest/doctest.h>
 
+#include "agent/driver_watch.h"
 #include "client/conductor.h"
+#include "client/waiter_core.h"
 #include "driver_harness.h"
 #include "drivers/client_runtime/conductor_thread.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/memory_map/system_wakeups.h"
 #include "drivers/packet_udp/udp_port.h"
 #include "fulmar/client.h"
 
@@ -64,10 +69,10 @@ class ThreadedDriver {
         parts.seed = std::hash<std::string>{}(dir);
         core_ = DriverCore::create(std::move(parts)).value();
         REQUIRE_FALSE(core_->needs_one_network_thread());
-        run([this](Instant now) { return core_->poll_conductor(now); });
-        run([this](Instant now) { return core_->poll_sender(now); });
-        run([this](Instant now) { return core_->poll_receiver(now); });
-        run([this](Instant now) { return core_->poll_resource(now); });
+        run({.conductor = true}, [this](Instant now) { return core_->poll_conductor(now); });
+        run({.sender = true}, [this](Instant now) { return core_->poll_sender(now); });
+        run({.receiver = true}, [this](Instant now) { return core_->poll_receiver(now); });
+        run({.resource = true}, [this](Instant now) { return core_->poll_resource(now); });
     }
     ~ThreadedDriver() {
         stop_.store(true, std::memory_order_relaxed);
@@ -84,10 +89,15 @@ class ThreadedDriver {
     }
 
   private:
-    void run(std::function<int(Instant)> poll) {
-        threads_.emplace_back([this, poll = std::move(poll)] {
+    /// The thread sleeps if the site has wakeups, and yields otherwise.
+    void run(Agents agents, std::function<int(Instant)> poll) {
+        threads_.emplace_back([this, agents, poll = std::move(poll)] {
+            Waiter::Core waiter(site_.clock, site_.memory.wakeups());
+            waiter.watch(std::make_unique<DriverWatch>(*core_, agents));
             while (!stop_.load(std::memory_order_relaxed)) {
-                if (poll(site_.clock.now()) == 0) {
+                const int work = poll(site_.clock.now());
+                waiter.idle(work, Instant::never());
+                if (work == 0 && site_.memory.wakeups() == nullptr) {
                     std::this_thread::yield();
                 }
             }
@@ -103,11 +113,12 @@ class ThreadedDriver {
 /// Numbers a thread has read, each the successor of the one before.
 class Reader {
   public:
-    explicit Reader(Subscription& subscription)
-        : thread_([this, &subscription] {
+    Reader(Client& client, Subscription& subscription)
+        : waiter_(client), thread_([this, &subscription] {
               while (!stop_.load(std::memory_order_relaxed)) {
                   const int got = subscription.poll(
                       [this](std::span<const std::byte> body, const Header&) { take(body); }, 10);
+                  waiter_.idle(got);
                   if (got == 0) {
                       std::this_thread::yield();
                   }
@@ -115,6 +126,7 @@ class Reader {
           }) {}
     ~Reader() {
         stop_.store(true, std::memory_order_relaxed);
+        waiter_.waker().wake();
         thread_.join();
     }
     [[nodiscard]] std::uint64_t count() const { return count_.load(std::memory_order_acquire); }
@@ -139,6 +151,7 @@ class Reader {
     std::atomic<bool> stop_{false};
     std::atomic<std::uint64_t> count_{0};
     std::atomic<bool> in_order_{true};
+    Waiter waiter_;
     std::thread thread_;
 };
 
@@ -162,7 +175,7 @@ void stream_and_churn(Site& site, Client& publisher, Client& subscriber, const s
         auto publication = publisher.add_exclusive_publication(channel, kStream).value();
         site.await("a connection", [&] { return publication->is_connected(); });
         {
-            const Reader reader(*subscription);
+            const Reader reader(subscriber, *subscription);
             std::thread churn([&] {
                 for (int i = 0; i < 5; ++i) {
                     auto sub = subscriber.add_subscription(other_channel, kStream + 1).value();
@@ -181,6 +194,26 @@ void stream_and_churn(Site& site, Client& publisher, Client& subscriber, const s
 }
 
 }  // namespace
+
+TEST_CASE("agent threads: streams through a dedicated driver whose threads sleep") {
+    // Only the pipes are files.
+    const std::string dir =
+        std::filesystem::temp_directory_path() / ("fulmar-bells-" + std::to_string(::getpid()));
+    std::filesystem::create_directories(wake::Bells::folder_of(dir));
+    {
+        drivers::LoopNetwork network({.separate_queues = true});
+        Site site;
+        site.memory.set_wakeups(&drivers::system_wakeups());
+        const ThreadedDriver driver(site, dir, network.port(0));
+        CHECK(site.memory.exists(wake::Bells::file_of(dir)));
+        auto publisher = site.connect(dir);
+        auto subscriber = site.connect(dir);
+        stream_and_churn(site, *publisher, *subscriber, "aeron:udp?endpoint=10.77.0.1:40123", kIpc);
+        stream_and_churn(site, *publisher, *subscriber, kIpc, "aeron:udp?endpoint=10.77.0.1:40124");
+        CHECK(driver.counter(layout::SystemCounter::kErrors) == 0);
+    }
+    std::filesystem::remove_all(dir);
+}
 
 TEST_CASE("agent threads: a stream through dedicated drivers that lose packets") {
     drivers::LoopNetwork::Options options;
