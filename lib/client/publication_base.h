@@ -133,7 +133,11 @@ class PublicationBase {
         }
         return {appended.count, result};
     }
-    /// The same for a claim, whose commit wakes the sleepers.
+    [[nodiscard]] OfferManyResult offer_many_shared(
+        term::Buffers messages, std::int64_t reserved_value) const {
+        return told(term::append_many_concurrent(log(), ids(), limit(), messages, reserved_value));
+    }
+    /// As told(), for a claim, whose commit wakes the sleepers.
     [[nodiscard]] OfferResult claimed(std::int64_t position) const {
         if (position < 0 || init_.log.is_resting()) [[unlikely]] {
             return tell_of_claim(position);

@@ -44,8 +44,7 @@ class ExclusivePublication final : public client::PublicationBase {
         if (is_closed()) [[unlikely]] {
             return {0, OfferResult(OfferResult::kClosed)};
         }
-        const term::Appended appended = appender_.append_many(limit(), messages, reserved_value);
-        return told(appended);
+        return told(appender_.append_many(limit(), messages, reserved_value));
     }
 
     /// Claims one frame of at most max_payload_length() to write in place. On success `claim` is open.

@@ -39,9 +39,7 @@ class Publication final : public client::PublicationBase {
         if (is_closed()) [[unlikely]] {
             return {0, OfferResult(OfferResult::kClosed)};
         }
-        const term::Appended appended =
-            term::append_many_concurrent(log(), ids(), limit(), messages, reserved_value);
-        return told(appended);
+        return offer_many_shared(messages, reserved_value);
     }
 
     /// Claims one frame of at most max_payload_length() to write in place. On success `claim` is open.
