@@ -2,8 +2,10 @@
 /// threads: values.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
+#include <cstring>
 #include <openssl/sha.h>
 #include <span>
 
@@ -50,6 +52,24 @@ class ShortMacKey {
 
   private:
     std::array<unsigned char, kSecretBytes / 2> key_{};
+};
+
+/// Stands in for a key between members that have none. Its code is the same for every message, so it tells
+/// sessions apart and vouches for nothing.
+class SessionTag {
+  public:
+    explicit SessionTag(const Secret& secret) { std::copy_n(secret.begin(), tag_.size(), tag_.begin()); }
+
+    void sign(std::span<const std::byte> /*message*/, std::span<std::byte, kMacBytes> mac) const {
+        std::memcpy(mac.data(), tag_.data(), kMacBytes);
+    }
+    [[nodiscard]] bool is_signed(
+        std::span<const std::byte> /*message*/, std::span<const std::byte, kMacBytes> mac) const {
+        return std::memcmp(mac.data(), tag_.data(), kMacBytes) == 0;
+    }
+
+  private:
+    std::array<std::byte, kMacBytes> tag_{};
 };
 
 }  // namespace fulmar::cluster

@@ -44,7 +44,8 @@ bool is_signed(const Key& key, std::span<const std::byte> datagram) {
     return key.is_signed(vouched_for(datagram), datagram.last<kMacBytes>());
 }
 
-bool is_signed(const std::variant<MacKey, ShortMacKey>& key, std::span<const std::byte> datagram) {
+bool is_signed(
+    const std::variant<MacKey, ShortMacKey, SessionTag>& key, std::span<const std::byte> datagram) {
     return std::visit([datagram](const auto& chosen) { return is_signed(chosen, datagram); }, key);
 }
 
@@ -56,14 +57,17 @@ MemberAuth::Keys MemberAuth::keys_of(const Secret& key, const Direction& directi
 }
 
 MemberAuth::SessionKey MemberAuth::session_key(
-    const Keys& keys, std::uint64_t session, const Challenge& challenge, ProtocolVersion protocol) {
-    std::array<std::byte, 25> text{};
+    const Keys& keys, std::uint64_t session, const Challenge& challenge, ProtocolVersion protocol) const {
+    std::array<std::byte, 26> text{};
     base::store_le(text.data(), 0, session);
     base::store_le(text.data(), 8, challenge.life);
     base::store_le(text.data(), 16, challenge.number);
-    // The two kinds of key come from texts of different lengths, so neither tells anything about the other.
+    // The kinds of key come from texts of different lengths, so none tells anything about another.
+    if (!has_key_ && protocol >= ProtocolVersion::kFast) {
+        return SessionTag(keys.sessions.sign(text));
+    }
     if (protocol >= ProtocolVersion::kShortMac) {
-        return ShortMacKey(keys.sessions.sign(text));
+        return ShortMacKey(keys.sessions.sign(std::span(text).first<25>()));
     }
     return MacKey(keys.sessions.sign(std::span(text).first<24>()));
 }
@@ -71,6 +75,7 @@ MemberAuth::SessionKey MemberAuth::session_key(
 MemberAuth::MemberAuth(const Options& options, Instant now)
     : out_(options.out),
       protocol_(options.protocol),
+      has_key_(options.key != Secret{}),
       ask_interval_(options.ask_interval),
       out_keys_(keys_of(options.key, options.out)),
       in_keys_(keys_of(options.key, options.out.reversed())),
@@ -197,7 +202,8 @@ Opened MemberAuth::open(std::span<const std::byte> datagram) {
 }
 
 bool MemberAuth::take_up(std::uint64_t session, std::span<const std::byte> datagram) {
-    for (const ProtocolVersion protocol : {protocol_, ProtocolVersion::kFirst}) {
+    for (const ProtocolVersion protocol :
+        {protocol_, std::min(protocol_, ProtocolVersion::kShortMac), ProtocolVersion::kFirst}) {
         const SessionKey key = session_key(in_keys_, session, challenge_, protocol);
         if (is_signed(key, datagram)) {
             receiving_.emplace(Receiving{session, key, {}});

@@ -17,8 +17,12 @@
 /// A challenge also tells which version of the protocol its receiver reads, in bits of the number that the
 /// first builds compare and never interpret. So a sender knows for each session what it may say in it, also
 /// when the other side comes back as an older build. From ProtocolVersion::kShortMac on, a sender seals with
-/// SipHash instead of HMAC. The receiver tries both on a session's first message, and keeps the one that
+/// SipHash instead of HMAC. The receiver tries each kind on a session's first message, and keeps the one that
 /// fits.
+///
+/// A key of zeros is no key. From ProtocolVersion::kFast on, two members without one put a SessionTag in
+/// place of the MAC. The handshake always has a MAC, so a challenge that a member without a key accepts says
+/// that the other has none either. A member with a key neither sends nor accepts a tag, whatever it is told.
 ///
 /// The owner hands in what arrives, sends what poll gives until it gives nothing, and calls again at
 /// deadline().
@@ -107,7 +111,7 @@ class MemberAuth {
         std::uint64_t number = 0;
         bool operator==(const Challenge&) const = default;
     };
-    using SessionKey = std::variant<MacKey, ShortMacKey>;
+    using SessionKey = std::variant<MacKey, ShortMacKey, SessionTag>;
     struct Sending {
         std::uint64_t session = 0;
         Challenge challenge;
@@ -125,8 +129,8 @@ class MemberAuth {
     };
 
     [[nodiscard]] static Keys keys_of(const Secret& key, const Direction& direction);
-    [[nodiscard]] static SessionKey session_key(
-        const Keys& keys, std::uint64_t session, const Challenge& challenge, ProtocolVersion protocol);
+    [[nodiscard]] SessionKey session_key(
+        const Keys& keys, std::uint64_t session, const Challenge& challenge, ProtocolVersion protocol) const;
     /// The latest version that this member and the author of the challenge know.
     [[nodiscard]] ProtocolVersion common_protocol(const Challenge& challenge) const;
     /// Takes the session up if the datagram is sealed for the present challenge.
@@ -145,6 +149,7 @@ class MemberAuth {
 
     const Direction out_;
     const ProtocolVersion protocol_;
+    const bool has_key_;
     const Duration ask_interval_;
     const Keys out_keys_;
     const Keys in_keys_;

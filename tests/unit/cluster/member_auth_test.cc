@@ -431,6 +431,89 @@ TEST_CASE(
     }
 }
 
+namespace {
+
+struct WithKeys : TwoParties {
+    WithKeys(int key_a, ProtocolVersion of_a, int key_b, ProtocolVersion of_b) {
+        a.options = options_of({7, 1, 2}, key_a);
+        b.options = options_of({7, 2, 1}, key_b);
+        a.options.protocol = of_a;
+        b.options.protocol = of_b;
+        a.start(now);
+        b.start(now);
+        settle();
+    }
+};
+
+/// Returns whether a change of the message goes unnoticed.
+bool lacks_mac(Party& from, Party& to) {
+    Bytes datagram = from.say("yes");
+    datagram.at(kSealFront) ^= std::byte{1};
+    return to.hear(datagram).first == AuthVerdict::kMessage;
+}
+
+}  // namespace
+
+TEST_CASE("member auth: only two members without a key, and of a new build, drop the MAC") {
+    constexpr std::array kBuilds{ProtocolVersion::kFirst, ProtocolVersion::kHistory, ProtocolVersion::kFast};
+    for (const int key : {0, 1}) {
+        for (const ProtocolVersion of_a : kBuilds) {
+            for (const ProtocolVersion of_b : kBuilds) {
+                WithKeys two(key, of_a, key, of_b);
+                const bool drops = key == 0 && std::min(of_a, of_b) == ProtocolVersion::kFast;
+                CHECK(lacks_mac(two.a, two.b) == drops);  // as the session's first message
+                REQUIRE(two.speak());
+                CHECK(lacks_mac(two.b, two.a) == drops);
+            }
+        }
+    }
+}
+
+TEST_CASE("member auth: without a key, a repeated message and one of an earlier life are still refused") {
+    WithKeys two(0, kOwnProtocol, 0, kOwnProtocol);
+    const Bytes old = two.a.say("once");
+    CHECK(two.b.hear(old).first == AuthVerdict::kMessage);
+    CHECK(two.b.hear(old).first == AuthVerdict::kRepeated);
+    two.b.start(two.now);
+    two.settle_in(milliseconds(20));
+    CHECK(two.b.hear(old).first == AuthVerdict::kUnknownSession);
+    two.settle_in(milliseconds(20));
+    CHECK(two.speak());
+}
+
+TEST_CASE("member auth: a member with a key keeps its MAC, whatever somebody without one says") {
+    WithKeys two(1, kOwnProtocol, 1, kOwnProtocol);
+    REQUIRE(two.speak());
+    // The stranger sees all that b says. It even knows a's draws, so it names a's sessions.
+    Party stranger{options_of({7, 1, 2}, 0)};
+    stranger.options.draw = two.a.options.draw;
+    stranger.auth.emplace(stranger.options, two.now);
+    Party helper{options_of({7, 2, 1}, 0)};
+    helper.options.draw = two.b.options.draw;  // It grants b's own challenges, without a key.
+    helper.auth.emplace(helper.options, two.now);
+    for (int round = 0; round < 2; ++round) {
+        for (const Bytes& datagram : helper.due(two.now)) {
+            stranger.hear(datagram);
+        }
+        for (const Bytes& datagram : stranger.due(two.now)) {
+            helper.hear(datagram);
+            CHECK(two.b.hear(datagram).first == AuthVerdict::kForged);
+        }
+    }
+    REQUIRE(lacks_mac(stranger, helper));
+    CHECK(two.b.hear(stranger.say("tagged")).first == AuthVerdict::kForged);
+    CHECK(two.speak());
+    CHECK_FALSE(lacks_mac(two.b, two.a));
+
+    // After a restart with the same draws, b waits for exactly the challenge that the tag was made for.
+    two.b.auth.emplace(two.b.options, two.now);
+    CHECK(two.b.hear(stranger.say("tagged")).first == AuthVerdict::kUnknownSession);
+
+    const WithKeys unlike(0, kOwnProtocol, 1, kOwnProtocol);
+    CHECK_FALSE(unlike.a.auth->is_open());
+    CHECK_FALSE(unlike.b.auth->is_open());
+}
+
 /// The first builds take a datagram of their own header and length alone.
 TEST_CASE("member auth: what later builds say in a handshake has the form that the first ones read") {
     const auto handshake = [](ProtocolVersion protocol) {
