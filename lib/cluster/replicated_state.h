@@ -33,7 +33,10 @@ struct ReplicatedState {
     BackupClaims backups;
 
     /// Takes `value` into the hash. For a given value no two hashes become one.
-    void note(std::uint64_t value) { hash = std::rotl((hash ^ value) * 0x9e3779b97f4a7c15ULL, 29); }
+    void note(std::uint64_t value) { hash = noted(hash, value); }
+    [[nodiscard]] static std::uint64_t noted(std::uint64_t before, std::uint64_t value) {
+        return std::rotl((before ^ value) * 0x9e3779b97f4a7c15ULL, 29);
+    }
 };
 
 }  // namespace fulmar::cluster

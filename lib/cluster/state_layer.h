@@ -21,6 +21,13 @@ class StateLayer {
     /// Returns whether a further schema is the layer's: in the log, or between members.
     [[nodiscard]] virtual bool owns(std::uint16_t /*schema*/) const { return false; }
 
+    /// Names the entries that make up most of the log, and of which the state takes only a head.
+    struct Bulk {
+        std::uint16_t template_id = 0;
+        std::size_t head_length = 0;  ///< A multiple of 8 bytes. 0: there are no such entries.
+    };
+    [[nodiscard]] virtual Bulk bulk() const { return {}; }
+
     /// Applies the log entry that begins at `position`, and returns its time.  units: ns since 1970
     /// errors: no leader writes such an entry, so the member cannot go on.
     [[nodiscard]] virtual Result<std::int64_t> apply(

@@ -72,6 +72,24 @@ ClusterSession seen_by_services(const SessionTable::Session& session) {
 StateMachine::StateMachine(const Options& options, Services services, StateOutput& output)
     : output_(output), services_(std::move(services)), state_(options.sessions), load_(state_, services_) {}
 
+inline bool StateMachine::is_bulk(std::span<const std::byte> message) const {
+    return message.size() >= sbe::header_length<Command> &&
+           base::load_le<std::uint16_t>(message.data(), kSchemaIdAt) == layer_schema_ &&
+           base::load_le<std::uint16_t>(message.data(), kTemplateIdAt) == bulk_.template_id &&
+           bulk_.head_length != 0 && message.size() >= bulk_.head_length &&
+           state_.history.level >= Level::kFast;
+}
+
+/// The rest of the entry is not read here. The log's files have a checksum of it.
+inline Status StateMachine::apply_bulk(std::span<const std::byte> message) {
+    std::uint64_t hash = ReplicatedState::noted(state_.hash, message.size());
+    for (std::size_t at = 0; at < bulk_.head_length; at += sizeof(std::uint64_t)) {
+        hash = ReplicatedState::noted(hash, base::load_le<std::uint64_t>(message.data(), at));
+    }
+    state_.hash = hash;
+    return apply_to_layer(message);
+}
+
 Status StateMachine::apply(std::span<const std::byte> message, std::int64_t position) {
     Status applied = guarded(service_, position, [&]() -> Status {
         if (failure_) [[unlikely]] {
@@ -82,6 +100,9 @@ Status StateMachine::apply(std::span<const std::byte> message, std::int64_t posi
         FULMAR_ASSERT(!load_.has_begun() || load_.is_whole(), "a snapshot is loaded whole");
         before_ = std::exchange(state_.position, position);
         state_.note(static_cast<std::uint64_t>(position));
+        if (is_bulk(message)) {
+            return apply_bulk(message);
+        }
         state_.note(archive::crc32c(message));
         // Commands are most of a cluster's log, so they skip the general dispatch.
         if (message.size() < sbe::header_length<Command> ||

@@ -62,6 +62,7 @@ class StateMachine final : private ClusterServiceContext {
     void install(StateLayer& layer) {
         state_.layer = &layer;
         layer_schema_ = layer.schema_id();
+        bulk_ = layer.bulk();
     }
 
     /// The next whole message of the log; `position` is behind it, frames and all.
@@ -71,7 +72,8 @@ class StateMachine final : private ClusterServiceContext {
     [[nodiscard]] std::int64_t position() const { return state_.position; }
     /// Of the last message; nanoseconds since 1970.
     [[nodiscard]] std::int64_t time_ns() const override { return state_.time_ns; }
-    /// Over all that was applied and answered, since the log began: equal at equal positions.
+    /// Over all that was applied and answered, since the log began: equal at equal positions. From
+    /// Level::kFast on, it covers only the heads and lengths of the layer's bulk (StateLayer::Bulk).
     [[nodiscard]] std::uint64_t hash() const { return state_.hash; }
     /// Of the leader that wrote the last message; 0 before the first.
     [[nodiscard]] raft::Term term() const { return state_.term; }
@@ -144,6 +146,8 @@ class StateMachine final : private ClusterServiceContext {
     bool cancel_timer(std::int64_t correlation_id) override;
 
     // What the log may hold. `payload` follows the message's block.
+    [[nodiscard]] bool is_bulk(std::span<const std::byte> message) const;
+    [[nodiscard]] Status apply_bulk(std::span<const std::byte> message);
     [[nodiscard]] Status apply_any(std::span<const std::byte> message);
     template <class M>
     [[nodiscard]] Status apply_as(std::span<const std::byte> message);
@@ -179,6 +183,7 @@ class StateMachine final : private ClusterServiceContext {
     Services services_;
     ReplicatedState state_;
     std::int32_t layer_schema_ = -1;
+    StateLayer::Bulk bulk_;
     std::int64_t before_ = 0;  // position of the message before this one
     UsedLog used_;
     std::optional<Error> failure_;

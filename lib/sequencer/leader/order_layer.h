@@ -16,6 +16,11 @@ class OrderLayer : public cluster::Layer {
 
     [[nodiscard]] std::uint16_t schema_id() const final { return SequencerSchema::kId; }
     [[nodiscard]] bool owns(std::uint16_t schema_id) const override { return MemberOrder::owns(schema_id); }
+    [[nodiscard]] Bulk bulk() const final {
+        static_assert(sbe::encoded_length<Batch> == 56,
+            "another length needs another level: the state's hash covers it");
+        return {Batch::kId, sbe::encoded_length<Batch>};
+    }
     [[nodiscard]] Result<std::int64_t> apply(
         std::span<const std::byte> entry, std::int64_t position, const cluster::SessionTable& sessions) final;
     void on_history(const cluster::History& /*history*/, const cluster::Branch& branch) override {

@@ -1,4 +1,5 @@
 // The level, the history and the backups' claims in the replicated state, and which logs belong together.
+#include "base/bytes.h"
 #include "cluster/history_entries.h"
 #include "cluster/history_scan.h"
 #include "cluster/snapshot_schema.h"
@@ -222,6 +223,47 @@ TEST_CASE("history: a rise from level 2 keeps the history and the backups, and a
     CHECK(loaded.machine.history().level == Level::kFast);
     CHECK(loaded.machine.history().branches == before);
     CHECK(loaded.machine.backups().size() == 1);
+}
+
+/// Its bulk is template 1, with a head of 16 bytes.
+struct BulkLayer final : StateLayer {
+    [[nodiscard]] std::uint16_t schema_id() const override { return 99; }
+    [[nodiscard]] Bulk bulk() const override { return {1, 16}; }
+    [[nodiscard]] Result<std::int64_t> apply(
+        std::span<const std::byte>, std::int64_t, const SessionTable&) override {
+        return 0;
+    }
+    void on_session_end(SessionId) override {}
+    [[nodiscard]] std::int64_t log_needed_from() const override { return INT64_MAX; }
+    [[nodiscard]] bool take_snapshot(std::size_t, SnapshotWriter&) const override { return false; }
+    [[nodiscard]] Status load_snapshot(std::uint16_t, std::span<const std::byte>) override { return Done{}; }
+};
+
+TEST_CASE("history: only from level 3 on does the hash leave out the bodies of a layer's bulk") {
+    const auto sees = [](Level level, std::uint16_t template_id, std::size_t changed) {
+        std::array<std::uint64_t, 2> hashes{};
+        for (const std::uint8_t value : {std::uint8_t{0}, std::uint8_t{1}}) {
+            Log log;
+            BulkLayer layer;
+            Member member({});
+            member.machine.install(layer);
+            if (level >= Level::kHistory) {
+                member(begin(log, 1, BranchCause::kCreated, 0, level));
+            }
+            std::vector<std::byte> entry(40);
+            base::store_le(entry.data(), kTemplateIdAt, template_id);
+            base::store_le(entry.data(), kSchemaIdAt, layer.schema_id());
+            entry[changed] = std::byte{value};
+            member(log.add(std::move(entry)));
+            hashes[value] = member.machine.hash();
+        }
+        return hashes[0] != hashes[1];
+    };
+    CHECK(sees(Level::kFirst, 1, 16));
+    CHECK(sees(Level::kHistory, 1, 16));
+    CHECK_FALSE(sees(Level::kFast, 1, 16));
+    CHECK(sees(Level::kFast, 1, 15));
+    CHECK(sees(Level::kFast, 2, 16));
 }
 
 TEST_CASE("history: two logs are related if one can grow into the other") {
