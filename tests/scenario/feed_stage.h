@@ -291,7 +291,8 @@ class FeedStage {
             sequencer::FeedReader::Options{.members = endpoints_,
                 .channel = "aeron:udp?endpoint=" + endpoint_of(static_cast<int>(node), 0),
                 .position = position,
-                .spares_leader = spares_leader},
+                .spares_leader = spares_leader,
+                .prefers_leader = prefers_leader},
             reader_seed));
         audience_ids_.push_back(scheduler_.add(*audiences_.back(), kPace));
         return *audiences_.back();
@@ -354,6 +355,7 @@ class FeedStage {
 
   public:
     sim::Counts counts;
+    bool prefers_leader = false;    ///< of the next reader
     std::uint64_t reader_seed = 7;  ///< for the next reader; it selects the session ids of its replays
 
   private:

@@ -183,13 +183,17 @@ TEST_CASE("feed: a reader that was left behind finds a member that lives") {
     }
 }
 
-TEST_CASE("feed: who spares the leader takes the others' feeds, and changes them with the leader") {
+TEST_CASE("feed: who spares or prefers the leader chooses its feeds anew with each leader") {
     constexpr std::uint64_t kSome = 5'000;
     constexpr std::uint64_t kSomeBytes = 1'000'000;
     FeedStage stage(3);
     Senders senders;
     stage.net().set_observer(&senders);
-    FeedAudience& audience = stage.listen(0, true);
+    SUBCASE("spares") {}
+    SUBCASE("prefers") {
+        stage.prefers_leader = true;
+    }
+    FeedAudience& audience = stage.listen(0, !stage.prefers_leader);
     stage.run_for(milliseconds(20));
     std::uint64_t written = 0;
     for (const int leader : {1, 2, 0}) {
@@ -208,9 +212,11 @@ TEST_CASE("feed: who spares the leader takes the others' feeds, and changes them
         written += kSome;
         stage.write(kSome);
         require_all_read(stage, audience, written);
-        for (std::size_t member = 0; member < 3; ++member) {
-            CHECK((senders.sent[member] > kSomeBytes) == (static_cast<int>(member) != leader));
-        }
+        const auto sends = [&](int member) {
+            return senders.sent[static_cast<std::size_t>(member)] > kSomeBytes;
+        };
+        CHECK(sends(leader) == stage.prefers_leader);
+        CHECK(std::ranges::count_if(std::array{0, 1, 2}, sends) == 2);
     }
     CHECK(audience.reader->counts().left_behind == 0);
     stage.net().set_observer(nullptr);

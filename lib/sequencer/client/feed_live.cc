@@ -77,17 +77,26 @@ void FeedLive::choose_members() {
     const std::size_t members = destinations_.size();
     std::size_t wanted = members / 2 + 1;
     const bool can_spare = wanted < members;
+    const auto preferred = std::ranges::find(destinations_, preferred_, &Destination::member);
+    if (preferred != destinations_.end()) {
+        preferred->is_wanted = true;
+        --wanted;
+    }
     for (std::size_t i = 0; i < members; ++i) {
         Destination& destination = destinations_[(first_ + i) % members];
+        if (preferred != destinations_.end() && &destination == &*preferred) {
+            continue;
+        }
         destination.is_wanted = wanted > 0 && !(can_spare && destination.member == spared_);
         wanted -= destination.is_wanted ? 1 : 0;
     }
     FULMAR_ASSERT(wanted == 0, "the feeds of a majority are wanted");
 }
 
-void FeedLive::spare(std::int32_t member) {
-    if (member != spared_) {
-        spared_ = member;
+void FeedLive::single_out(std::int32_t spared, std::int32_t preferred) {
+    if (spared != spared_ || preferred != preferred_) {
+        spared_ = spared;
+        preferred_ = preferred;
         choose_members();
         close_unwanted_at_ = {};
     }

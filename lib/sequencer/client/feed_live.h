@@ -2,8 +2,8 @@
 /// member sent it.
 ///
 /// The reader subscribes to a majority of the members, so one feed continues as long as a quorum does. One
-/// member can be spared, usually the leader, which has the most work. If a member shares the reader's media
-/// driver, its feed is read through a spy and the network is not used.
+/// member can be spared or preferred: the leader has the most work, but is often the first to commit. If a
+/// member shares the reader's media driver, its feed is read through a spy and the network is not used.
 /// threads: one.  errors: a request that the driver refuses is kept in driver_error() and retried.
 #pragma once
 
@@ -51,7 +51,9 @@ class FeedLive {
     /// Drops an image that has fallen behind, and subscribes to other members at their current position.
     void resubscribe(Instant now);
     /// Uses this member's feed only if there are not enough other members.
-    void spare(std::int32_t member);
+    void spare(std::int32_t member) { single_out(member, -1); }
+    /// Always uses this member's feed.
+    void prefer(std::int32_t member) { single_out(-1, member); }
 
     /// True if data beyond this position has arrived. A reader that cannot advance is then waiting for a gap.
     [[nodiscard]] bool has_gap_after(std::int64_t position);
@@ -73,6 +75,7 @@ class FeedLive {
 
     [[nodiscard]] Image* image_from_network() const;
     void close_network();
+    void single_out(std::int32_t spared, std::int32_t preferred);
     void choose_members();
     void open(Destination& destination, Instant now);
     void close_unwanted(Instant now);
@@ -87,6 +90,7 @@ class FeedLive {
     std::vector<Destination> destinations_;
     std::size_t first_;  // index of the first member that is used; the others follow it
     std::int32_t spared_ = -1;
+    std::int32_t preferred_ = -1;
     Instant close_unwanted_at_ = Instant::never();
     Instant retry_at_{};
     std::int64_t counted_image_ = -1;  ///< correlation id of the image that hwm_id_ belongs to

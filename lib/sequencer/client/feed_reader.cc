@@ -32,6 +32,7 @@ std::string feed_endpoint(const std::string& ingress) {
 
 FeedReader::FeedReader(Client& client, const Options& options, std::uint64_t seed)
     : spares_leader_(options.spares_leader),
+      prefers_leader_(options.prefers_leader),
       own_visitor_(options.visitor != nullptr
                        ? nullptr
                        : std::make_unique<cluster_client::Visitor>(
@@ -265,9 +266,13 @@ bool FeedReader::hand_out_unusual(
 }
 
 void FeedReader::note_leader(std::int64_t mark) {
-    if (spares_leader_ && mark != leader_mark_ && mark > 0) [[unlikely]] {
+    if (mark != leader_mark_ && mark > 0) [[unlikely]] {
         leader_mark_ = mark;
-        live_->spare(member_of_mark(leader_mark_));
+        if (spares_leader_) {
+            live_->spare(member_of_mark(mark));
+        } else if (prefers_leader_) {
+            live_->prefer(member_of_mark(mark));
+        }
     }
 }
 

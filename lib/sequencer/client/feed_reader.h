@@ -43,8 +43,11 @@ class FeedReader {
         std::string channel = "aeron:udp?endpoint=localhost:0";
         std::int64_t position = 0;  ///< the start of a message; 0 for the first one
         /// Prefers the feeds of followers, if there are enough. The leader's work then does not grow with the
-        /// number of readers, but messages arrive one hop later.
+        /// number of readers, but messages may arrive one hop later.
         bool spares_leader = false;
+        /// Always takes the leader's feed, unless `spares_leader` is set. It is for those whom others wait
+        /// for.
+        bool prefers_leader = false;
         /// The history and the term that the log has at `position`, as far as they are known (Trace).
         cluster::HistoryId history{};
         std::int64_t term = 0;
@@ -113,6 +116,7 @@ class FeedReader {
     void request_replay(Instant now);
 
     const bool spares_leader_;
+    const bool prefers_leader_;
     std::int64_t leader_mark_ = 0;  // the latest one seen
     std::unique_ptr<cluster_client::Visitor> own_visitor_;
     cluster_client::Visitor& visitor_;

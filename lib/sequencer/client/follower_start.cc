@@ -116,6 +116,7 @@ void Follower::Core::begin(Instant now) {
             .channel = options_.sequencer.channel,
             .position = host_.position(),
             .spares_leader = !options_.writes,
+            .prefers_leader = options_.writes,
             .history = first_trace_.history,
             .term = first_trace_.term,
             .credentials = options_.sequencer.credentials,

@@ -30,6 +30,7 @@ void GatewayFeed::read_from(const Trace& trace, std::uint64_t index) {
         FeedReader::Options{.members = options_.sequencer.members,
             .channel = options_.sequencer.channel,
             .position = trace.position,
+            .prefers_leader = true,
             .history = trace.history,
             .term = trace.term,
             .is_checked = true,
