@@ -314,8 +314,9 @@ Status RunningNode::open_member() {
         init.services.push_back(std::move(made));
     }
     const std::int64_t end = opening_->log().facts().end;
-    member_ = std::make_unique<cluster::Member>(
-        std::move(init), cluster::Member::Ports{client_.get(), &clock_, hub_.get()}, *opening_);
+    member_ = std::make_unique<cluster::Member>(std::move(init),
+        cluster::Member::Ports{client_.get(), &clock_, hub_.get(), [this] { (void)driver_->flush(); }},
+        *opening_);
     description_.push_back("durability: " + std::string(to_string(member.durability)));
     description_.push_back(
         "log: ends at " + std::to_string(end) + ", term " + std::to_string(member_->consensus().term()));

@@ -71,6 +71,12 @@ enum class Plant : int {
     kStaleRead,            ///< a read is answered without asking whether the leader still is one
     kStaleLeaderTrusted,   ///< a heartbeat of an earlier term is heeded
     kEarlyQuorum,          ///< a majority is enough before the log names the disks
+    kTwoOfFiveCommit,      ///< a follower commits by itself among more than three voters
+    kTwoOfAllCommit,       ///< a follower commits by itself although every voter is needed
+    kVouchedBeforeSync,    ///< a leader vouches for what is not durable
+    kTailNotRecorded,      ///< a leader stops without recording all that it has sent
+    kVoteBeforeTail,       ///< a former leader votes before it has recorded all that it has sent
+    kReadBehindFollower,   ///< a read ignores what followers may have committed
     // cluster
     kApplyBeyondCommit,  ///< what the log holds is applied before a quorum has it
     kDoubleApply,        ///< a command that was applied is applied again

@@ -92,20 +92,52 @@ struct Coding<raft::VoteReply> {
 template <>
 struct Coding<raft::Heartbeat> {
     using Message = HeartbeatMessage;
-    static void put(sbe::Encoder<Message>& to, const raft::Heartbeat& body) {
-        to.set<"logEnd">(body.log_end).set<"commit">(body.commit).set<"round">(body.round);
+    template <class M>
+    static void put(sbe::Encoder<M>& to, const raft::Heartbeat& body) {
+        to.template set<"logEnd">(body.log_end)
+            .template set<"commit">(body.commit)
+            .template set<"round">(body.round);
     }
-    static raft::Heartbeat get(const Taken<Message>& from) {
-        return {
-            .log_end = from.get<"logEnd">(), .commit = from.get<"commit">(), .round = from.get<"round">()};
+    template <class M>
+    static raft::Heartbeat get(const Taken<M>& from) {
+        return {.log_end = from.template get<"logEnd">(),
+            .commit = from.template get<"commit">(),
+            .round = from.template get<"round">()};
     }
-    static Fault fault(const Taken<Message>& from, raft::Term term) {
+    template <class M>
+    static Fault fault(const Taken<M>& from, raft::Term term) {
         if (term == 0) {
             return ConsensusFault::kTerm;
         }
-        const std::int64_t end = from.get<"logEnd">();
-        const std::int64_t commit = from.get<"commit">();
+        const std::int64_t end = from.template get<"logEnd">();
+        const std::int64_t commit = from.template get<"commit">();
         return unless(is_position(end) && is_position(commit) && commit <= end, ConsensusFault::kPosition);
+    }
+};
+
+/// Stands for a heartbeat that vouches, which has a message of its own.
+struct Vouching {};
+
+template <>
+struct Coding<Vouching> {
+    using Message = VouchingHeartbeatMessage;
+    using Plain = Coding<raft::Heartbeat>;
+    static void put(sbe::Encoder<Message>& to, const raft::Heartbeat& body) {
+        Plain::put(to, body);
+        to.set<"vouched">(body.vouched);
+    }
+    static raft::Heartbeat get(const Taken<Message>& from) {
+        raft::Heartbeat body = Plain::get(from);
+        body.vouched = from.get<"vouched">();
+        return body;
+    }
+    static Fault fault(const Taken<Message>& from, raft::Term term) {
+        if (const Fault plain = Plain::fault(from, term)) {
+            return plain;
+        }
+        const std::int64_t vouched = from.get<"vouched">();
+        const bool is_held = vouched > 0 && is_position(vouched) && vouched <= from.get<"logEnd">();
+        return unless(is_held || vouched == raft::kAllSent, ConsensusFault::kPosition);
     }
 };
 
@@ -191,8 +223,8 @@ struct Coding<raft::TimeoutNow> {
 template <class M>
 Fault common_fault(const Taken<M>& from, const Direction& way, std::span<const std::byte> bytes) {
     // Other versions too: what a newer one adds may change what the rest means.
-    if (from.acting_version() != MemberSchema::kVersion ||
-        from.acting_block_length() != sbe::block_length<M> || from.encoded_length() != bytes.size()) {
+    if (from.acting_version() != M::Schema::kVersion || from.acting_block_length() != sbe::block_length<M> ||
+        from.encoded_length() != bytes.size()) {
         return ConsensusFault::kBytes;
     }
     const Direction claimed = direction_of(from);
@@ -204,6 +236,20 @@ Fault common_fault(const Taken<M>& from, const Direction& way, std::span<const s
     }
     const raft::Term term = from.template get<"term">();
     return unless(term >= 0 && term <= kTermMax, ConsensusFault::kTerm);
+}
+
+template <class Kind, class Body>
+std::size_t put_as(
+    std::int32_t cluster_id, const raft::Message& message, const Body& body, std::span<std::byte> buffer) {
+    sbe::Encoder<typename Coding<Kind>::Message> to(buffer);
+    put_direction(to, {cluster_id, message.from, message.to});
+    to.template set<"diskHigh">(message.disk.high)
+        .template set<"diskLow">(message.disk.low)
+        .template set<"term">(message.term);
+    Coding<Kind>::put(to, body);
+    const auto bytes = to.finish();
+    FULMAR_ASSERT(bytes.has_value(), "the buffer has room for the longest message");
+    return bytes->size();
 }
 
 using Decoded = Result<raft::Message, ConsensusFault>;
@@ -252,25 +298,19 @@ std::string_view to_string(ConsensusFault fault) {
 }
 
 std::size_t encode(std::int32_t cluster_id, const raft::Message& message, std::span<std::byte> buffer) {
+    if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body);
+        heartbeat != nullptr && heartbeat->vouched != 0) {
+        return put_as<Vouching>(cluster_id, message, *heartbeat, buffer);
+    }
     return std::visit(
-        [&]<class Body>(const Body& body) {
-            sbe::Encoder<typename Coding<Body>::Message> to(buffer);
-            put_direction(to, {cluster_id, message.from, message.to});
-            to.template set<"diskHigh">(message.disk.high)
-                .template set<"diskLow">(message.disk.low)
-                .template set<"term">(message.term);
-            Coding<Body>::put(to, body);
-            const auto bytes = to.finish();
-            FULMAR_ASSERT(bytes.has_value(), "the buffer has room for the longest message");
-            return bytes->size();
-        },
+        [&]<class Body>(const Body& body) { return put_as<Body>(cluster_id, message, body, buffer); },
         message.body);
 }
 
 Decoded decode(const Direction& way, std::span<const std::byte> bytes) {
     const auto header = sbe::read_header<MemberSchema>(bytes);
     if (!header) {
-        return Unexpected{ConsensusFault::kBytes};
+        return take<Vouching>(way, bytes);
     }
     return take_any(std::type_identity<decltype(raft::Message::body)>{}, header->template_id, way, bytes);
 }

@@ -37,7 +37,7 @@ int ClientService::poll(Instant now) {
     }
     fire_timers();
     if (!reads_.is_empty()) {
-        reads_.ask(node_);
+        reads_.ask(node_, appender_.end());
         reads_.answer(state_, leadership_.term, sessions_, health_);
     }
     return work + sessions_.poll(now);

@@ -137,11 +137,21 @@ void ConsensusLinks::take_message(
 }
 
 void ConsensusLinks::send(const raft::Message& message) {
-    if (Link* link = find(message.to)) {
-        const std::size_t length =
-            encode(options_.cluster_id, message, std::span(buffer_).subspan(kSealFront));
-        seal_and_offer(*link, length);
+    Link* link = find(message.to);
+    if (link == nullptr) {
+        return;
     }
+    const auto put = [&](const raft::Message& said) {
+        seal_and_offer(*link, encode(options_.cluster_id, said, std::span(buffer_).subspan(kSealFront)));
+    };
+    if (!std::holds_alternative<raft::Heartbeat>(message.body) ||
+        link->auth.protocol() >= VouchingSchema::kProtocol) {
+        return put(message);
+    }
+    // An older build must still hear its leader, if only to learn from the log that it is too old.
+    raft::Message plain = message;
+    std::get<raft::Heartbeat>(plain.body).vouched = 0;
+    put(plain);
 }
 
 void ConsensusLinks::seal_and_offer(Link& link, std::size_t length) {

@@ -11,11 +11,11 @@
 namespace fulmar::cluster {
 
 bool LogAppender::offer(std::span<const std::byte> message) {
-    return takes() && client::offer_again([&] { return publication_->offer(message); }).is_ok();
+    return takes() && is_taken(client::offer_again([&] { return publication_->offer(message); }));
 }
 
 bool LogAppender::append_event(std::span<const std::span<const std::byte>> pieces) {
-    return takes() && client::offer_again([&] { return publication_->offer(pieces); }).is_ok();
+    return takes() && is_taken(client::offer_again([&] { return publication_->offer(pieces); }));
 }
 
 std::size_t LogAppender::payload_max() const {
@@ -32,7 +32,7 @@ bool LogAppender::append_message(std::int64_t session_id, std::span<const std::b
     sbe::Encoder<SessionMessageHeader> header(head);
     header.set<"leadershipTermId">(term_).set<"clusterSessionId">(session_id).set<"timestamp">(time_ns_);
     const std::array<std::span<const std::byte>, 2> pieces{head, payload};
-    return client::offer_again([&] { return publication_->offer(pieces); }).is_ok();
+    return is_taken(client::offer_again([&] { return publication_->offer(pieces); }));
 }
 
 bool LogAppender::append_command(const sbe::Decoder<Command>& command, std::span<const std::byte> payload) {
@@ -47,7 +47,7 @@ bool LogAppender::append_command(const sbe::Decoder<Command>& command, std::span
         .set<"sequence">(command.get<"sequence">())
         .set<"acknowledged">(command.get<"acknowledged">());
     const std::array<std::span<const std::byte>, 2> pieces{head, payload};
-    return client::offer_again([&] { return publication_->offer(pieces); }).is_ok();
+    return is_taken(client::offer_again([&] { return publication_->offer(pieces); }));
 }
 
 std::int64_t LogAppender::position_behind(std::size_t length) const {
@@ -57,7 +57,7 @@ std::int64_t LogAppender::position_behind(std::size_t length) const {
 
 bool LogAppender::append_new_term(raft::MemberId leader, std::int64_t base) {
     constexpr std::size_t kLength = sbe::encoded_length<NewLeadershipTermEvent>;
-    return takes() && client::offer_again([&] {
+    return takes() && is_taken(client::offer_again([&] {
         sbe::Encoder<NewLeadershipTermEvent> event(buffer_);
         event.set<"leadershipTermId">(term_)
             .set<"logPosition">(position_behind(kLength))
@@ -68,12 +68,12 @@ bool LogAppender::append_new_term(raft::MemberId leader, std::int64_t base) {
             .set<"timeUnit">(ClusterTimeUnit::kNanos)
             .set<"appVersion">(0);
         return publication_->offer(*event.finish());
-    }).is_ok();
+    }));
 }
 
 bool LogAppender::append_action(ClusterAction action) {
     constexpr std::size_t kLength = sbe::encoded_length<ClusterActionRequest>;
-    return takes() && client::offer_again([&] {
+    return takes() && is_taken(client::offer_again([&] {
         sbe::Encoder<ClusterActionRequest> event(buffer_);
         event.set<"leadershipTermId">(term_)
             .set<"logPosition">(position_behind(kLength))
@@ -81,7 +81,7 @@ bool LogAppender::append_action(ClusterAction action) {
             .set<"action">(action)
             .set<"flags">(0);
         return publication_->offer(*event.finish());
-    }).is_ok();
+    }));
 }
 
 bool LogAppender::append_history(Level level, const HistoryId& id, BranchCause cause) {

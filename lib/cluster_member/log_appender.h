@@ -28,6 +28,7 @@ class LogAppender {
         publication_ = &publication;
         term_ = term;
         time_ns_ = 0;
+        end_ = 0;
         backups_retired_until_ = 0;
     }
     void close() { publication_ = nullptr; }
@@ -36,6 +37,9 @@ class LogAppender {
     void hold(bool is_held) { is_held_ = is_held; }
     /// Behind what was appended last.
     [[nodiscard]] std::int64_t position() const { return publication_->position(); }
+    /// Returns the end of this term's last message, or 0. Unlike position() it never includes padding, and it
+    /// stays after close().
+    [[nodiscard]] std::int64_t end() const { return end_; }
     /// Longest message, header and all, and longest payload of a client's message or command.  units: bytes
     [[nodiscard]] std::size_t message_max() const {
         return publication_ == nullptr ? 0 : static_cast<std::size_t>(publication_->max_message_length());
@@ -91,6 +95,11 @@ class LogAppender {
 
     [[nodiscard]] bool takes() const { return publication_ != nullptr && !is_held_; }
     [[nodiscard]] bool offer(std::span<const std::byte> message);
+    /// Every offer's result passes through here.
+    [[nodiscard]] bool is_taken(OfferResult result) {
+        end_ = result.is_ok() ? result.position() : end_;
+        return result.is_ok();
+    }
     /// Where the log would end after a message of this length, if it fits into the current term.
     [[nodiscard]] std::int64_t position_behind(std::size_t length) const;
 
@@ -101,6 +110,7 @@ class LogAppender {
     bool is_held_ = false;
     raft::Term term_ = 0;
     std::int64_t time_ns_ = 0;
+    std::int64_t end_ = 0;
     std::int64_t backups_retired_until_ = 0;
     std::array<std::byte, kEventMax> buffer_{};
 };

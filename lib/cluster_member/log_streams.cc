@@ -14,19 +14,18 @@ LogStreams::LogStreams(const Parts& parts, std::uint64_t seed)
       follower_(parts.options, parts.client, parts.links, seed),
       catchup_(parts.options, parts.client, parts.storage) {}
 
-void LogStreams::obey(const raft::Order& order, Instant now) {
+void LogStreams::obey(const raft::Order& order, std::int64_t published, Instant now) {
     using Kind = raft::Order::Kind;
     const bool has_led = is_leading();
     order_ = order;
     switch (order.kind) {
         case Kind::kStop:
             is_order_open_ = true;
-            if (has_led) {
-                publisher_.stop();
-                catchup_.stop_all();
+            if (node_.owes_tail() && log_.end() < published) {
+                tail_end_ = published;
+            } else {
+                stop(has_led);
             }
-            follower_.stop();
-            log_.stop();
             break;
         case Kind::kTruncate:
             is_order_open_ = true;
@@ -44,7 +43,24 @@ void LogStreams::obey(const raft::Order& order, Instant now) {
     }
 }
 
+void LogStreams::stop(bool has_led) {
+    if (has_led) {
+        publisher_.stop();
+        catchup_.stop_all();
+    }
+    follower_.stop();
+    log_.stop();
+}
+
 void LogStreams::finish_order() {
+    if (tail_end_ != 0) {
+        if (log_.end() < tail_end_) {
+            source_ = publisher_.image();
+            return;
+        }
+        tail_end_ = 0;
+        stop(true);
+    }
     if (!log_.is_still()) {
         return;
     }

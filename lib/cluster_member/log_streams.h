@@ -30,7 +30,8 @@ class LogStreams {
     };
     LogStreams(const Parts& parts, std::uint64_t seed);
 
-    void obey(const raft::Order& order, Instant now);
+    /// `published` is the end of the last message that this member has appended as a leader.
+    void obey(const raft::Order& order, std::int64_t published, Instant now);
     /// The consensus's last order.
     [[nodiscard]] const raft::Order& order() const { return order_; }
     [[nodiscard]] bool is_leading() const { return order_.kind == raft::Order::Kind::kLead; }
@@ -70,6 +71,7 @@ class LogStreams {
     }
 
   private:
+    void stop(bool has_led);
     void finish_order();
     void add_first_term(raft::TermEntry start);
 
@@ -78,6 +80,8 @@ class LogStreams {
     LogStore& log_;
     raft::Order order_;
     bool is_order_open_ = false;  // Stopping and truncating take their time.
+    std::int64_t tail_end_ =
+        0;  // A former leader records its stream up to here before it stops. 0: it does not.
     LogPublisher publisher_;
     LogFollower follower_;
     CatchupServer catchup_;

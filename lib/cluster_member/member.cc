@@ -60,6 +60,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
     : options_(telling_once(std::move(init.options), *ports.clock)),
       client_(*ports.client),
       storage_(*ports.storage),
+      flush_(ports.flush),
       now_(ports.clock->now()),
       log_(opening.log().take_store()),
       node_(consensus_options(options_, opening.log().disk()), opening.log().promised(),
@@ -120,10 +121,10 @@ int Member::move_messages() {
     const int completions = storage_.poll(kCompletionsMax);
     int work = completions + links_.receive(now_, *this);
     work += take_log(completions > 0);
-    work += run_consensus();
-    if (layer_ && layer_->read_until() < node_.commit()) {
-        work += layer_->read_log(now_, streams_.source());
+    if (options_.layer.reads_log && layer_->read_until() < node_.settle_commit()) {
+        work += serve_readers();
     }
+    work += run_consensus();
     if (const std::int64_t limit = apply_limit(); reader_.position() < limit) {
         work += apply(limit);
     }
@@ -140,10 +141,11 @@ int Member::move_messages_with_chores() {
     work += take_log(true);
     work += votes_.poll();
     node_.tick(now_);
-    work += run_consensus();
     if (layer_) {
-        work += layer_->read_log(now_, streams_.source());
+        (void)node_.settle_commit();
+        work += serve_readers();
     }
+    work += run_consensus();
     work += apply(apply_limit());
     after_applying();
     update_leadership();
@@ -231,6 +233,16 @@ int Member::take_log(bool polls_files) {
     return work;
 }
 
+/// The layer's readers wait for nothing but the commit. Their packets therefore leave before this member
+/// tells the others anything, and before it applies the log.
+int Member::serve_readers() {
+    const int work = layer_->read_log(now_, streams_.source());
+    if (work > 0 && flush_) {
+        flush_();
+    }
+    return work;
+}
+
 int Member::run_consensus() {
     int work = 0;
     for (; node_.ready(ready_); ++work) {
@@ -265,6 +277,7 @@ int Member::apply(std::int64_t limit) {
             if (!applied) {
                 fail(applied.error());
             }
+            comparison_.on_passed(position, state_.hash());
             return applied.has_value();
         });
 }

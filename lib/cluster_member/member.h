@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -52,6 +53,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
         Client* client = nullptr;  ///< polled by the member
         port::Clock* clock = nullptr;
         archive::StorageHub* storage = nullptr;  ///< polled by it, too
+        /// Has a driver on the member's thread send what was offered. It is empty if there is no such driver.
+        std::function<void()> flush{};
     };
     struct Init {
         MemberOptions options;
@@ -109,6 +112,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int do_chores_after_messages();
     void watch_health();
     int take_log(bool polls_files);
+    int serve_readers();
     int run_consensus();
     [[nodiscard]] std::int64_t apply_limit() const;
     int apply(std::int64_t limit);
@@ -171,6 +175,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     const MemberOptions options_;
     Client& client_;
     archive::StorageHub& storage_;
+    const std::function<void()> flush_;
     Instant now_;
     ChoreSchedule chores_;
 

@@ -102,7 +102,7 @@ void MemberComparison::on(raft::MemberId from, const sbe::Decoder<RunningService
 
 // ---- states
 
-/// Only the leader knows an end that no follower is beyond.
+/// Only the leader knows an end that no follower is far beyond.
 void MemberComparison::request_hashes() {
     const Request request{node_.term(), node_.log_end()};
     if (node_.role() != raft::Role::kLeader || node_.terms().last_term() != request.term) {
@@ -123,15 +123,18 @@ void MemberComparison::on(raft::MemberId from, const sbe::Decoder<HashRequest>& 
 }
 
 void MemberComparison::answer_requests(std::int64_t position, std::uint64_t hash) {
-    const bool is_there = requests_.front().position == position && requests_.front().term == node_.term();
+    const Request first = requests_.front();
+    const std::optional<std::uint64_t> found =
+        first.position < position ? passed_.find(first.position) : hash;
+    const bool is_there = first.position <= position && found && first.term == node_.term();
     // Those of an earlier term may lie within a message of this one.
     std::erase_if(requests_,
         [&](const Request& request) { return request.position <= position || request.term != node_.term(); });
     if (is_there) {
-        hashes_.note(options_.id, position, hash);
+        hashes_.note(options_.id, first.position, *found);
         judge();
         tell_all<StateHash>(
-            [&](auto& to) { to.template set<"position">(position).template set<"hash">(hash); });
+            [&](auto& to) { to.template set<"position">(first.position).template set<"hash">(*found); });
     }
 }
 

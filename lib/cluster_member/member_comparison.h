@@ -3,8 +3,8 @@
 ///
 /// Compared are the addresses in their configurations, the services that they run, and the hashes of their
 /// states at equal positions of the log. For these the leader names the end of its log several times a
-/// second. No follower has applied more when it hears that, as commit reaches it behind, by the same stream.
-/// So each stops there once, tells its hash and goes on; a message costs nothing.
+/// second. Each member stops there once, tells its hash and goes on. A follower that commits by itself may
+/// have passed the position already, and then looks the hash up.
 ///
 /// Who runs other services than a quorum, or has come to another state, does not serve clients. Services are
 /// told first in each session, so that a candidate knows those of all who vote for it.
@@ -43,6 +43,8 @@ class MemberComparison {
     [[nodiscard]] std::int64_t apply_until(std::int64_t commit) const {
         return requests_.empty() || requests_.front().position > commit ? commit : requests_.front().position;
     }
+    /// After each message that was applied.
+    void on_passed(std::int64_t position, std::uint64_t hash) { passed_.note(position, hash); }
     /// At the end of a turn: how far it is, and the state's hash.
     void on_applied(std::int64_t position, std::uint64_t hash) {
         if (!requests_.empty()) [[unlikely]] {
@@ -88,6 +90,7 @@ class MemberComparison {
     MemberAddresses addresses_;
     std::map<raft::MemberId, std::string> services_;  // by whoever has told
     StateHashes hashes_;
+    PassedHashes passed_;
     std::vector<Request> requests_;  // by position
     bool is_apart_ = false;
 

@@ -5,7 +5,7 @@ namespace fulmar::cluster {
 
 void Member::obey(const raft::Order& order) {
     const bool has_led = streams_.is_leading();
-    streams_.obey(order, now_);
+    streams_.obey(order, appender_.end(), now_);
     if (order.kind == raft::Order::Kind::kLead) {
         has_begun_term_ = false;
     } else if (order.kind == raft::Order::Kind::kTruncate) {
@@ -60,6 +60,9 @@ int Member::attend_leadership() {
     succession_.poll(now_);
     const int work = clients_.do_chores(now_);
     if (is_serving()) {
+        if (state_.history().level >= Level::kFast) {
+            node_.allow_follower_commit();
+        }
         renew_stream();
         membership_.poll(layer_.get());
         ask_for_snapshot();

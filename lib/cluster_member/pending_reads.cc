@@ -30,13 +30,13 @@ void PendingReads::add(SessionId session, std::int64_t correlation_id, std::span
         .question = {question.begin(), question.end()}});
 }
 
-void PendingReads::ask(raft::Node& node) {
+void PendingReads::ask(raft::Node& node, std::int64_t published) {
     if (reads_.empty()) {
         return;
     }
     last_asked_ = std::max(last_asked_, reads_.front().id - 1);  // Earlier ones were cleared.
     while (last_asked_ < reads_.back().id) {
-        node.read(++last_asked_);
+        node.read(++last_asked_, published);
     }
 }
 

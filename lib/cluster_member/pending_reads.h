@@ -27,8 +27,8 @@ class PendingReads {
     /// This member leads no longer. The clients ask the next leader.
     void clear() { reads_.clear(); }
 
-    /// Asks the consensus about each read that has come since the last call.
-    void ask(raft::Node& node);
+    /// Asks the consensus about each read that has come since the last call. `published`: LogAppender::end().
+    void ask(raft::Node& node, std::int64_t published);
     void on_confirmed(const raft::ReadAnswer& confirmation);
     /// Answers the reads for which the state is new enough, in the order of their arrival.
     void answer(const StateMachine& state, raft::Term term, ClientSessions& sessions, HealthWatch& health);

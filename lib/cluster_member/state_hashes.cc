@@ -1,6 +1,13 @@
 #include "cluster_member/state_hashes.h"
 
+#include <algorithm>
+
 namespace fulmar::cluster {
+
+std::optional<std::uint64_t> PassedHashes::find(std::int64_t position) const {
+    const auto found = std::ranges::find(passed_, position, &Passed::position);
+    return position < 0 || found == passed_.end() ? std::nullopt : std::optional(found->hash);
+}
 
 void StateHashes::note(raft::MemberId member, std::int64_t position, std::uint64_t hash) {
     if (hashes_.size() == kPositionsMax && position < hashes_.begin()->first) {

@@ -3,6 +3,7 @@
 /// threads: the member's.  bounds: the last kPositionsMax positions.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -12,6 +13,25 @@
 #include "raft/membership.h"
 
 namespace fulmar::cluster {
+
+/// This member's own hashes after the last messages that it has applied.
+class PassedHashes {
+  public:
+    /// A request for a hash is overtaken by what the leader appends in a turn or two.
+    static constexpr std::size_t kKept = 1024;
+
+    void note(std::int64_t position, std::uint64_t hash) { passed_[count_++ % kKept] = {position, hash}; }
+    [[nodiscard]] std::optional<std::uint64_t> find(std::int64_t position) const;
+
+  private:
+    struct Passed {
+        std::int64_t position = -1;
+        std::uint64_t hash = 0;
+    };
+
+    std::array<Passed, kKept> passed_{};
+    std::size_t count_ = 0;
+};
 
 class StateHashes {
   public:

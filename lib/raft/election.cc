@@ -125,6 +125,10 @@ void Node::on(const VoteRequest& request, const Message& message, Instant now) {
     if (message.term > state_.term) {
         become_follower(message.term, kNobody, now);
     }
+    if (owes_tail_ && !FULMAR_PLANTED(kVoteBeforeTail)) {
+        unjudged_ = message;  // A follower may have committed more than this log has recorded so far.
+        return;
+    }
     const bool free = state_.voted_for == kNobody || state_.voted_for == message.from;
     const bool granted = free && leader_ == kNobody && is_log_enough(request);
     if (granted) {

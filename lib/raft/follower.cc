@@ -8,11 +8,18 @@
 
 namespace fulmar::raft {
 
-void Node::drive_follower() {
+void Node::follow_commit() {
     if (log_ == Log::kAppending) {
         const std::int64_t limit =
             FULMAR_PLANTED(kApplyBeyondLog) ? leader_commit_ : std::min(leader_commit_, log_end_);
         commit_ = std::max(commit_, limit);
+        commit_with_leader();
+    }
+}
+
+void Node::drive_follower() {
+    if (log_ == Log::kAppending) {
+        follow_commit();
         if (leader_ != kNobody && own_position() > told_position_) {
             acknowledge();
         }
@@ -53,9 +60,12 @@ void Node::on(const Heartbeat& heartbeat, const Message& message, Instant now) {
     leader_heard_ = now;
     is_leader_gone_ = false;
     await_leader(now);
-    const bool only_moves_commit = heartbeat.round == heartbeat_round_ && heartbeat.commit > leader_commit_;
+    const bool only_moves_commit = heartbeat.round == heartbeat_round_ &&
+                                   (heartbeat.commit > leader_commit_ || heartbeat.vouched > leader_vouched_);
     heartbeat_round_ = std::max(heartbeat_round_, heartbeat.round);
     leader_commit_ = std::max(leader_commit_, heartbeat.commit);
+    leader_vouched_ = std::max(leader_vouched_, heartbeat.vouched);
+    leader_disk_ = message.disk;
     if (log_ == Log::kStill && (match_ == Match::kAsking || match_ == Match::kInstalling)) {
         if (asked_.question == 0) {
             draw_question(terms_.last_term());

@@ -14,6 +14,7 @@ void Node::become_leader(Instant now) {
     leader_ = options_.id;
     leads_ = false;
     commit_told_ = commit_;
+    vouched_ = 0;
     progress_.clear();
     for (const Member& member : membership().members) {
         progress_[member.id].heard = now;
@@ -43,7 +44,7 @@ void Node::drive_leader() {
         std::any_of(reads_.begin(), reads_.end(), [this](const Read& read) { return read.round > round_; });
     if (read_waits) {
         send_heartbeats();
-    } else if (commit_ > commit_told_) {
+    } else if (is_notice_due()) {
         tell_commit();
     }
     answer_reads();
@@ -59,12 +60,13 @@ void Node::send_heartbeats() {
     tell_commit();
 }
 
-/// Followers answer the first heartbeat of each round. Further ones only carry the commit position.
+/// Followers answer the first heartbeat of each round. Further ones only carry positions.
 void Node::tell_commit() {
     commit_told_ = commit_;
+    const Heartbeat heartbeat{.log_end = log_end_, .commit = commit_, .round = round_, .vouched = vouch()};
     for (const Member& member : membership().members) {
         if (member.id != options_.id) {
-            send(member.id, Heartbeat{.log_end = log_end_, .commit = commit_, .round = round_});
+            send(member.id, heartbeat);
         }
     }
 }
@@ -175,14 +177,14 @@ void Node::step_down() {
     }
 }
 
-void Node::read(std::uint64_t id) {
+void Node::read(std::uint64_t id, std::int64_t published) {
     has_news_ = true;
     if (role_ != Role::kLeader) {
         read_answers_.push_back({id, -1});
         return;
     }
     // Confirmed by a round that begins after this.
-    reads_.push_back({id, round_ + 1, commit_ > base_ && leads_ ? commit_ : -1});
+    reads_.push_back({id, round_ + 1, commit_ > base_ && leads_ ? committed_at_most(published) : -1});
 }
 
 bool Node::is_round_confirmed(std::uint64_t round) const {
@@ -198,7 +200,9 @@ bool Node::is_round_confirmed(std::uint64_t round) const {
 
 void Node::answer_reads() {
     auto next = reads_.begin();
-    for (; next != reads_.end() && leads_ && commit_ > base_ && is_round_confirmed(next->round); ++next) {
+    for (; next != reads_.end() && leads_ && commit_ > base_ && commit_ >= next->position &&
+           is_round_confirmed(next->round);
+         ++next) {
         read_answers_.push_back({next->id, next->position >= 0 ? next->position : commit_});
     }
     reads_.erase(reads_.begin(), next);

@@ -123,6 +123,10 @@ void Node::on_stopped(std::int64_t end) {
     }
     log_end_ = end;
     durable_ = end;
+    owes_tail_ = false;
+    if (const std::optional<Message> request = std::exchange(unjudged_, std::nullopt)) {
+        step(*request, now_);
+    }
 }
 
 void Node::on_truncated() {
@@ -140,6 +144,13 @@ void Node::cut_tables(std::int64_t end) {
         memberships_.pop_back();
     }
     take_role();
+}
+
+std::int64_t Node::settle_commit() {
+    if (has_news_) {
+        role_ == Role::kLeader ? advance_commit() : follow_commit();
+    }
+    return commit_;
 }
 
 bool Node::collect(Ready& out) {
@@ -188,7 +199,7 @@ void Node::become_follower(Term term, MemberId leader, Instant now) {
         asked_ = {};
         told_position_ = -1;
         heartbeat_round_ = 0;
-        leader_commit_ = 0;
+        leader_commit_ = leader_vouched_ = 0;
         successor_ = kNobody;
         take_place();
         restart_election_timer(now);

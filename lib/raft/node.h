@@ -17,7 +17,7 @@
 /// Orders come one at a time: the next is not given before the answer to the one before.
 ///
 /// - kStop: append nothing more, whether following or leading. Answer on_stopped with the end of what was
-///   appended, once that is durable.
+///   appended, once that is durable. While owes_tail(), that end includes all that was published.
 /// - kTruncate: cut the log to `position`, durably. Answer on_truncated.
 /// - kLead: append the new-leadership-term event of `term` at `position`, then what clients send. No answer:
 ///   its bytes come with on_log.
@@ -152,6 +152,16 @@ class Node {
     /// ours.
     [[nodiscard]] bool lacks_terms() const { return lacks_terms_; }
 
+    /// From now on this member, when it leads, lets followers commit by themselves where that is safe. Every
+    /// member must know Heartbeat::vouched.
+    void allow_follower_commit() { may_vouch_ = true; }
+    /// Returns whether followers may have committed all that this member has published as a leader, and its
+    /// log has not stopped since.
+    [[nodiscard]] bool owes_tail() const { return owes_tail_; }
+    /// Moves commit() as far as the inputs so far allow, and returns it. ready() does that too, but an owner
+    /// may have something more urgent to do with the position than to send messages.
+    std::int64_t settle_commit();
+
     /// Moves into `out` what is to be done; true if there is something. Otherwise `out` is not to be read.
     bool ready(Ready& out) { return has_news_ && (has_news_ = collect(out)); }
 
@@ -165,7 +175,8 @@ class Node {
     /// A leader that cannot go on as one: the members elect anew, and may elect it again.
     void step_down();
     /// Asks up to where a service must have applied the log to answer a read that came before this call.
-    void read(std::uint64_t id);
+    /// `published` is the end of the last message that a leader has sent, if on_log has yet to tell of it.
+    void read(std::uint64_t id, std::int64_t published = 0);
 
     [[nodiscard]] const DiskId& disk() const { return options_.disk; }
     [[nodiscard]] Role role() const { return role_; }
@@ -275,11 +286,21 @@ class Node {
 
     // follower.cc
     void drive_follower();
+    void follow_commit();
     void draw_question(Term log_term);
     [[nodiscard]] std::int64_t own_position() const;
     void acknowledge();
     void on(const Heartbeat& heartbeat, const Message& message, Instant now);
     void on(const MatchReply& reply, const Message& message, Instant now);
+
+    // follower_commit.cc
+    [[nodiscard]] bool is_one_of_three() const;
+    [[nodiscard]] std::int64_t vouchable() const;
+    /// Returns Heartbeat::vouched for heartbeats that leave now, and remembers the promise.
+    [[nodiscard]] std::int64_t vouch();
+    [[nodiscard]] bool is_notice_due() const;
+    [[nodiscard]] std::int64_t committed_at_most(std::int64_t published) const;
+    void commit_with_leader();
 
     const Options options_;
     base::Prng prng_;
@@ -323,6 +344,12 @@ class Node {
     std::uint64_t round_ = 0;
     Instant heartbeat_due_{};
     std::int64_t commit_told_ = 0;
+    bool may_vouch_ = false;
+    bool owes_tail_ = false;
+    std::optional<Message> unjudged_;  // a VoteRequest that waits until the tail is recorded
+    std::int64_t vouched_ = 0;         // the most in this term
+    std::int64_t all_commit_by_ =
+        -1;  // the position of a membership whose followers all commit by themselves
     std::vector<Read> reads_;
     MemberId transfer_to_ = kNobody;
     bool is_transfer_told_ = false;
@@ -335,6 +362,8 @@ class Node {
     std::int64_t told_position_ = -1;
     std::uint64_t heartbeat_round_ = 0;
     std::int64_t leader_commit_ = 0;
+    std::int64_t leader_vouched_ = 0;
+    DiskId leader_disk_;
 
     std::optional<Order> order_;
     std::vector<Message> messages_;

@@ -94,6 +94,17 @@ constexpr std::array kRaft{
         Plant::kStaleRead, "stale-read", "a read is answered without asking whether the leader still is one"},
     PlantRow{Plant::kStaleLeaderTrusted, "stale-leader-trusted", "a heartbeat of an earlier term is heeded"},
     PlantRow{Plant::kEarlyQuorum, "early-quorum", "a majority is enough before the log names the disks"},
+    PlantRow{Plant::kTwoOfFiveCommit, "two-of-five-commit",
+        "a follower commits by itself among more than three voters"},
+    PlantRow{Plant::kTwoOfAllCommit, "two-of-all-commit",
+        "a follower commits by itself although every voter is needed"},
+    PlantRow{Plant::kVouchedBeforeSync, "vouched-before-sync", "a leader vouches for what is not durable"},
+    PlantRow{Plant::kTailNotRecorded, "tail-not-recorded",
+        "a leader stops without recording all that it has sent"},
+    PlantRow{Plant::kVoteBeforeTail, "vote-before-tail",
+        "a former leader votes before it has recorded all that it has sent"},
+    PlantRow{Plant::kReadBehindFollower, "read-behind-follower",
+        "a read ignores what followers may have committed"},
 };
 /// Those of the consensus and of the disk that a whole cluster has to show as well come again.
 constexpr std::array kCluster{

@@ -30,6 +30,7 @@ struct RaftHost {
     std::uint64_t state_durable = 0;
     std::vector<raft::Message> waiting;  ///< for the state to be durable
     raft::Term leads = 0;                ///< appends in this term
+    std::size_t recorded = 0;            ///< of the log's entries. A leader may have published more.
     raft::Order follows;                 ///< kStop: nobody
     std::optional<Instant> stops_at;
     std::optional<Instant> cut_at;

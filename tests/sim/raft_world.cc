@@ -39,6 +39,10 @@ RaftWorld::RaftWorld(std::uint64_t seed, bool verbose)
     slow_state_ = prng_.chance(0.3) ? 0.5 : 0.05;
     kills_ = prng_.chance(0.3) ? 0.02 : 0.004;
     down_us_ = prng_.chance(0.5) ? 1'000'000 : 20'000;
+    followers_commit_ = prng_.chance(0.8);
+    if (followers_commit_ && durability_ == raft::Durability::kMemory) {
+        unrecorded_ = prng_.chance(0.5) ? 0.9 : 0.3;
+    }
 }
 
 RaftWorldResult RaftWorld::run() {
@@ -89,6 +93,10 @@ void RaftWorld::start(RaftHost& host) {
     host.log.sync();
     host.node =
         std::make_unique<raft::Node>(options, host.state, host.facts(first_), prng_.next(), time_.now);
+    if (followers_commit_) {
+        host.node->allow_follower_commit();
+    }
+    host.recorded = host.log.size();
     host.commit_seen = 0;
     host.commit_checked = 0;
 }
@@ -112,7 +120,9 @@ void RaftWorld::turn(RaftHost& host) {
         take(host, ready);
     }
     send_waiting(host);
+    const std::size_t committed = oracle_.committed();
     oracle_.check_commit(host);
+    count(RaftCount::kFollowerFirst, host.leads == 0 && oracle_.committed() > committed ? 1 : 0);
     mix(static_cast<std::uint64_t>(host.node->commit()) * 31 + static_cast<std::uint64_t>(host.node->term()));
 }
 
@@ -163,7 +173,7 @@ void RaftWorld::obey(RaftHost& host, const Order& order) {
                 verdict_.fail("leads from elsewhere than its log's end");
             }
             host.log.append({++last_id_, host.log.end() + 64, order.term, {}});
-            tell(host, host.log.size() - 1);
+            tell(host);
             break;
         case Order::Kind::kFollow:
             host.follows = order;
@@ -180,6 +190,12 @@ void RaftWorld::obey(RaftHost& host, const Order& order) {
 void RaftWorld::finish_orders(RaftHost& host) {
     if (host.stops_at && time_.now >= *host.stops_at) {
         host.stops_at.reset();
+        if (host.node->owes_tail()) {
+            count(RaftCount::kTailRecorded, host.recorded < host.log.size() ? 1 : 0);
+            tell(host);
+        } else if (host.recorded < host.log.size()) {
+            cut(host, host.log.end_of(host.recorded));
+        }
         host.leads = 0;
         host.follows = {};
         host.log.sync();
@@ -199,12 +215,13 @@ void RaftWorld::cut(RaftHost& host, std::int64_t position) {
     }
     oracle_.on_cut(host, count);
     host.log.cut(count);
+    host.recorded = count;
 }
 
-void RaftWorld::tell(RaftHost& host, std::size_t first) {
+void RaftWorld::tell(RaftHost& host) {
     std::vector<raft::TermEntry> terms;
     std::vector<raft::MembershipEntry> memberships;
-    for (std::size_t i = first; i < host.log.size(); ++i) {
+    for (std::size_t i = std::exchange(host.recorded, host.log.size()); i < host.log.size(); ++i) {
         const RaftEntry& entry = host.log.entries()[i];
         if (entry.begins != 0) {
             terms.push_back({entry.begins, host.log.end_of(i)});
@@ -217,7 +234,6 @@ void RaftWorld::tell(RaftHost& host, std::size_t first) {
 }
 
 void RaftWorld::append(RaftHost& host) {
-    const std::size_t before = host.log.size();
     if (host.leads != 0 && !host.stops_at) {
         const bool holds_back = host.node->transfer_target() != raft::kNobody;
         const auto commands = holds_back || heartbeats_only_ || prng_.chance(0.5) ? 0 : prng_.below(4);
@@ -227,12 +243,15 @@ void RaftWorld::append(RaftHost& host) {
     } else if (host.follows.kind == Order::Kind::kFollow) {
         pull(host);
     }
+    if (host.leads != 0 && (host.stops_at || prng_.chance(unrecorded_)) && unrecorded_ > 0) {
+        return;
+    }
     const bool syncs = host.log.durable() < host.log.size() && prng_.chance(0.4);
     if (syncs) {
         host.log.sync();
     }
-    if (host.log.size() > before || syncs) {
-        tell(host, before);
+    if (host.log.size() > host.recorded || syncs) {
+        tell(host);
     }
 }
 
@@ -262,7 +281,7 @@ void RaftWorld::ask(RaftHost& host) {
     }
     if (prng_.chance(0.3)) {
         reads_[++last_read_] = {host.id, oracle_.committed_end()};
-        node.read(last_read_);
+        node.read(last_read_, host.leads == node.term() ? host.log.end() : 0);
     }
     if (host.leads == 0 || host.stops_at || is_quiet()) {
         return;
@@ -313,7 +332,7 @@ void RaftWorld::change_membership(RaftHost& host) {
     if (node.may_propose(next)) {
         count(what);
         host.log.append({++last_id_, host.log.end() + 96, 0, next});
-        tell(host, host.log.size() - 1);
+        tell(host);
     }
 }
 

@@ -35,12 +35,15 @@ enum class RaftCount : std::uint8_t {
     kRead,
     kReadRefused,
     kStepDown,
+    kFollowerFirst,  ///< a follower has committed something before its leader
+    kTailRecorded,   ///< a leader had published more than it had recorded when it stopped
     kCount,
 };
 inline constexpr std::size_t kRaftCounts = static_cast<std::size_t>(RaftCount::kCount);
 inline constexpr std::array<std::string_view, kRaftCounts> kRaftCountNames{"term", "committed", "truncation",
     "late_start", "lost", "repeated", "parted", "crash", "power_cut", "stall", "forgotten", "state_forgotten",
-    "learner_added", "promoted", "removed", "transfer", "read", "read_refused", "step_down"};
+    "learner_added", "promoted", "removed", "transfer", "read", "read_refused", "step_down", "follower_first",
+    "tail_recorded"};
 
 struct RaftWorldResult {
     std::uint64_t hash = 0;

@@ -53,8 +53,8 @@ class RaftWorld {
     void obey(RaftHost& host, const raft::Order& order);
     void finish_orders(RaftHost& host);
     void cut(RaftHost& host, std::int64_t position);
-    /// What is there from `first` on is told to the node.
-    void tell(RaftHost& host, std::size_t first);
+    /// The node is told of all that it has not heard of.
+    void tell(RaftHost& host);
     void append(RaftHost& host);
     void pull(RaftHost& host);
     /// What clients and operators ask of a leader.
@@ -105,6 +105,8 @@ class RaftWorld {
     double repeat_ = 0;
     double slow_ = 0;
     bool heartbeats_only_ = false;
+    bool followers_commit_ = false;
+    double unrecorded_ = 0;  // the chance that a leader does not record in a turn what it has published
     double slow_state_ = 0;
     double kills_ = 0;
     std::int64_t down_us_ = 0;

@@ -6,6 +6,7 @@
 #include "cluster/history_entries.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/client_connects.h"
+#include "cluster_member/log_appender.h"
 #include "fulmar/sbe/decoder.h"
 #include "raft/node.h"
 #include "sequencer/order/source_fields.h"
@@ -185,7 +186,8 @@ KnownLog PlaceDesk::known_log(std::int64_t position) const {
         .is_current = member.consensus.hears_leader() && member.state.term() == member.consensus.term(),
         .is_durable = member.options.durability != raft::Durability::kMemory};
     if (known.is_current && member.leadership.is_ours) {
-        known.leaders_end = member.log.end();
+        // A follower may have committed what the leader has sent and not recorded yet.
+        known.leaders_end = std::max(member.log.end(), member.appender.end());
     }
     // The consensus knows the terms from the snapshot on with which the member has started.
     const std::vector<raft::TermEntry>& terms = member.consensus.terms().entries();

@@ -27,9 +27,14 @@ class ClusterScene {
   public:
     static constexpr Duration kTurn = microseconds(200);
 
-    explicit ClusterScene(int members, raft::Durability durability = raft::Durability::kQuorum)
+    /// Makes a member's service. Without one, each member runs `echo`.
+    using MakeService = std::function<std::unique_ptr<ClusterService>(int id)>;
+
+    explicit ClusterScene(
+        int members, raft::Durability durability = raft::Durability::kQuorum, MakeService make_service = {})
         : world_({.port_count = members + 1, .separate_queues = true, .drop_when_full = true}),
-          hosts_(static_cast<std::size_t>(members)) {
+          hosts_(static_cast<std::size_t>(members)),
+          make_service_(std::move(make_service)) {
         options.durability = durability;
         options.log_term_length = 64 * 1024;
         options.segment_length = 256 * 1024;
@@ -52,7 +57,8 @@ class ClusterScene {
         Member::Init init{.options = options, .services = {}, .draw = {}};
         init.options.id = id;
         init.draw.fill(static_cast<std::byte>(lives_));
-        init.services.push_back(cluster_services::make_builtin_service("echo").value());
+        init.services.push_back(
+            make_service_ ? make_service_(id) : cluster_services::make_builtin_service("echo").value());
         MemberOpening opening(process->hub, init.options, {lives_, 1}, world_.clock.epoch_ms());
         finish(opening, process->hub);
         process->member = std::make_unique<Member>(
@@ -219,6 +225,7 @@ class ClusterScene {
 
     agent::World world_;
     std::vector<Host> hosts_;
+    const MakeService make_service_;
     std::uint64_t lives_ = 0;
     std::unique_ptr<agent::DriverCore> client_driver_;
     std::unique_ptr<Client> client_;

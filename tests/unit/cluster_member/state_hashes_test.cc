@@ -19,6 +19,17 @@ constexpr std::uint64_t kWrong = 0xbbbb;
 
 }  // namespace
 
+TEST_CASE("state hashes: a member that has passed a position finds its hash for a while") {
+    PassedHashes passed;
+    CHECK_FALSE(passed.find(0));
+    for (std::uint64_t i = 1; i <= PassedHashes::kKept + 1; ++i) {
+        passed.note(static_cast<std::int64_t>(i) * 64, i);
+    }
+    CHECK_FALSE(passed.find(64));
+    CHECK(passed.find(128) == 2);
+    CHECK_FALSE(passed.find(160));
+}
+
 TEST_CASE("agreement: a quorum is one of all voters, whoever has told") {
     using Values = std::map<raft::MemberId, int>;
     const auto of = [](raft::MemberId member, const Values& values, raft::MemberId count = 3) {

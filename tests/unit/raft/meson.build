@@ -1,4 +1,7 @@
-unit_groups += {'raft': {
-    'files': files('membership_test.cc', 'node_test.cc', 'term_table_test.cc'),
-    'deps': [raft_dep],
-}}
+unit_groups += {
+    'raft' : {
+        'files'
+            : files('follower_commit_test.cc', 'membership_test.cc', 'node_test.cc', 'term_table_test.cc'),
+              'deps' : [raft_dep],
+    }
+}
