@@ -1,6 +1,7 @@
 /// Commands to a cluster's echo service and their replies, at one rate after the other.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@ namespace fulmar::perf {
 struct ClusterOptions {
     int members = 0;                    ///< that many in this process, instead of ones that run elsewhere
     bool has_memif = false;             ///< between those, and from us to each
+    std::int32_t mtu = 0;               ///< of their log, and of our streams to them; 0: the default
     std::string ingress;                ///< `0=host:port,1=host:port,...`
     std::string egress = "localhost";   ///< our address, as members see it
     std::vector<double> rates;          ///< commands per second; 0: as many as may be in flight

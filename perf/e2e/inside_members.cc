@@ -34,6 +34,10 @@ cluster::MemberAddress address_of(int id, const std::string& host) {
         .feed = at(kPort + 4)};
 }
 
+std::string mtu_setting(std::int32_t mtu) {
+    return fmt::format("mtu-length={}", mtu);
+}
+
 /// Of the link between two members: the address that `id` has there.
 std::string link_address(int id, int other) {
     return fmt::format("10.{}.{}.{}", 100 + std::min(id, other), std::max(id, other), id < other ? 1 : 2);
@@ -79,6 +83,7 @@ Result<std::unique_ptr<ClusterStage>> ClusterStage::open(
             .durability = static_cast<raft::Durability>(durability - raft::kDurabilityNames.begin()),
             .is_sequencer = is_sequencer,
             .has_memif = cluster.has_memif,
+            .mtu = cluster.mtu,
             .hugepages = options.hugepages,
             .logs = stage->cluster.logs};
         inside.snapshot_interval = cluster.replay > 0 ? 0 : inside.snapshot_interval;
@@ -87,6 +92,9 @@ Result<std::unique_ptr<ClusterStage>> ClusterStage::open(
         stage->options.inline_driver = true;
         stage->options.warmup = std::max(options.warmup, kWarmUpMin);
         stage->options.ports = stage->members->client_ports();
+        if (cluster.mtu != 0) {
+            stage->options.settings.push_back(mtu_setting(cluster.mtu));
+        }
         stage->cluster.ingress = stage->members->ingress();
         stage->cluster.egress = stage->members->egress();
         beside = [polled = stage->members.get()] { polled->poll(); };
@@ -122,6 +130,10 @@ drivers::NodeOptions InsideMembers::options_of(int id) const {
     if (options_.has_memif) {
         node.driver.settings.push_back("hugepages=" + options_.hugepages);
     }
+    if (options_.mtu != 0) {
+        node.driver.settings.push_back(mtu_setting(options_.mtu));
+        node.member.log_mtu = options_.mtu;
+    }
     node.member.id = id;
     node.member.durability = options_.durability;
     node.is_sequencer = options_.is_sequencer;
@@ -135,14 +147,15 @@ drivers::NodeOptions InsideMembers::options_of(int id) const {
         std::string host = fmt::format("{}.{}", network_, other + 1);
         if (options_.has_memif && other != id) {
             host = link_address(other, id);
-            node.driver.ports.push_back(fmt::format("memif:{}:{},ip={}/24", id < other ? "server" : "client",
-                socket(fmt::format("{}-{}", std::min(id, other), std::max(id, other))),
-                link_address(id, other)));
+            node.driver.ports.push_back(
+                fmt::format("memif:{}:{},ip={}/24{}", id < other ? "server" : "client",
+                    socket(fmt::format("{}-{}", std::min(id, other), std::max(id, other))),
+                    link_address(id, other), memif_mtu()));
             node.member.further_own.push_back(address_of(raft::kNobody, link_address(id, other)));
         } else if (options_.has_memif) {
             host = fmt::format("10.99.{}.1", id);
-            node.driver.ports.push_back(
-                fmt::format("memif:server:{},ip={}/24", socket(fmt::format("client-{}", id)), host));
+            node.driver.ports.push_back(fmt::format(
+                "memif:server:{},ip={}/24{}", socket(fmt::format("client-{}", id)), host, memif_mtu()));
         }
         cluster::MemberAddress address = address_of(other, host);
         address.ingress = ingress_of(other);
@@ -150,6 +163,11 @@ drivers::NodeOptions InsideMembers::options_of(int id) const {
         node.member.members.push_back(std::move(address));
     }
     return node;
+}
+
+std::string InsideMembers::memif_mtu() const {
+    constexpr std::int32_t kIpAndUdp = 28;
+    return options_.mtu == 0 ? "" : fmt::format(",mtu={}", options_.mtu + kIpAndUdp);
 }
 
 std::string InsideMembers::ingress_of(int id) const {
@@ -183,8 +201,8 @@ void InsideMembers::poll() {
 std::vector<std::string> InsideMembers::client_ports() const {
     std::vector<std::string> ports;
     for (int id = 0; id < options_.members && options_.has_memif; ++id) {
-        ports.push_back(
-            fmt::format("memif:client:{},ip=10.99.{}.2/24", socket(fmt::format("client-{}", id)), id));
+        ports.push_back(fmt::format(
+            "memif:client:{},ip=10.99.{}.2/24{}", socket(fmt::format("client-{}", id)), id, memif_mtu()));
     }
     return ports.empty() ? std::vector<std::string>{"udp"} : ports;
 }

@@ -23,6 +23,7 @@ class InsideMembers {
         raft::Durability durability = raft::Durability::kQuorum;
         bool is_sequencer = false;
         bool has_memif = false;  ///< between each two, and from the client to each; otherwise loopback
+        std::int32_t mtu = 0;    ///< 0: the default
         std::string hugepages = "auto";
         std::string logs = ".";  ///< folder in which theirs is made
         /// After so much log it is cut off behind a snapshot; 0: never.  units: bytes
@@ -56,6 +57,8 @@ class InsideMembers {
     [[nodiscard]] drivers::NodeOptions options_of(int id) const;
     [[nodiscard]] std::string ingress_of(int id) const;
     [[nodiscard]] std::string feed_of(int id) const;
+    /// Returns what a memif's specification needs at its end.
+    [[nodiscard]] std::string memif_mtu() const;
     [[nodiscard]] std::string socket(const std::string& link) const { return dir_ + "/" + link + ".sock"; }
 
     const Options options_;

@@ -87,6 +87,10 @@ void add_members(CLI::App& app, fulmar::perf::ClusterOptions& options, std::vect
                         ->check(CLI::Range(1, 7))
                         ->excludes(ingress);
     app.add_flag("--memif", options.has_memif, "connect those members through shared memory")->needs(members);
+    app.add_option("--mtu", options.mtu,
+           "longest frame of those members and of us, a multiple of 32 bytes; 8192 needs jumbo frames on a real network [1408]")
+        ->check(CLI::Range(1024, 8960))
+        ->needs(members);
     app.add_option("--logs", options.logs,
            "folder for their logs, deleted at the end; on a disk, writing them takes part of the time")
         ->check(CLI::ExistingDirectory)

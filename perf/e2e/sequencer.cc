@@ -162,6 +162,7 @@ void SequencerPing::describe(nlohmann::ordered_json& extra) {
     extra["durability"] = stage_.cluster.durability;
     if (stage_.members != nullptr) {
         extra["logs"] = stage_.cluster.logs;
+        extra["mtu"] = stage_.cluster.mtu != 0 ? stage_.cluster.mtu : cluster::MemberOptions().log_mtu;
     }
     extra["followers"] = followers_.size();
     extra["beside"] = stage_.cluster.is_beside;

@@ -33,6 +33,7 @@ STREAMS = {
     'sequencer': {'total': 'sequenced message', 'leader': 'sequenced message, leader'},
     'sequencer-16': {'leader': 'sequenced message, leader, 16 followers'},
     'sequencer-backup': {'leader': 'sequenced message, leader, with a backup'},
+    'sequencer-jumbo': {'leader': 'sequenced message, leader, MTU 8192'},
 }
 RECORDED_BYTES = 288
 

@@ -48,12 +48,13 @@ class NoNames final : public port::Resolver {
 class Machine {
   public:
     /// counter_bytes: of the values of each driver's counters, 128 a counter
-    explicit Machine(int drivers, std::int32_t counter_bytes = 64 * 1024)
-        : network_(network_options(drivers)) {
+    explicit Machine(int drivers, std::int32_t counter_bytes = 64 * 1024, std::int32_t mtu = kMtu)
+        : network_(network_options(drivers, mtu)) {
         for (int i = 0; i < drivers; ++i) {
             agent::DriverParts parts;
             parts.options.dir = directory(i);
             parts.options.term_length = parts.options.ipc_term_length = kTermLength;
+            parts.options.mtu = mtu;
             parts.options.cnc_lengths.counter_values = counter_bytes;
             parts.options.cnc_lengths.counter_metadata = counter_bytes * layout::kCounterMetadataRatio;
             parts.ports = {&network_.port(i)};
@@ -101,6 +102,7 @@ class Machine {
     }
 
     static constexpr std::int32_t kTermLength = 1 << 20;
+    static constexpr std::int32_t kMtu = 1408;
 
     VirtualClock clock;
     drivers::HeapMemoryMap memory;
@@ -115,10 +117,11 @@ class Machine {
         }
     }
 
-    static drivers::LoopNetwork::Options network_options(int drivers) {
+    static drivers::LoopNetwork::Options network_options(int drivers, std::int32_t mtu) {
         drivers::LoopNetwork::Options options;
         options.port_count = drivers;
         options.separate_queues = true;
+        options.payload_max = mtu > options.payload_max ? mtu : options.payload_max;
         return options;
     }
     static std::string directory(int driver) { return "/driver" + std::to_string(driver); }

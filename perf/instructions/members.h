@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -21,25 +22,36 @@ inline constexpr int kMembers = 3;
 /// As clients have them.
 inline constexpr const char* kIngress = "0=10.77.0.1:20000,1=10.77.0.2:20000,2=10.77.0.3:20000";
 
+struct MemberSetup {
+    cluster::Level level = cluster::kNewestLevel;
+    std::int32_t mtu = Machine::kMtu;
+    /// Member::Ports::flush, for the member with this id. It may be empty.
+    std::function<void(int id)> flush{};
+};
+
 /// On driver `id` of the machine.
 class MemberHost {
   public:
-    MemberHost(Machine& machine, int id, bool is_sequencer)
+    MemberHost(Machine& machine, int id, bool is_sequencer, const MemberSetup& setup)
         : clock_(machine.clock),
           client_(machine.connect(id)),
           storage_(disk_, {.seed = static_cast<std::uint64_t>(id) + 1, .capacity = 1024}),
           hub_(storage_),
-          opening_(hub_, options_of(id, is_sequencer), {static_cast<std::uint64_t>(id) + 1, 1},
+          opening_(hub_, options_of(id, is_sequencer, setup), {static_cast<std::uint64_t>(id) + 1, 1},
               clock_.epoch_ms()) {
         while (!opening_.is_done()) {
             (void)hub_.poll(kCompletionsMax);
             opening_.poll(clock_.now());
         }
-        cluster::Member::Init init{.options = options_of(id, is_sequencer), .services = {}, .draw = {}};
+        cluster::Member::Init init{
+            .options = options_of(id, is_sequencer, setup), .services = {}, .draw = {}};
         init.draw.fill(static_cast<std::byte>(id + 1));
         init.services.push_back(value_of(cluster_services::make_builtin_service("echo")));
-        member_ = std::make_unique<cluster::Member>(
-            std::move(init), cluster::Member::Ports{&client_, &clock_, &hub_}, opening_);
+        cluster::Member::Ports ports{&client_, &clock_, &hub_};
+        if (setup.flush) {
+            ports.flush = [flush = setup.flush, id] { flush(id); };
+        }
+        member_ = std::make_unique<cluster::Member>(std::move(init), ports, opening_);
     }
 
     void poll() {
@@ -53,9 +65,11 @@ class MemberHost {
   private:
     static constexpr int kCompletionsMax = 256;
 
-    static cluster::MemberOptions options_of(int id, bool is_sequencer) {
+    static cluster::MemberOptions options_of(int id, bool is_sequencer, const MemberSetup& setup) {
         cluster::MemberOptions options;
         options.id = id;
+        options.first_level = setup.level;
+        options.log_mtu = setup.mtu;
         if (is_sequencer) {
             sequencer::install(options, {});
         }
@@ -102,9 +116,9 @@ class MemberHost {
 /// All members of a cluster, on the machine's first drivers.
 class Members {
   public:
-    Members(Machine& machine, bool is_sequencer) : machine_(machine) {
+    Members(Machine& machine, bool is_sequencer, const MemberSetup& setup = {}) : machine_(machine) {
         for (int id = 0; id < kMembers; ++id) {
-            members_.push_back(std::make_unique<MemberHost>(machine, id, is_sequencer));
+            members_.push_back(std::make_unique<MemberHost>(machine, id, is_sequencer, setup));
         }
     }
 
@@ -113,6 +127,7 @@ class Members {
             member->poll();
         }
     }
+    [[nodiscard]] MemberHost& at(int id) { return *members_[static_cast<std::size_t>(id)]; }
     /// With their drivers, counted.
     void turn() {
         for (int id = 0; id < kMembers; ++id) {
