@@ -33,6 +33,10 @@ class LogReader {
     template <class Handler>
     int poll(Instant now, std::int64_t limit, Image* image, int messages_max, Handler&& handler);
 
+    /// Begins to read the files up to `until`, which need not be committed, so that a later poll() finds the
+    /// messages in memory. Call it in each turn until then.
+    void read_ahead(Instant now, std::int64_t until) { (void)prepare_files(now, until); }
+
     /// Behind the last message that was taken.
     [[nodiscard]] std::int64_t position() const { return position_; }
     /// Whether messages came from the files the last time.

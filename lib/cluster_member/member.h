@@ -127,6 +127,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     void obey(const raft::Order& order);
     void begin_term();
     void update_leadership();
+    void read_tail_ahead();
     int attend_leadership();
     void renew_stream();
 

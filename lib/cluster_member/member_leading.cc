@@ -53,11 +53,21 @@ void Member::update_leadership() {
     clients_.set_leadership({node_.term(), node_.leader(), serves}, now_);
 }
 
+/// A new leader has to apply the last leader's uncommitted messages before it serves, and only the files have
+/// them by then. It reads them while it waits for the election and for its first commit.
+void Member::read_tail_ahead() {
+    const bool leads = streams_.is_leading();
+    if ((leads || node_.term_in_sight() != 0) && !is_serving() && reader_.position() >= node_.commit()) {
+        reader_.read_ahead(now_, leads ? streams_.order().position : node_.log_end());
+    }
+}
+
 int Member::attend_leadership() {
     if (has_begun_term_) {
         hand_over_.if_apart();
     }
     succession_.poll(now_);
+    read_tail_ahead();
     const int work = clients_.do_chores(now_);
     if (is_serving()) {
         if (state_.history().level >= Level::kFast) {

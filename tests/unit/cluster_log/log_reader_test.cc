@@ -1,6 +1,7 @@
 // The committed log, read out of memory and files.
 #include "cluster_log/log_reader.h"
 
+#include "cluster/log_messages.h"
 #include "log_rig.h"
 #include "tests/unit/allocations.h"
 
@@ -148,4 +149,44 @@ TEST_CASE("log reader: what is committed is read from the files while the rest o
         REQUIRE(at.turn_until([&] { return reader.close(); }));
     }
     CHECK(cut_while_reading > 50);
+}
+
+TEST_CASE("log reader: what it has read ahead comes at once, unless the log was cut since") {
+    LogRig at;
+    Messages messages;
+    REQUIRE(at.start());
+    at.lead(1);
+    LogReader reader(at.hub(), *at.store, at.source->position());
+    for (int i = 0; i < 4; ++i) {
+        messages.offer(at, 100);
+    }
+    (void)at.sync();
+    const std::int64_t end = at.end_source();
+    for (int i = 0; i < 200; ++i) {
+        at.turn();
+        reader.read_ahead(at.now, end);
+    }
+    const auto read = [&](std::int64_t limit) {
+        return reader.poll(
+            at.now, limit, nullptr, 10, [&](std::span<const std::byte> message, std::int64_t position) {
+                return messages.on_message(message, position);
+            });
+    };
+    CHECK(read(messages.ends[1]) == 2);
+
+    // Another leader's bytes take the place of the last two.
+    at.store->truncate(messages.ends[1]);
+    at.settle();
+    at.lead(2);
+    (void)at.sync();
+    std::size_t length = 0;
+    REQUIRE(at.turn_until([&] {
+        return reader.poll(at.now, at.store->end(), nullptr, 1,
+                   [&](std::span<const std::byte> message, std::int64_t) {
+                       length = message.size();
+                       return true;
+                   }) > 0;
+    }));
+    CHECK(length == sbe::encoded_length<NewLeadershipTermEvent>);
+    REQUIRE(at.turn_until([&] { return reader.close(); }));
 }

@@ -113,6 +113,25 @@ TEST_CASE("fail-over: another member is elected within two timeouts if the succe
     }
 }
 
+TEST_CASE("fail-over: a leader is elected although all four followers take themselves for the successor") {
+    ClusterScene scene(5);
+    scene.await_leader();
+    scene.connect();
+    (void)await_successor(scene);
+    const int leader = scene.serving();
+    for (const MemberAddress& each : scene.options.members) {
+        auto& node = const_cast<raft::Node&>(scene.member(each.id).consensus());
+        node.on_successor(leader, node.term(), each.id);
+    }
+    scene.await_answer();
+    scene.set_stopped(leader, true);
+    scene.run(scene.options.heartbeat_interval * 3);
+    for (const MemberAddress& each : scene.options.members) {
+        REQUIRE((each.id == leader || scene.member(each.id).consensus().term_in_sight() != 0));
+    }
+    CHECK(scene.await_answer().ns <= (scene.options.election_timeout * 3).ns);
+}
+
 TEST_CASE("fail-over: the leader names another successor when its first one falls behind") {
     ClusterScene scene(3);
     scene.await_leader();
