@@ -1,5 +1,7 @@
 #include "archive/open_segment.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "archive/recording_writer.h"
@@ -17,7 +19,10 @@ using port::StorageRequest;
 using Op = StorageRequest::Op;
 using Code = StorageCompletion::Code;
 
-constexpr unsigned kEntriesTokens = 3;  // kEntries and the number of the buffer
+/// A sidecar is extended when it has less room left.
+constexpr std::uint64_t kSidecarRoomMin = 8 * kSidecarSlotLength;
+/// They are written, since blocks that are only allocated cost a commit of the journal, too.
+constexpr std::array<std::byte, 64 * 1024> kSidecarZeros{};
 
 constexpr unsigned bit(std::uint64_t token) {
     return 1U << token;
@@ -61,7 +66,8 @@ std::string OpenSegment::prepared_name() const {
 }
 
 bool OpenSegment::write_checksums(std::int64_t durable, std::uint32_t epoch) {
-    if (error_ || checksums_waiting_ || sidecar_ == FileHandle::kNone) {
+    // The zeros of an extension could overtake the entries.
+    if (error_ || checksums_waiting_ || is_extending_ || sidecar_ == FileHandle::kNone) {
         return false;
     }
     checksums_waiting_ = checksums_.take(durable, epoch);
@@ -108,8 +114,22 @@ bool OpenSegment::submit_checksums() {
     if (!hub_.submit(*this, request)) {
         return false;
     }
+    const std::uint64_t end = checksums_waiting_->offset + checksums_waiting_->bytes.size();
     checksums_waiting_.reset();
+    if (end + kSidecarRoomMin > sidecar_end_) [[unlikely]] {
+        sidecar_end_ = std::max(sidecar_end_, end);
+        extend_sidecar();
+    }
     return true;
+}
+
+/// If this fails, the entries make the file longer themselves.
+void OpenSegment::extend_sidecar() {
+    const auto zeros = std::span(kSidecarZeros)
+                           .first(std::min<std::size_t>(kSidecarZeros.size(), sidecar_length(place_.length)));
+    is_extending_ =
+        submit(kExtension, {.op = Op::kWrite, .file = sidecar_, .offset = sidecar_end_, .data = zeros});
+    sidecar_end_ += is_extending_ ? zeros.size() : 0;
 }
 
 bool OpenSegment::submit_syncs() {
@@ -168,7 +188,7 @@ bool OpenSegment::submit_stage() {
 }
 
 void OpenSegment::begin_closing() {
-    const bool busy = asked_ || syncs_under_way_ != 0 || checksums_.is_under_way();
+    const bool busy = asked_ || syncs_under_way_ != 0 || is_extending_ || checksums_.is_under_way();
     const bool at_work = stage_ < Stage::kPrepared || stage_ == Stage::kRename ||
                          stage_ == Stage::kOpenData || stage_ == Stage::kOpenSidecar;
     if (stage_ >= Stage::kCloseData || busy || (at_work && !error_ && !blocked_)) {
@@ -210,12 +230,13 @@ void OpenSegment::on_storage(StorageCompletion& completion) {
                 fail_with(completion, "cannot sync");
             }
             break;
+        case kExtension: is_extending_ = false; break;
         default:
             // Failed ones count as over, too; nothing is covered any more once there is an error.
             if (!completion.ok()) {
                 fail_with(completion, "cannot write the checksums of");
             }
-            checksums_.on_written(static_cast<unsigned>(completion.token - kEntriesTokens));
+            checksums_.on_written(static_cast<unsigned>(completion.token - kEntries));
     }
 }
 
@@ -234,6 +255,7 @@ void OpenSegment::on_stage(const StorageCompletion& completion) {
     switch (stage_) {
         case Stage::kCreateSidecar:
             sidecar_ = completion.file;
+            sidecar_end_ = completion.value;
             stage_ = opened_data ? Stage::kSyncNames : Stage::kCreateData;
             break;
         case Stage::kCreateData:
@@ -251,6 +273,7 @@ void OpenSegment::on_stage(const StorageCompletion& completion) {
             break;
         case Stage::kOpenSidecar:
             sidecar_ = completion.file;
+            sidecar_end_ = completion.value;
             stage_ = Stage::kNamed;
             break;
         // Nobody waits for these: whatever they end with, the file is given up.

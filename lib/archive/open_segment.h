@@ -1,8 +1,12 @@
 /// One segment that is being written, its file and its sidecar's: made ahead, named, filled, synced, closed.
 ///
 /// A sidecar has its name, durably, before its segment has one: a segment without a sidecar was written by
-/// somebody who keeps none. threads: one owner, which polls the hub too. errors: error(), which stays;
-/// nothing but close() is carried out from then on.
+/// somebody who keeps none.
+///
+/// A sidecar that is nearly full is extended by writing zeros. If each entry made the file longer, each sync
+/// would also commit the file system's journal.
+/// threads: one owner, which polls the hub too. errors: error(), which stays; nothing but close() is carried
+/// out from then on.
 #pragma once
 
 #include <cstdint>
@@ -84,12 +88,13 @@ class OpenSegment final : public StorageUser {
         kRemoveSidecar,
         kClosed,
     };
-    enum Token : std::uint64_t { kStage, kSyncData, kSyncSidecar, kEntries };
+    enum Token : std::uint64_t { kStage, kSyncData, kSyncSidecar, kExtension, kEntries };
 
     [[nodiscard]] bool submit(Token token, port::StorageRequest request);
     [[nodiscard]] bool submit_stage();
     [[nodiscard]] bool submit_syncs();
     [[nodiscard]] bool submit_checksums();
+    void extend_sidecar();
     void begin_closing();
     void on_stage(const port::StorageCompletion& completion);
     void skip_what_is_not_there();
@@ -109,6 +114,8 @@ class OpenSegment final : public StorageUser {
     port::FileHandle sidecar_ = port::FileHandle::kNone;
     SidecarBuffer checksums_;
     std::optional<SidecarBuffer::Write> checksums_waiting_;
+    std::uint64_t sidecar_end_ = 0;  // Nothing was ever written behind it.
+    bool is_extending_ = false;
     std::int64_t durable_told_ = kNullValue;
     unsigned syncs_wanted_ = 0;  // bits of Token
     unsigned syncs_under_way_ = 0;

@@ -46,7 +46,8 @@ inline constexpr std::int64_t kSidecarSpan = 64 * 1024;
 /// What a file's name says; nothing where it is no sidecar's.
 [[nodiscard]] std::optional<SegmentName> parse_sidecar_name(std::string_view name);
 
-/// Bytes that a sidecar is made with. Streams of few bytes and many syncs make it grow.
+/// Bytes that a sidecar is made with. Streams of few bytes and many syncs make it grow, in steps of this
+/// length (OpenSegment).
 [[nodiscard]] constexpr std::uint64_t sidecar_length(std::int32_t segment_length) {
     constexpr std::uint64_t kPage = 4096;
     return base::align_up(static_cast<std::uint64_t>(segment_length) / 1024, kPage);

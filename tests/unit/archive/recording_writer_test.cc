@@ -1,5 +1,7 @@
 #include "archive/recording_writer.h"
 
+#include <set>
+
 #include <doctest/doctest.h>
 
 #include "archive/checksum.h"
@@ -91,6 +93,35 @@ TEST_CASE("recording_writer: what a power cut leaves holds everything durable, u
             const auto expected = stream.recorded(0, std::min<std::int64_t>(durable, kShape.segment_length));
             CHECK(std::equal(expected.begin(), expected.end(), first.begin()));
         }
+    }
+}
+
+TEST_CASE("recording_writer: the sidecar of a stream of single blocks grows in steps, and loses no entry") {
+    RecordingRig rig;
+    // A block has its own entry when the one before is durable.
+    RecordingWriter writer(rig.hub(), kId, kShape, 0, 0, {});
+    std::vector<std::byte> frame(wire::kDataHeaderLength);
+    std::set<std::uint64_t> lengths;
+    constexpr std::int32_t kBlocks = 600;
+    for (std::int32_t offset = 0; offset < kBlocks * wire::kDataHeaderLength;
+         offset += wire::kDataHeaderLength) {
+        wire::write_data_header(frame.data(), {.frame_length = wire::kDataHeaderLength,
+                                                  .flags = wire::flag::kUnfragmented,
+                                                  .type = wire::FrameType::kData,
+                                                  .term_offset = offset,
+                                                  .stream_id = kShape.stream_id,
+                                                  .term_id = kShape.initial_term_id});
+        rig.turn_until(writer, [&] { return writer.write(frame, offset); });
+        rig.turn_until(writer, [&] { return writer.durable_position() > offset; });
+        lengths.insert(rig.names().at(sidecar_name(kId, 0)));
+    }
+    CHECK(lengths == std::set<std::uint64_t>{4'096, 8'192, 12'288, 16'384, 20'480});
+    rig.power_cut(false);
+    const Bytes slots = rig.content(sidecar_name(kId, 0));
+    for (std::uint64_t number = 1; number <= kBlocks; ++number) {
+        const auto slot = archive::read_sidecar_slot(
+            std::span(slots).subspan(number * archive::kSidecarSlotLength), 0, number, kShape.segment_length);
+        CHECK(slot.entry.end() == static_cast<std::int64_t>(number) * wire::kDataHeaderLength);
     }
 }
 
