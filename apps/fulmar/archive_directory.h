@@ -31,6 +31,9 @@ class ArchiveDirectory {
     /// The first two end with `advice`.
     static Result<ArchiveDirectory> open(const std::string& dir, std::string_view advice = kArchiveAdvice);
 
+    /// Returns the directory as it is now.  errors: as open().
+    [[nodiscard]] Result<ArchiveDirectory> listed_again() const { return open(dir_); }
+
     [[nodiscard]] const archive::Catalog& catalog() const { return catalog_; }
     /// Indexes of the recordings asked for, all valid ones where none is.
     /// errors: a recording that the catalog does not have.

@@ -8,6 +8,7 @@
 
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/cluster_verbs.h"
+#include "apps/fulmar/member_log.h"
 #include "apps/fulmar/recording_file.h"
 #include "archive/segment.h"
 #include "base/printable.h"
@@ -146,10 +147,21 @@ Status read_log(const ClusterLogOptions& options) {
         [](std::int64_t position, const std::string& why) {
             fmt::print(stderr, "at {}: {}\n", position, why);
         });
+    // The segments of a damaged log are printed all the same.
+    const auto ring = read_ring(options.dir, directory);
+    const bool has_tail = ring && !ring->bytes.empty();
     for (const SegmentFile& segment : directory.segments(log.id)) {
         if (!is_enough) {
-            FULMAR_TRY_VOID(reader.read(options.dir + "/" + archive::segment_name(log.id, segment.base)));
+            FULMAR_TRY_VOID(reader.read(options.dir + "/" + archive::segment_name(log.id, segment.base),
+                has_tail ? ring->begin : INT64_MAX));
         }
+    }
+    if (!ring) {
+        return fail(ring.error().code, "the end of the log may be missing: " + ring.error().message +
+                                           "; read another member's directory");
+    }
+    for (std::int64_t at = ring->begin; at < ring->end(); at += std::ssize(ring->frame_at(at))) {
+        reader.read_frame(at, ring->frame_at(at));
     }
     return Done{};
 }

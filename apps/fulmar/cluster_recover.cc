@@ -83,6 +83,7 @@ nlohmann::ordered_json json_of(
     return {{"member", own}, {"log_begin", survivor.log.start_position}, {"log_end", survivor.log_end},
         {"last_term", survivor.last_term}, {"snapshot", survivor.snapshot}, {"members", std::move(members)},
         {"lost_behind", survivor.log_end}, {"frames_end", survivor.frames_end},
+        {"ring_bytes", survivor.ring.bytes.size()},
         {"next_term", done ? done->term : survivor.least_next_term()}, {"changed", done.has_value()},
         {"level", static_cast<int>(survivor.history.level)}, {"history", json_of(survivor.history.id())},
         {"next_history", json_of(done ? done->history : cluster::HistoryId{})},

@@ -25,7 +25,7 @@ class SurvivorScan {
   public:
     SurvivorScan(archive::StorageHub& hub, const cluster::FrameReader::Subject& subject,
         const Survivor& before, std::int64_t end)
-        : reader_(hub, subject),
+        : reader_(hub, subject, before.ring),
           scan_(subject.position, before.last_term),
           history_(before.history, subject.position, before.last_term),
           end_(end) {}
@@ -35,7 +35,7 @@ class SurvivorScan {
             is_done_ = reader_.close();
             return;
         }
-        (void)reader_.poll(now, {.until = end_, .recorded = end_});
+        reader_.poll(now, end_);
         for (auto frame = reader_.peek(end_); !frame.bytes.empty(); frame = reader_.peek(end_)) {
             if (frame.is_padding) {
                 scan_.skip_padding(frame.length);
@@ -55,7 +55,7 @@ class SurvivorScan {
     [[nodiscard]] const cluster::History& history() const { return history_.lineage().history; }
 
   private:
-    cluster::FrameReader reader_;
+    MemberFrames reader_;
     cluster::LogScan scan_;
     cluster::HistoryScan history_;
     const std::int64_t end_;
@@ -103,12 +103,13 @@ Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survi
             fmt::format("it begins at {}, and no snapshot reaches that far", log.start_position));
     }
     FULMAR_TRY(shape, archive::SegmentShape::of(log));
-    const auto recorded = recorded_end(storage, directory, log, shape);
-    if (!recorded) {
-        return unusable_log(recorded.error().message);
+    auto tail = read_log_tail(storage, directory, log, shape);
+    if (!tail) {
+        return unusable_log(tail.error().message);
     }
-    const std::int64_t end = *recorded;
-    survivor.frames_end = directory.end_position(log);
+    survivor.ring = *std::move(tail);
+    const std::int64_t end = survivor.ring.end();
+    survivor.frames_end = std::max(directory.end_position(log), end);
     survivor.log_end = survivor.snapshot;
     if (end <= survivor.snapshot) {
         return Done{};

@@ -9,6 +9,7 @@
 #include "archive/catalog.h"
 #include "cluster/vote_file.h"
 #include "cluster_log/quorum_recovery.h"
+#include "cluster_log/ring_reading.h"
 #include "fulmar/result.h"
 
 namespace fulmar::cli {
@@ -19,6 +20,7 @@ struct Survivor {
     archive::Recording log;
     std::int64_t log_end = 0;     ///< after the last whole message that the member would keep
     std::int64_t frames_end = 0;  ///< The files hold frames up to here, but those after log_end do not count.
+    cluster::RingTail ring;       ///< The segments lack this part of the log.
     raft::Term last_term = 0;
     std::int64_t snapshot = 0;  ///< the position of the newest one; 0: none
     std::vector<raft::MembershipEntry> memberships;

@@ -13,6 +13,7 @@
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/held_applications.h"
 #include "apps/fulmar/member_line.h"
+#include "apps/fulmar/member_log.h"
 #include "cluster/snapshot_input.h"
 #include "metrics/units.h"
 
@@ -166,10 +167,39 @@ void print(const ApplicationCounts& counts) {
     }
 }
 
+/// Returns whether the ring is sound. A member that was stopped in order needs none, and nothing is printed.
+Result<bool> verify_ring(const ArchiveOptions& options) {
+    FULMAR_TRY(directory, ArchiveDirectory::open(options.dir, kMemberAdvice));
+    if (directory.catalog().ring_generation() == 0) {
+        return true;
+    }
+    const auto ring = read_ring(options.dir, directory);
+    if (options.json) {
+        print_json({{"ring", cluster::kRingFileName}, {"ring_bytes", ring ? ring->bytes.size() : 0},
+            {"log_end", ring ? nlohmann::ordered_json(ring->end()) : nullptr},
+            {"faults", ring ? std::vector<std::string>() : std::vector<std::string>{ring.error().message}},
+            {"pass", ring.has_value()}});
+    } else if (ring) {
+        fmt::print("ring {}: {} bytes that the segments lack; the log ends at {}\n", cluster::kRingFileName,
+            ring->bytes.size(), ring->end());
+    } else {
+        fmt::print(
+            "ring {}: the end of the log is NOT sound\n  {}\n", cluster::kRingFileName, ring.error().message);
+    }
+    return ring.has_value();
+}
+
 int verify_member(const ArchiveOptions& options) {
-    const auto log = verify_recordings(options, kMemberAdvice);
+    auto log = verify_recordings(options, kMemberAdvice);
     if (!log) {
         return report("cluster verify", log.error());
+    }
+    const auto is_ring_sound = verify_ring(options);
+    if (!is_ring_sound) {
+        return report("cluster verify", is_ring_sound.error());
+    }
+    if (!*is_ring_sound && log->bad == 0) {
+        log->bad = 1;
     }
     const auto snapshots = verify_snapshots(options);
     if (!snapshots) {

@@ -41,7 +41,7 @@ Status read_member_order(ArchiveStorage& storage, const Survivor& survivor, sequ
             .session_id = survivor.log.session_id,
             .start_position = survivor.log.start_position,
             .position = survivor.snapshot},
-        survivor.log_end,
+        survivor.ring, survivor.log_end,
         {.take = [&](std::span<const std::byte> message,
                      std::int64_t begin) { applied = apply_to_order(state, message, begin); },
             .wants_more = [&applied] { return applied.has_value(); }});

@@ -1,13 +1,17 @@
 #include "apps/fulmar/member_log.h"
 
+#include <algorithm>
 #include <fmt/core.h>
 #include <utility>
 
 #include "archive/recording_recovery.h"
+#include "wire/frame.h"
 
 namespace fulmar::cli {
 
-Result<std::int64_t> recorded_end(ArchiveStorage& storage, const ArchiveDirectory& directory,
+namespace {
+
+Result<std::int64_t> segments_end(ArchiveStorage& storage, const ArchiveDirectory& directory,
     const archive::Recording& log, const archive::SegmentShape& shape) {
     if (log.stop_position != archive::kNullValue) {
         return log.stop_position;
@@ -33,6 +37,50 @@ Result<std::int64_t> recorded_end(ArchiveStorage& storage, const ArchiveDirector
             ErrorCode::kGeneric, fmt::format("from {} to {}, {}", damage.begin, damage.end, damage.why));
     }
     return recovery.stop_position();
+}
+
+}  // namespace
+
+Result<cluster::RingTail> read_log_tail(ArchiveStorage& storage, const ArchiveDirectory& directory,
+    const archive::Recording& log, const archive::SegmentShape& shape) {
+    // The ring is read first, so that the segments of a running member have all that it calls durable.
+    cluster::RingReading ring(storage.hub(), shape, directory.catalog().ring_generation());
+    storage.run(ring);
+    FULMAR_TRY(listed, directory.listed_again());
+    FULMAR_TRY(end, segments_end(storage, listed, log, shape));
+    return ring.tail_after(end);
+}
+
+Result<cluster::RingTail> read_ring(const std::string& dir, const ArchiveDirectory& directory) {
+    if (directory.catalog().ring_generation() == 0) {
+        return cluster::RingTail{};
+    }
+    const archive::Recording log = directory.catalog().at(0);
+    FULMAR_TRY(shape, archive::SegmentShape::of(log));
+    FULMAR_TRY(storage, ArchiveStorage::open(dir, true));
+    return read_log_tail(storage, directory, log, shape);
+}
+
+void MemberFrames::poll(Instant now, std::int64_t limit) {
+    if (const std::int64_t end = std::min(limit, tail_.begin); position_ < end) {
+        (void)segments_.poll(now, {.until = end, .recorded = end});
+    }
+}
+
+cluster::FrameReader::Frame MemberFrames::peek(std::int64_t limit) {
+    if (position_ < tail_.begin) {
+        return segments_.peek(std::min(limit, tail_.begin));
+    }
+    if (position_ >= std::min(limit, tail_.end())) {
+        return {};
+    }
+    const std::span<const std::byte> frame = tail_.frame_at(position_);
+    return {.bytes = frame, .length = std::ssize(frame), .is_padding = wire::is_padding(frame.data())};
+}
+
+void MemberFrames::pass(const cluster::FrameReader::Frame& frame) {
+    segments_.pass(frame);
+    position_ += frame.length;
 }
 
 }  // namespace fulmar::cli

@@ -9,7 +9,7 @@ void MemberMessages::poll(Instant now) {
         is_done_ = reader_.close();
         return;
     }
-    (void)reader_.poll(now, {.until = end_, .recorded = end_});
+    reader_.poll(now, end_);
     const std::int64_t before = reader_.position();
     for (auto frame = reader_.peek(end_); !frame.bytes.empty() && taker_.wants_more();
          frame = reader_.peek(end_)) {

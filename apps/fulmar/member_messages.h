@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster_log/frame_reader.h"
+#include "apps/fulmar/member_log.h"
 
 namespace fulmar::cli {
 
@@ -24,9 +24,10 @@ class MemberMessages {
         std::function<bool(std::int64_t position)> on_progress{};
     };
 
-    MemberMessages(
-        archive::StorageHub& hub, const cluster::FrameReader::Subject& subject, std::int64_t end, Taker taker)
-        : reader_(hub, subject), end_(end), taker_(std::move(taker)), begin_(subject.position) {}
+    /// `tail` outlives it.
+    MemberMessages(archive::StorageHub& hub, const cluster::FrameReader::Subject& subject,
+        const cluster::RingTail& tail, std::int64_t end, Taker taker)
+        : reader_(hub, subject, tail), end_(end), taker_(std::move(taker)), begin_(subject.position) {}
 
     void poll(Instant now);
     [[nodiscard]] bool is_done() const { return is_done_; }
@@ -35,7 +36,7 @@ class MemberMessages {
   private:
     void take(std::span<const std::byte> frame);
 
-    cluster::FrameReader reader_;
+    MemberFrames reader_;
     const std::int64_t end_;
     const Taker taker_;
     std::int64_t begin_;  // of the next message

@@ -62,7 +62,7 @@ std::optional<std::string> fault_of(const wire::DataHeader& header) {
 RecordingReader::RecordingReader(OnMessage on_message, OnFault on_fault)
     : on_message_(std::move(on_message)), on_fault_(std::move(on_fault)) {}
 
-Status RecordingReader::read(const std::string& path) {
+Status RecordingReader::read(const std::string& path, std::int64_t until) {
     const FilePointer file(std::fopen(path.c_str(), "rb"), &std::fclose);
     if (!file) {
         return fail(ErrorCode::kGeneric,
@@ -72,7 +72,7 @@ Status RecordingReader::read(const std::string& path) {
     Frame frame;
     frame.position = base_position(path);
     bool has_frames = false;
-    while (wants_more_ && read_exactly(file.get(), bytes.data(), bytes.size())) {
+    while (wants_more_ && frame.position < until && read_exactly(file.get(), bytes.data(), bytes.size())) {
         frame.header = wire::read_data_header(bytes.data());
         if (frame.header.frame_length <= 0) {
             if (has_frames) {
@@ -112,6 +112,15 @@ Status RecordingReader::read(const std::string& path) {
             fmt::format("cannot read {}: {}", path, std::generic_category().message(errno)));
     }
     return Done{};
+}
+
+void RecordingReader::read_frame(std::int64_t position, std::span<const std::byte> bytes) {
+    const wire::DataHeader header = wire::read_data_header(bytes.data());
+    if (wants_more_ && header.type != wire::FrameType::kPad) {
+        const auto payload =
+            bytes.first(static_cast<std::size_t>(header.frame_length)).subspan(wire::kDataHeaderLength);
+        wants_more_ = take({header, position, {payload.begin(), payload.end()}});
+    }
 }
 
 bool RecordingReader::take(const Frame& frame) {

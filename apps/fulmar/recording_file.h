@@ -26,7 +26,10 @@ class RecordingReader {
     RecordingReader(OnMessage on_message, OnFault on_fault);
 
     /// errors: the file cannot be read. A frame that cannot be is a fault and ends the segment.
-    [[nodiscard]] Status read(const std::string& path);
+    /// Frames from `until` on are not read.
+    [[nodiscard]] Status read(const std::string& path, std::int64_t until = INT64_MAX);
+    /// Reads a whole and valid frame that is in no segment.
+    void read_frame(std::int64_t position, std::span<const std::byte> bytes);
     /// After the last segment: a message that was begun and not ended is a fault.
     void finish();
 

@@ -82,10 +82,11 @@ Status export_from_directory(const std::string& dir, OrderExport& out, ExportCon
     FULMAR_TRY(shape, archive::SegmentShape::of(log));
     FULMAR_TRY(storage, ArchiveStorage::open(dir, true));
     FULMAR_TRY(start, start_in_directory(storage, dir, log.start_position, out.selection(), console));
-    const auto end = recorded_end(storage, directory, log, shape);
-    if (!end) {
-        return unreadable(end.error());
+    const auto tail = read_log_tail(storage, directory, log, shape);
+    if (!tail) {
+        return unreadable(tail.error());
     }
+    const std::int64_t end = tail->end();
     out.begin({.name = "this member's log", .advice = "look in the backup, with --backup-dir"}, start.place,
         std::move(start.names));
     MemberMessages feed(storage.hub(),
@@ -95,12 +96,12 @@ Status export_from_directory(const std::string& dir, OrderExport& out, ExportCon
             .start_position = log.start_position,
             .position = start.place.position,
             .read_length = 1024 * 1024},
-        *end,
+        *tail, end,
         {.take = [&out](std::span<const std::byte> message, std::int64_t /*begin*/) { out.take(message); },
             .wants_more = [&out] { return out.wants_more(); },
             .on_progress =
                 [&](std::int64_t position) {
-                    console.show_progress(position - start.place.position, *end - start.place.position);
+                    console.show_progress(position - start.place.position, end - start.place.position);
                     return !stop_requested();
                 }});
     storage.run(feed);

@@ -87,6 +87,7 @@ MemoryDisk::Code MemoryDisk::remove(const std::string& name) {
 }
 
 void MemoryDisk::sync_directory() {
+    ++flushes_;
     durable_names_ = names_;
     name_changes_.clear();
     drop_unnamed();
@@ -142,6 +143,7 @@ MemoryDisk::Code MemoryDisk::resize(FileId file, std::uint64_t length) {
 }
 
 void MemoryDisk::sync(FileId file) {
+    ++flushes_;
     File& to = at(file);
     to.durable.resize(to.live.size());
     for (const Range& range : to.unsynced) {

@@ -59,6 +59,9 @@ class MemoryDisk {
     [[nodiscard]] std::uint64_t unsynced_bytes() const;
     [[nodiscard]] std::size_t unsynced_names() const { return name_changes_.size(); }
 
+    /// How often a file or the directory was synced.
+    [[nodiscard]] std::uint64_t flushes() const { return flushes_; }
+
     /// Nothing may be open. What was not synced is lost or, torn, drawn from `draws`.
     void power_cut(const PowerCut& cut, base::Prng& draws);
 
@@ -94,6 +97,7 @@ class MemoryDisk {
 
     std::uint64_t space_;
     std::uint64_t used_ = 0;
+    std::uint64_t flushes_ = 0;
     std::map<FileId, File> files_;
     std::uint32_t last_id_ = 0;
     Names names_;

@@ -90,7 +90,7 @@ Status Catalog::index() {
     }
     const std::byte* header = bytes_.data();
     const auto version = load_le<std::int32_t>(header, kFileOffset<"version">);
-    if (version >> 16 != kCatalogVersion >> 16) {
+    if (version >> 16 != kCatalogVersion >> 16 && !has_ring_version()) {
         return bad(0,
             "format " + std::to_string(version >> 16) + " is not 3; Aeron's ArchiveTool migrates older ones");
     }
@@ -412,6 +412,27 @@ void Catalog::extend(std::size_t index, std::int32_t session_id, std::int64_t co
     store_le(entry, kBodyOffset<"controlSessionId">, control_session_id);
     store_le(entry, kBodyOffset<"correlationId">, correlation_id);
     set_stop(index, kNullValue, kNullValue);
+}
+
+bool Catalog::has_ring_version() const {
+    return load_le<std::int32_t>(bytes_.data(), kFileOffset<"version">) == kCatalogRingVersion;
+}
+
+std::int64_t Catalog::ring_generation() const {
+    return has_ring_version() && !entries_.empty()
+               ? load_le<std::int64_t>(bytes_.data() + entries_[0].offset, kBodyOffset<"correlationId">)
+               : 0;
+}
+
+void Catalog::set_ring_generation(std::int64_t generation) {
+    if (generation == 0 && !has_ring_version()) {
+        return;
+    }
+    store_le(bytes_.data(), kFileOffset<"version">, generation != 0 ? kCatalogRingVersion : kCatalogVersion);
+    seal_header();
+    store_le(body_of(0).data(), kBodyOffset<"correlationId">, generation);
+    write_seal(0);
+    changed(0, entries_[0].offset + kCatalogEntryHeaderLength + kDescriptorLength);
 }
 
 void Catalog::changed(std::size_t offset, std::size_t length) {

@@ -30,6 +30,9 @@ inline constexpr const char* kCatalogFileName = "archive.catalog";
 inline constexpr const char* kCatalogUnfinishedName = "archive.catalog.new";
 /// Of the catalog's format, packed; the major part has to agree.
 inline constexpr std::int32_t kCatalogVersion = 3 << 16 | 1 << 8 | 0;
+/// The version of a cluster member's catalog while its write-ahead ring may hold bytes that the segments
+/// lack. The layout is the same. Programs that do not know the ring refuse it.
+inline constexpr std::int32_t kCatalogRingVersion = 103 << 16 | 1 << 8 | 0;
 inline constexpr std::size_t kCatalogHeaderLength = 32;
 inline constexpr std::size_t kCatalogEntryHeaderLength = 32;
 inline constexpr std::int32_t kCatalogAlignment = 64;
@@ -96,6 +99,12 @@ class Catalog {
     /// whose entry had changed since it was sealed, by another archive, an interruption or the disk.
     std::vector<std::int64_t> take_over(std::int64_t now_ms);
 
+    /// Returns the generation of the ring's records that belong to the first recording; 0: none does.
+    [[nodiscard]] std::int64_t ring_generation() const;
+    /// Sets it, and the catalog's version with it. It is stored as the recording's correlation id, so it
+    /// reaches the disk together with the stop position.
+    void set_ring_generation(std::int64_t generation);
+
     /// Adds a recording under the next id, which is returned; `recording.id` and `.state` are ignored.
     /// errors: kStorageSpace where the catalog would pass its greatest length; kGeneric for texts beyond
     /// kCatalogTextMax.
@@ -136,6 +145,7 @@ class Catalog {
 
     Catalog() = default;
     Status index();
+    [[nodiscard]] bool has_ring_version() const;
     /// What a recording needs in the file. errors: too long texts.
     [[nodiscard]] Result<std::size_t> entry_length(const Recording& recording) const;
     /// Makes room up to `end`. errors: the greatest length would be passed.

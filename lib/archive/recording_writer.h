@@ -27,6 +27,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "archive/open_segment.h"
@@ -92,6 +93,10 @@ class RecordingWriter final : public StorageUser {
     /// written_position() has passed it. Padding comes alone, as one frame with its whole length, of which
     /// the header is written. False: not now; nothing was taken.
     [[nodiscard]] bool write(std::span<const std::byte> block, std::int64_t position);
+
+    /// From now on a sync begins only while something before `position` is not durable, or after finish(). It
+    /// is for an owner that keeps the later bytes safe elsewhere. Returns whether the limit has changed.
+    bool limit_syncs(std::int64_t position) { return std::exchange(sync_limit_, position) != position; }
 
     [[nodiscard]] std::int64_t submitted_position() const { return submitted_; }
     [[nodiscard]] std::int64_t written_position() const { return written_; }
@@ -177,6 +182,7 @@ class RecordingWriter final : public StorageUser {
     std::int64_t written_;
     std::int64_t durable_;
     std::int64_t marked_;  // durable, and something durable says so
+    std::int64_t sync_limit_ = INT64_MAX;
     std::uint32_t epoch_ = 0;
     Instant now_{};
     Instant last_block_{};

@@ -22,8 +22,8 @@ bool RecordingWriter::is_round_due() const {
     if (options_.sync == SyncPolicy::kNone || durable_ >= std::min(submitted_, named_end())) {
         return false;
     }
-    return options_.sync == SyncPolicy::kBatch || finish_ != Finish::kNot ||
-           now_ >= last_round_ + options_.sync_interval;
+    const bool is_time = options_.sync == SyncPolicy::kBatch || now_ >= last_round_ + options_.sync_interval;
+    return finish_ != Finish::kNot || (is_time && durable_ < sync_limit_);
 }
 
 bool RecordingWriter::is_mark_due() const {

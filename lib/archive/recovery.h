@@ -26,6 +26,8 @@ namespace fulmar::archive {
 struct RecoveryOptions {
     bool checksum_frames = false;  ///< frames carry Aeron's checksum (--record-checksum)
     std::int64_t now_ms = 0;       ///< the stop timestamp of recordings that nobody stopped
+    bool replays_ring =
+        false;  ///< StartUp refuses the directory of a member that has died, unless this is set.
 };
 
 class Recovery final : private StorageTask {

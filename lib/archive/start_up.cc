@@ -61,6 +61,11 @@ void StartUp::read() {
     if (!catalog) {
         return fail(catalog.error());
     }
+    if (catalog->ring_generation() != 0 && !recovery_options_.replays_ring) {
+        return fail({ErrorCode::kGeneric,
+            "this is the directory of a cluster's member, and its last commands may be only in member.ring: start "
+            "that member and stop it first"});
+    }
     catalog_ = *std::move(catalog);
     state_ = State::kMigrating;
 }

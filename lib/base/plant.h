@@ -82,6 +82,12 @@ enum class Plant : int {
     kDoubleApply,        ///< a command that was applied is applied again
     kSnapshotMisplaced,  ///< a snapshot knows more than the log up to the position that it names
     kLostSessionTable,   ///< a snapshot is loaded without what became of clients' commands
+    // cluster's log
+    kRingToldEarly,    ///< a commit counts before its sync has completed
+    kRingOverwritten,  ///< records are overwritten before the segments are synced
+    kRingOutlivesCut,  ///< a cut keeps the ring's generation
+    kRingNotReplayed,  ///< a start takes the end of the segments for the end of the log
+    kRingDamageCut,    ///< a bad record that another calls durable is cut like a torn one
     // sequencer
     kOrderNotRebuilt,     ///< a leader goes on with the order that it had when it led last
     kProgressToldEarly,   ///< writers are told that the log has what was only appended

@@ -21,7 +21,7 @@ constexpr const char* kTakeInAgain =
 LogOpening::LogOpening(archive::StorageHub& hub, Subject subject)
     : hub_(hub),
       subject_(std::move(subject)),
-      start_up_(hub, {.now_ms = subject_.epoch_ms}),
+      start_up_(hub, {.now_ms = subject_.epoch_ms, .replays_ring = true}),
       vote_(hub, subject_.fresh_disk),
       scan_(subject_.begin.position, subject_.begin.term),
       history_(subject_.begin.history, subject_.begin.position, subject_.begin.term),
@@ -34,6 +34,7 @@ void LogOpening::poll(Instant now) {
     switch (state_) {
         case State::kStartUp: (void)start_up_.poll(now); return start_up_.is_done() ? on_started() : void();
         case State::kVote: vote_.poll(); return vote_.is_done() ? find_recording() : void();
+        case State::kReplaying: replay_->poll(now); return replay_->is_done() ? on_replayed() : void();
         case State::kRenewing:
             (void)catalog_->poll();
             if (catalog_->error()) {
@@ -73,6 +74,7 @@ void LogOpening::fail(Error error) {
 }
 
 void LogOpening::on_started() {
+    notes_ = start_up_.notes();
     if (start_up_.error()) {
         return fail(*start_up_.error());
     }
@@ -96,7 +98,30 @@ void LogOpening::find_recording() {
     if (const Status fits = check(recording); !fits) {
         return fail(fits.error());
     }
-    if (const std::int64_t begin = subject_.begin.position; begin > recording.stop_position) {
+    replay_ = std::make_unique<RingReplay>(
+        hub_, recording, *archive::SegmentShape::of(recording), catalog.ring_generation());
+    state_ = State::kReplaying;
+}
+
+/// A snapshot may lie behind the segments and within the ring. So only now can the log be too short for it.
+void LogOpening::on_replayed() {
+    const auto replay = std::exchange(replay_, nullptr);
+    if (replay->is_damaged()) {
+        return fail({ErrorCode::kGeneric,
+            "the cluster's log is damaged: " + replay->error()->message + kTakeInAgain});
+    }
+    if (replay->error()) {
+        return fail(*replay->error());
+    }
+    archive::Catalog& catalog = catalog_->catalog();
+    const RingTail& tail = replay->tail();
+    catalog.set_ring_generation(0);
+    if (!tail.bytes.empty()) {
+        catalog.set_stop(0, tail.end(), subject_.epoch_ms);
+        notes_.push_back(std::string(kRingFileName) + ": took " + std::to_string(tail.bytes.size()) +
+                         " bytes that the segments lacked, up to " + std::to_string(tail.end()));
+    }
+    if (const std::int64_t begin = subject_.begin.position; begin > tail.end()) {
         catalog.set_start_position(0, begin);
         catalog.set_stop(0, begin, subject_.epoch_ms);
         ticket_ = catalog_->commit();

@@ -1,8 +1,8 @@
 /// From a member's directory to its log: after any end of an earlier life, or none.
 ///
-/// The archive's start-up finds where the recording ends and cuts what was on its way to the disk; the log is
-/// then read from where the member begins, for terms, members and its last whole message, and cut behind
-/// that. A directory without a catalog gets one.
+/// The archive's start-up finds where the recording ends and cuts what was on its way to the disk. What
+/// only the write-ahead ring holds is appended. The log is then read from where the member begins, for terms,
+/// members and its last whole message, and cut behind that. A directory without a catalog gets one.
 ///
 /// Poll until is_done; then error(), or take what was opened. After an error it is destroyed together with
 /// the Storage below.
@@ -26,6 +26,7 @@
 #include "cluster_log/frame_reader.h"
 #include "cluster_log/log_options.h"
 #include "cluster_log/log_store.h"
+#include "cluster_log/ring_replay.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {
@@ -72,12 +73,13 @@ class LogOpening {
     [[nodiscard]] std::unique_ptr<LogStore> take_store() { return std::move(store_); }
     [[nodiscard]] std::unique_ptr<VoteFile> take_vote_file() { return std::move(vote_file_); }
     /// What recovery did or saw, a line each.
-    [[nodiscard]] const std::vector<std::string>& notes() const { return start_up_.notes(); }
+    [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }
 
   private:
     enum class State : std::uint8_t {
         kStartUp,
         kVote,
+        kReplaying,
         kRenewing,  ///< the catalog says that the log begins elsewhere
         kTidying,   ///< segments before its begin
         kScan,
@@ -90,6 +92,7 @@ class LogOpening {
     void find_recording();
     [[nodiscard]] Status make_recording(archive::Catalog& catalog) const;
     [[nodiscard]] Status check(const archive::Recording& recording);
+    void on_replayed();
     void tidy();
     void begin_scan();
     void scan(Instant now);
@@ -106,6 +109,7 @@ class LogOpening {
     VoteFileOpening vote_;
     std::unique_ptr<archive::CatalogFile> catalog_;
     archive::CatalogFile::Ticket ticket_ = 0;
+    std::unique_ptr<RingReplay> replay_;
     std::unique_ptr<archive::SegmentRemoval> removal_;
     std::int64_t recorded_end_ = 0;
     std::unique_ptr<FrameReader> reader_;
@@ -116,6 +120,7 @@ class LogOpening {
     std::unique_ptr<LogStore> store_;
     std::unique_ptr<VoteFile> vote_file_;
     bool lacks_begin_ = false;
+    std::vector<std::string> notes_;
     std::optional<Error> error_;
 };
 

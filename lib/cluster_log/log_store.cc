@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "cluster_log/ring_making.h"
+#include "cluster_log/ring_writer.h"
 #include "wire/frame.h"
 
 namespace fulmar::cluster {
@@ -47,6 +49,8 @@ LogStore::LogStore(archive::StorageHub& hub, const LogOptions& options, Init ini
     begin_cut();
 }
 
+LogStore::~LogStore() = default;
+
 int LogStore::poll(Instant now) {
     int work = catalog_->poll();
     has_submitted_ = false;
@@ -55,6 +59,9 @@ int LogStore::poll(Instant now) {
         if (is_gathered_due(now) && write_gathered()) {
             write_gathered_at_ = now + kGatherInterval;
             work += writer_->poll(now);
+        }
+        if (wants_ring_ && !error_) {
+            work += drive_ring(now);
         }
         if (writer_->error()) {
             fail(*writer_->error());
@@ -87,7 +94,8 @@ void LogStore::advance() {
         return;
     }
     written_ = writer_->written_position();
-    durable_ = std::max(durable_, partial_.message_end(writer_->durable_position()));
+    const std::int64_t safe = is_ring_on_ ? safe_position() : writer_->durable_position();
+    durable_ = std::max(durable_, partial_.message_end(safe));
 }
 
 void LogStore::begin() {
@@ -188,6 +196,9 @@ bool LogStore::submit(std::span<const std::byte> block, LogScan next) {
             return false;
         }
         has_submitted_ = true;
+        if (is_ring_on_) {
+            ring_->add(block);
+        }
     }
     if (next.position() > next.end()) {
         partial_.add(next.end(), next.position());

@@ -14,6 +14,10 @@
 /// Under Durability::kMemory no acknowledgement waits for a write. Small blocks are then gathered for half a
 /// millisecond where they lie, or until the write before them is done, and are written as one.
 ///
+/// Otherwise, after use_ring(), small blocks become durable by a write-ahead ring (ring_writer.h), and the
+/// segments are synced only now and then. The catalog names the ring's generation before the first record is
+/// written, and drops it with the stop position of each cut.
+///
 /// On disk the recording is active, so that after a crash its end is found and nothing durable is lost by an
 /// old stop position. It has one only while it is being cut, from before anything is removed until all of it
 /// is, and when it was closed.
@@ -26,6 +30,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "archive/catalog_file.h"
@@ -40,6 +45,9 @@
 
 namespace fulmar::cluster {
 
+class RingMaking;
+class RingWriter;
+
 class LogStore {
   public:
     struct Init {
@@ -51,6 +59,16 @@ class LogStore {
     };
     /// Made by LogOpening. Cuts what lies behind the end first, and is still then.
     LogStore(archive::StorageHub& hub, const LogOptions& options, Init init);
+    ~LogStore();
+
+    /// Makes the ring in the background, and uses it from then on. Does nothing under Durability::kMemory.
+    void use_ring() { wants_ring_ = options_.durability != raft::Durability::kMemory; }
+    /// Whether small blocks go through the ring now.
+    [[nodiscard]] bool has_ring() const { return is_ring_on_; }
+    /// Returns once why the ring could not be made. The log goes on without it, and tries again later.
+    [[nodiscard]] std::optional<Error> take_ring_trouble() {
+        return std::exchange(ring_trouble_, std::nullopt);
+    }
 
     /// Submits what is due. Returns how much.
     int poll(Instant now);
@@ -154,6 +172,17 @@ class LogStore {
     void advance();
     void fail(const Error& error);
 
+    // log_store_ring.cc
+    [[nodiscard]] int drive_ring(Instant now);
+    void make_ring(Instant now);
+    void take_made_ring(Instant now);
+    void begin_ring(Instant now);
+    void end_ring();
+    [[nodiscard]] bool close_ring(Instant now);
+    /// All before it survives a power cut, by the segments or by the ring. It need not be the end of a
+    /// message.
+    [[nodiscard]] std::int64_t safe_position() const;
+
     // log_store_cut.cc
     void drive(Instant now);
     void drive_cut(Instant now);
@@ -197,6 +226,15 @@ class LogStore {
     std::int64_t told_end_ = 0;
     std::int64_t told_durable_ = 0;
     bool is_told_ = false;  // what scan_ found
+
+    bool wants_ring_ = false;
+    bool is_ring_on_ = false;
+    std::unique_ptr<RingMaking> ring_making_;
+    Instant make_ring_at_{};
+    std::optional<Error> ring_trouble_;
+    std::unique_ptr<RingWriter> ring_;
+    std::int64_t ring_generation_ = 0;              // the last one that the catalog was given
+    archive::CatalogFile::Ticket ring_ticket_ = 0;  // of that, until the next cut
 
     std::unique_ptr<archive::SegmentRemoval> purge_;
     archive::CatalogFile::Ticket purge_ticket_ = 0;

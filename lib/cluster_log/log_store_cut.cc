@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/plant.h"
 #include "cluster_log/log_store.h"
 
 namespace fulmar::cluster {
@@ -67,7 +68,7 @@ void LogStore::close() {
 bool LogStore::is_drained() const {
     return gathered_.empty() && writer_->written_position() == writer_->submitted_position() &&
            (options_.durability == raft::Durability::kMemory ||
-               writer_->durable_position() == writer_->submitted_position());
+               safe_position() == writer_->submitted_position());
 }
 
 void LogStore::drive(Instant now) {
@@ -98,6 +99,7 @@ void LogStore::drive(Instant now) {
 
 void LogStore::begin_cut() {
     ++cuts_;
+    end_ring();
     partial_.clear();
     written_ = std::min(written_, end());
     durable_ = std::min(durable_, end());
@@ -139,7 +141,11 @@ void LogStore::end_recording(Instant now) {
     }
 }
 
+/// The segments hold all that stays, so the ring's records count no more.
 void LogStore::set_stop(Instant now) {
+    if (!FULMAR_PLANTED(kRingOutlivesCut)) {
+        catalog_->catalog().set_ring_generation(0);
+    }
     catalog_->catalog().set_stop(0, end(), epoch_offset_ms_ + now.ns / 1'000'000);
     ticket_ = catalog_->commit();
 }
@@ -195,7 +201,7 @@ bool LogStore::are_tasks_over() {
 }
 
 void LogStore::drive_close(Instant now) {
-    if (!are_tasks_over()) {
+    if (!are_tasks_over() || !close_ring(now)) {
         return;
     }
     if (writer_ != nullptr) {

@@ -54,6 +54,15 @@ raft::Options consensus_options(const MemberOptions& options, const raft::DiskId
         .heartbeat_interval = options.heartbeat_interval};
 }
 
+void watch_ring(LogStore& log, Level level, const MemberOptions& options) {
+    if (level >= Level::kFast) {
+        log.use_ring();
+    }
+    if (const auto trouble = log.take_ring_trouble(); trouble && options.on_error) {
+        options.on_error(*trouble);
+    }
+}
+
 }  // namespace
 
 Member::Member(Init init, const Ports& ports, MemberOpening& opening)
@@ -198,6 +207,7 @@ int Member::do_chores_after_messages() {
     streams_.read_older_terms(now_);
     membership_.watch(now_);
     levels_.watch();
+    watch_ring(*log_, state_.history().level, options_);
     work += streams_.catchup().poll(now_) + desk_.poll(now_, *this);
     counters_.set({node_.role(), node_.term(), log_->written(), log_->durable(), node_.commit(),
         links_.counts().refused, clients_.ingress().counts().refused,

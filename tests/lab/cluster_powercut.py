@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
 """Cuts the power of all members of a cluster at once, again and again, while clients are at work: what no disk had
-synced is gone, and nothing that was acknowledged is among it."""
+synced is gone, and nothing that was acknowledged is among it. `fulmar cluster recover` finds the same log in
+each directory as its member does, although the last commands are only in the write-ahead ring."""
+import json
 import random
 import re
 import signal
 
 import lab
 from cluster import DURABLE, WRITTEN, Cluster
-from harness import await_that
+from harness import FULMAR, await_that, run as run_tool
 from network import Loopback
 
 MORE_ANSWERS = 20
+RING_FORMAT = 103
 
 
 def cut_power(cluster):
@@ -31,11 +34,28 @@ def cut_power(cluster):
     return written
 
 
-def dropped(cluster, written):
+def uses_ring(member):
+    """By the format of its catalog."""
+    with open(f'{member.dir}/archive.catalog', 'rb') as catalog:
+        return catalog.read(4)[2] == RING_FORMAT
+
+
+def examine(member):
+    """Returns what `cluster recover` finds in the directory of a dead member."""
+    answer = run_tool([FULMAR, 'cluster', 'recover', member.dir, '--json'])
+    assert answer.returncode == 0, f'member {member.id}: {answer.output()}'
+    found = json.loads(answer.stdout)
+    durable = member.counter(DURABLE)
+    assert found['log_end'] >= durable, f'member {member.id} called {durable} durable, and `cluster recover` finds {found}'
+    return found
+
+
+def dropped(cluster, written, found):
     """By what members say of their logs when they are back."""
     bytes_lost = 0
     for member in cluster.members:
         end = int(re.search(r'log: ends at (\d+)', member.process.stdout).group(1))
+        assert end == found[member.id]['log_end'], f'member {member.id} finds {end}, and `cluster recover` {found[member.id]}'
         bytes_lost += max(written[member.id] - end, 0)
     return bytes_lost
 
@@ -48,6 +68,7 @@ class Disks:
         self.draws = random.Random(options.seed)
         self.cuts = 0
         self.drops = []  # units: bytes, of each round
+        self.from_rings = 0  # units: bytes that only a ring had
 
     def start_all(self, cluster):
         torn = ',torn' if self.options.torn else ''
@@ -56,21 +77,25 @@ class Disks:
     def play_rounds(self, run, cluster, await_answers):
         """await_answers() returns when clients were answered more often than when it was called."""
         while len(self.drops) < self.options.rounds:
+            await_that(lambda: all(map(uses_ring, cluster.members)), 'the rings', 30)
             await_answers()
             written = cut_power(cluster)
+            found = {member.id: examine(member) for member in cluster.members}
+            self.from_rings += sum(each['ring_bytes'] for each in found.values())
             self.start_all(cluster)
             self.cuts += 1
-            count = dropped(cluster, written)
+            count = dropped(cluster, written, found)
             # The disks may just have synced all of it, without the members' knowing: that was no round.
             if count > 0:
                 self.drops.append(count)
                 run.say(f'round {len(self.drops)}: {count} bytes dropped')
             assert self.cuts < 2 * self.options.rounds + 10, f'only {len(self.drops)} of {self.cuts} cuts took anything'
+        assert self.from_rings > 0, 'no cut left a command only in a ring'
         await_answers()
 
     def result(self):
         return {'rounds': len(self.drops), 'cuts': self.cuts, 'seed': self.options.seed, 'dropped': sum(self.drops),
-                'dropped_min': min(self.drops, default=0)}
+                'dropped_min': min(self.drops, default=0), 'from_rings': self.from_rings}
 
 
 def add_torn(arguments):

@@ -23,7 +23,7 @@ sim_profiles = static_library('sim_profiles',
     'archive_disk_life.cc', 'archive_disk_recovery.cc', 'archive_disk_spoil.cc', 'archive_disk_world.cc',
     'archive_host.cc', 'archive_world.cc', 'archive_world_verify.cc',
     'raft_oracle.cc', 'raft_world.cc', 'raft_world_trouble.cc',
-    'cluster_app.cc', 'cluster_host.cc', 'cluster_oracle.cc', 'cluster_world.cc',
+    'log_world.cc', 'cluster_app.cc', 'cluster_host.cc', 'cluster_oracle.cc', 'cluster_world.cc',
     'cluster_world_trouble.cc', '../lab/kv_client.cc',
     'careless_writer.cc', 'sequencer_lives.cc', 'sequencer_operator.cc', 'sequencer_oracle.cc', 'sequencer_votes.cc', 'sequencer_world.cc', 'sim_process.cc',
     'history_lives.cc', 'history_oracle.cc', 'history_world.cc', 'history_world_events.cc',
@@ -44,6 +44,8 @@ test('sim transport', simulate, args: ['--profile', 'transport', '--seed', '1', 
 test('sim archive', simulate, args: ['--profile', 'archive', '--seed', '401', '--count', '200'],
     suite: 'sim', timeout: 180)
 test('sim raft', simulate, args: ['--profile', 'raft', '--seed', '1', '--count', '300'], suite: 'sim', timeout: 180)
+test('sim log', simulate, args: ['--profile', 'log', '--seed', '1', '--count', '200'], suite: 'sim', timeout: 180)
+test('sim log_plants', simulate, args: ['--profile', 'log', '--check-plants'], suite: 'sim', timeout: 180)
 test('sim cluster', simulate, args: ['--profile', 'cluster', '--seed', '1', '--count', '50'], suite: 'sim', timeout: 300)
 test('sim raft_plants', simulate, args: ['--profile', 'raft', '--check-plants'], suite: 'sim', timeout: 300)
 test('sim sequencer', simulate, args: ['--profile', 'sequencer', '--seed', '100', '--count', '8'], suite: 'sim', timeout: 300)

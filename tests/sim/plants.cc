@@ -127,6 +127,16 @@ constexpr std::array kCluster{
         "durable counts what a sync is only asked for"},
 };
 constexpr std::size_t kClusterShared = 6;
+constexpr std::array kLog{
+    PlantRow{Plant::kRingToldEarly, "ring-told-early", "a commit counts before its sync has completed"},
+    PlantRow{Plant::kRingOverwritten, "ring-overwritten",
+        "records are overwritten before the segments are synced"},
+    PlantRow{Plant::kRingOutlivesCut, "ring-outlives-cut", "a cut keeps the ring's generation"},
+    PlantRow{Plant::kRingNotReplayed, "ring-not-replayed",
+        "a start takes the end of the segments for the end of the log"},
+    PlantRow{Plant::kRingDamageCut, "ring-damage-cut",
+        "a bad record that another calls durable is cut like a torn one"},
+};
 constexpr std::array kSequencer{
     PlantRow{Plant::kOrderNotRebuilt, "order-not-rebuilt",
         "a leader goes on with the order that it had when it led last"},
@@ -160,7 +170,7 @@ constexpr std::array kSequencer{
 /// The last rows of kSequencer.
 constexpr std::size_t kOfHistory = 5;
 static_assert(kTransport.size() + kArchive.size() + kRaft.size() + kCluster.size() - kClusterShared +
-                      kSequencer.size() ==
+                      kLog.size() + kSequencer.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
@@ -175,6 +185,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "cluster") {
         return kCluster;
+    }
+    if (profile == "log") {
+        return kLog;
     }
     if (profile == "sequencer") {
         return kSequencer;

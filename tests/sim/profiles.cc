@@ -9,6 +9,7 @@
 #include "tests/sim/archive_world.h"
 #include "tests/sim/cluster_world.h"
 #include "tests/sim/history_world.h"
+#include "tests/sim/log_world.h"
 #include "tests/sim/raft_world.h"
 #include "tests/sim/sequencer_world.h"
 #include "tests/sim/world.h"
@@ -95,6 +96,8 @@ constexpr std::array kProfiles{
     Profile{"transport", "drivers, clients and a network", kCountNames, run_transport},
     Profile{"archive", "an archive with its client, on a disk that lies", kArchiveNames, run_archive},
     Profile{"raft", "a cluster's consensus alone", kRaftCountNames, run_raft},
+    Profile{"log", "a member's log and its write-ahead ring alone, on a disk that lies", kLogCountNames,
+        run_log_world},
     Profile{"cluster", "whole members and their clients: machines die, links part, disks fail",
         kClusterCountNames, run_cluster},
     Profile{"sequencer", "a sequencer on such a cluster: gateways and an application's replicas come and go",

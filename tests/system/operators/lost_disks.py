@@ -190,11 +190,13 @@ class LostDisks(ClusterTest):
 
     def test_recover_names_the_end_that_a_copy_of_a_running_member_has(self):
         leader, *_ = self.start_sound_cluster()
-        # `cp -r` may copy a segment's checksums some time before the segment.
-        checksums = shutil.copy(f'{self.directory(leader)}/0-0.crc', self.scratch)
+        # `cp -r` may copy the ring and a segment's checksums some time before the segment.
+        await_that(lambda: '"ring"' in run([FULMAR, 'cluster', 'verify', self.directory(leader), '--json']).stdout, 'a ring', 30)
+        early = [shutil.copy(f'{self.directory(leader)}/{name}', self.scratch) for name in ('member.ring', '0-0.crc')]
         self.put(leader, 'between the two')
         copy = shutil.copytree(self.directory(leader), f'{self.scratch}/copy')
-        shutil.copy(checksums, copy)
+        for path in early:
+            shutil.copy(path, copy)
 
         plan = json.loads(run([FULMAR, 'cluster', 'recover', copy, '--json']).stdout)
         text = run([FULMAR, 'cluster', 'recover', copy]).stdout

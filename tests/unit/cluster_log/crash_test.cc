@@ -15,6 +15,7 @@ struct Counts {
     int cuts = 0;
     int partial = 0;
     int truncations = 0;
+    int replays = 0;
 };
 
 /// What was published of a log, and what of it was told to be durable.
@@ -31,6 +32,9 @@ class Member {
             const bool is_open = at_.start();
             REQUIRE(is_open);
             check_found();
+            if (at_.draws.chance(0.6)) {
+                at_.store->use_ring();
+            }
             while (true) {
                 append();
                 end();
@@ -118,6 +122,8 @@ class Member {
         if (at_.options.durability != raft::Durability::kMemory) {
             REQUIRE(facts.end >= durable_);
         }
+        const auto& notes = at_.opening->notes();
+        counts_.replays += !notes.empty() && notes.back().starts_with(kRingFileName) ? 1 : 0;
         drop_behind(facts.end);
         REQUIRE(facts.end == (messages_.empty() ? 0 : messages_.back().end));
         std::vector<std::uint64_t> generations{0};
@@ -252,4 +258,5 @@ TEST_CASE("cluster log: nothing durable is lost, wherever its process dies") {
     CHECK(counts.torn > 100);
     CHECK(counts.truncations > 100);
     CHECK(counts.partial > 10);
+    CHECK(counts.replays > 10);
 }

@@ -105,6 +105,7 @@ class ClusterScene {
     }
 
     [[nodiscard]] Member& member(int id) { return *host(id).process->member; }
+    [[nodiscard]] const drivers::MemoryDisk& disk(int id) { return host(id).disk; }
     [[nodiscard]] agent::DriverCore& driver(int id) { return *host(id).process->driver; }
     /// Returns the running member that serves clients, or raft::kNobody.
     [[nodiscard]] int serving() {
