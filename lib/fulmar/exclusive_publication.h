@@ -23,7 +23,9 @@ class ExclusivePublication final : public client::PublicationBase {
     }
 
     /// Copies one message into the log, in fragments if it exceeds max_payload_length().
-    OfferResult offer(std::span<const std::byte> message, std::int64_t reserved_value = 0) {
+    /// It is always inlined, since a call would add a quarter to its instructions.
+    [[gnu::always_inline]] OfferResult offer(
+        std::span<const std::byte> message, std::int64_t reserved_value = 0) {
         if (is_closed()) [[unlikely]] {
             return OfferResult(OfferResult::kClosed);
         }

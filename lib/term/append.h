@@ -114,7 +114,7 @@ class ExclusiveAppender {
     /// Continues where the log's active term and its tail say.
     ExclusiveAppender(const layout::LogBuffer& log, StreamIds ids);
 
-    std::int64_t append(
+    [[gnu::always_inline]] inline std::int64_t append(
         std::int64_t limit, std::span<const std::byte> message, std::int64_t reserved_value = 0);
     /// message_length must be the sum of the pieces.
     std::int64_t append(
