@@ -83,7 +83,7 @@ int Conductor::poll(Instant now) {
     }
     last_poll_ = now;
     const int work = receive_events();
-    if (now >= next_timer_ && !is_closed()) {
+    if (now >= next_timer_.load(std::memory_order_relaxed) && !is_closed()) {
         return work + on_timer(now);
     }
     return work;
@@ -124,7 +124,7 @@ int Conductor::on_timer(Instant now) {
         next_retiring_ = std::numeric_limits<std::int64_t>::min();
     }
     is_reclaiming_ = !is_closed() && reclaim(now, budget);
-    next_timer_ = is_reclaiming_ ? now : next_keepalive_;
+    next_timer_.store(is_reclaiming_ ? now : next_keepalive_, std::memory_order_relaxed);
     return is_reclaiming_ ? 1 : 0;
 }
 

@@ -96,8 +96,10 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     void leave(const void* owner);
     [[nodiscard]] const Listeners& listeners() const { return listeners_; }
     [[nodiscard]] const std::shared_ptr<wake::Bells>& bells() const { return link_.bells(); }
-    /// When poll() has work without an event. threads: the one that polls.
-    [[nodiscard]] Instant next_timer() const { return is_closed() ? Instant::never() : next_timer_; }
+    /// When poll() has work without an event. threads: any.
+    [[nodiscard]] Instant next_timer() const {
+        return is_closed() ? Instant::never() : next_timer_.load(std::memory_order_relaxed);
+    }
 
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_acquire); }
     [[nodiscard]] std::optional<Error> terminal_error();
@@ -212,7 +214,7 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     Instant first_request_ =
         Instant::never();  ///< the driver knows us since then, and expects to hear from us
     Instant next_keepalive_;
-    Instant next_timer_;
+    std::atomic<Instant> next_timer_;  // relaxed: other threads only end their sleeps by it
     std::optional<Error> terminal_error_;
     // SYNC(client.closed): release when everything was marked closed, acquire in is_closed.
     std::atomic<bool> closed_{false};

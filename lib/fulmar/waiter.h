@@ -6,7 +6,7 @@
 ///         waiter.idle(subscription.poll(handler, 10));
 ///     }
 ///
-/// threads: one Waiter for each thread. Several may watch one client.
+/// threads: one Waiter for each thread. Several may watch one client if it has a thread of its own.
 #pragma once
 
 #include <cstdint>
