@@ -167,7 +167,8 @@ void add_threads(SettingTable& table, DriverSettings& s) {
         "Core of the receiver; -1 for none.");
     const auto idle = config::driver_idle_words();
     table.add({"conductor-idle-strategy", "aeron.conductor.idle.strategy"}, s.conductor_idle, idle,
-        "auto, wake, backoff, yield, spin, noop or sleep. auto spins on a core of its own, and is wake elsewhere.");
+        "auto, wake, backoff, yield, spin, noop or sleep. auto: spin on a core of its own, "
+        "and wake where no thread spins.");
     table.add({"sender-idle-strategy", "aeron.sender.idle.strategy"}, s.sender_idle, idle,
         "As conductor-idle-strategy.");
     table.add({"receiver-idle-strategy", "aeron.receiver.idle.strategy"}, s.receiver_idle, idle,

@@ -138,10 +138,18 @@ Result<ThreadingPlan> plan_threading(const DriverSettings& settings, bool one_ne
         const bool would_rest = thread.idle == IdleStrategy::kAuto || thread.idle == IdleStrategy::kBackoff;
         if (owned && assigned.exclusive && would_rest) {
             thread.idle = IdleStrategy::kSpin;
-        } else if (thread.idle == IdleStrategy::kAuto) {
-            thread.idle = IdleStrategy::kWake;
         }
-        out.description += (i == 0 ? " " : ", ") + text_of(thread);
+        out.threads.push_back(std::move(thread));
+    }
+    // A thread that spins must not have to wake the others by system calls.
+    const bool one_spins = std::ranges::any_of(out.threads, [](const ThreadPlan& thread) {
+        return thread.idle == IdleStrategy::kSpin || thread.idle == IdleStrategy::kNoOp;
+    });
+    for (ThreadPlan& thread : out.threads) {
+        if (thread.idle == IdleStrategy::kAuto) {
+            thread.idle = one_spins ? IdleStrategy::kBackoff : IdleStrategy::kWake;
+        }
+        out.description += (&thread == &out.threads.front() ? " " : ", ") + text_of(thread);
         // A processor that the user has named is obeyed, also where another driver has it.
         if (thread.cpu >= 0 && !out.claims.take(thread.cpu)) {
             out.description += " WARNING: another driver has that cpu";
@@ -150,7 +158,6 @@ Result<ThreadingPlan> plan_threading(const DriverSettings& settings, bool one_ne
         if (numa_node < 0 && thread.cpu >= 0) {
             out.memory_node = pmd_glue::numa_node_of(thread.cpu);
         }
-        out.threads.push_back(std::move(thread));
     }
     return out;
 }

@@ -56,6 +56,24 @@ TEST_CASE("threads: the plan is one line that names each thread and its core") {
     CHECK(plan->description.find('\n') == std::string::npos);
 }
 
+TEST_CASE("threads: by default a thread sleeps only where none spins, and a given strategy is kept") {
+    using config::IdleStrategy;
+    DriverSettings settings;
+    settings.threading_mode = config::ThreadingMode::kDedicated;
+    settings.conductor_idle = IdleStrategy::kWake;
+    for (const IdleStrategy given : {IdleStrategy::kSpin, IdleStrategy::kSleep, IdleStrategy::kWake}) {
+        settings.sender_idle = given;
+        const auto plan = drivers::plan_threading(settings, false, -1);
+        REQUIRE(plan.has_value());
+        CHECK(plan->threads.at(0).idle == IdleStrategy::kWake);
+        CHECK(plan->threads.at(1).idle == given);
+        const drivers::ThreadPlan& receiver = plan->threads.at(2);
+        const IdleStrategy shared =
+            given == IdleStrategy::kSpin ? IdleStrategy::kBackoff : IdleStrategy::kWake;
+        CHECK(receiver.idle == (receiver.cpu >= 0 ? IdleStrategy::kSpin : shared));
+    }
+}
+
 TEST_CASE("threads: ports are opened for two where sender and receiver are to part") {
     DriverSettings settings;
     using config::ThreadingMode;
