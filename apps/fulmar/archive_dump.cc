@@ -7,6 +7,7 @@
 
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "apps/fulmar/member_log.h"
 #include "base/bytes.h"
 #include "drivers/flags/number_flags.h"
 #include "wire/frame.h"
@@ -42,7 +43,9 @@ class Dump {
 
     Status recording(const ArchiveDirectory& directory, const archive::Recording& recording) {
         FULMAR_TRY(shape, archive::SegmentShape::of(recording));
-        const std::int64_t end = directory.end_position(recording);
+        const auto ring = read_ring(options_.dir, directory);  // Only a cluster's member has one.
+        const bool has_tail = ring && !ring->bytes.empty();
+        const std::int64_t end = has_tail ? ring->begin : directory.end_position(recording);
         for (const SegmentFile& file : directory.segments(recording.id)) {
             const std::int64_t from = std::max(file.base, recording.start_position);
             if (done() || from >= end) {
@@ -51,6 +54,13 @@ class Dump {
             FULMAR_TRY(mapping, directory.map(recording.id, file.base));
             FULMAR_TRY_VOID(check_begin(recording.id, shape, file.base, from, end, mapping->bytes()));
             segment(recording, shape, file.base, from, end, mapping->bytes());
+        }
+        if (!ring) {
+            return Unexpected{ring.error()};
+        }
+        if (has_tail) {
+            FULMAR_TRY_VOID(check_begin(recording.id, shape, end, end, ring->end(), ring->bytes));
+            segment(recording, shape, end, end, ring->end(), ring->bytes);
         }
         return Done{};
     }

@@ -6,6 +6,7 @@
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_text.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "apps/fulmar/member_log.h"
 
 namespace fulmar::cli {
 
@@ -44,12 +45,14 @@ int run(const char* verb, const ArchiveOptions& options, bool whole) {
     if (!selected) {
         return report(verb, selected.error());
     }
+    const auto ring = read_ring(options.dir, *directory);  // Only a cluster's member has one.
+    const bool has_tail = ring && !ring->bytes.empty();
     if (!options.json && !whole) {
         print_heading();
     }
     for (const std::size_t index : *selected) {
         const Recording recording = directory->catalog().at(index);
-        const std::int64_t end = directory->end_position(recording);
+        const std::int64_t end = has_tail ? ring->end() : directory->end_position(recording);
         if (options.json) {
             print_json(to_json(recording, end));
         } else if (whole) {
@@ -58,7 +61,7 @@ int run(const char* verb, const ArchiveOptions& options, bool whole) {
             print_row(recording, end);
         }
     }
-    return kExitPass;
+    return ring ? kExitPass : report(verb, ring.error());
 }
 
 Run add(CLI::App& archive, const char* name, const char* what, bool whole) {

@@ -44,17 +44,24 @@ void verify_checksums(ArchiveStorage& storage, const ArchiveDirectory& directory
         if (file.base + shape.segment_length <= from || (stopped && from >= until)) {
             continue;  // detached, or behind the end
         }
-        archive::SegmentCheck check(storage.hub(), {.recording_id = recording.id,
-                                                       .shape = shape,
-                                                       .base = file.base,
-                                                       .from = from,
-                                                       .until = stopped ? until : kNullValue,
-                                                       .session_id = recording.session_id});
-        storage.run(check);
-        durable = std::max(durable, check.durable());
-        verdict.sidecars += check.has_sidecar() ? 1 : 0;
-        if (check.has_sidecar()) {  // the frames alone were judged already
-            faults.insert(faults.end(), check.faults().begin(), check.faults().end());
+        // A running writer may fill slots of the sidecar that were just read as empty, which looks like
+        // damage.
+        std::unique_ptr<archive::SegmentCheck> check;
+        for (int left = stopped ? 1 : archive::kReadAttempts;
+             left > 0 && (!check || !check->faults().empty()); --left) {
+            check = std::make_unique<archive::SegmentCheck>(
+                storage.hub(), archive::SegmentCheck::Subject{.recording_id = recording.id,
+                                   .shape = shape,
+                                   .base = file.base,
+                                   .from = from,
+                                   .until = stopped ? until : kNullValue,
+                                   .session_id = recording.session_id});
+            storage.run(*check);
+        }
+        durable = std::max(durable, check->durable());
+        verdict.sidecars += check->has_sidecar() ? 1 : 0;
+        if (check->has_sidecar()) {  // the frames alone were judged already
+            faults.insert(faults.end(), check->faults().begin(), check->faults().end());
         }
     }
     for (const auto& fault : faults) {

@@ -46,9 +46,17 @@ Result<cluster::RingTail> read_log_tail(ArchiveStorage& storage, const ArchiveDi
     // The ring is read first, so that the segments of a running member have all that it calls durable.
     cluster::RingReading ring(storage.hub(), shape, directory.catalog().ring_generation());
     storage.run(ring);
-    FULMAR_TRY(listed, directory.listed_again());
-    FULMAR_TRY(end, segments_end(storage, listed, log, shape));
-    return ring.tail_after(end);
+    // A running member may fill slots of a sidecar that were just read as empty, which looks like damage.
+    for (int attempt = 1;; ++attempt) {
+        FULMAR_TRY(listed, directory.listed_again());
+        const Result<std::int64_t> end = segments_end(storage, listed, log, shape);
+        if (end) {
+            return ring.tail_after(*end);
+        }
+        if (attempt == archive::kReadAttempts) {
+            return Unexpected{end.error()};
+        }
+    }
 }
 
 Result<cluster::RingTail> read_ring(const std::string& dir, const ArchiveDirectory& directory) {
