@@ -49,7 +49,9 @@ void LogStore::take_made_ring(Instant now) {
         return;
     }
     const auto making = std::exchange(ring_making_, nullptr);
-    if (const auto& trouble = making->trouble()) {
+    if (making->error()) {
+        fail(*making->error());
+    } else if (const auto& trouble = making->trouble()) {
         if (is_closing_) {
             return;
         }

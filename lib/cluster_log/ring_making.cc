@@ -31,6 +31,10 @@ void RingMaking::step() {
 void RingMaking::on_answer(port::StorageCompletion& completion) {
     const bool is_gone =
         state_ == State::kRemoveOlder && completion.code == port::StorageCompletion::Code::kNotFound;
+    if (!completion.ok() && state_ == State::kSyncDirectory) {
+        // The names of segments are in doubt then, too.
+        return fail(archive::storage_error(completion, "cannot sync the directory"));
+    }
     if (!completion.ok() && !is_gone && !trouble_) {
         trouble_ = archive::storage_error(completion, "cannot make " + std::string(kRingFileName));
         state_ = State::kClose;

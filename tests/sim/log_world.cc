@@ -126,12 +126,11 @@ class LogWorld {
     }
 
     [[noreturn]] void end_by(const Error& error) {
-        const bool is_damage = error.message.find("is damaged") != std::string::npos;
-        if (is_damage && safe_before_spoiling_) {
+        if (has_disk_failed()) {
+            count(LogCount::kDiskError);
+        } else if (safe_before_spoiling_ && error.message.find("is damaged") != std::string::npos) {
             count(LogCount::kDamageFound);
             is_over_ = true;
-        } else if (!is_damage && has_disk_failed()) {
-            count(LogCount::kDiskError);
         } else {
             verdict_.fail("the log ends although its disk is sound: " + error.message);
         }

@@ -280,6 +280,15 @@ TEST_CASE("log ring: a close does not wait until it is made") {
     CHECK_FALSE(at.store->take_ring_trouble());
 }
 
+TEST_CASE("log ring: a failed sync of the directory ends the log, also if the ring asked for it") {
+    RingRig at;
+    REQUIRE(at.start());
+    at.storage->failing = port::StorageRequest::Op::kSyncDirectory;
+    at.store->use_ring();
+    REQUIRE(at.turn_until([&] { return at.store->error().has_value(); }));
+    CHECK_FALSE(at.store->has_ring());
+}
+
 TEST_CASE("log ring: a failed sync makes nothing durable") {
     RingRig at;
     REQUIRE(at.start());
