@@ -40,6 +40,9 @@ constexpr std::int64_t kWindow = kTermLength / 2;
 constexpr std::int32_t kFrameLength = 24 * 1024;
 constexpr std::int32_t kPayloadLength = kFrameLength - wire::kDataHeaderLength;
 constexpr std::size_t kProducers = 3;
+/// Of a batch's frames. Three make one run, and the fourth begins another.
+constexpr std::int32_t kBatchFrameLength = 3 * 1024;
+constexpr std::size_t kBatchLength = 4;
 
 /// One mapping for all executions; zeroed for each.
 std::span<std::byte> fresh_mapping() {
@@ -72,6 +75,7 @@ struct State {
     std::array<std::uint64_t, kProducers> committed{};
     std::array<std::uint64_t, kProducers> read{};
     std::vector<std::int64_t> claim_ends;
+    std::array<std::int32_t, kProducers> frame_length{kFrameLength, kFrameLength, kFrameLength};
 };
 
 void note_claim(State& s, std::int64_t end) {
@@ -117,11 +121,27 @@ void produce_exclusive(State& s, int tries) {
     }
 }
 
+/// Producer 0 offers one batch.
+void produce_batch(State& s, bool is_exclusive) {
+    static std::array<std::array<std::byte, kBatchFrameLength - wire::kDataHeaderLength>, kBatchLength>
+        bodies;
+    std::array<std::span<const std::byte>, kBatchLength> batch;
+    for (std::size_t i = 0; i < kBatchLength; ++i) {
+        base::store_le(bodies[i].data(), 0, std::uint64_t{i});
+        batch[i] = bodies[i];
+    }
+    const term::StreamIds ids{.session_id = 0, .stream_id = 2};
+    const std::int64_t limit = s.limit.load(std::memory_order_acquire);
+    s.committed[0] = (is_exclusive ? term::ExclusiveAppender(s.log, ids).append_many(limit, batch, 0)
+                                   : term::append_many_concurrent(s.log, ids, limit, batch, 0))
+                         .count;
+}
+
 void on_frame(State& s, const std::byte* frame, std::int32_t length, std::int64_t position) {
     const auto producer =
         static_cast<std::size_t>(base::load_le<std::int32_t>(frame, wire::field::kSessionId));
     check(producer < kProducers, "the header is a producer's");
-    check(length == kFrameLength, "the length is the claim's");
+    check(length == s.frame_length[producer], "the length is the claim's");
     check(base::load_le<std::int32_t>(frame, wire::field::kTermId) ==
               base::compute_term_id(position, s.log.shift(), kInitialTermId),
         "the term id is the position's");
@@ -220,6 +240,37 @@ auto exclusive_producer(std::int32_t start_offset, int tries) {
     };
 }
 
+/// A batch whose producer may die anywhere. It shares the log with another producer, or has one of its own
+/// that is full of an earlier lap.
+auto dying_batch(std::int32_t start_offset, bool is_exclusive) {
+    return [=](Program& program) {
+        auto s = std::make_shared<State>(start_offset);
+        s->frame_length[0] = kBatchFrameLength;
+        for (std::int64_t at = start_offset + 1024; is_exclusive && at < start_offset + kWindow; at += 1024) {
+            base::store_le(s->log.at(at), wire::field::kFrameLength, std::int32_t{1024});
+            base::store_le(
+                s->log.at(at), wire::field::kType, static_cast<std::uint16_t>(wire::FrameType::kData));
+        }
+        program.mortal_thread([s, is_exclusive] { produce_batch(*s, is_exclusive); });
+        if (!is_exclusive) {
+            program.thread([s] { produce(*s, 1, 2); });
+        }
+        program.thread([s] { consume_some(*s, 2); });
+        program.finally([s, is_exclusive] {
+            for (int round = 0; is_exclusive && round < 4; ++round) {
+                consume(*s);
+                term::unblock(s->log, s->position);
+            }
+            if (!is_exclusive) {
+                check_lives_on(*s, 2);
+            }
+            check(s->position == s->log.producer_position(), "what was claimed was consumed");
+            check(s->read[1] == s->committed[1], "the living lose nothing");
+            check(s->read[0] >= s->committed[0], "what was committed arrives");
+        });
+    };
+}
+
 /// A cleaner and somebody who scans lengths without knowing the position.
 void clean_and_look(Program& program) {
     auto s = std::make_shared<State>(0);
@@ -277,6 +328,15 @@ TEST_CASE("model term: an exclusive producer, consumer and cleaner round the end
     for (const std::int32_t start : kStarts) {
         CAPTURE(start);
         model::expect_pass(model::explore(bounds(2, 1), exclusive_producer(start, 5)));
+    }
+}
+
+TEST_CASE("model term: no reader sees a part of a run, wherever its producer dies") {
+    // The term has room for the whole batch, or for two of its frames.
+    for (const std::int32_t start : {24 * 1024, 57 * 1024}) {
+        CAPTURE(start);
+        model::expect_pass(model::explore(bounds(2, 1), dying_batch(start, true)));
+        model::expect_pass(model::explore(bounds(1, 0), dying_batch(start, false)));
     }
 }
 

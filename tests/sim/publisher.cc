@@ -1,7 +1,10 @@
 #include "tests/sim/publisher.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
+
+#include "term/append_many.h"
 
 namespace fulmar::sim {
 
@@ -327,6 +330,33 @@ void Publisher::abandon() {
     mapping_.reset();
     destinations_.reset();
     adding_ = 0;
+}
+
+bool Publisher::die_at(term::KillPoint point) {
+    const std::int32_t length = draw_length();
+    return (length % 2 == 1 && die_in_run(point, length)) || die_at(point, length);
+}
+
+/// Dies in a batch that is a single run, of which no message may arrive.
+bool Publisher::die_in_run(term::KillPoint point, std::int32_t length) {
+    if (concurrent_ == nullptr || mapping_ == nullptr || concurrent_->is_closed() ||
+        point == term::KillPoint::kBeforeRotate) {
+        return false;
+    }
+    const std::span<std::byte> message(buffer_.data(), static_cast<std::size_t>(length));
+    const std::array<std::span<const std::byte>, 3> batch{message, message, message};
+    const auto room =
+        static_cast<std::int32_t>(log_.term_length() - log_.producer_position() % log_.term_length());
+    if (term::detail::measure_run(log_, batch, concurrent_->available_window(), room).count < batch.size()) {
+        return false;
+    }
+    bool died = false;
+    const std::uint64_t seed = context_.prng.next();
+    write_content(message, seed);
+    (void)term::append_many_concurrent(log_, {concurrent_->session_id(), concurrent_->stream_id()},
+        concurrent_->position_limit(), batch, static_cast<std::int64_t>(seed), Dying{point, &died});
+    context_.counts[count_of(point)] += died ? 1 : 0;
+    return died;
 }
 
 bool Publisher::die_at(term::KillPoint point, std::int32_t length) {

@@ -42,7 +42,7 @@ class Publisher {
     [[nodiscard]] std::string describe_log() const;
 
     /// Starts to write and stops at a point, as a process that is killed there. False when it cannot be now.
-    [[nodiscard]] bool die_at(term::KillPoint point) { return die_at(point, draw_length()); }
+    [[nodiscard]] bool die_at(term::KillPoint point);
     [[nodiscard]] bool die_at(term::KillPoint point, std::int32_t length);
     /// Dies with a claim open. False when it cannot be now.
     [[nodiscard]] bool die_holding_claim();
@@ -68,6 +68,7 @@ class Publisher {
     void add(Client& client, Node& node);
     void open(Node& node);
     void turn();
+    [[nodiscard]] bool die_in_run(term::KillPoint point, std::int32_t length);
     void poll_destinations(Client& client);
     [[nodiscard]] std::int32_t draw_length();
     [[nodiscard]] Fate fate_now() const;

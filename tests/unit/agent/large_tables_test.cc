@@ -2,6 +2,7 @@
 #include <set>
 
 #include "agent/index.h"
+#include "agent/sweep.h"
 #include "agent/turns.h"
 #include "driver_harness.h"
 
@@ -56,6 +57,28 @@ TEST_CASE("large tables: a call takes few turns, and a round misses no object wh
     }
     CHECK(visited.size() == 64 * kCalls);
     CHECK(objects.size() == 32 * kCalls);
+}
+
+TEST_CASE("large tables: a sweep takes a few objects a call, and all of them if calls are too rare") {
+    Sweep sweep;
+    std::set<std::size_t> visited;
+    const auto take = [&](Instant now) {
+        return sweep.take(now, seconds(1), 100, [&](std::size_t i) { REQUIRE(visited.insert(i).second); });
+    };
+    const Instant begin = Instant{} + seconds(5);
+    CHECK(take(begin) == begin);
+    CHECK(visited.size() == Sweep::kStep);
+    while (take(begin) == begin) {
+    }
+    CHECK(visited.size() == 100);
+    CHECK(take(begin + milliseconds(999)) == begin + seconds(1));
+
+    visited.clear();
+    take(begin + seconds(1));
+    CHECK(visited.size() == Sweep::kStep);
+    visited.clear();
+    CHECK(take(begin + seconds(2)) == begin + seconds(3));
+    CHECK(visited.size() == 100);
 }
 
 TEST_CASE("large tables: frequent calls take one turn at most, and as many in all as rare calls") {

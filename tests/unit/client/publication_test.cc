@@ -84,6 +84,29 @@ TEST_CASE("publication: pieces are gathered into one message") {
     CHECK(std::memcmp(made.log.term(0) + 32, "onetwo", 6) == 0);
 }
 
+TEST_CASE("publication: offer_many says how many messages it took, and why it stopped") {
+    Connected at;
+    FakeDriver::MadePublication made;
+    const auto check = [&made](auto& publication) {
+        const std::vector<std::byte> too_long(static_cast<std::size_t>(publication.max_message_length()) + 1);
+        const std::array<std::span<const std::byte>, 3> batch{bytes_of("one"), bytes_of("two"), too_long};
+        const auto two = std::span(batch).first(2);
+        CHECK(publication.offer_many(two).result.position() == 128);
+        CHECK(std::memcmp(made.log.term(0) + 96, "two", 3) == 0);
+        CHECK(publication.offer_many({}).result.position() == 128);
+        OfferManyResult answer = publication.offer_many(batch);
+        CHECK((answer.count == 2 && answer.result.is_bad_length() && !answer));
+        made.limit.set_release(publication.position() + 1);
+        answer = publication.offer_many(two);
+        CHECK((answer.count == 1 && answer.result.is_back_pressured()));
+        publication.close();
+        answer = publication.offer_many(two);
+        CHECK((answer.count == 0 && answer.result.is_closed()));
+    };
+    check(*at.publication(&made));
+    check(*at.exclusive(&made));
+}
+
 TEST_CASE("publication: refusals have their names") {
     Connected at;
     FakeDriver::MadePublication made;

@@ -1,4 +1,4 @@
 unit_groups += {'term': {
-    'files': files('append_test.cc', 'rebuild_test.cc', 'scan_test.cc', 'unblock_test.cc'),
+    'files': files('append_many_test.cc', 'append_test.cc', 'rebuild_test.cc', 'scan_test.cc', 'unblock_test.cc'),
     'deps': [term_dep],
 }}
