@@ -165,6 +165,11 @@ int main(int argc, char** argv) {
         ->check(CLI::Range(0, 10'000));
     stream->add_option("--role", arguments.role, "pub or sub")->required();
     ipc->add_option("--role", arguments.role, "ping, pong, pub or sub; without it both ends are started");
+    for (auto* sub : {stream, ipc}) {
+        sub->add_option("--batch", options.batch, "pub offers up to this many messages in one offer_many")
+            ->check(CLI::Range(1, 1024))
+            ->capture_default_str();
+    }
     auto* crowd = app.add_subcommand(
         "crowd", "many streams through one driver that has too little time for them, and how they catch up");
     add_common(*crowd, arguments);
@@ -291,6 +296,9 @@ int main(int argc, char** argv) {
         return usage("role '" + arguments.role + "' is not ping, pong, pub or sub");
     }
     options.role = role->second;
+    if (options.batch > 1 && options.role != Role::kPub && options.role != Role::kSub) {
+        return usage("--batch is for a stream, so it needs --role pub");
+    }
     if (options.messages == 0 && options.duration_s == 0 &&
         (options.role == Role::kPing || options.role == Role::kPub)) {
         options.messages = 1'000'000;

@@ -31,6 +31,7 @@ struct Options {
     double timeout_s = 10;  ///< stream: for the next message, and for the subscriber to have all
     std::int64_t warmup = 10'000;
     int in_flight = 1;
+    int batch = 1;         ///< stream: messages in one offer_many; 1: single offers
     int idle_streams = 0;  ///< echo: so many in each direction carry no message
     std::string hdr;
     bool json = false;

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
+#include <vector>
 
 #include "base/histogram.h"
 #include "base/prng.h"
@@ -36,6 +37,7 @@ class Publisher {
           node_(node),
           publication_(publication),
           writer_(options.size_max, options.check),
+          batch_writers_(options.batch > 1 ? static_cast<std::size_t>(options.batch) : 0, writer_),
           sizes_(2) {}
 
     int run() {
@@ -61,7 +63,7 @@ class Publisher {
         figures.pass = ended && sequence_ > 0;
         nlohmann::ordered_json extra = driver_figures(node_.client().counters());
         extra.update({{"role", "pub"}, {"elapsed_s", elapsed}, {"back_pressured", back_pressured_},
-            {"end_heard", ended}});
+            {"end_heard", ended}, {"batch", options_.batch}});
         return report(figures, options_, extra);
     }
 
@@ -91,6 +93,12 @@ class Publisher {
         while (sequence_ < target && node_.now() < end && !stop_requested()) {
             node_.poll();
             progress.show(node_.now(), static_cast<std::int64_t>(sequence_), options_.messages);
+            if (options_.batch > 1) {
+                if (!offer_batches(pacing, target, offers_per_poll)) {
+                    return false;
+                }
+                continue;
+            }
             for (int n = 0; n < offers_per_poll && sequence_ < target && pacing.due(node_.now()); ++n) {
                 const auto body = writer_.write(sequence_, pacing.intended(node_.now()).ns, size);
                 const OfferResult result = publication_.offer(body);
@@ -106,6 +114,38 @@ class Publisher {
                 ++sequence_;
                 pacing.sent();
                 size = next_size();
+            }
+        }
+        return true;
+    }
+
+    /// Offers about `count` messages. A batch has those that are due. False: the publication takes no more.
+    bool offer_batches(Pacing& pacing, std::uint64_t target, int count) {
+        for (int n = 0; n < count;) {
+            if (unsent_.empty()) {
+                batch_.clear();
+                while (batch_.size() < batch_writers_.size() && sequence_ + batch_.size() < target &&
+                       pacing.due(node_.now())) {
+                    batch_.push_back(batch_writers_[batch_.size()].write(
+                        sequence_ + batch_.size(), pacing.intended(node_.now()).ns, next_size()));
+                    pacing.sent();
+                }
+                unsent_ = batch_;
+            }
+            if (unsent_.empty()) {
+                break;
+            }
+            const auto [taken, result] = publication_.offer_many(unsent_);
+            for (const auto body : unsent_.first(taken)) {
+                bytes_ += std::ssize(body);
+            }
+            unsent_ = unsent_.subspan(taken);
+            sequence_ += taken;
+            n += static_cast<int>(taken);
+            if (!result) {
+                back_pressured_ += result.is_back_pressured() ? 1 : 0;
+                node_.rest(n);
+                return result.is_worth_retrying();
             }
         }
         return true;
@@ -146,6 +186,9 @@ class Publisher {
     Node& node_;
     ExclusivePublication& publication_;
     BodyWriter writer_;
+    std::vector<BodyWriter> batch_writers_;  ///< one for each place in a batch
+    std::vector<std::span<const std::byte>> batch_;
+    term::Buffers unsent_;  ///< of batch_
     base::Prng sizes_;
     std::uint64_t sequence_ = 0;
     std::int64_t bytes_ = 0;
