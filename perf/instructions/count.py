@@ -38,19 +38,24 @@ STREAMS = {
 RECORDED_BYTES = 288
 
 
+def run_callgrind(options: list[str], out: str, command: list[str]) -> int:
+    """Has callgrind write the file `out`, and returns the number that the program prints."""
+    # Meson has the C library fill what it allocates, which would be counted.
+    plain = {name: value for name, value in os.environ.items() if name != 'MALLOC_PERTURB_'}
+    # callgrind counts the one instruction of a long copy once for each byte, so the library is to use its loop.
+    plain['GLIBC_TUNABLES'] = ':'.join(f'glibc.cpu.x86_rep_{name}_threshold={1 << 30}' for name in ('movsb', 'stosb'))
+    run = subprocess.run(['valgrind', '--tool=callgrind', f'--callgrind-out-file={out}', *options, *command], env=plain,
+                         capture_output=True, text=True, check=False)
+    if run.returncode != 0:
+        sys.exit(f'{" ".join(command)} failed under callgrind:\n{run.stderr}')
+    return int(run.stdout)
+
+
 def callgrind(look_at: str, command: list[str]) -> tuple[int, dict[str, int]]:
     """How many messages the program says went through, and the instructions inside each function of the pattern."""
     with tempfile.TemporaryDirectory() as scratch:
         out = f'{scratch}/out'
-        # Meson has the C library fill what it allocates, which would be counted.
-        plain = {name: value for name, value in os.environ.items() if name != 'MALLOC_PERTURB_'}
-        # callgrind counts the one instruction of a long copy once for each byte, so the library is to use its loop.
-        plain['GLIBC_TUNABLES'] = ':'.join(f'glibc.cpu.x86_rep_{name}_threshold={1 << 30}' for name in ('movsb', 'stosb'))
-        run = subprocess.run(['valgrind', '--tool=callgrind', f'--callgrind-out-file={out}',
-                              f'--toggle-collect={look_at}', *command], env=plain,
-                             capture_output=True, text=True, check=False)
-        if run.returncode != 0:
-            sys.exit(f'{" ".join(command)} failed under callgrind:\n{run.stderr}')
+        messages = run_callgrind([f'--toggle-collect={look_at}'], out, command)
         table = subprocess.run(['callgrind_annotate', '--inclusive=yes', '--threshold=100', out],
                                capture_output=True, text=True, check=True).stdout
     functions: dict[str, int] = {}
@@ -60,7 +65,7 @@ def callgrind(look_at: str, command: list[str]) -> tuple[int, dict[str, int]]:
     if total is None:
         sys.exit(f'callgrind_annotate gives no totals:\n{table}')
     functions['total'] = int(total[1].replace(',', ''))
-    return int(run.stdout), functions
+    return messages, functions
 
 
 def count(hot_paths: str, recording_calls: str) -> dict[str, float]:

@@ -34,7 +34,7 @@ class VirtualClock final : public port::Clock {
 };
 
 /// All addresses here are literal.
-class NoNames final : public port::Resolver {
+class NoNames : public port::Resolver {
   public:
     [[nodiscard]] Result<port::IpAddress> resolve(const std::string& host) override {
         return fail(ErrorCode::kUnknownHost, "unknown host " + host);
@@ -44,11 +44,23 @@ class NoNames final : public port::Resolver {
     }
 };
 
+/// Knows the names `driver1` to `driver9`, of the addresses 10.77.0.1 to 10.77.0.9.
+class DriverNames final : public NoNames {
+  public:
+    [[nodiscard]] Result<port::IpAddress> resolve(const std::string& host) override {
+        if (host.size() == 7 && host.starts_with("driver")) {
+            return port::IpAddress::from_v4(0x0A4D0000U + static_cast<std::uint32_t>(host.back() - '0'));
+        }
+        return NoNames::resolve(host);
+    }
+};
+
 /// Drivers joined by a switch; driver i has the address 10.77.0.(i + 1).
 class Machine {
   public:
     /// counter_bytes: of the values of each driver's counters, 128 a counter
-    explicit Machine(int drivers, std::int32_t counter_bytes = 64 * 1024, std::int32_t mtu = kMtu)
+    explicit Machine(int drivers, std::int32_t counter_bytes = 64 * 1024, std::int32_t mtu = kMtu,
+        std::int32_t status_poll_ratio = agent::DriverOptions().send_to_status_poll_ratio)
         : network_(network_options(drivers, mtu)) {
         for (int i = 0; i < drivers; ++i) {
             agent::DriverParts parts;
@@ -57,6 +69,7 @@ class Machine {
             parts.options.mtu = mtu;
             parts.options.cnc_lengths.counter_values = counter_bytes;
             parts.options.cnc_lengths.counter_metadata = counter_bytes * layout::kCounterMetadataRatio;
+            parts.options.send_to_status_poll_ratio = status_poll_ratio;
             parts.ports = {&network_.port(i)};
             parts.memory = &memory;
             parts.clock = &clock;
@@ -69,9 +82,10 @@ class Machine {
     [[nodiscard]] agent::DriverCore& driver(int i) { return *drivers_[static_cast<std::size_t>(i)]; }
 
     /// Polled by poll, too; lives as long as the machine.
-    Client& connect(int driver) {
+    Client& connect(int driver, Duration resource_linger = ClientOptions().resource_linger) {
         ClientOptions options;
         options.dir = directory(driver);
+        options.resource_linger = resource_linger;
         options.own_thread = false;
         options.on_wait = [this] { poll(); };
         clients_.push_back(value_of(Client::connect(std::move(options), {&memory, &clock})));
@@ -126,7 +140,7 @@ class Machine {
     }
     static std::string directory(int driver) { return "/driver" + std::to_string(driver); }
 
-    NoNames names_;
+    DriverNames names_;
     drivers::LoopNetwork network_;
     std::vector<std::unique_ptr<agent::DriverCore>> drivers_;
     std::vector<std::unique_ptr<Client>> clients_;

@@ -1,13 +1,21 @@
+counted_build_args = ['-DFULMAR_COMPILER="' + cxx.get_id() + ' ' + cxx.version() + '"',
+    '-DFULMAR_OPTIONS="-O' + get_option('optimization') + ' unity ' + get_option('unity') + '"']
 # How many instructions a message takes on each hot path, by callgrind, against baseline.json.
 hot_paths_exe = executable('hot_paths', 'cluster_calls.cc', 'idle_calls.cc', 'main.cc', 'ring_calls.cc', 'sequencer_calls.cc', 'series_calls.cc', 'stream_calls.cc',
-    cpp_args: ['-DFULMAR_COMPILER="' + cxx.get_id() + ' ' + cxx.version() + '"',
-        '-DFULMAR_OPTIONS="-O' + get_option('optimization') + ' unity ' + get_option('unity') + '"'],
+    cpp_args: counted_build_args,
     include_directories: [lib_inc, root_inc],
     dependencies: [agent_dep, backup_dep, client_dep, sequencer_leader_dep, cluster_client_dep, cluster_services_dep, sequencer_runtime_dep, memory_map_dep, packet_loop_dep, storage_memory_dep])
+# The calls of drivers and clients that have fixed bounds, which gates.py knows.
+gated_paths_exe = executable('gated_paths', 'batch_calls.cc', 'gates_main.cc', 'turn_calls.cc',
+    cpp_args: counted_build_args,
+    include_directories: [lib_inc, root_inc],
+    dependencies: [agent_dep, client_dep, memory_map_dep, packet_loop_dep])
 # A sanitizer's own instructions would be counted, and cannot run below callgrind.
 if get_option('b_sanitize') == 'none'
     test('instructions in series', find_program('python3'), args: ['-B', files('series.py'), hot_paths_exe],
         suite: 'perf', timeout: 300)
     test('instructions', find_program('python3'), args: [files('count.py'), hot_paths_exe, recording_calls_exe],
+        suite: 'perf', timeout: 300)
+    test('instruction gates', find_program('python3'), args: ['-B', files('gates.py'), gated_paths_exe],
         suite: 'perf', timeout: 300)
 endif
