@@ -1,7 +1,7 @@
 // Prints the messages of a stream. Start basic_publisher beside it.
 #include "apps/examples/example.h"
 #include "fulmar/fragment_assembler.h"
-#include "fulmar/idle.h"
+#include "fulmar/waiter.h"
 
 using namespace fulmar;
 using namespace fulmar::examples;
@@ -40,9 +40,9 @@ int main(int argc, char** argv) {
             static_cast<long long>(header.position()), static_cast<int>(message.size()),
             reinterpret_cast<const char*>(message.data()));
     });
-    BackoffIdle idle;
+    Waiter waiter(**client);
     while (running && (messages == 0 || received < messages)) {
-        idle.idle((*subscription)->poll(print, 10));
+        waiter.idle((*subscription)->poll(print, 10));
     }
     return 0;
 }

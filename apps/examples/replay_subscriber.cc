@@ -3,7 +3,7 @@
 #include "apps/examples/example.h"
 #include "fulmar/archive_client.h"
 #include "fulmar/fragment_assembler.h"
-#include "fulmar/idle.h"
+#include "fulmar/waiter.h"
 
 using namespace fulmar;
 using namespace fulmar::examples;
@@ -72,11 +72,11 @@ int main(int argc, char** argv) {
         std::printf("position %lld: %.*s\n", static_cast<long long>(header.position()),
             static_cast<int>(message.size()), reinterpret_cast<const char*>(message.data()));
     });
-    BackoffIdle idle;
+    Waiter waiter(**client);
     bool has_begun = false;
     while (running && (*archive)->is_connected() && !(has_begun && (*replay)->has_no_images())) {
         has_begun = has_begun || !(*replay)->has_no_images();
-        idle.idle((*replay)->poll(print, 10) + (*archive)->poll());
+        waiter.idle((*replay)->poll(print, 10) + (*archive)->poll(), (*archive)->next_due((*client)->now()));
     }
     return 0;
 }

@@ -11,7 +11,6 @@
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
 #include "drivers/output/output.h"
-#include "fulmar/idle.h"
 
 extern char** environ;
 
@@ -35,11 +34,10 @@ int report(const Error& error, int code) {
 
 /// Polls on this thread; looks for signals between rounds, more rarely while there is work.
 void poll_until_signal(drivers::Archive& archive, int signal_fd, daemon::Supervisor& supervisor) {
-    BackoffIdle idle;
     int rounds = 0;
     while (!archive.error()) {
         const int work = archive.poll();
-        idle.idle(work);
+        archive.idle(work);
         if (work == 0 || ++rounds % 1024 == 0) {
             supervisor.tell_alive();
             if (drivers::is_signalled(signal_fd, 0)) {

@@ -206,7 +206,7 @@ void add_threads(SettingTable& table, ArchiveOptions& o) {
     table.add({"threading", "aeron.archive.threading.mode"}, o.threading, Words<Threading>{kThreadingWords},
         "dedicated, shared or inline (on the embedded driver's thread)");
     table.add({"idle", "aeron.archive.idle.strategy"}, o.idle, config::idle_strategy_words(),
-        "What idle threads do: spin, yield, backoff, sleep or noop");
+        "What idle threads do: wake (sleep until there is work), spin, yield, backoff, sleep or noop");
     table.add({"cycle-threshold", "aeron.archive.conductor.cycle.threshold"}, o.server.cycle_threshold,
         kTimeout, "Duty cycles that take longer than this are counted");
 }

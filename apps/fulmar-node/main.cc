@@ -7,9 +7,9 @@
 #include "apps/fulmar-node/settings.h"
 #include "apps/watch/status_pages.h"
 #include "config/advice.h"
-#include "drivers/driver_runtime/idle.h"
 #include "drivers/driver_runtime/signals.h"
 #include "drivers/driver_runtime/version.h"
+#include "drivers/memory_map/system_clock.h"
 #include "drivers/output/output.h"
 
 extern char** environ;
@@ -19,6 +19,7 @@ namespace {
 
 constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
+constexpr Duration kLookInterval = milliseconds(10);
 constexpr const char* kNoLeader = "the member knows no leader";
 constexpr const char* kApart =
     "the member differs from a quorum: `fulmar cluster status --dir DRIVER-DIR` says how";
@@ -59,13 +60,17 @@ void tell(const Role& role) {
 /// Looks for signals between rounds, more rarely while there is work.
 void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy strategy,
     daemon::Supervisor& supervisor, std::atomic<const char*>& why_not_ready) {
-    drivers::Idle idle(strategy, drivers::kNodeParkMax);
+    // A member that sleeps makes few rounds, so it goes by the clock as well.
+    const bool sleeps = strategy == config::IdleStrategy::kWake;
+    drivers::SystemClock clock;
+    Instant look_at;
     Role told;
     int rounds = 0;
     while (!node.error()) {
         const int work = node.poll();
-        idle.idle(work);
-        if (++rounds % 256 == 0 && !node.error()) {
+        const bool is_due = ++rounds % 256 == 0 || (sleeps && work == 0 && clock.now() >= look_at);
+        if (is_due && !node.error()) {
+            look_at = clock.now() + kLookInterval;
             supervisor.tell_alive();
             if (const Role role = role_of(node.member()); role != told) {
                 tell(role);
@@ -76,6 +81,7 @@ void poll_until_signal(drivers::Node& node, int signal_fd, config::IdleStrategy 
                 return;
             }
         }
+        node.idle(work);
     }
 }
 

@@ -258,7 +258,7 @@ void add_behaviour(SettingTable& table, NodeOptions& o) {
         "Take a snapshot after this much log, and remove the log before the last two snapshots; 0: only "
         "on an operator's command");
     table.add({"idle"}, o.idle, config::idle_strategy_words(),
-        "What the member does when idle: backoff, yield, spin on a core of its own, or sleep for 1 ms");
+        "What the member does when idle: wake (sleep until there is work), backoff, yield, spin on a core of its own, or sleep for 1 ms");
     table.add({"storage-fault"}, o.storage_fault, Text{}, "Inject disk faults, for tests")
         .defaults_to("none");
 }

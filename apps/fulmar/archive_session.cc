@@ -80,10 +80,11 @@ Result<ArchiveSession> ArchiveSession::open(const ArchiveServer& server, std::st
         }
     };
     FULMAR_TRY(connecting, ArchiveClient::async_connect(*session.client_, std::move(options)));
+    session.waiter_ = std::make_unique<Waiter>(*session.client_);
     while (session.archive_ == nullptr) {
         FULMAR_TRY(archive, connecting->poll());
         session.archive_ = std::move(archive);
-        if (session.archive_ == nullptr && !wait_seconds(kPause_s)) {
+        if (session.archive_ == nullptr && !await_news(*session.waiter_)) {
             return fail(
                 ErrorCode::kGeneric, fmt::format("interrupted while waiting for {}", connecting->step()));
         }
@@ -93,7 +94,7 @@ Result<ArchiveSession> ArchiveSession::open(const ArchiveServer& server, std::st
 
 Status ArchiveSession::poll() {
     if (archive_->poll() == 0) {
-        (void)wait_seconds(kPause_s);
+        (void)await_news(*waiter_);
     }
     FULMAR_TRY_VOID(check_client(*client_));
     if (heard_->error) {

@@ -9,6 +9,7 @@
 
 #include "apps/fulmar/command.h"
 #include "fulmar/archive_client.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::cli {
 
@@ -39,7 +40,7 @@ class ArchiveSession {
     /// A channel on which the archive reaches this program.
     [[nodiscard]] const std::string& own_channel() const { return own_channel_; }
 
-    /// Takes in what the archive sends for about a millisecond.
+    /// Takes in what the archive has sent, or waits for it for up to a millisecond.
     /// errors: an error that no request waits for, or the end of the session.
     [[nodiscard]] Status poll();
     /// Signals since the last call.
@@ -65,6 +66,7 @@ class ArchiveSession {
     ArchiveSession() = default;
 
     std::unique_ptr<Client> client_;
+    std::unique_ptr<Waiter> waiter_;
     std::string own_channel_;
     std::unique_ptr<Heard> heard_;
     std::unique_ptr<ArchiveClient> archive_;

@@ -4,13 +4,13 @@
 
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "archive/storage_hub.h"
 #include "archive/storage_task.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/result.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::cli {
 
@@ -20,6 +20,11 @@ class ArchiveStorage {
     [[nodiscard]] static Result<ArchiveStorage> open(const std::string& dir, bool read_only);
 
     [[nodiscard]] archive::StorageHub& hub() { return *hub_; }
+    /// The storages of a thread share one waiter, which their completions wake.
+    [[nodiscard]] static Waiter& waiter();
+    /// Follows a round that has taken so many completions. A job with no request under way here may be
+    /// computing, so it gets many rounds before the thread sleeps.
+    void idle(int completions);
     /// Polls a job until it is done. A job that also reads another directory names that one as `other`.
     template <class Job>
     void run(Job& job, ArchiveStorage* other = nullptr) {
@@ -30,10 +35,7 @@ class ArchiveStorage {
             } else {
                 job.poll(drivers::SystemClock().now());
             }
-            if (hub_->poll(kCompletionsMax) + (other != nullptr ? other->hub_->poll(kCompletionsMax) : 0) ==
-                0) {
-                std::this_thread::yield();
-            }
+            idle(hub_->poll(kCompletionsMax) + (other != nullptr ? other->hub_->poll(kCompletionsMax) : 0));
         }
     }
 
@@ -43,6 +45,7 @@ class ArchiveStorage {
 
     std::unique_ptr<drivers::FileStorage> storage_;
     std::unique_ptr<archive::StorageHub> hub_;
+    int quiet_rounds_ = 0;
 };
 
 }  // namespace fulmar::cli

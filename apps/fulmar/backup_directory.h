@@ -52,15 +52,9 @@ class BackupDirectory {
 template <class Job, class EachTurn>
 void run_backup_job(ArchiveStorage& storage, Job& job, EachTurn&& each_turn) {
     constexpr int kCompletionsMax = 64;
-    constexpr int kSpinsMax = 256;
-    for (int idle = 0; !job.is_done();) {
+    while (!job.is_done()) {
         job.poll();
-        idle = storage.hub().poll(kCompletionsMax) > 0 ? 0 : std::min(idle + 1, kSpinsMax);
-        if (idle == kSpinsMax) {
-            std::this_thread::sleep_for(std::chrono::microseconds(50));
-        } else if (idle > 0) {
-            std::this_thread::yield();
-        }
+        storage.idle(storage.hub().poll(kCompletionsMax));
         each_turn();
     }
 }

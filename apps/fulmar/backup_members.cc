@@ -37,6 +37,7 @@ Result<BackupMembers> BackupMembers::open(const Common& common, const MemberLogi
 Result<backup::ClaimList> BackupMembers::ask_leader(std::span<const std::byte> request) {
     const cluster_client::VisitId id =
         visitor_->ask(cluster_client::VisitTarget::leader(), request, timeout_);
+    Waiter waiter(*client_);
     do {
         visitor_->poll(client_->now());
         if (const auto result = visitor_->take(id)) {
@@ -44,7 +45,7 @@ Result<backup::ClaimList> BackupMembers::ask_leader(std::span<const std::byte> r
                                    : fail(ErrorCode::kGeneric, result->text);
         }
         FULMAR_TRY_VOID(check_client(*client_));
-    } while (wait_seconds(kPause_s));
+    } while (await_news(waiter));
     return fail(ErrorCode::kGeneric, "interrupted before the leader answered");
 }
 

@@ -15,6 +15,7 @@
 #include "apps/fulmar/backup_verbs.h"
 #include "apps/fulmar/stream_options.h"
 #include "archive/catalog.h"
+#include "base/looks.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
 
@@ -49,16 +50,17 @@ class BackupLoop {
     /// Returns the exit status.
     int run() {
         supervisor_.tell_ready();
-        for (int idle = 0; !parts_.run.is_done();) {
+        Waiter& waiter = ArchiveStorage::waiter();
+        waiter.watch(parts_.client);
+        while (!parts_.run.is_done()) {
             const Instant now = clock_.now();
-            idle = parts_.run.poll(now) > 0 ? 0 : std::min(idle + 1, kRestSteps);
+            const int work = parts_.run.poll(now);
             if (now >= look_at_) {
                 look(now);
                 look_at_ = now + kLookInterval;
             }
-            if (idle > 0) {
-                std::this_thread::sleep_for(std::chrono::microseconds(kRestStep_us * idle));
-            }
+            looks_.on_round(now, work);
+            waiter.idle(work, looks_.next());
         }
         supervisor_.tell_ending();
         const backup::RunStatus status = parts_.run.status(clock_.now());
@@ -74,9 +76,6 @@ class BackupLoop {
 
   private:
     static constexpr Duration kLookInterval = milliseconds(50);
-    /// Each turn without work sleeps one step longer.
-    static constexpr int kRestStep_us = 25;
-    static constexpr int kRestSteps = 80;
 
     void look(Instant now) {
         supervisor_.tell_alive();
@@ -107,6 +106,7 @@ class BackupLoop {
     const Parts parts_;
     drivers::SystemClock clock_;
     daemon::Supervisor supervisor_;
+    base::DoublingLooks looks_;
     Instant look_at_{};
     Instant troubled_since_ = Instant::never();
     std::optional<Error> failure_;

@@ -41,8 +41,6 @@ inline constexpr const char* kClearScreen = "\033[H\033[2J";
 /// From here on the first SIGINT or SIGTERM is waited for instead of ending the process.
 void watch_signals();
 [[nodiscard]] bool stop_requested();
-/// Between two looks at something awaited.  units: seconds
-inline constexpr double kPause_s = 0.001;
 /// Waits until `seconds` are over or a signal arrives; false when one did.
 [[nodiscard]] bool wait_seconds(double seconds);
 

@@ -84,6 +84,7 @@ int run_sub(const StreamOptions& options) {
             print_message(options.common.json, message, header);
         }
     });
+    Waiter waiter(**client);
     while (wants_more() && !stop_requested()) {
         if ((*subscription)->poll(assembler, kFragmentLimit) > 0) {
             continue;
@@ -91,7 +92,7 @@ int run_sub(const StreamOptions& options) {
         if (const Status alive = check_client(**client); !alive) {
             return report("sub", alive.error());
         }
-        if (!wait_seconds(0.001)) {
+        if (!await_news(waiter, Waiter::kSleepMax)) {
             break;
         }
     }

@@ -143,8 +143,9 @@ void OperatorLine::Keep::operator()(std::span<const std::byte> answer, const Hea
 
 Status OperatorLine::send(std::int64_t correlation_id, std::span<const std::byte> request) {
     const Instant end = now() + timeout_;
+    Waiter waiter(*client_);
     while (!answers_->is_connected() || !requests_->offer(request).is_ok()) {
-        if (now() > end || !wait_seconds(kPause_s)) {
+        if (now() > end || !await_news(waiter)) {
             return no_member_in(dir());
         }
     }
@@ -170,11 +171,12 @@ Result<std::vector<std::byte>> OperatorLine::ask(cluster::OperatorVerb verb, std
         .set<"memberId">(member);
     const Instant end = now() + timeout_;
     FULMAR_TRY_VOID(send(correlation_id, request));
+    Waiter waiter(*client_);
     for (;;) {
         if (auto answer = take(correlation_id)) {
             return *std::move(answer);
         }
-        if (now() > end || !wait_seconds(kPause_s)) {
+        if (now() > end || !await_news(waiter)) {
             return cluster::is_question(verb) ? no_member_in(dir()) : no_outcome();
         }
     }

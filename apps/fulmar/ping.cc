@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/histogram.h"
 #include "drivers/flags/number_flags.h"
-#include "fulmar/idle.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::cli {
 
@@ -48,7 +48,7 @@ Result<Pair> open_pong(const StreamOptions& options) {
 }
 
 /// One round trip; nothing when no answer came in time.
-Result<std::optional<std::int64_t>> round_trip(Pair& pair) {
+Result<std::optional<std::int64_t>> round_trip(Pair& pair, Waiter& waiter) {
     const Instant sent = pair.client->now();
     FULMAR_TRY_VOID(offer_all(*pair.publication, std::as_bytes(std::span(&sent.ns, 1))));
     bool answered = false;
@@ -58,7 +58,7 @@ Result<std::optional<std::int64_t>> round_trip(Pair& pair) {
                                    base::load_le<std::int64_t>(message.data(), 0) == sent.ns);
     };
     while (!answered && pair.client->now() - sent < kAnswerTimeout) {
-        pair.subscription->poll(on_reply, kEchoLimit);
+        waiter.idle(pair.subscription->poll(on_reply, kEchoLimit), sent + kAnswerTimeout);
     }
     return answered ? std::optional((pair.client->now() - sent).ns) : std::nullopt;
 }
@@ -83,6 +83,7 @@ int run_ping(const StreamOptions& options) {
     if (!pair) {
         return report("ping", pair.error());
     }
+    Waiter waiter(*pair->client);
     const auto both = [&] { return pair->publication->is_connected() && pair->subscription->is_connected(); };
     if (!wait_for(both, options.timeout_s)) {
         return report("ping",
@@ -94,7 +95,7 @@ int run_ping(const StreamOptions& options) {
     base::Histogram rtt;
     std::int64_t lost = 0;
     for (std::int64_t i = 0; i < options.count && !stop_requested(); ++i) {
-        const auto answer = round_trip(*pair);
+        const auto answer = round_trip(*pair, waiter);
         if (!answer) {
             return report("ping", answer.error());
         }
@@ -117,7 +118,7 @@ int run_pong(const StreamOptions& options) {
         // Fragments go back as they came. One that nobody hears is no reason to end: pings come and go.
         answered += offer_all(*pair->publication, message) ? 1 : 0;
     };
-    BackoffIdle idle;
+    Waiter waiter(*pair->client);
     while (!stop_requested()) {
         const int work = pair->subscription->poll(echo, kEchoLimit);
         if (work == 0) {
@@ -125,7 +126,7 @@ int run_pong(const StreamOptions& options) {
                 return report("pong", alive.error());
             }
         }
-        idle.idle(work);
+        waiter.idle(work);
     }
     if (options.common.json) {
         print_json({{"answered", answered}});

@@ -85,12 +85,13 @@ Status RemoteLine::open_streams() {
     members_ = std::move(members);
     FULMAR_TRY(probes, cluster_client::Ingress::create(*client_, options_));
     probes_ = std::move(probes);
+    Waiter waiter(*client_);
     for (const Instant end = client_->now() + options_.message_timeout;;) {
         FULMAR_TRY(is_there, answers_.await_subscription(*client_));
         if (is_there && answers_.await_port()) {
             break;
         }
-        if (client_->now() > end || !wait_seconds(kPause_s)) {
+        if (client_->now() > end || !await_news(waiter)) {
             return fail(
                 ErrorCode::kGeneric, "the driver has not opened --channel in time: see `fulmar errors`");
         }
@@ -214,6 +215,7 @@ Status RemoteLine::choose_member() {
     };
     const Instant begin = client_->now();
     Instant end = begin + options_.message_timeout;
+    Waiter waiter(*client_);
     for (;;) {
         const Instant now = client_->now();
         for (const auto& member : members_->members()) {
@@ -221,7 +223,7 @@ Status RemoteLine::choose_member() {
         }
         FULMAR_TRY_VOID(poll(now));
         FULMAR_TRY(found, statuses());
-        const bool is_over = now > end || !wait_seconds(kPause_s);
+        const bool is_over = now > end || !await_news(waiter);
         if (found.empty()) {
             // Most runs are answered before it is worth opening the probes.
             if (is_over || (now - begin > kAskAgainAfter / 4 && are_members_older(now))) {
@@ -240,12 +242,13 @@ Status RemoteLine::choose_member() {
 
 Result<std::vector<std::byte>> RemoteLine::ask(OperatorVerb verb, std::int32_t member) {
     questions_ = {{chosen_, Question{verb, member}}};
+    Waiter waiter(*client_);
     for (const Instant end = client_->now() + options_.message_timeout;;) {
         FULMAR_TRY_VOID(poll(client_->now()));
         if (auto& answer = questions_[chosen_].answer) {
             return *std::move(answer);
         }
-        if (client_->now() > end || !wait_seconds(kPause_s)) {
+        if (client_->now() > end || !await_news(waiter)) {
             return fail(
                 ErrorCode::kGeneric, fmt::format("member {} has stopped answering: try again", chosen_));
         }

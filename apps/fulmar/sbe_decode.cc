@@ -130,12 +130,13 @@ Status decode_stream(const DecodeOptions& options, Decoder& decoder) {
             decoder.decode_whole(name, header.position(), message);
         }
     });
+    Waiter waiter(*client);
     while (decoder.wants_more()) {
         if (subscription->poll(assembler, kFragmentLimit) > 0) {
             continue;
         }
         FULMAR_TRY_VOID(check_client(*client));
-        if (!wait_seconds(0.001)) {
+        if (!await_news(waiter, Waiter::kSleepMax)) {
             break;
         }
     }

@@ -12,6 +12,7 @@
 #include "apps/fulmar/member_options.h"
 #include "apps/fulmar/operator_line.h"
 #include "apps/fulmar/sequencer_verbs.h"
+#include "apps/fulmar/stream_options.h"
 #include "apps/fulmar/tool_client.h"
 #include "cluster_client/connector.h"
 #include "cluster_client/endpoints.h"
@@ -102,12 +103,13 @@ class ControlCall final : private cluster_client::Companion {
 Result<std::unique_ptr<cluster_client::Session>> open_session(Client& client, const ControlOptions& options) {
     FULMAR_TRY(session, options.login.session_options(client, "fulmar-sequencer"));
     FULMAR_TRY(connector, cluster_client::Connector::create(client, std::move(session)));
+    Waiter waiter(client);
     for (;;) {
         FULMAR_TRY(opened, connector->poll());
         if (opened != nullptr) {
             return opened;
         }
-        if (!wait_seconds(kPause_s)) {
+        if (!await_news(waiter)) {
             return fail(
                 ErrorCode::kGeneric, fmt::format("interrupted while waiting for {}", connector->step()));
         }
@@ -119,12 +121,13 @@ Status command_as_admin(const ControlOptions& options, ControlVerb verb) {
     FULMAR_TRY(session, open_session(*client, options));
     ControlCall call(*client, *session, verb, options);
     const Instant end = client->now() + options.login.timeout() + kAnswerPatience;
+    Waiter waiter(*client);
     while (!call.refusal()) {
         call.poll(client->now());
         if (!session->is_open()) {
             return Unexpected{Error(*session->error())};
         }
-        if (client->now() > end || !wait_seconds(kPause_s)) {
+        if (client->now() > end || !await_news(waiter)) {
             return fail(ErrorCode::kGeneric, "the cluster has not answered; is it a sequencer?");
         }
     }

@@ -146,12 +146,13 @@ class LiveExport {
         if (silence > kTellAfter && !std::exchange(has_told_silence_, true)) {
             console_.tell("waiting for the members: " + reason());
         }
-        (void)wait_seconds(kPause_s);
+        (void)await_news(waiter_);
         return Done{};
     }
 
     const LiveSource& source_;
     Client& client_;
+    Waiter waiter_{client_};
     OrderExport& out_;
     ExportConsole& console_;
     cluster_client::Visitor visitor_;

@@ -105,6 +105,11 @@ Status offer_all(ExclusivePublication& publication, std::span<const std::byte> b
     }
 }
 
+bool await_news(Waiter& waiter, Duration at_most) {
+    waiter.idle(0, waiter.now() + at_most);
+    return !stop_requested();
+}
+
 Status check_client(const Client& client) {
     if (const auto error = client.terminal_error()) {
         return Unexpected{*error};

@@ -9,6 +9,7 @@
 
 #include "apps/fulmar/command.h"
 #include "fulmar/client.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::cli {
 
@@ -50,6 +51,10 @@ template <class Stream>
 
 /// Why the client ended by itself, or that nothing did.
 [[nodiscard]] Status check_client(const Client& client);
+
+/// Follows a round in which a verb has found nothing. It returns when the waiter's client has news, or after
+/// `at_most`. Returns false once a signal has come.
+[[nodiscard]] bool await_news(Waiter& waiter, Duration at_most = milliseconds(1));
 
 /// Waits for what another process brings about; the pause is short against its cause.
 template <class Condition>

@@ -17,6 +17,7 @@
 #include "archive_server/mark_file.h"
 #include "archive_server/server.h"
 #include "base/statistic.h"
+#include "drivers/archive_runtime/archive_sleep.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
 #include "drivers/archive_runtime/error_file.h"
@@ -39,6 +40,12 @@ constexpr Duration kReadyTimeout = seconds(10);
 constexpr Duration kCloseTimeout = seconds(10);
 /// Of an image that ended: longer than any disk should hold up what is on its way.
 constexpr Duration kImageLinger = seconds(30);
+constexpr Duration kCounterLook = milliseconds(1);
+
+/// The indexes of the threads and their storages. A shared thread has the conductor's.
+constexpr std::size_t kConductor = 0;
+constexpr std::size_t kRecorder = 1;
+constexpr std::size_t kReplayer = 2;
 
 /// An empty catalog would hide the recordings that these segments belong to.
 Status refuse_segments_without_catalog(const std::filesystem::path& directory) {
@@ -66,6 +73,7 @@ class RunningArchive final : public Archive {
     Status start();
     Status check_options();
     int poll() override;
+    void idle(int work) override;
     [[nodiscard]] const std::string& driver_dir() const override { return client_->dir(); }
     [[nodiscard]] const std::vector<std::string>& description() const override { return description_; }
     [[nodiscard]] std::optional<Error> error() const override {
@@ -90,11 +98,12 @@ class RunningArchive final : public Archive {
     }
     [[nodiscard]] Status check_storage_fault() const;
     Status open_storages();
-    Result<std::unique_ptr<port::Storage>> open_storage();
+    Result<std::unique_ptr<port::Storage>> open_storage(std::size_t thread);
     Status open_driver();
     Status start_server();
     Status start_threads();
-    Status run(const std::string& role, AgentRunner::Poll poll);
+    Status run(const std::string& role, std::size_t thread, AgentRunner::Poll poll);
+    [[nodiscard]] Instant next_due(std::size_t thread, Instant now) const;
     int poll_conductor(Instant now);
     void check_directory();
     int poll_all(Instant now);
@@ -115,6 +124,8 @@ class RunningArchive final : public Archive {
     std::array<std::unique_ptr<archive::StorageHub>, 3> hubs_;
     std::unique_ptr<Client> client_;
     std::unique_ptr<archive::Server> server_;
+    std::optional<ArchiveSleep> sleep_;  // with IdleStrategy::kWake
+    BackoffIdle inline_idle_;
     std::vector<std::unique_ptr<AgentRunner>> runners_;
     std::array<std::uint64_t, 3> rounds_{};  ///< by runner
     std::array<std::uint64_t, 3> rounds_seen_{};
@@ -132,6 +143,9 @@ Status RunningArchive::start() {
     options_.server.threading_mode = kModes.at(static_cast<std::size_t>(options_.threading));
     FULMAR_TRY_VOID(read_credentials());
     FULMAR_TRY_VOID(open_directory());
+    if (options_.idle == config::IdleStrategy::kWake) {
+        sleep_.emplace(options_.threading == Threading::kDedicated ? storages_.size() : 1);
+    }
     FULMAR_TRY_VOID(open_storages());
     FULMAR_TRY_VOID(open_driver());
     FULMAR_TRY_VOID(open_mark());
@@ -244,11 +258,16 @@ void RunningArchive::open_errors() {
     }
 }
 
-Result<std::unique_ptr<port::Storage>> RunningArchive::open_storage() {
+Result<std::unique_ptr<port::Storage>> RunningArchive::open_storage(std::size_t thread) {
     FileStorage::Options file;
     file.directory = options_.archive_dir;
     file.engine = options_.engine;
     file.capacity = 1024;
+    if (sleep_) {
+        file.owner = sleep_->waiter(thread).waker();
+    } else {
+        file.idle = config::IdleStrategy::kBackoff;
+    }
     FULMAR_TRY(storage, FileStorage::create(file));
     if (storages_[0] == nullptr) {
         description_.push_back("storage: " + storage->describe());
@@ -265,7 +284,7 @@ Status RunningArchive::open_storages() {
     const std::size_t count = options_.storage_fault.empty() ? storages_.size() : 1;
     FULMAR_TRY_VOID(check_storage_fault());
     for (std::size_t i = 0; i < count; ++i) {
-        FULMAR_TRY(storage, open_storage());
+        FULMAR_TRY(storage, open_storage(i));
         storages_[i] = std::move(storage);
         hubs_[i] = std::make_unique<archive::StorageHub>(*storages_[i]);
     }
@@ -296,6 +315,12 @@ Status RunningArchive::open_driver() {
     }
     FULMAR_TRY(connected, Client::connect(std::move(client), {&memory_, &clock_}));
     client_ = std::move(connected);
+    if (sleep_) {
+        sleep_->watch(*client_);
+        if (options_.threading == Threading::kInline && driver_ != nullptr) {
+            sleep_->waiter(kConductor).watch(*driver_);
+        }
+    }
     return Done{};
 }
 
@@ -351,25 +376,46 @@ Status RunningArchive::start_server() {
     return Done{};
 }
 
-Status RunningArchive::run(const std::string& role, AgentRunner::Poll poll) {
+Status RunningArchive::run(const std::string& role, std::size_t thread, AgentRunner::Poll poll) {
     AgentRunner::Options options;
     options.name = "archive-" + role;
-    options.idle = options_.idle;
-    const auto counted = [poll = std::move(poll), rounds = &rounds_.at(runners_.size())](Instant now) {
+    options.idle = sleep_ ? config::IdleStrategy::kNoOp : options_.idle;
+    const auto counted = [this, thread, poll = std::move(poll), rounds = &rounds_.at(runners_.size())](
+                             Instant now) {
         base::count(*rounds);
-        return poll(now);
+        const int work = poll(now);
+        if (sleep_) {
+            sleep_->idle(thread, now, work, work > 0 ? now : next_due(thread, now));
+        }
+        return work;
     };
     runners_.push_back(std::make_unique<AgentRunner>(std::move(options), clock_, counted));
     return runners_.back()->start();
 }
 
+Instant RunningArchive::next_due(std::size_t thread, Instant now) const {
+    const bool is_alone = options_.threading != Threading::kDedicated;
+    if (!options_.storage_fault.empty() && hubs_[kConductor]->under_way() > 0) {
+        return now + base::kUnsteadyLook;  // A faulty disk's delays end without an event.
+    }
+    Instant due = Instant::never();
+    if (const archive::WriterOptions& writer = options_.server.writer;
+        (is_alone || thread == kRecorder) && writer.sync != archive::SyncPolicy::kBatch) {
+        due = now + std::max(writer.sync_interval, base::kUnsteadyLook);
+    }
+    if ((is_alone || thread == kReplayer) && server_->has_replay_bound_by_counter()) {
+        due = earlier(due, now + kCounterLook);
+    }
+    return due;
+}
+
 Status RunningArchive::start_threads() {
     if (options_.threading == Threading::kShared) {
-        return run("shared", [this](Instant now) { return poll_all(now); });
+        return run("shared", kConductor, [this](Instant now) { return poll_all(now); });
     }
-    FULMAR_TRY_VOID(run("recorder", [this](Instant now) { return server_->poll_recorder(now); }));
-    FULMAR_TRY_VOID(run("replayer", [this](Instant now) { return server_->poll_replayer(now); }));
-    return run("conductor", [this](Instant now) { return poll_conductor(now); });
+    FULMAR_TRY_VOID(run("recorder", kRecorder, [this](Instant now) { return server_->poll_recorder(now); }));
+    FULMAR_TRY_VOID(run("replayer", kReplayer, [this](Instant now) { return server_->poll_replayer(now); }));
+    return run("conductor", kConductor, [this](Instant now) { return poll_conductor(now); });
 }
 
 bool RunningArchive::has_polled() {
@@ -383,6 +429,14 @@ bool RunningArchive::has_polled() {
 
 int RunningArchive::poll() {
     return poll_all(clock_.now());
+}
+
+void RunningArchive::idle(int work) {
+    if (!sleep_) {
+        return inline_idle_.idle(work);
+    }
+    const Instant now = clock_.now();
+    sleep_->idle(kConductor, now, work, next_due(kConductor, now));
 }
 
 int RunningArchive::poll_conductor(Instant now) {
@@ -446,6 +500,7 @@ void RunningArchive::close() {
     for (auto& storage : storages_) {
         storage.reset();
     }
+    sleep_.reset();
     server_.reset();
     client_.reset();
     if (driver_ != nullptr) {

@@ -26,7 +26,7 @@ struct ArchiveOptions {
     std::string mark_file_dir;
     bool delete_dir_on_start = false;
     Threading threading = Threading::kShared;
-    config::IdleStrategy idle = config::IdleStrategy::kBackoff;
+    config::IdleStrategy idle = config::IdleStrategy::kWake;
     FileStorage::Engine engine = FileStorage::Engine::kBest;
     /// Faults for its disk (drivers/storage_fault); empty: none. Needs a threading of one thread.
     std::string storage_fault;
@@ -54,6 +54,8 @@ class Archive {
 
     /// One round of everything, inline only.
     virtual int poll() = 0;
+    /// Follows each poll(). It sleeps for a few milliseconds at most.
+    virtual void idle(int work) = 0;
     /// Directory of the driver that the archive uses, in this process or in another one.
     [[nodiscard]] virtual const std::string& driver_dir() const = 0;
     /// Start-up lines: where, how, what was recovered.

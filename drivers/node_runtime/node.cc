@@ -15,6 +15,7 @@
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
 #include "drivers/archive_runtime/error_file.h"
+#include "drivers/driver_runtime/idle.h"
 #include "drivers/driver_runtime/media_driver.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
@@ -23,6 +24,7 @@
 #include "drivers/storage_fault/fault_storage.h"
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/idle.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -86,6 +88,7 @@ class RunningNode final : public Node {
     Status start();
     Status check_options();
     int poll() override;
+    void idle(int work) override;
     void close() override;
     [[nodiscard]] const std::string& driver_dir() const override { return driver_->dir(); }
     [[nodiscard]] const std::vector<std::string>& description() const override { return description_; }
@@ -105,6 +108,7 @@ class RunningNode final : public Node {
     Status reopen_member();
     void end_without_directory();
     void warn(const std::string& text) const;
+    [[nodiscard]] bool sleeps() const { return options_.idle == config::IdleStrategy::kWake; }
 
     NodeOptions options_;
     SystemClock clock_;
@@ -115,10 +119,13 @@ class RunningNode final : public Node {
     std::optional<DirectoryLock> lock_;
     std::optional<DirectoryWatch> watch_;
     std::unique_ptr<port::Storage> storage_;
+    FileStorage* files_ = nullptr;  // storage_, or what it stands on
     std::unique_ptr<archive::StorageHub> hub_;
     std::unique_ptr<MediaDriver> driver_;
     std::unique_ptr<ErrorFile> errors_;
     std::unique_ptr<Client> client_;
+    Waiter waiter_;
+    Idle idle_{options_.idle, kNodeParkMax};
     std::unique_ptr<cluster::MemberOpening> opening_;
     std::unique_ptr<cluster::Member> member_;
     std::optional<Error> error_;  // of the directory, or of reopening the member
@@ -236,7 +243,12 @@ Status RunningNode::open_storage() {
     file.capacity = 1024;
     file.idle = options_.idle;
     file.park_max = kNodeParkMax;
+    file.defers_waking = true;
+    if (sleeps()) {
+        file.owner = waiter_.waker();
+    }
     FULMAR_TRY(storage, FileStorage::create(file));
+    files_ = storage.get();
     storage_description_ = storage->describe();
     if (options_.storage_fault.empty()) {
         storage_ = std::move(storage);
@@ -269,6 +281,10 @@ Status RunningNode::open_driver() {
     client.on_wait = [this] { (void)driver_->poll(); };
     FULMAR_TRY(connected, Client::connect(std::move(client), {&memory_, &clock_}));
     client_ = std::move(connected);
+    if (sleeps()) {
+        waiter_.watch(*client_);
+        waiter_.watch(*driver_);
+    }
     return Done{};
 }
 
@@ -363,6 +379,7 @@ int RunningNode::poll() {
     if (const int done = member_->poll(now); done > 0) {
         work += done + driver_->flush();
     }
+    files_->flush();
     if (member_->is_to_reopen()) {
         if (const Status opened = reopen_member(); !opened) {
             error_ = opened.error();
@@ -372,6 +389,30 @@ int RunningNode::poll() {
         end_without_directory();
     }
     return work;
+}
+
+void RunningNode::idle(int work) {
+    if (!sleeps() || error()) {
+        return idle_.idle(work);
+    }
+    if (work > 0) {
+        return waiter_.idle(work);
+    }
+    Instant due = member_->next_due();
+    if (!options_.storage_fault.empty() && hub_->under_way() > 0) {
+        due = earlier(due, clock_.now() + kNodeParkMax);  // A faulty disk's delays end without an event.
+    }
+    const auto sleeps_so_far = [this] {
+        const auto counts = waiter_.counts();
+        return counts.woken + counts.timed_out + counts.looks;
+    };
+    const auto before = sleeps_so_far();
+    waiter_.idle(0, due);
+    if (sleeps_so_far() != before) {
+        member_->on_woken(clock_.now());
+    } else {
+        member_->look_at_everything();
+    }
 }
 
 }  // namespace

@@ -20,7 +20,8 @@
 
 namespace fulmar::drivers {
 
-/// How late a member's threads may be after a quiet time: each command waits for some of them.
+/// How late a member's threads may be after a quiet time, if they back off: each command waits for some of
+/// them.
 inline constexpr Duration kNodeParkMax = microseconds(50);
 
 struct NodeOptions {
@@ -39,7 +40,7 @@ struct NodeOptions {
     /// Faults for its disk (drivers/storage_fault); empty: none.
     std::string storage_fault;
     /// What a round without work is followed by, here and on the storage's thread.
-    config::IdleStrategy idle = config::IdleStrategy::kBackoff;
+    config::IdleStrategy idle = config::IdleStrategy::kWake;
     /// The driver inside; its threading is always inline.
     MediaDriverOptions driver;
 };
@@ -57,6 +58,8 @@ class Node {
 
     /// One round of everything; returns work done.
     virtual int poll() = 0;
+    /// Follows each poll(), and does what NodeOptions::idle says. It sleeps for a few milliseconds at most.
+    virtual void idle(int work) = 0;
     /// Polls until it has left the cluster in order and its log is on the disk, or for some seconds.
     virtual void close() = 0;
     /// Directory of the driver in this process.

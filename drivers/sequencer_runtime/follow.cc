@@ -3,17 +3,19 @@
 #include <atomic>
 #include <chrono>
 #include <csignal>
+#include <map>
 #include <string>
 #include <unistd.h>
 #include <utility>
 
+#include "drivers/driver_runtime/idle.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/flags/parse.h"
 #include "drivers/output/output.h"
 #include "drivers/secret_file/credentials.h"
 #include "drivers/sequencer_runtime/start.h"
-#include "fulmar/idle.h"
 #include "fulmar/sequencer.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar {
 namespace {
@@ -151,6 +153,15 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         ->check(CLI::Range(0, 255));
     command.add_flag(
         "--standby", is_standby, "Compute the same, and write nothing before `fulmar sequencer promote`");
+    std::string idle_word = "wake";
+    const std::map<std::string, config::IdleStrategy> strategies{{"wake", config::IdleStrategy::kWake},
+        {"backoff", config::IdleStrategy::kBackoff}, {"yield", config::IdleStrategy::kYield},
+        {"spin", config::IdleStrategy::kSpin}};
+    command
+        .add_option("--idle", idle_word,
+            "What it does without work: sleep until it is woken, back off, yield, or spin on a core of its own")
+        ->capture_default_str()
+        ->check(CLI::IsMember(strategies));
     command.add_flag("--json", is_json, "Print index and state once a second, as JSON lines");
     if (const auto status = drivers::parse_flags(command, argc, argv)) {
         return *status;
@@ -191,10 +202,11 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     }
     (*follower)->add(group, version, application);
     StatusLines lines(group, is_json);
-    BackoffIdle idle(microseconds(1), microseconds(100));
+    Waiter waiter(**client);
+    drivers::Idle idle(strategies.at(idle_word), microseconds(100));
     while (!must_end.load(std::memory_order_relaxed)) {
         const Instant now = (*client)->now();
-        idle.idle((*follower)->poll(now));
+        const int work = (*follower)->poll(now);
         if ((*follower)->error()) {
             lines.finish(**follower);
             const EndReason reason = (*follower)->end_reason();
@@ -204,6 +216,7 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
             return exit_status(reason, halt_status);
         }
         lines.update(**follower, now);
+        idle.idle(work, waiter, work > 0 ? now : (*follower)->next_due(now));
     }
     (*follower)->close();
     return 0;

@@ -78,6 +78,8 @@ class SyncThread {
         }
     }
 
+    void wake_on_sync(Waker waker) { waker_ = std::move(waker); }
+
   private:
     [[nodiscard]] IoJob* take(JobList& list) {
         const std::lock_guard lock(mutex_);
@@ -93,9 +95,12 @@ class SyncThread {
                 return;
             }
             job->result = call(*job);
-            const std::lock_guard lock(mutex_);
-            done_.push(*job);
-            finished_.release();
+            {
+                const std::lock_guard lock(mutex_);
+                done_.push(*job);
+                finished_.release();
+            }
+            waker_.wake();
         }
     }
 
@@ -104,6 +109,7 @@ class SyncThread {
     JobList done_;
     std::counting_semaphore<> begun_{0};
     std::counting_semaphore<> finished_{0};  ///< of those done
+    Waker waker_;
     std::thread thread_;
 };
 
@@ -119,6 +125,7 @@ class CallEngine final : public IoEngine {
     void begin(IoJob& job) override { syncs_.begin(job); }
     int poll(IoSink& sink) override { return syncs_.poll(sink); }
     void wait(Duration patience) override { syncs_.wait(patience); }
+    void wake_on_sync(Waiter& sleeper) override { syncs_.wake_on_sync(sleeper.waker()); }
 
   private:
     SyncThread syncs_;

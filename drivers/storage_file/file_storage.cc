@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <utility>
 
+#include "base/looks.h"
 #include "drivers/driver_runtime/idle.h"
 
 namespace fulmar::drivers {
@@ -43,11 +44,13 @@ Result<std::unique_ptr<FileStorage>> FileStorage::create(
 FileStorage::FileStorage(const Options& options, Directory directory, std::unique_ptr<IoEngine> engine)
     : idle_(options.idle),
       park_max_(options.park_max),
+      defers_waking_(options.defers_waking),
+      owner_(options.owner),
       description_(engine->name()),
       slots_(options.capacity),
       submitted_(options.capacity),
       finished_(options.capacity),
-      writer_(std::move(directory), std::move(engine), options.capacity, finished_, &workers_) {
+      writer_(std::move(directory), watched(std::move(engine)), options.capacity, finished_, &workers_) {
     free_.reserve(slots_.size());
     for (auto index = slots_.size(); index > 0; --index) {
         free_.push_back(&slots_[index - 1]);
@@ -55,9 +58,24 @@ FileStorage::FileStorage(const Options& options, Directory directory, std::uniqu
     thread_ = std::thread([this] { run(); });
 }
 
+std::unique_ptr<IoEngine> FileStorage::watched(std::unique_ptr<IoEngine> engine) {
+    if (idle_ == config::IdleStrategy::kWake) {
+        engine->wake_on_sync(waiter_);
+    }
+    return engine;
+}
+
+void FileStorage::WakingWorkers::run(std::function<void()> job) {
+    threads_.run([this, job = std::move(job)] {
+        job();
+        waker_.wake();
+    });
+}
+
 FileStorage::~FileStorage() {
     // SYNC(file_storage.stop): release; what was submitted before is seen by the thread's last look.
     stop_.store(true, std::memory_order_release);
+    waker_.wake();
     thread_.join();
 }
 
@@ -70,10 +88,15 @@ bool FileStorage::submit(port::StorageRequest& request) {
     slot->request = std::move(request);
     const bool pushed = submitted_.try_push(slot);
     FULMAR_ASSERT(pushed, "the ring holds every slot");
+    owes_waking_ = idle_ == config::IdleStrategy::kWake;
+    if (!defers_waking_) {
+        flush();
+    }
     return true;
 }
 
 int FileStorage::poll(std::vector<port::StorageCompletion>& completions, int limit) {
+    flush();
     completions.clear();
     std::array<StorageSlot*, 64> slots;
     for (auto left = static_cast<std::size_t>(std::max(limit, 0)); left > 0;) {
@@ -104,7 +127,13 @@ void FileStorage::run() {
             return;
         }
         const int work = static_cast<int>(count) + writer_.poll();
-        if (work == 0 && writer_.is_syncing() && idle.is_parking()) {
+        if (work > 0) {
+            owner_.wake();
+        }
+        if (idle_ == config::IdleStrategy::kWake) {
+            // The kernel may have refused a sync for now, and only a poll submits it again.
+            waiter_.idle(work, writer_.is_syncing() ? waiter_.now() + base::kSteadyLook : Instant::never());
+        } else if (work == 0 && writer_.is_syncing() && idle.is_parking()) {
             writer_.wait(kSyncPatience);
         } else {
             idle.idle(work);

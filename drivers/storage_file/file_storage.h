@@ -10,12 +10,14 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "config/settings.h"
 #include "drivers/storage_file/writer.h"
 #include "drivers/workers/worker_threads.h"
 #include "fulmar/result.h"
+#include "fulmar/waiter.h"
 #include "port/storage.h"
 
 namespace fulmar::drivers {
@@ -33,9 +35,13 @@ class FileStorage final : public port::Storage {
         std::size_t capacity = 256;  ///< requests under way; a power of two
         Engine engine = Engine::kBest;
         /// Of the thread, when nothing is asked of it.
-        config::IdleStrategy idle = config::IdleStrategy::kBackoff;
-        /// How late its thread may see a request after a quiet time.
+        config::IdleStrategy idle = config::IdleStrategy::kWake;
+        /// How late its thread may see a request after a quiet time, if it backs off.
         Duration park_max = milliseconds(1);
+        /// It is woken when there are completions.
+        Waker owner{};
+        /// submit() does not wake the thread. flush() and poll() do, so the owner can send its packets first.
+        bool defers_waking = false;
     };
 
     /// errors: kGeneric when the directory cannot be opened, kNotSupported when kUring is asked for in vain.
@@ -48,23 +54,45 @@ class FileStorage final : public port::Storage {
 
     [[nodiscard]] bool submit(port::StorageRequest& request) override;
     int poll(std::vector<port::StorageCompletion>& completions, int limit) override;
+    void flush() {
+        if (std::exchange(owes_waking_, false)) {
+            waker_.wake();
+        }
+    }
     [[nodiscard]] std::size_t under_way() const override { return slots_.size() - free_.size(); }
 
     /// How bytes go to the disk, and why not otherwise: "io_uring", "pwritev (io_uring: ...)".
     [[nodiscard]] const std::string& describe() const { return description_; }
 
   private:
+    /// Each job that ends wakes the thread.
+    class WakingWorkers final : public port::Workers {
+      public:
+        explicit WakingWorkers(Waker waker) : waker_(std::move(waker)) {}
+        void run(std::function<void()> job) override;
+
+      private:
+        Waker waker_;
+        WorkerThreads threads_;
+    };
+
     FileStorage(const Options& options, Directory directory, std::unique_ptr<IoEngine> engine);
+    [[nodiscard]] std::unique_ptr<IoEngine> watched(std::unique_ptr<IoEngine> engine);
     void run();
 
     const config::IdleStrategy idle_;
     const Duration park_max_;
+    const bool defers_waking_;
+    bool owes_waking_ = false;
+    Waker owner_;
+    Waiter waiter_;  // the thread's
+    Waker waker_ = waiter_.waker();
     std::string description_;
     std::vector<StorageSlot> slots_;
     std::vector<StorageSlot*> free_;  // a stack, so that the same few stay in use
     SlotRing submitted_;
     SlotRing finished_;
-    WorkerThreads workers_;
+    WakingWorkers workers_{waker_};
     Writer writer_;
     std::atomic<bool> stop_{false};
     std::thread thread_;

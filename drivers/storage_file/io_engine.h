@@ -15,6 +15,7 @@
 
 #include "fulmar/result.h"
 #include "fulmar/time.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::drivers {
 
@@ -59,6 +60,8 @@ class IoEngine {
     virtual int poll(IoSink& sink) = 0;
     /// Until some sync is done, or for `patience`.
     virtual void wait(Duration patience) = 0;
+    /// From now on the end of a sync wakes that sleeper. Call it before the first sync.
+    virtual void wake_on_sync(Waiter& /*sleeper*/) {}
 };
 
 /// preadv, pwritev, and a thread for fdatasync.

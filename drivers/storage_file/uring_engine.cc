@@ -75,6 +75,8 @@ class UringEngine final : public IoEngine {
         (void)::io_uring_wait_cqe_timeout(&ring_, &cqe, &time);
     }
 
+    void wake_on_sync(Waiter& sleeper) override { sleeper.watch(ring_.ring_fd); }
+
   private:
     static constexpr std::size_t kFailedSubmissionsMax = 1000;
 

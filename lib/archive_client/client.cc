@@ -1,8 +1,9 @@
 // Connecting, waiting and ending; the requests themselves are in the other client_*.cc.
 #include "archive_client/asking.h"
 #include "archive_client/connector.h"
+#include "base/looks.h"
 #include "fulmar/archive_client.h"
-#include "fulmar/idle.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar {
 
@@ -38,14 +39,14 @@ ArchiveResult<std::unique_ptr<ArchiveClient>> archive_client::connect(
     Client& client, ArchiveClientOptions options) {
     FULMAR_TRY_VOID(client.check_may_wait());
     FULMAR_TRY(connecting, async_connect(client, std::move(options)));
-    BackoffIdle idle;
+    Waiter waiter(client);
     for (;;) {
         FULMAR_TRY(archive, connecting->poll());
         if (archive != nullptr) {
             return archive;
         }
         if (!client.wait_step()) {
-            idle.idle(0);
+            waiter.idle(0, client.now() + base::kUnsteadyLook);
         }
     }
 }
@@ -55,6 +56,10 @@ ArchiveClient::~ArchiveClient() = default;
 
 int ArchiveClient::poll() {
     return session_->poll();
+}
+
+Instant ArchiveClient::next_due(Instant now) const {
+    return session_->next_due(now);
 }
 
 ArchiveResult<std::optional<std::int64_t>> ArchiveClient::find_response(std::int64_t correlation_id) {

@@ -4,6 +4,7 @@
 
 #include "archive/listed_damage.h"
 #include "archive_client/texts.h"
+#include "base/looks.h"
 #include "fulmar/sbe/dispatch.h"
 
 namespace fulmar::archive_client {
@@ -190,10 +191,14 @@ ArchiveStatus Session::check_may_wait() {
     return Done{};
 }
 
+Instant Session::next_due(Instant now) const {
+    return base::next_look(now, errands_.empty());
+}
+
 void Session::wait_step() {
     const int work = poll();
     if (!init_.client->wait_step()) {
-        idle_.idle(work);
+        waiter_.idle(work, next_due(init_.client->now()));
     }
 }
 

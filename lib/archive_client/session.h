@@ -18,8 +18,8 @@
 #include "archive_client/request_writer.h"
 #include "fulmar/archive_client.h"
 #include "fulmar/fragment_assembler.h"
-#include "fulmar/idle.h"
 #include "fulmar/sbe/decoder.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::archive_client {
 
@@ -80,6 +80,7 @@ class Session {
     }
 
     int poll();
+    [[nodiscard]] Instant next_due(Instant now) const;
     [[nodiscard]] ArchiveResult<std::optional<std::int64_t>> find(std::int64_t correlation_id);
     void cancel(std::int64_t correlation_id);
     /// A request with this id, whose message the errand will send.
@@ -146,7 +147,7 @@ class Session {
     std::vector<std::int64_t> errands_;  ///< those of pending_ that may have one
     Instant next_timeout_ = Instant::never();
     std::optional<ArchiveError> ended_;
-    BackoffIdle idle_;
+    Waiter waiter_{*init_.client};
     bool is_in_handler_ = false;
 };
 

@@ -17,6 +17,10 @@ void Replayer::count(Instant now) {
     counters_->reads.set(totals);
 }
 
+bool Replayer::has_bound_by_counter() const {
+    return std::ranges::any_of(sessions_, &ReplaySession::is_bound_by_counter);
+}
+
 int Replayer::poll(Instant now) {
     int work = events.flush();
     ReplayerCommand command;

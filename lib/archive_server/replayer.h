@@ -32,6 +32,7 @@ class Replayer {
     explicit Replayer(StorageHub& storage) : storage_(storage) {}
 
     int poll(Instant now);
+    [[nodiscard]] bool has_bound_by_counter() const;
     /// Before it is polled by a thread of its own. What it counts, from then on.
     void set_counters(ServerCounters& counters, Duration cycle_threshold) {
         counters_ = &counters;

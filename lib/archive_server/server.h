@@ -52,6 +52,8 @@ class Server {
     int poll_conductor(Instant now);
     int poll_recorder(Instant now) { return recorder_.poll(now); }
     int poll_replayer(Instant now) { return replayer_.poll(now); }
+    /// A counter wakes nobody, so the replayer must keep looking at it.  threads: the replayer's
+    [[nodiscard]] bool has_replay_bound_by_counter() const { return replayer_.has_bound_by_counter(); }
 
     /// Control streams are there: clients may come.
     [[nodiscard]] bool is_ready() const { return is_ready_; }

@@ -67,6 +67,7 @@ class ReplaySession {
     ReplaySession(Init init, StorageHub& storage);
 
     int poll(Instant now);
+    [[nodiscard]] bool is_bound_by_counter() const { return init_.limit_counter_id != kNullCounterId; }
     void stop() { is_stopping_ = true; }
 
     [[nodiscard]] State state() const { return state_; }

@@ -108,6 +108,9 @@ class StateMachine final : private ClusterServiceContext {
     [[nodiscard]] std::optional<std::int64_t> take_due_timer(std::int64_t time_ns) {
         return state_.timers.take_due(time_ns);
     }
+    [[nodiscard]] std::optional<std::int64_t> next_timer_ns() const {
+        return state_.timers.next_deadline_ns();
+    }
     /// Whoever appended timers leads no more, or has just begun: those that the log has not fired are due
     /// again.
     void forget_taken_timers() { state_.timers.forget_taken(); }

@@ -40,6 +40,10 @@ class TimerTable {
 
     /// The number of one that is due and was not taken yet; the earliest, of equals the first scheduled.
     std::optional<std::int64_t> take_due(std::int64_t time_ns);
+    /// The earliest deadline of those that were not taken yet.
+    [[nodiscard]] std::optional<std::int64_t> next_deadline_ns() const {
+        return waiting_.empty() ? std::nullopt : std::optional(waiting_.begin()->first);
+    }
     /// Those taken and not fired are due again.
     void forget_taken();
 

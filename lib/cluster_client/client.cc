@@ -1,6 +1,7 @@
+#include "base/looks.h"
 #include "cluster_client/connector.h"
 #include "fulmar/cluster_client.h"
-#include "fulmar/idle.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar {
 
@@ -42,14 +43,14 @@ ClusterResult<std::unique_ptr<ClusterClient>> cluster_client::connect(
     Client& client, ClusterClientOptions options) {
     FULMAR_TRY_VOID(client.check_may_wait());
     FULMAR_TRY(connecting, async_connect(client, std::move(options)));
-    BackoffIdle idle;
+    Waiter waiter(client);
     for (;;) {
         FULMAR_TRY(cluster, connecting->poll());
         if (cluster != nullptr) {
             return cluster;
         }
         if (!client.wait_step()) {
-            idle.idle(0);
+            waiter.idle(0, client.now() + base::kUnsteadyLook);
         }
     }
 }
@@ -63,6 +64,10 @@ int ClusterClient::poll(Instant now) {
 
 int ClusterClient::poll() {
     return session_->poll(client().now());
+}
+
+Instant ClusterClient::next_due(Instant now) const {
+    return session_->next_due(now);
 }
 
 SendResult ClusterClient::send(std::span<const std::byte> command) {

@@ -20,8 +20,8 @@
 #include "cluster_client/open_messages.h"
 #include "fulmar/cluster_client.h"
 #include "fulmar/fragment_assembler.h"
-#include "fulmar/idle.h"
 #include "fulmar/sbe/decoder.h"
+#include "fulmar/waiter.h"
 
 namespace fulmar::cluster_client {
 
@@ -72,6 +72,7 @@ class Session {
     Session& operator=(const Session&) = delete;
 
     int poll(Instant now);
+    [[nodiscard]] Instant next_due(Instant now) const;
     SendResult send(std::span<const std::byte> command) { return say(commands_, command); }
     SendResult read(std::span<const std::byte> question) { return say(questions_, question); }
     ClusterResult<ClusterAnswer> call(std::span<const std::byte> command) {
@@ -191,8 +192,7 @@ class Session {
 
     std::optional<ClusterError> ended_;
     EndReason end_reason_ = EndReason::kNone;
-    /// While waiting; short pauses, since a reply is a few of them away.
-    BackoffIdle idle_{microseconds(1), microseconds(100)};
+    Waiter waiter_{*init_.client};
     bool is_in_handler_ = false;
 };
 

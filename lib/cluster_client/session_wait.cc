@@ -64,7 +64,7 @@ ClusterResult<std::uint64_t> Session::say_until(
 void Session::wait_step() {
     const int work = poll(init_.client->now());
     if (!init_.client->wait_step()) {
-        idle_.idle(work);
+        waiter_.idle(work, next_due(init_.client->now()));
     }
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/looks.h"
 #include "cluster_client/session.h"
 
 namespace fulmar::cluster_client {
@@ -17,6 +18,12 @@ constexpr Duration kRepeatAfter = milliseconds(250);
 constexpr Duration kLeaderTimeout = seconds(10);
 
 }  // namespace
+
+/// Answers wake the thread, and so does room in a stream that was full.
+Instant Session::next_due(Instant now) const {
+    const bool is_steady = to_leader_ != nullptr && to_leader_->is_connected();
+    return ended_ ? Instant::never() : base::next_look(now, is_steady);
+}
 
 void Session::watch(Instant now) {
     watch_at_ = now + kWatchInterval;

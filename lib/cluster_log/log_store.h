@@ -72,6 +72,10 @@ class LogStore {
 
     /// Submits what is due. Returns how much.
     int poll(Instant now);
+    /// Returns when gathered blocks are to be written. Behind a write under way they wait for its completion.
+    [[nodiscard]] Instant next_due() const {
+        return gathered_.empty() || is_writing() ? Instant::never() : write_gathered_at_;
+    }
     /// Whether poll() is needed in this turn. Otherwise it can wait for a completion, or for 100
     /// microseconds.
     [[nodiscard]] bool is_urgent() const {

@@ -12,6 +12,8 @@ namespace {
 /// many. Its writer uses no fence, so a frame that has missed the mark needs the time between to become
 /// visible.
 constexpr std::uint32_t kQuietRounds = 500;
+constexpr int kQuietPassesMax = 4;
+constexpr Duration kSweepPause = microseconds(50);
 
 /// Whether a frame is claimed, or was left in the log by a handler that had no room for it.
 bool has_frame(const Image& image) {
@@ -40,6 +42,13 @@ void BusyImages::forget(const Image& image) {
     all_.pop_back();
     std::erase(busy_, &found->second);
     entries_.erase(found);
+}
+
+Instant BusyImages::next_due(Instant now) const {
+    if (all_.size() <= kBusyMax || !is_sweeping()) {
+        return Instant::never();
+    }
+    return quiet_passes_ < kQuietPassesMax ? now : now + kSweepPause;
 }
 
 void BusyImages::read_arrivals() {
@@ -71,6 +80,7 @@ void BusyImages::rest_quiet_ones() {
 /// In a full list the image replaces the oldest one, so that no client keeps an advantage.
 void BusyImages::make_busy(Entry& entry) {
     entry.quiet_rounds = 0;
+    quiet_passes_ = 0;
     if (entry.is_busy) {
         return;
     }
@@ -88,6 +98,7 @@ BusyImages::Entry& BusyImages::next_in_sweep() {
     if (swept_ == 0) {
         swept_ = all_.size();
         sweeps_left_ = std::max(sweeps_left_ - 1, 0);
+        quiet_passes_ = std::min(quiet_passes_ + 1, kQuietPassesMax);
     }
     swept_ = std::min(swept_, all_.size()) - 1;
     return *all_[swept_];

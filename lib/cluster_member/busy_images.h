@@ -40,6 +40,9 @@ class BusyImages {
 
     /// Whether rounds pay for a sweep.
     [[nodiscard]] bool is_sweeping() const { return sweeps_left_ > 0; }
+    /// A sleeper must finish its sweep, because it may have been woken for any image. While some writer never
+    /// posts, the sweep never ends, and pauses once several passes have found nothing.
+    [[nodiscard]] Instant next_due(Instant now) const;
 
   private:
     static constexpr std::size_t kBusyMax = 64;
@@ -98,6 +101,7 @@ class BusyImages {
     std::size_t first_ = 0;
     std::size_t swept_ = 0;  ///< the place that the sweep has polled last
     int sweeps_left_ = 0;
+    int quiet_passes_ = 0;  ///< since an image became busy
 };
 
 }  // namespace fulmar::cluster

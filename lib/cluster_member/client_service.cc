@@ -43,6 +43,12 @@ int ClientService::poll(Instant now) {
     return work + sessions_.poll(now);
 }
 
+/// A timer that the log has not taken waits for room in it, and that wakes the member.
+Instant ClientService::next_due(Instant now) const {
+    const auto timer_ns = leadership_.is_ours && !due_timer_ ? state_.next_timer_ns() : std::nullopt;
+    return earlier(ingress_.next_due(now), timer_ns ? appender_.when(*timer_ns, now) : Instant::never());
+}
+
 void ClientService::fire_timers() {
     for (;;) {
         due_timer_ = due_timer_ ? due_timer_ : state_.take_due_timer(appender_.time_ns());

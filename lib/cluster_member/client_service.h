@@ -39,6 +39,8 @@ class ClientService {
 
     /// Moves messages, and returns the work done.
     int poll(Instant now);
+    /// Returns when a service's timer or the ingress needs a poll.
+    [[nodiscard]] Instant next_due(Instant now) const;
     /// Attends to clients that are connecting, and returns the work done.
     int do_chores(Instant now) {
         return connects_.poll(now, leadership_, state_.sessions().size(), state_.next_session_id());

@@ -38,6 +38,7 @@ class Ingress {
 
     /// `is_suspended`: an operator wants no messages taken.
     int poll(Instant now, const Leadership& leadership, bool is_suspended);
+    [[nodiscard]] Instant next_due(Instant now) const { return images_.next_due(now); }
 
     [[nodiscard]] bool is_open() const { return subscriptions_.is_open(); }
     [[nodiscard]] const std::optional<Error>& error() const { return subscriptions_.error(); }

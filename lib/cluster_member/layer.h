@@ -108,6 +108,8 @@ class Layer : public StateLayer {
 
     /// Does the work that no message waits for, and returns how much.  errors: the member cannot go on.
     [[nodiscard]] virtual Result<int> do_chores(Instant /*now*/) { return 0; }
+    /// Returns when a timer of the layer needs a turn. One that can be base::kSteadyLook late is left out.
+    [[nodiscard]] virtual Instant next_due(Instant /*now*/) const { return Instant::never(); }
     /// Updates its counters. This is the last of the chores.
     virtual void update_counters(Instant /*now*/) {}
     /// Returns a line for the member's status that says why the layer cannot serve, or nothing.

@@ -4,6 +4,7 @@
 /// threads: the member's. Nothing is allocated per message.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -51,6 +52,10 @@ class LogAppender {
     /// since 1970
     void set_time(std::int64_t time_ns) { time_ns_ = time_ns > time_ns_ ? time_ns : time_ns_; }
     [[nodiscard]] std::int64_t time_ns() const { return time_ns_; }
+    /// Returns when that time, which was set at `now`, will be `time_ns`. It looks at most a second ahead.
+    [[nodiscard]] Instant when(std::int64_t time_ns, Instant now) const {
+        return now + nanoseconds(std::clamp(time_ns, time_ns_, time_ns_ + seconds(1).ns) - time_ns_);
+    }
 
     // Each returns false when the log takes nothing now, because followers or the disk are behind.
 

@@ -70,6 +70,12 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     Member& operator=(const Member&) = delete;
 
     int poll(Instant now);
+    /// For an owner that sleeps. The last poll before a sleep must follow look_at_everything() and find no
+    /// work. The member then needs no poll before next_due(), unless its client or its storage has news.
+    void look_at_everything() { chores_.hurry(now_); }
+    [[nodiscard]] Instant next_due() const;
+    /// The messages that have ended the sleep go before the chores.
+    void on_woken(Instant now) { chores_.postpone(now); }
     /// Ends in order: the leadership goes to another member, if one can have it, and the log to the disk. Go
     /// on polling until is_closed.
     void close() { hand_over_.begin_leaving(now_); }

@@ -6,7 +6,7 @@ cluster_member_sources = files(
     'health_watch.cc', 'ingress.cc', 'level_steps.cc',
     'log_appender.cc', 'log_follower.cc', 'log_publisher.cc', 'log_replay.cc',
     'log_streams.cc', 'member.cc', 'member_addresses.cc', 'member_comparison.cc', 'member_counters.cc', 'member_leading.cc',
-    'member_opening.cc', 'member_operators.cc', 'member_snapshots.cc', 'membership_steps.cc', 'operator_answers.cc',
+    'member_opening.cc', 'member_operators.cc', 'member_rest.cc', 'member_snapshots.cc', 'membership_steps.cc', 'operator_answers.cc',
     'operator_commands.cc', 'operator_desk.cc', 'peer_histories.cc',
     'peer_vitals.cc', 'pending_reads.cc', 'quorum_clock.cc', 'snapshot_fetch.cc',
     'snapshot_keeper.cc', 'snapshot_keeper_fetch.cc', 'snapshot_keeper_purge.cc',

@@ -80,6 +80,9 @@ class ArchiveClient {
     /// Takes in what the archive sent, runs handlers, sends what had to wait. Returns work done. Call it also
     /// when nothing is asked: the archive pings, and ends a session that does not read.
     int poll();
+    /// When the next poll() is due, unless the client has news before. After a poll() that found no work, the
+    /// thread may sleep until then (fulmar/waiter.h).
+    [[nodiscard]] Instant next_due(Instant now) const;
     /// The outcome of an async_ request: nothing while there is none yet; what it gives out it forgets. The
     /// number is what the request's own comment says, else it means nothing.
     [[nodiscard]] ArchiveResult<std::optional<std::int64_t>> find_response(std::int64_t correlation_id);

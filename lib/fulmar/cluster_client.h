@@ -86,6 +86,9 @@ class ClusterClient {
     int poll(Instant now);
     /// The same, reading the clock.
     int poll();
+    /// When the next poll() is due, unless the client has news before. After a poll() that found no work, the
+    /// thread may sleep until then (fulmar/waiter.h).
+    [[nodiscard]] Instant next_due(Instant now) const;
 
     // --- commands and questions: for clusters of ours ---
 

@@ -112,6 +112,9 @@ class Gateway {
     /// Sends what is due. The handler receives, in order, the gateway's own messages, messages to it or to
     /// everybody, and refusals. Returns the amount of work done.
     int poll(Instant now, const Handler& handler);
+    /// When the next poll() is due, unless the client has news before. After a poll() that found no work, the
+    /// thread may sleep until then (fulmar/waiter.h).
+    [[nodiscard]] Instant next_due(Instant now) const;
     /// The number of sent messages that are not yet known to be in the order.
     [[nodiscard]] std::uint64_t open_messages() const;
     [[nodiscard]] const std::optional<Error>& error() const;
@@ -176,6 +179,8 @@ class Follower {
     /// application must outlive the follower.
     void add(std::string_view group, std::uint32_t version, Application& application);
     int poll(Instant now);
+    /// As Gateway::next_due().
+    [[nodiscard]] Instant next_due(Instant now) const;
     /// The last index that was handled.
     [[nodiscard]] std::uint64_t index() const;
     /// True once the follower has handled everything that was in the order when it joined, and the cluster

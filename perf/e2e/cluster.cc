@@ -4,7 +4,6 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include "drivers/driver_runtime/idle.h"
 #include "fulmar/cluster_client.h"
 #include "perf/e2e/inside_members.h"
 #include "perf/e2e/node.h"
@@ -15,7 +14,6 @@ namespace fulmar::perf {
 
 namespace {
 
-constexpr Duration kParkMax = microseconds(20);
 /// The search ends when a rate that held and one that did not are this close.
 constexpr double kSearchRatio = 1.1;
 constexpr double kFirstRate = 10'000;
@@ -44,7 +42,6 @@ class ClusterPing final : public RoundTrips {
     const ClusterOptions& cluster_options_;
     InsideMembers* inside_;  // null: they are elsewhere
     std::unique_ptr<ClusterClient> cluster_;
-    drivers::SharedCoreBackoff idle_{kParkMax};
 };
 
 Status ClusterPing::connect() {
@@ -75,7 +72,7 @@ int ClusterPing::poll() {
     node_.poll();
     const int received = cluster_->poll(node_.now());
     if (inside_ == nullptr) {
-        idle_.idle(received);  // the members may need this core as well
+        node_.rest_beside_members(received, send_due_);
     }
     return received;
 }

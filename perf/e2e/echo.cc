@@ -107,7 +107,9 @@ class Ping {
         bool sending = true;
         while (sending || reader_.next_sequence() < sequence_) {
             node_.poll();
-            node_.rest(subscription_.poll(assembler_, kFragmentLimit));
+            const bool may_send = sending && static_cast<int>(sequence_ - answered) < options_.in_flight;
+            node_.rest(subscription_.poll(assembler_, kFragmentLimit),
+                may_send ? pacing.intended(node_.now()) : Instant::never());
             const Instant now = node_.now();
             if (reader_.next_sequence() != answered) {
                 answered = reader_.next_sequence();

@@ -6,12 +6,14 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "drivers/driver_runtime/idle.h"
 #include "fulmar/client.h"
 #include "fulmar/driver.h"
 #include "fulmar/result.h"
+#include "fulmar/waiter.h"
 #include "perf/e2e/options.h"
 
 namespace fulmar::perf {
@@ -48,10 +50,18 @@ class Node {
         }
     }
     /// After a round: where a driver elsewhere and both ends do not have a core each, one that found no work
-    /// leaves its core to the others.
-    void rest(int work) {
+    /// sleeps until it is woken, and at most until `due`.
+    void rest(int work, Instant due = Instant::never()) {
         if (shares_cores_) {
+            sleep(work, due);
+        }
+    }
+    /// The same where a cluster's members may need this core. An inline driver's device may wake nobody.
+    void rest_beside_members(int work, Instant due) {
+        if (driver_ != nullptr) {
             idle_.idle(work);
+        } else {
+            sleep(work, due);
         }
     }
     /// Time of the last poll.
@@ -66,8 +76,17 @@ class Node {
   private:
     /// The client's events can wait this long; data does not pass through it.
     static constexpr Duration kClientPollInterval = microseconds(20);
+    /// The tests have timeouts and keep-alives for which they name no deadline.
+    static constexpr Duration kSleepMax = milliseconds(1);
 
     Node() = default;
+    void sleep(int work, Instant due) {
+        if (!waiter_) {
+            waiter_.emplace(*client_);
+        }
+        next_client_poll_ = work > 0 ? next_client_poll_ : Instant{};
+        waiter_->idle(work, earlier(due, now_ + kSleepMax));
+    }
 
     std::unique_ptr<MediaDriver> driver_;
     std::unique_ptr<Client> client_;
@@ -76,6 +95,7 @@ class Node {
     Instant now_;
     Instant next_client_poll_;
     bool shares_cores_ = false;
+    std::optional<Waiter> waiter_;
     drivers::SharedCoreBackoff idle_{microseconds(20)};
 };
 

@@ -95,6 +95,7 @@ void RoundTrips::run(double rate, Duration length) {
             ++sent_;
             pacing.sent();
         }
+        send_due_ = is_sending && (rate > 0 || has_room()) ? pacing.intended(now) : Instant::never();
         if (!is_open() || now - last_answer > kSilenceMax) {
             break;
         }

@@ -52,6 +52,7 @@ class RoundTrips {
 
     const Options& options_;
     Node& node_;
+    Instant send_due_ = Instant::never();  ///< poll() must not sleep beyond it
 
   private:
     int poll_timed();

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "base/histogram.h"
-#include "drivers/driver_runtime/idle.h"
 #include "fulmar/sequencer.h"
 #include "perf/e2e/inside_members.h"
 #include "perf/e2e/report.h"
@@ -23,7 +22,6 @@ namespace fulmar::perf {
 
 namespace {
 
-constexpr Duration kPark = microseconds(20);
 /// So often it is looked how long a message took until it was in the order: the clock costs as much as a
 /// message.
 constexpr std::uint64_t kSequencedSampled = 16;
@@ -69,7 +67,6 @@ class SequencerPing final : public RoundTrips {
     std::vector<std::unique_ptr<Follower>> followers_;
     std::unique_ptr<Gateway> gateway_;
     base::Histogram sequenced_;  // until the gateway reads its message in the order
-    drivers::SharedCoreBackoff idle_{kPark};
 };
 
 Result<Client*> SequencerPing::open_beside() {
@@ -130,7 +127,7 @@ int SequencerPing::poll() {
         work += gateway_->poll(node_.now(), [this](const Sequenced& message) { on_sequenced(message); });
     }
     if (stage_.members == nullptr) {
-        idle_.idle(work);  // the members may need this core as well
+        node_.rest_beside_members(work, send_due_);
     }
     return work;
 }

@@ -14,6 +14,7 @@ cluster_load_exe = executable('cluster_load', 'cluster_load.cc', 'kv_client.cc',
     include_directories: root_inc,
     dependencies: [history_dep, cluster_client_dep, client_runtime_dep, driver_runtime_dep, memory_map_dep, cli11_dep, fmt_dep, json_dep],
     override_options: lightly_optimized)
+bare_chain_exe = executable('bare_chain', 'bare_chain.cc', dependencies: [base_dep, cli11_dep, json_dep], override_options: lightly_optimized)
 restore_peer = executable('restore_peer', 'restore_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 state_peer = executable('state_peer', 'state_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 place_peer = executable('place_peer', 'place_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, sequencer_client_dep],
@@ -46,6 +47,12 @@ test('system cluster members', isolated,
     args: files('../system/cluster_members.py'), env: members_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, counter_client_exe, step_service],
     timeout: 300, kwargs: side_by_side)
+frozen_timers = shared_module('frozen_timers', 'frozen_timers.cc', name_prefix: '', build_by_default: false)
+sleeps_env = members_env
+sleeps_env.set('FROZEN_TIMERS', frozen_timers.full_path())
+sleeps_env.set('EXCHANGE_PROGRAMS', meson.project_build_root() / 'apps/examples/exchange')
+test('system no fixed sleeps', isolated, args: files('no_fixed_sleeps.py'), env: sleeps_env,
+    depends: [fulmard_exe, fulmar_node_exe, exchange_exes, frozen_timers], timeout: 300, kwargs: side_by_side)
 # A long life, lived by programs that know only what is installed.
 year_programs = []
 year_env = cluster_env

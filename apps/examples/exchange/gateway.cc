@@ -1,5 +1,8 @@
 // Takes orders from its input, a line each, and prints what becomes of them. At the end of the input it goes
 // on until none of its orders is open; the exchange cancels those of a gateway that ends earlier.
+#include <array>
+#include <poll.h>
+#include <unistd.h>
 #include <vector>
 
 #include "apps/examples/exchange/input_lines.h"
@@ -24,30 +27,31 @@ class OrderDesk {
 
     /// Returns how much it did.
     int poll(fulmar::Instant now) {
-        if (request_.empty()) {
-            read_request();
-        }
+        const int lines = request_.empty() ? read_request() : 0;
         if (!request_.empty()) {
             send_request(now);
         }
-        return gateway_->poll(now, [this](const fulmar::Sequenced& message) { hear(message); });
+        return lines + gateway_->poll(now, [this](const fulmar::Sequenced& message) { hear(message); });
     }
+    [[nodiscard]] bool wants_input() const { return request_.empty() && !input_.has_ended(); }
     [[nodiscard]] bool is_done() const {
         return input_.has_ended() && request_.empty() && ledger_.unanswered() == 0 &&
                ledger_.open_orders() == 0;
     }
 
   private:
-    void read_request() {
+    /// Returns how many lines it has read.
+    int read_request() {
         const auto line = input_.next();
         if (!line || line->empty()) {
-            return;
+            return line ? 1 : 0;
         }
         if (auto request = exchange::request_of(*line, account_)) {
             request_ = std::move(*request);
         } else {
             print(request.error().message);
         }
+        return 1;
     }
     void send_request(fulmar::Instant now) {
         // When too many are under way, the next poll tries again.
@@ -79,6 +83,13 @@ class OrderDesk {
     std::vector<std::byte> request_;  // waits to be sent; empty: there is none
 };
 
+/// The program's own event loop, in which the waiter is one descriptor among others.
+void block(fulmar::Waiter& waiter, bool wants_input) {
+    std::array sources{pollfd{.fd = waiter.descriptor(), .events = POLLIN, .revents = 0},
+        pollfd{.fd = wants_input ? STDIN_FILENO : -1, .events = POLLIN, .revents = 0}};
+    (void)::poll(sources.data(), sources.size(), -1);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -105,12 +116,16 @@ int main(int argc, char** argv) {
         return failed(gateway.error());
     }
     OrderDesk desk(**gateway, account);
-    fulmar::BackoffIdle idle;
+    fulmar::Waiter waiter(**client);
     while (running && !desk.is_done()) {
         if ((*gateway)->error()) {
             return failed(*(*gateway)->error());
         }
-        idle.idle(desk.poll((*client)->now()));
+        const fulmar::Instant now = (*client)->now();
+        const int work = desk.poll(now);
+        if (waiter.may_block(work, (*gateway)->next_due(now))) {
+            block(waiter, desk.wants_input());
+        }
     }
     return 0;
 }

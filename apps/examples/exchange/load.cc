@@ -4,12 +4,9 @@ namespace exchange {
 
 int Load::send_due(fulmar::Instant now, const Send& send) {
     constexpr int burst = 64;  // then answers are read again
-    // While no engine lives, requests wait here. A gateway knows by its own numbers what is answered as long
-    // as that is among the latest that it sent.
-    constexpr std::size_t unanswered_max = 4096;
     for (int count = 0; count < burst; ++count) {
         const fulmar::Instant due_at = due(now);
-        if (sent_ == options_.count || due_at > now || ledger_.unanswered() == unanswered_max) {
+        if (!may_send() || due_at > now) {
             return count;
         }
         if (request_.empty()) {
@@ -25,6 +22,10 @@ int Load::send_due(fulmar::Instant now, const Send& send) {
         ++sent_;
     }
     return burst;
+}
+
+fulmar::Instant Load::next_due(fulmar::Instant now) const {
+    return may_send() && request_.empty() ? due(now) : fulmar::Instant::never();
 }
 
 void Load::hear(const fulmar::Sequenced& message, fulmar::Instant now) {

@@ -32,6 +32,8 @@ class Load {
 
     /// Sends what is due, but not for long. Returns how many.
     int send_due(fulmar::Instant now, const Send& send);
+    /// When the next request is due. One that must wait for an answer, or for room, has no time.
+    [[nodiscard]] fulmar::Instant next_due(fulmar::Instant now) const;
     /// A message to this gateway.
     void hear(const fulmar::Sequenced& message, fulmar::Instant now);
 
@@ -53,6 +55,13 @@ class Load {
     [[nodiscard]] fulmar::Instant last_answer() const { return last_answer_; }
 
   private:
+    /// While no engine lives, requests wait here. A gateway knows by its own numbers what is answered as long
+    /// as that is among the latest that it sent.
+    static constexpr std::size_t kUnansweredMax = 4096;
+
+    [[nodiscard]] bool may_send() const {
+        return sent_ < options_.count && ledger_.unanswered() < kUnansweredMax;
+    }
     [[nodiscard]] fulmar::Instant due(fulmar::Instant now) const;
 
     const Options options_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <nlohmann/json.hpp>
+#include <sys/prctl.h>
 #include <system_error>
 
 #include "apps/examples/exchange/load.h"
@@ -21,8 +22,9 @@ nlohmann::ordered_json result_of(const exchange::Load& load) {
         {"refused", load.refused()}, {"lost", ledger.unanswered()}, {"duplicated", ledger.surplus_answers()},
         {"contradictions", ledger.contradictions()}, {"seconds", seconds},
         {"rate", seconds > 0 ? static_cast<double>(rtt.total()) / seconds : 0},
-        {"rtt_ns", {{"p50", rtt.value_at_percentile(50)}, {"p99", rtt.value_at_percentile(99)},
-                       {"p999", rtt.value_at_percentile(99.9)}, {"max", rtt.max()}}}};
+        {"rtt_ns", {{"p50", rtt.value_at_percentile(50)}, {"p90", rtt.value_at_percentile(90)},
+                       {"p99", rtt.value_at_percentile(99)}, {"p999", rtt.value_at_percentile(99.9)},
+                       {"p9999", rtt.value_at_percentile(99.99)}, {"max", rtt.max()}}}};
 }
 
 }  // namespace
@@ -77,11 +79,15 @@ int main(int argc, char** argv) {
         }
         load.hear(message, now);
     };
-    fulmar::BackoffIdle idle;
+    // A request that leaves late counts as slow, so the sleep before it must end on time.
+    (void)::prctl(PR_SET_TIMERSLACK, 1000);
+    fulmar::Waiter waiter(**client);
     while (running && !load.is_answered() && !(*gateway)->error() &&
            now - load.last_answer() < fulmar::seconds(patience_s)) {
         now = (*client)->now();
-        idle.idle(load.send_due(now, send) + (*gateway)->poll(now, hear));
+        int work = load.send_due(now, send);
+        work += (*gateway)->poll(now, hear);
+        waiter.idle(work, earlier(load.next_due(now), (*gateway)->next_due(now)));
     }
     std::printf("%s\n", result_of(load).dump(2).c_str());
     if ((*gateway)->error()) {

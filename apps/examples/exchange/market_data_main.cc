@@ -23,15 +23,16 @@ int main(int argc, char** argv) {
     if (!publication) {
         return failed(publication.error());
     }
+    fulmar::Waiter waiter(**client);
     // The reserved value lets a subscriber of two such streams take each change from whichever is first.
     const auto publish = [&](std::span<const std::byte> change, std::uint64_t index) {
         // A slow subscriber makes this program wait, and nobody else: the order does not wait for its
         // readers.
-        fulmar::BackoffIdle idle;
         while (
             running && (*publication)->offer(change, static_cast<std::int64_t>(index)).is_worth_retrying()) {
-            idle.idle(0);
+            waiter.idle(0);
         }
+        waiter.idle(1);
     };
     exchange::MarketData market_data(publish);
     return exchange::observe(**client, flags, "market_data", market_data,

@@ -10,8 +10,8 @@
 #include "apps/examples/example.h"
 #include "drivers/output/output.h"
 #include "drivers/sequencer_runtime/start.h"
-#include "fulmar/idle.h"
 #include "fulmar/sequencer.h"
+#include "fulmar/waiter.h"
 
 namespace exchange {
 
@@ -52,10 +52,12 @@ int observe(fulmar::Client& client, const SequencerFlags& flags, std::string_vie
         return fulmar::examples::failed(follower.error());
     }
     (*follower)->add(name, 1, application);
-    fulmar::BackoffIdle idle;
+    fulmar::Waiter waiter(client);
     while (fulmar::examples::running && !(*follower)->error()) {
-        idle.idle((*follower)->poll(client.now()));
+        const fulmar::Instant now = client.now();
+        const int work = (*follower)->poll(now);
         each_round();
+        waiter.idle(work, (*follower)->next_due(now));
     }
     if (!(*follower)->error()) {
         return 0;

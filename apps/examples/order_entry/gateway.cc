@@ -5,10 +5,10 @@
 
 #include "apps/examples/example.h"
 #include "apps/examples/order_entry/messages.h"
-#include "fulmar/idle.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/dispatch.h"
 #include "fulmar/sbe/encoder.h"
+#include "fulmar/waiter.h"
 
 using namespace fulmar;
 using namespace fulmar::examples;
@@ -160,9 +160,9 @@ int main(int argc, char** argv) {
             std::fprintf(stderr, "message dropped: %s\n", std::string(sbe::to_string(error.fault)).c_str());
         }
     };
-    BackoffIdle idle;
+    Waiter waiter(**client);
     while (running && reports < count + 1) {
-        idle.idle((*subscription)->poll(on_message, 10));
+        waiter.idle((*subscription)->poll(on_message, 10));
     }
     return reports == count + 1 ? 0 : 1;
 }

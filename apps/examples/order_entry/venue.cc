@@ -5,10 +5,10 @@
 
 #include "apps/examples/example.h"
 #include "apps/examples/order_entry/messages.h"
-#include "fulmar/idle.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/dispatch.h"
 #include "fulmar/sbe/encoder.h"
+#include "fulmar/waiter.h"
 
 using namespace fulmar;
 using namespace fulmar::examples;
@@ -119,9 +119,9 @@ int main(int argc, char** argv) {
     std::fflush(stdout);
     Venue venue(**publication);
     const auto on_message = [&](std::span<const std::byte> bytes, const Header&) { venue.on_message(bytes); };
-    BackoffIdle idle;
+    Waiter waiter(**client);
     while (running) {
-        idle.idle((*subscription)->poll(on_message, 10));
+        waiter.idle((*subscription)->poll(on_message, 10));
     }
     return 0;
 }

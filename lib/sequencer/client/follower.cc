@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/looks.h"
 #include "base/plant.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/follower_core.h"
@@ -48,6 +49,17 @@ int Follower::Core::poll(Instant now) {
     // No message is applied while a snapshot is being taken.
     work += taking_ || error_ ? 1 : read(now);
     return error_ ? work : work + write(now);
+}
+
+Instant Follower::Core::next_due(Instant now) const {
+    const bool has_snapshot_work = chores_at_ == Instant{} || storing_;
+    Instant due = base::next_look(now, feed_ && feed_->is_live() && !has_snapshot_work);
+    for (const Hosted& hosted : hosted_) {
+        if (hosted.writer != nullptr) {
+            due = earlier(due, hosted.writer->next_due(now));
+        }
+    }
+    return due;
 }
 
 int Follower::Core::do_chores(Instant now) {
@@ -278,6 +290,9 @@ void Follower::add(std::string_view group, std::uint32_t version, Application& a
 }
 int Follower::poll(Instant now) {
     return core_->poll(now);
+}
+Instant Follower::next_due(Instant now) const {
+    return core_->next_due(now);
 }
 std::uint64_t Follower::index() const {
     return core_->index();

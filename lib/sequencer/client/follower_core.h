@@ -41,6 +41,7 @@ class Follower::Core {
 
     void add(std::string_view group, std::uint32_t version, Application& application);
     int poll(Instant now);
+    [[nodiscard]] Instant next_due(Instant now) const;
     /// Stores a snapshot in the folder, for the next run to start from.
     void close();
 

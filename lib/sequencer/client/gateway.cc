@@ -2,8 +2,9 @@
 #include <memory>
 #include <utility>
 
+#include "base/looks.h"
 #include "base/plant.h"
-#include "fulmar/idle.h"
+#include "fulmar/waiter.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/gateway_core.h"
 
@@ -100,7 +101,15 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
     return work + flush();
 }
 
+Instant Gateway::Core::next_due(Instant now) const {
+    if (outbox_.next() != first_unflushed_) {
+        return now;
+    }
+    return earlier(writer_.next_due(now), base::next_look(now, feed_->reader().is_live()));
+}
+
 int Gateway::Core::flush() {
+    first_unflushed_ = outbox_.next();
     unsent_bytes_ = 0;
     return writer_.send(true);
 }
@@ -109,10 +118,10 @@ Result<Done, Ending> Gateway::Core::await_opening() {
     FULMAR_TRY_VOID(client_.check_may_wait());
     const Duration timeout = options_.sequencer.connect_timeout;
     const Instant deadline = client_.now() + timeout;
-    BackoffIdle idle(microseconds(1), microseconds(100));
+    Waiter waiter(client_);
     const auto pause = [&] {
         if (!client_.wait_step()) {
-            idle.idle(0);
+            waiter.idle(0, client_.now() + base::kUnsteadyLook);
         }
     };
     while (!begin(client_.now())) {
@@ -165,6 +174,9 @@ std::size_t Gateway::max_length() const {
 }
 int Gateway::poll(Instant now, const Handler& handler) {
     return core_->poll(now, handler);
+}
+Instant Gateway::next_due(Instant now) const {
+    return core_->next_due(now);
 }
 std::uint64_t Gateway::open_messages() const {
     return core_->open_messages();

@@ -34,6 +34,7 @@ class Gateway::Core {
     /// Returns the number of batches sent.
     int flush();
     int poll(Instant now, const Handler& handler);
+    [[nodiscard]] Instant next_due(Instant now) const;
 
     [[nodiscard]] const Previous& previous() const { return previous_; }
     [[nodiscard]] const std::optional<Survived>& survived() const { return start_->survived(); }
@@ -52,6 +53,7 @@ class Gateway::Core {
     const GatewayOptions options_;
     sequencer::Outbox outbox_{false};
     std::size_t unsent_bytes_ = 0;  ///< added since the writer last sent
+    std::uint64_t first_unflushed_ = 1;
     sequencer::SourceWriter writer_;
     cluster_client::Visitor visitor_;
     std::optional<sequencer::GatewayStart> start_;

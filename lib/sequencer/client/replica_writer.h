@@ -35,6 +35,7 @@ class ReplicaWriter {
     /// term: the one that the log is in there. No output is sent to the leader of a later term, because it
     /// may answer messages that this leader's log has lost.
     int poll(Instant now, std::uint64_t applied, std::int64_t term, bool is_live);
+    [[nodiscard]] Instant next_due(Instant now) const { return writer_.next_due(now); }
     /// The replica can restart from here, so it no longer needs the earlier log.
     void on_snapshot(std::uint64_t index, std::int64_t position) { snapshot_ = SnapshotAt{index, position}; }
     void on_failed_snapshot(std::int64_t position, std::string_view why) {

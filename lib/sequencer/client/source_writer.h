@@ -15,6 +15,7 @@
 #include <span>
 #include <string>
 
+#include "base/looks.h"
 #include "cluster/history.h"
 #include "cluster_client/connector.h"
 #include "fulmar/sequencer.h"
@@ -59,6 +60,9 @@ class SourceWriter final : private cluster_client::Companion {
 
     /// Connects, opens the source, and processes the leader's messages.
     int poll(Instant now);
+    [[nodiscard]] Instant next_due(Instant now) const {
+        return is_open() ? session_->next_due(now) : now + base::kUnsteadyLook;
+    }
     /// Sends all full batches. With is_last_call it also sends a partial one. Returns the number sent.
     int send(bool is_last_call);
     /// Sends a short message of type M about this source. Returns false if it cannot be sent now.

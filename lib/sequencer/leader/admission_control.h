@@ -96,6 +96,8 @@ class AdmissionControl {
             update_progress(now);
         }
     }
+    /// Returns when a batch that waits may get another answer.
+    [[nodiscard]] Instant next_due() const { return earlier(verdict_due_, progress_due_); }
 
     // ---- for status, counters and warnings
 

@@ -67,6 +67,7 @@ ControlledAction Leader::finish(ControlledAction action, std::span<const std::by
 }
 
 ControlledAction Leader::leave(std::span<const std::byte> message, Instant now) {
+    has_left_ = true;
     cluster::ClientSessions::Session* session = open_session(sender_of(message));
     if (session != nullptr && cluster::ClientSessions::hold(*session, now) && order_) {
         const auto batch = sbe::Decoder<BatchRequest>::decode(message);
@@ -238,6 +239,7 @@ void Leader::on_opened(
 
 int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     now_ = now;
+    has_left_ = false;
     admission_.set_term(leadership.term);
     if (!leadership.is_ours) {
         if (!FULMAR_PLANTED(kOrderNotRebuilt)) {
@@ -278,6 +280,21 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     }
     tick();
     return 0;
+}
+
+Instant Leader::next_due(Instant now) const {
+    if (!order_) {
+        return Instant::never();
+    }
+    Instant due = scheduled_.empty() ? Instant::never() : progress_due_;
+    if (has_left_) {
+        due = earlier(due, admission_.next_due());
+    }
+    // A tick that is due already waits for room in the log, and that wakes the member.
+    if (const auto timer_ns = reports_.next_timer_after(log_.time_ns())) {
+        due = earlier(due, log_.when(*timer_ns, now));
+    }
+    return due;
 }
 
 void Leader::begin_leading(Instant now) {

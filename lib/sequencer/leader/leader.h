@@ -55,6 +55,8 @@ class Leader {
 
     /// Call it on every member, before each round of messages.
     int poll(Instant now, const cluster::Leadership& leadership);
+    /// Returns when a Progress, a replica's timer or a message that was left in its stream needs a poll.
+    [[nodiscard]] Instant next_due(Instant now) const;
 
     // ---- messages from writers (order/schema.h). kAbort leaves a message in its stream, to be tried again.
 
@@ -196,6 +198,7 @@ class Leader {
     const OrderState& applied_;
     const cluster::History* history_ = nullptr;
     bool owes_tick_ = false;                  ///< An entry without an index waits for its Tick.
+    bool has_left_ = false;                   ///< A message has stayed in its stream since the last poll.
     std::optional<LeaderOrder> order_;        ///< only while this member leads
     std::vector<SourceId> scheduled_;         ///< the sources whose writers are owed a Progress
     std::vector<std::uint8_t> is_scheduled_;  ///< by source

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "cluster/session_table.h"
@@ -37,6 +38,15 @@ class ReplicaReports {
         return std::ranges::any_of(reports_, [&](const ReplicaReport& each) {
             return each.deadline_ns > from_ns && each.deadline_ns <= to_ns;
         });
+    }
+    [[nodiscard]] std::optional<std::int64_t> next_timer_after(std::int64_t time_ns) const {
+        std::optional<std::int64_t> next;
+        for (const ReplicaReport& each : reports_) {
+            if (each.deadline_ns > time_ns && (!next || each.deadline_ns < *next)) {
+                next = each.deadline_ns;
+            }
+        }
+        return next;
     }
     /// Keeps the reports of sessions for which `is_open(session)` holds.
     template <class IsOpen>

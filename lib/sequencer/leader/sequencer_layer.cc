@@ -63,6 +63,7 @@ class SequencerLayer final : public OrderLayer {
     [[nodiscard]] std::int64_t read_until() const override { return feed_.read_until(); }
 
     int poll(Instant now) override { return leader_.poll(now, member_.leadership); }
+    [[nodiscard]] Instant next_due(Instant now) const override { return leader_.next_due(now); }
 
     std::optional<ControlledAction> on_ingress(std::span<const std::byte> message, Instant now) override {
         switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {

@@ -65,6 +65,7 @@ class Crowd {
         return heard;
     }
     [[nodiscard]] bool is_sweeping() const { return images_.is_sweeping(); }
+    [[nodiscard]] Instant next_due() const { return images_.next_due(Instant{}); }
 
     bool has_room = true;
 
@@ -120,6 +121,18 @@ TEST_CASE("busy images: more clients than the list holds are all heard, also whe
     std::vector<int> heard = crowd.poll(kRoundsForAll, kClients);
     std::ranges::sort(heard);
     CHECK(heard == staying);
+}
+
+TEST_CASE("busy images: a member sleeps only when no image is left to a sweep") {
+    Crowd crowd(Writers::kPosting);
+    CHECK(crowd.next_due() == Instant{});
+    (void)crowd.poll(kRoundsToRest);
+    CHECK(crowd.next_due() == Instant::never());
+
+    Crowd silent;
+    (void)silent.poll(kRoundsToRest);
+    CHECK(silent.next_due() > Instant{});
+    CHECK(silent.next_due() <= Instant{} + milliseconds(1));
 }
 
 TEST_CASE("busy images: the sweep goes on while a writer does not post") {

@@ -50,6 +50,9 @@ class ClusterScene {
     MemberOptions options;
     /// Everybody has one turn in this time, so a packet takes about as long.
     Duration turn_time = kTurn;
+    /// A member is polled only when its driver has done something, its disk works, or its deadline has come.
+    bool members_sleep = false;
+    int wake_ups = 0;
 
     void start(int id) {
         auto process = std::make_unique<Process>(host(id).disk, ++lives_);
@@ -172,6 +175,7 @@ class ClusterScene {
         std::unique_ptr<drivers::MemoryStorage> storage;
         archive::StorageHub hub{*storage};
         std::unique_ptr<Member> member;
+        bool is_awake = true;
     };
     struct Host {
         drivers::MemoryDisk disk;
@@ -200,12 +204,23 @@ class ClusterScene {
         }
         REQUIRE_MESSAGE(!job.error(), (job.error() ? job.error()->message : ""));
     }
+    void poll(Process& process) {
+        const int work = process.driver->poll_inline(now());
+        Member& polled = *process.member;
+        if (!members_sleep) {
+            polled.poll(now());
+        } else if (work > 0 || process.is_awake || process.hub.under_way() > 0 ||
+                   now() >= polled.next_due()) {
+            wake_ups += process.is_awake ? 0 : 1;
+            polled.look_at_everything();
+            process.is_awake = polled.poll(now()) > 0;
+        }
+    }
     void turn() {
         world_.clock.advance(turn_time);
         for (Host& each : hosts_) {
             if (each.runs()) {
-                each.process->driver->poll_inline(now());
-                each.process->member->poll(now());
+                poll(*each.process);
                 if (const auto& error = each.process->member->error()) {
                     FAIL(error->message);
                 }

@@ -51,6 +51,26 @@ TEST_CASE("fail-over: the successor of a stopped leader answers within 10 ms of 
     CHECK(silences.back().ns <= (scene.options.election_timeout * 2).ns);
 }
 
+TEST_CASE("fail-over: members that sleep hold no election, and replace a stopped leader as soon") {
+    ClusterScene scene(3);
+    scene.members_sleep = true;
+    scene.await_leader();
+    const int successor = await_successor(scene);
+    const int leader = scene.serving();
+    const raft::Term term = scene.member(leader).consensus().term();
+    scene.wake_ups = 0;
+    scene.run(seconds(1));
+    CHECK(scene.member(leader).consensus().term() == term);
+    MESSAGE(scene.wake_ups / 3, " wake-ups of a member in an idle second");
+    CHECK(scene.wake_ups / 3 < 1500);  // of 5,000 turns
+
+    scene.connect();
+    scene.set_stopped(leader, true);
+    scene.turn_time = microseconds(50);
+    CHECK(scene.await_answer().ns <= (scene.options.election_timeout + milliseconds(10)).ns);
+    CHECK(scene.serving() == successor);
+}
+
 TEST_CASE("fail-over: stalls of 50 ms cause no election, and the streams that were prepared go away") {
     ClusterScene scene(3);
     scene.await_leader();

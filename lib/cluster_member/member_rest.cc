@@ -1,0 +1,19 @@
+// How long a member may sleep.
+#include "base/looks.h"
+#include "cluster_member/member.h"
+
+namespace fulmar::cluster {
+
+Instant Member::next_due() const {
+    if (error_ || hand_over_.has_left() || snapshots_.is_installing()) {
+        return now_ + base::kUnsteadyLook;  // Its turns do not reach the timers.
+    }
+    const bool is_steady = streams_.source() != nullptr && node_.leader() != raft::kNobody &&
+                           !node_.is_leader_late() && is_serving() == streams_.is_leading() &&
+                           !hand_over_.is_leaving();
+    const Instant look = earlier(base::next_look(now_, is_steady), chores_.next_look());
+    const Instant own = earlier(earlier(node_.next_due(), log_->next_due()), clients_.next_due(now_));
+    return earlier(earlier(look, own), layer_ ? layer_->next_due(now_) : Instant::never());
+}
+
+}  // namespace fulmar::cluster
