@@ -47,6 +47,19 @@ constexpr Duration kSearchTime = milliseconds(20);
 constexpr int kGreetingPolls = 200;
 constexpr unsigned kGreetingPoll_us = 1000;
 
+/// Moves the start of each buffer, so that what follows 42 bytes of Ethernet, IP and UDP headers begins a
+/// cache line. It is for devices that copy, which need no alignment of their own, and takes spare room.
+void align_payloads(rte_mempool& pool) {
+    static constexpr std::uint16_t kShift = 64 - 42;
+    const auto shift = [](rte_mempool*, void*, void* object, unsigned) {
+        auto& buffer = *static_cast<rte_mbuf*>(object);
+        buffer.buf_addr = static_cast<std::byte*>(buffer.buf_addr) + kShift;
+        buffer.buf_len -= kShift;
+    };
+    ::rte_mempool_obj_iter(&pool, shift, nullptr);
+    static_cast<rte_pktmbuf_pool_private*>(::rte_mempool_get_priv(&pool))->mbuf_data_room_size -= kShift;
+}
+
 /// Most drivers name a port after its device, but mlx4 and mana do not. Where a device has several ports,
 /// this is the first.
 std::optional<std::uint16_t> port_of_device(const std::string& name) {
@@ -182,6 +195,9 @@ Status Device::make_pools(const DeviceOptions& options) {
                     room_total, ::rte_strerror(rte_errno),
                     eal_mode().hugepages ? "reserve more: sudo " + script_path("hugepages") + " 1g --apply"
                                          : "raise the plain memory limit"));
+        }
+        if (spare != 0) {
+            align_payloads(*pool);
         }
         pools_.push_back(pool);
         guards_.push_back(is_memif() ? std::make_unique<RegionGuard>() : nullptr);

@@ -7,6 +7,7 @@
 #include "client/conductor.h"
 #include "client/waiter_core.h"
 #include "drivers/client_runtime/conductor_thread.h"
+#include "drivers/client_runtime/lanes.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/memory_map/user_path.h"
@@ -57,6 +58,7 @@ Result<std::unique_ptr<Client>> Client::connect(ClientOptions options) {
     }
     FULMAR_TRY(dir, drivers::expand_home(options.dir));
     options.dir = std::move(dir);
+    options.lane = drivers::find_lane(options.dir);
     const bool has_default_wait = !options.on_wait;
     if (has_default_wait) {
         options.on_wait = [idle = BackoffIdle()]() mutable { idle.idle(0); };

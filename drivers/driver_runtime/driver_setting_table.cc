@@ -316,6 +316,8 @@ void add_streams(SettingTable& table, DriverSettings& s) {
         Switch{}, "Spies alone make a publication connected.");
     table.add({"driver-connect", "aeron.driver.connect"}, s.connect_sockets, Switch{},
         "Kernel sockets of unicast publications are connected to their endpoint.");
+    table.add({"fast-path"}, s.fast_path, Switch{},
+        "An inline driver with one device lets a handler answer before it stores the message.");
 }
 
 void add_groups(SettingTable& table, DriverSettings& s) {

@@ -30,7 +30,8 @@ struct DriverSettings : agent::DriverOptions {
     Identity identity;  ///< once ports are open
 
     config::ThreadingMode threading_mode = config::ThreadingMode::kAuto;
-    std::string cpus;  ///< list such as 2,4-6; empty: chosen by topology
+    bool fast_path = true;  ///< of an inline driver, see agent/fast_path.h
+    std::string cpus;       ///< list such as 2,4-6; empty: chosen by topology
     std::int32_t conductor_cpu = -1;
     std::int32_t sender_cpu = -1;
     std::int32_t receiver_cpu = -1;

@@ -11,6 +11,7 @@
 #include "config/port_spec.h"
 #include "config/settings_loader.h"
 #include "config/text.h"
+#include "drivers/client_runtime/lanes.h"
 #include "drivers/driver_runtime/agent_runner.h"
 #include "drivers/driver_runtime/driver_telemetry.h"
 #include "drivers/driver_runtime/inline_directory.h"
@@ -73,16 +74,9 @@ class RunningDriver final : public MediaDriver {
     Status start(DriverSettings settings);
 
     int poll(Instant now) override {
-        if (!inline_ || core_ == nullptr) {
-            return 0;
-        }
-        if (!adopted_) {
-            adopted_ = true;
-            (void)(ports_.has_devices && pmd_glue::adopt_data_thread());
-        }
-        return core_->poll_inline(now, !has_resource_thread_);
+        return polled_ != nullptr ? polled_->poll_inline(now, !has_resource_thread_) : poll_first(now);
     }
-    int flush() override { return adopted_ && core_ != nullptr ? core_->flush_inline() : poll(); }
+    int flush() override { return polled_ != nullptr ? polled_->flush_inline() : poll(); }
     int poll() override { return poll(clock_.now()); }
     [[nodiscard]] const std::string& dir() const override { return dir_; }
     [[nodiscard]] const std::vector<std::string>& description() const override { return description_; }
@@ -104,6 +98,7 @@ class RunningDriver final : public MediaDriver {
             waiter.core().watch(std::make_unique<agent::DriverWatch>(*core_, agents));
         };
     }
+    [[gnu::noinline]] int poll_first(Instant now);
     Status start_threads();
     Status start_resource_thread();
     Status run(AgentRunner::Options options, AgentRunner::Poll poll);
@@ -123,6 +118,7 @@ class RunningDriver final : public MediaDriver {
     std::function<void(const std::string&)> on_notice_;
     OpenPorts ports_;
     std::unique_ptr<agent::DriverCore> core_;
+    std::unique_ptr<agent::DriverCore> lender_;               // the core after close(), while it must stay
     std::unique_ptr<pmd_glue::TelemetryCommands> telemetry_;  // none: no port is a device
     ThreadingPlan plan_;
     std::vector<std::unique_ptr<AgentRunner>> runners_;  // those of the plan first
@@ -131,7 +127,7 @@ class RunningDriver final : public MediaDriver {
     std::atomic<bool> terminated_{false};
     const bool has_resource_thread_;  // beside the caller's
     bool inline_ = true;
-    bool adopted_ = false;
+    agent::DriverCore* polled_ = nullptr;  // an inline core, from its first poll until close()
 };
 
 Status RunningDriver::start(DriverSettings settings) {
@@ -192,8 +188,12 @@ Status RunningDriver::start(DriverSettings settings) {
         };
     }
     parts.on_notice = on_notice_;
+    const bool has_lane = settings.fast_path && plan_.mode == ThreadingMode::kInvoker;
+    std::shared_ptr<port::Lane> lane = has_lane ? std::make_shared<port::Lane>() : nullptr;
+    parts.lane = lane;
     FULMAR_TRY(core, agent::DriverCore::create(std::move(parts)));
     core_ = std::move(core);
+    register_lane(dir_, std::move(lane));
     if (ports_.has_devices) {
         telemetry_ = make_driver_telemetry(core_->cnc(), ports_.ports);
     }
@@ -208,6 +208,15 @@ Status RunningDriver::start(DriverSettings settings) {
         return has_resource_thread_ ? start_resource_thread() : Status(Done{});
     }
     return start_threads();
+}
+
+int RunningDriver::poll_first(Instant now) {
+    if (!inline_ || core_ == nullptr) {
+        return 0;
+    }
+    (void)(ports_.has_devices && pmd_glue::adopt_data_thread());
+    polled_ = core_.get();
+    return poll(now);
 }
 
 int RunningDriver::poll_conductor(Instant now) {
@@ -279,10 +288,16 @@ void RunningDriver::close() {
     plan_.claims.release();
     telemetry_.reset();
     if (core_ != nullptr) {
+        polled_ = nullptr;
+        register_lane(dir_, nullptr);
         core_->close(clock_.now());
-        core_.reset();
+        lender_ = std::move(core_);
     }
-    ports_.close();
+    // A handler that closes its driver may still read its message. The destructor then does the rest.
+    if (lender_ == nullptr || !lender_->is_lending()) {
+        lender_.reset();
+        ports_.close();
+    }
 }
 
 ThreadingMode mode_of(MediaDriverOptions::Threading threading) {

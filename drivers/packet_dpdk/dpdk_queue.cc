@@ -50,6 +50,7 @@ DpdkQueue::~DpdkQueue() {
         local_head_ = (local_head_ + 1) % kLocalMax;
     }
     free_handed();
+    ::rte_pktmbuf_free(own_flow_.buffer);
 }
 
 void DpdkQueue::add(port::Binding& binding) {
@@ -68,6 +69,7 @@ void DpdkQueue::add(port::Binding& binding) {
 
 void DpdkQueue::remove(port::Binding& binding) {
     auto& ours = static_cast<DpdkBinding&>(binding);
+    own_flow_.binding = nullptr;
     if (ours.index == DpdkBinding::kNoIndex) {
         return;
     }
@@ -88,6 +90,9 @@ void DpdkQueue::attach_thread() {
     pmd_glue::adopt_data_thread();
     if (device_.info().copies_on_transmit) {
         views_.take_from(pool_);
+        if (vlan_.is_none() && tx_flags_ == 0) {
+            own_flow_.buffer = ::rte_pktmbuf_alloc(pool_);
+        }
     }
     thread_attached_ = true;
 }
@@ -113,6 +118,7 @@ void DpdkQueue::check_link(Instant now) {
         drop_waiting();
     }
     link_up_ = up;
+    own_flow_.binding = nullptr;
     sends_by_other_ = by_other;
     if (auto* const frames = device_.kernel_frames(); frames != nullptr && stack_.options().speaks_igmp) {
         hear_kernel(now, *frames);
@@ -138,7 +144,55 @@ void DpdkQueue::hear_kernel(Instant now, pmd_glue::KernelFrames& frames) {
     hand_over();
 }
 
+/// False: the buffer has to be classified.
+[[gnu::always_inline]] inline bool DpdkQueue::take_predicted(
+    Instant now, rte_mbuf& buffer, port::RxPacket& out) {
+    auto* const frame = rte_pktmbuf_mtod(&buffer, std::byte*);
+    const auto hints = [&] { return hints_of(buffer); };
+    std::uint16_t binding = 0;
+    if (!vlan_.is_absent_from(buffer) ||
+        !stack_.is_predicted(now, {frame, buffer.data_len}, hints, out, binding)) [[unlikely]] {
+        return false;
+    }
+    out.bytes = frame + net::kHeadersLength;
+    out.binding = bindings_[binding];
+    out.handle = &buffer;
+    count(stats_.rx_packets);
+    count(stats_.rx_bytes, out.length);
+    return true;
+}
+
+[[gnu::always_inline]] inline std::size_t DpdkQueue::poll_device(Instant now, std::span<port::RxPacket> out) {
+    std::array<rte_mbuf*, kBurst> buffers;
+    std::size_t received;
+    {
+        const pmd_glue::BurstScope scope(guard_);
+        received = ::rte_eth_rx_burst(
+            port_id_, queue_index_, buffers.data(), static_cast<std::uint16_t>(std::min(kBurst, out.size())));
+    }
+    if (received != 0) {
+        // A flow is predicted for a short time only, so the stack's timers never wait long.
+        if (received == 1 && take_predicted(now, *buffers[0], out[0])) {
+            return 1;
+        }
+        received = take_burst(now, std::span(buffers).first(received), out.data());
+    }
+    if (stack_.is_due(now)) [[unlikely]] {
+        run_stack(now);
+    }
+    return received;
+}
+
 std::size_t DpdkQueue::receive(Instant now, std::span<port::RxPacket> out) {
+    if (now >= link_check_at_ || groups_.version() != groups_version_ ||
+        (waiting_count_ | local_count_) != 0 || from_other_ != nullptr || !pollable_ || out.size() < kBurst)
+        [[unlikely]] {
+        return receive_with_chores(now, out);
+    }
+    return poll_device(now, out.first(kBurst));
+}
+
+[[gnu::noinline]] std::size_t DpdkQueue::receive_with_chores(Instant now, std::span<port::RxPacket> out) {
     if (now >= link_check_at_) [[unlikely]] {
         if (!thread_attached_) {
             attach_thread();
@@ -159,31 +213,21 @@ std::size_t DpdkQueue::receive(Instant now, std::span<port::RxPacket> out) {
         }
         return delivered;
     }
-    std::array<rte_mbuf*, kBurst> buffers;
-    std::uint16_t received;
-    {
-        const pmd_glue::BurstScope scope(guard_);
-        received = ::rte_eth_rx_burst(
-            port_id_, queue_index_, buffers.data(), static_cast<std::uint16_t>(std::min(kBurst, out.size())));
-    }
-    if (received != 0) {
-        delivered += take_burst(now, std::span(buffers).first(received), out.data());
-    }
-    if (stack_.is_due(now)) [[unlikely]] {
-        run_stack(now);
-    }
-    return delivered;
+    return delivered + poll_device(now, out);
 }
 
 std::size_t DpdkQueue::take_burst(Instant now, std::span<rte_mbuf*> buffers, port::RxPacket* out) {
     std::size_t delivered = 0;
     std::size_t finished = 0;
-    std::uint64_t bytes = 0;
     ::rte_prefetch0(rte_pktmbuf_mtod(buffers[0], const void*));
     for (std::size_t i = 0; i < buffers.size(); ++i) {
         auto* const buffer = buffers[i];
         if (i + 1 < buffers.size()) {
             ::rte_prefetch0(rte_pktmbuf_mtod(buffers[i + 1], const void*));
+        }
+        if (take_predicted(now, *buffer, out[delivered])) [[likely]] {
+            ++delivered;
+            continue;
         }
         if (buffer->nb_segs != 1) [[unlikely]] {
             // Some drivers use less of a buffer than it has. What does not fit into one is longer than any
@@ -205,10 +249,9 @@ std::size_t DpdkQueue::take_burst(Instant now, std::span<rte_mbuf*> buffers, por
             continue;
         }
         deliver(*buffer, frame, datagram, out[delivered++]);
-        bytes += datagram.length;
+        count(stats_.rx_packets);
+        count(stats_.rx_bytes, datagram.length);
     }
-    count(stats_.rx_packets, delivered);
-    count(stats_.rx_bytes, bytes);
     if (delivered != buffers.size()) {
         pmd_glue::give_back_buffers(pool_, std::span(buffers).first(finished));
         mirror_drops();

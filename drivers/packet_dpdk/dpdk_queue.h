@@ -52,6 +52,7 @@ class DpdkQueue final : public port::PacketQueue {
     void release(std::span<const port::RxPacket> packets) override;
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override;
     [[nodiscard]] bool resolve(Instant now, port::Endpoint remote) override;
+    [[nodiscard]] bool lends_buffers() const override { return true; }
     [[nodiscard]] const port::QueueStats& stats() const override { return stats_; }
 
     [[nodiscard]] const net::NetStats& net_stats() const { return stack_.stats(); }
@@ -73,6 +74,9 @@ class DpdkQueue final : public port::PacketQueue {
     void attach_thread();
     void check_link(Instant now);
     void hear_kernel(Instant now, pmd_glue::KernelFrames& frames);
+    [[nodiscard]] std::size_t receive_with_chores(Instant now, std::span<port::RxPacket> out);
+    [[nodiscard]] inline std::size_t poll_device(Instant now, std::span<port::RxPacket> out);
+    [[nodiscard]] inline bool take_predicted(Instant now, rte_mbuf& buffer, port::RxPacket& out);
     [[nodiscard]] std::size_t take_burst(Instant now, std::span<rte_mbuf*> buffers, port::RxPacket* out);
     void deliver(
         rte_mbuf& buffer, std::byte* frame, const net::Datagram& datagram, port::RxPacket& out) const {
@@ -87,6 +91,11 @@ class DpdkQueue final : public port::PacketQueue {
     void run_stack(Instant now);
     void flush_waiting();
     void drop_waiting();
+    [[nodiscard]] inline std::size_t send_own(Instant now, const port::TxPacket& packet);
+    [[nodiscard]] std::size_t send_other_flow(Instant now, const port::TxPacket& packet);
+    [[nodiscard]] std::size_t send_burst(Instant now, std::span<const port::TxPacket> packets);
+    inline void add_payload(
+        const port::TxPacket& packet, rte_mbuf& buffer, std::byte* frame, pmd_glue::PayloadViews::View view);
     void transmit(std::span<rte_mbuf*> buffers);
     [[nodiscard]] std::size_t burst(std::span<rte_mbuf*> buffers);
     [[nodiscard]] bool place(
@@ -153,6 +162,16 @@ class DpdkQueue final : public port::PacketQueue {
     std::size_t local_count_ = 0;
 
     std::array<HandedPacket, kBurst> handed_;  // a member: on the stack it would be filled at each poll
+
+    /// A buffer for packets that are sent alone, if the device copies on transmit and the port has no VLAN.
+    /// It never goes back to the pool, so the headers of its flow stay in it.
+    struct Own {
+        rte_mbuf* buffer = nullptr;
+        const port::Binding* binding = nullptr;  ///< null: it has no headers
+        std::uint32_t ip = 0;                    ///< of the destination
+        std::uint16_t port = 0;
+        net::IpStack::KeptHeaders headers;
+    } own_flow_;
 };
 
 }  // namespace fulmar::drivers

@@ -26,7 +26,81 @@ std::span<const std::byte> payload_of(const port::TxPacket& packet) {
 
 }  // namespace
 
+/// Returns how many the device has taken. Many bursts are one packet, by which a call more would be felt.
+[[gnu::always_inline]] inline std::size_t DpdkQueue::burst(std::span<rte_mbuf*> buffers) {
+    auto ready = static_cast<std::uint16_t>(buffers.size());
+    const pmd_glue::BurstScope scope(guard_);
+    if (tx_flags_ != 0) {
+        // Some drivers want to look at packets whose sums they complete.
+        ready = ::rte_eth_tx_prepare(port_id_, queue_index_, buffers.data(), ready);
+    }
+    return ::rte_eth_tx_burst(port_id_, queue_index_, buffers.data(), ready);
+}
+
+/// Completes a buffer that has its headers at `frame`.
+[[gnu::always_inline]] inline void DpdkQueue::add_payload(
+    const port::TxPacket& packet, rte_mbuf& buffer, std::byte* frame, pmd_glue::PayloadViews::View view) {
+    if (packet.length >= kBorrowBytesMin && view.usable()) {
+        pmd_glue::set_length(buffer, static_cast<std::uint32_t>(net::kHeadersLength));
+        view.chain_behind(buffer, payload_of(packet));
+    } else {
+        std::memcpy(frame + net::kHeadersLength, packet.bytes, packet.length);
+        pmd_glue::set_length(buffer, static_cast<std::uint32_t>(net::kHeadersLength) + packet.length);
+    }
+}
+
+/// Sends a packet of the flow whose headers are in the queue's own buffer, without a call of the pool.
+[[gnu::always_inline]] inline std::size_t DpdkQueue::send_own(Instant now, const port::TxPacket& packet) {
+    rte_mbuf& buffer = *own_flow_.buffer;
+    auto* const frame = static_cast<std::byte*>(buffer.buf_addr) + RTE_PKTMBUF_HEADROOM;
+    if (stack_.complete_headers(own_flow_.headers, payload_of(packet), frame)) [[likely]] {
+        add_payload(packet, buffer, frame, views_.at(0));
+        ::rte_mbuf_refcnt_set(&buffer, 2);  // The device drops one reference.
+        std::uint16_t taken;
+        {
+            const pmd_glue::BurstScope scope(guard_);
+            taken = ::rte_eth_tx_burst(port_id_, queue_index_, &own_flow_.buffer, 1);
+        }
+        ::rte_mbuf_refcnt_set(own_flow_.buffer, 1);
+        ::rte_pktmbuf_reset(own_flow_.buffer);
+        if (taken == 1) [[likely]] {
+            count(stats_.tx_packets);
+            count(stats_.tx_bytes, packet.length);
+            return 1;
+        }
+    }
+    own_flow_.binding = nullptr;
+    return send_burst(now, {&packet, 1});
+}
+
+[[gnu::noinline]] std::size_t DpdkQueue::send_other_flow(Instant now, const port::TxPacket& packet) {
+    rte_mbuf* const buffer = own_flow_.buffer;
+    const auto& binding = *static_cast<const DpdkBinding*>(packet.binding);
+    // Only a binding that was added is removed before it ends.
+    if (buffer == nullptr || sends_by_other_ || !link_up_ || binding.index == DpdkBinding::kNoIndex ||
+        !stack_.keep_headers(
+            binding.source(), packet.destination, own_flow_.headers, rte_pktmbuf_mtod(buffer, std::byte*))) {
+        return send_burst(now, {&packet, 1});
+    }
+    own_flow_.binding = packet.binding;
+    own_flow_.ip = packet.destination.ip.to_v4();
+    own_flow_.port = packet.destination.port;
+    return send_own(now, packet);
+}
+
 std::size_t DpdkQueue::send(Instant now, std::span<const port::TxPacket> packets) {
+    if (packets.size() != 1 || waiting_count_ != 0) {
+        return send_burst(now, packets);
+    }
+    const port::TxPacket& packet = packets.front();
+    if (packet.binding != own_flow_.binding || packet.destination.ip.to_v4() != own_flow_.ip ||
+        packet.destination.port != own_flow_.port) [[unlikely]] {
+        return send_other_flow(now, packet);
+    }
+    return send_own(now, packet);
+}
+
+[[gnu::noinline]] std::size_t DpdkQueue::send_burst(Instant now, std::span<const port::TxPacket> packets) {
     if (packets.empty()) {
         return 0;
     }
@@ -73,13 +147,7 @@ bool DpdkQueue::place(
         if (goes_to_group(frame)) {
             reach_members(packet);
         }
-        if (view.usable() && packet.length >= kBorrowBytesMin) {
-            pmd_glue::set_length(buffer, static_cast<std::uint32_t>(net::kHeadersLength));
-            view.chain_behind(buffer, payload_of(packet));
-        } else {
-            std::memcpy(frame + net::kHeadersLength, packet.bytes, packet.length);
-            pmd_glue::set_length(buffer, static_cast<std::uint32_t>(net::kHeadersLength) + packet.length);
-        }
+        add_payload(packet, buffer, frame, view);
         if (tx_flags_ != 0) {
             buffer.ol_flags = tx_flags_;
             buffer.tx_offload = tx_lengths_;
@@ -118,17 +186,6 @@ void DpdkQueue::transmit(std::span<rte_mbuf*> buffers) {
     if (kept != rest.size()) {
         pmd_glue::give_back_buffers(pool_, rest.subspan(kept));
     }
-}
-
-/// Returns how many the device has taken. Many bursts are one packet, by which a call more would be felt.
-[[gnu::always_inline]] inline std::size_t DpdkQueue::burst(std::span<rte_mbuf*> buffers) {
-    auto ready = static_cast<std::uint16_t>(buffers.size());
-    const pmd_glue::BurstScope scope(guard_);
-    if (tx_flags_ != 0) {
-        // Some drivers want to look at packets whose sums they complete.
-        ready = ::rte_eth_tx_prepare(port_id_, queue_index_, buffers.data(), ready);
-    }
-    return ::rte_eth_tx_burst(port_id_, queue_index_, buffers.data(), ready);
 }
 
 void DpdkQueue::flush_waiting() {

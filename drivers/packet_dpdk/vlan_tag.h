@@ -24,6 +24,12 @@ class VlanTag {
         return wire::kEthernetHeaderLength + (id_ != 0 ? kLength : 0);
     }
 
+    [[nodiscard]] bool is_none() const { return id_ == 0; }
+    /// The port has no tag, and the device has taken none off this frame.
+    [[nodiscard]] bool is_absent_from(const rte_mbuf& buffer) const {
+        return id_ == 0 && (buffer.ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED) == 0;
+    }
+
     /// False if the frame is of another VLAN.
     [[nodiscard]] bool take_off(rte_mbuf& buffer) const {
         constexpr std::uint16_t kIdMask = 0x0FFF;

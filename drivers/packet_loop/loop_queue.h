@@ -48,6 +48,7 @@ class LoopQueue final : public port::PacketQueue {
     [[nodiscard]] std::size_t receive(Instant now, std::span<port::RxPacket> out) override;
     void release(std::span<const port::RxPacket> packets) override;
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override;
+    [[nodiscard]] bool lends_buffers() const override { return true; }
     [[nodiscard]] const port::QueueStats& stats() const override { return stats_; }
 
     /// Under the port's lock. False when there is no room.

@@ -142,6 +142,13 @@ struct ReceiveTransport : Transport {
     /// there is a sender, and no stream begins until one arrives.
     base::Backoff setup_backoff{milliseconds(20), seconds(1)};
 
+    /// What the next packet probably is.
+    struct Expected {
+        transport::Image* image = nullptr;  ///< had the last data; none where packets get timestamps
+        std::int32_t passes = 0;            ///< so many packets are not held, since no handler took the last
+        std::int32_t next_passes = 0;       ///< if that happens again
+    } expected;
+
     int images_awaited = 0;  ///< those in the making of what came by it; conductor
     std::string key;         ///< a destination as its channel names it; conductor
 

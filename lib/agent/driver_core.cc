@@ -207,7 +207,11 @@ void DriverCore::create_network_agents() {
     }
     sender_ = std::make_unique<Sender>(std::move(sender));
     receiver.sender = needs_one_network_thread_ ? sender_.get() : nullptr;
+    const bool lends = receiver.queues.size() == 1 && receiver.queues.front()->lends_buffers();
     receiver_ = std::make_unique<Receiver>(std::move(receiver));
+    if (parts_.lane != nullptr && lends) {
+        fast_path_ = std::make_unique<FastPath>(parts_.lane, *parts_.ports.front(), *sender_, *receiver_);
+    }
 }
 
 int DriverCore::poll_conductor(Instant now) {
@@ -249,9 +253,23 @@ int DriverCore::poll_active_streams(Instant now) {
     return sent + receiver_->poll(now);
 }
 
+[[gnu::flatten]] int DriverCore::poll_inline(Instant now, bool with_resource) {
+    if (fast_path_ == nullptr) {
+        return poll_agents(now, with_resource);
+    }
+    return fast_path_->poll(now, [this, with_resource](Instant at, FastPath::Traffic traffic) {
+        if (traffic.sent + traffic.received > 0) {
+            network_work_ += traffic.sent + traffic.received;
+            network_worked_ = at;
+            has_flushed_ = traffic.sent > 0;
+        }
+        return poll_agents(at, with_resource);
+    });
+}
+
 /// Timers and the conductor run in the cycle after a flush, while its packets are on their way. Then they
 /// wait for kAnswerWithin, so that an answer does not find the thread busy with them.
-int DriverCore::poll_inline(Instant now, bool with_resource) {
+[[gnu::noinline]] int DriverCore::poll_agents(Instant now, bool with_resource) {
     const bool expects_answer = !has_flushed_ && now < answer_expected_until_;
     if (std::exchange(has_flushed_, false)) {
         answer_expected_until_ = now + kAnswerWithin;
@@ -288,6 +306,7 @@ void DriverCore::close(Instant now) {
         now = now + milliseconds(1);
         (void)poll_inline(now);
     }
+    (void)take_back();
     port_counters_.update();
     commands_.set_consumer_heartbeat_ms(-1);
     if (parts_.options.dir_delete_on_shutdown) {

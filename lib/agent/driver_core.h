@@ -14,6 +14,7 @@
 #include "agent/driver_directory.h"
 #include "agent/driver_errors.h"
 #include "agent/driver_options.h"
+#include "agent/fast_path.h"
 #include "agent/loss_bridge.h"
 #include "agent/port_counters.h"
 #include "agent/receiver.h"
@@ -46,6 +47,8 @@ struct DriverParts {
     std::function<void(observe::CountersManager& counters, std::int64_t now_ms)> add_counters;
     /// Hears what is no error and yet worth a line to the user.
     std::function<void(const std::string& line)> on_notice;
+    /// Shared with the clients of this process by a driver that only poll_inline serves; none: no fast path.
+    std::shared_ptr<port::Lane> lane;
 };
 
 /// The agents that one thread polls.
@@ -75,6 +78,9 @@ class DriverCore {
     int poll_inline(Instant now, bool with_resource = true);
     /// Sends what was offered since poll_inline, and does nothing else.
     int flush_inline() {
+        if (fast_path_ != nullptr) {
+            return fast_path_->flush();
+        }
         const int sent = sender_->flush();
         network_work_ += sent;
         has_flushed_ = has_flushed_ || sent > 0;
@@ -88,6 +94,8 @@ class DriverCore {
     /// Ends what is open, tells clients by the heartbeat, and deletes the directory if asked to. Nobody else
     /// may poll any more. Idempotent.
     void close(Instant now);
+    /// After close(): a handler still reads a buffer, so this object and its port must stay.
+    [[nodiscard]] bool is_lending() const { return fast_path_ != nullptr && fast_path_->is_lending(); }
 
     [[nodiscard]] const DriverOptions& options() const { return parts_.options; }
     [[nodiscard]] const layout::CncFile& cnc() const { return files_.cnc; }
@@ -111,8 +119,14 @@ class DriverCore {
         has_flushed_ = false;
         answer_expected_until_ = {};
         conductor_polled_ = {};
+        if (fast_path_ != nullptr) {
+            fast_path_->end_quiet();
+        }
     }
+    /// Inserts a packet that is held for a handler. True: there was one.
+    bool take_back() { return fast_path_ != nullptr && fast_path_->take_back() > 0; }
     int poll_active_streams(Instant now);
+    int poll_agents(Instant now, bool with_resource);
 
     DriverParts parts_;
     port::DirectoryHold hold_;
@@ -151,6 +165,7 @@ class DriverCore {
     std::unique_ptr<Sender> sender_;
     std::unique_ptr<Receiver> receiver_;
     std::unique_ptr<Conductor> conductor_;
+    std::unique_ptr<FastPath> fast_path_;
 
     // Each is written by its agent's thread.
     alignas(base::kCacheLineBytes) CycleMonitor conductor_cycle_;

@@ -41,6 +41,7 @@ void DriverWatch::announce() {
         return;
     }
     if (agents_.receiver) {
+        (void)core->take_back();
         core->receiver_->end_quiet();
     }
     if (agents_.conductor && agents_.sender) {
@@ -56,6 +57,9 @@ void DriverWatch::plan(Instant now, wake::Nap& nap) {
     const wake::Bells* bells = core->files_.bells.get();
     const bool has_silent_client = bells == nullptr || bells->file().has_silent_client();
     nap.end_by(now + core->options().stall_threshold / 2);
+    if (agents_.receiver && core->take_back()) {
+        nap.end_by(now);
+    }
     if (agents_.sender) {
         const std::uint64_t additions = core->sender_->additions();
         if (std::exchange(additions_seen_, additions) != additions && seat() != nullptr) {

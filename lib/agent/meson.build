@@ -12,6 +12,7 @@ agent_sources = files(
     'driver_watch.cc',
     'endpoint_counters.cc',
     'endpoint_table.cc',
+    'fast_path.cc',
     'images.cc',
     'ipc_publications.cc',
     'log_files.cc',

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "agent/fast_path.h"
 #include "agent/receiver_detail.h"
 #include "agent/sender.h"
 #include "base/assert.h"
@@ -35,7 +36,7 @@ constexpr Duration kPendingCheckInterval = milliseconds(100);
 }
 }  // namespace
 
-Receiver::Receiver(ReceiverContext context) : context_(std::move(context)), received_(port::kBurstMax) {}
+Receiver::Receiver(ReceiverContext context) : context_(std::move(context)) {}
 
 int Receiver::poll(Instant now) {
     check_for_stall(now);
@@ -80,24 +81,47 @@ int Receiver::poll_queues(Instant now) {
     int work = 0;
     for (port::PacketQueue* queue : context_.queues) {
         const std::size_t count = queue->receive(now, received_);
-        for (std::size_t i = 0; i < count; ++i) {
-            bytes_received_ += received_[i].length;
-            Transport& transport = Transport::of(*received_[i].binding);
-            if (transport.kind == EndpointKind::kReceive) {
-                on_datagram(now, static_cast<ReceiveTransport&>(transport), received_[i]);
-            } else if (context_.sender != nullptr) {
-                context_.sender->on_datagram(now, send_endpoint_of(transport), received_[i]);
-            }
+        if (count == 0) {
+            continue;
         }
-        if (count > 0) {
-            if (listeners_ != 0) [[unlikely]] {
-                context_.bells->ring(std::exchange(listeners_, 0));
-            }
+        if (count > 1 || fast_path_ == nullptr || !fast_path_->hold(received_[0])) {
+            on_packets(now, {received_.data(), count});
             queue->release({received_.data(), count});
-            work += static_cast<int>(count);
         }
+        work += static_cast<int>(count);
     }
     return work;
+}
+
+[[gnu::noinline]] void Receiver::on_packets(Instant now, std::span<const port::RxPacket> packets) {
+    for (const port::RxPacket& packet : packets) {
+        on_packet(now, packet);
+    }
+    if (listeners_ != 0) [[unlikely]] {
+        context_.bells->ring(std::exchange(listeners_, 0));
+    }
+}
+
+inline void Receiver::on_packet(Instant now, const port::RxPacket& packet) {
+    bytes_received_ += packet.length;
+    Transport& any = Transport::of(*packet.binding);
+    if (any.kind != EndpointKind::kReceive) {
+        if (context_.sender != nullptr) {
+            context_.sender->on_datagram(now, send_endpoint_of(any), packet);
+        }
+        return;
+    }
+    auto& transport = static_cast<ReceiveTransport&>(any);
+    transport::Image* image = transport.expected.image;
+    if (image == nullptr || !image->is_next(packet.bytes, packet.length)) {
+        return on_datagram(now, transport, packet);
+    }
+    transport.on_heard(now);
+    images_.wake(*image);
+    image->on_next(now, origin_of(transport, packet), packet.bytes, static_cast<std::int32_t>(packet.length));
+    if (image->log().is_heeded()) [[unlikely]] {
+        note_arrival(*image, packet);
+    }
 }
 
 void Receiver::end_quiet() {
@@ -219,10 +243,12 @@ void Receiver::on_data(Instant now, ReceiveTransport& transport, const port::RxP
     StreamInterest& stream = **found;
     const SessionEntry* entry = stream.entries.find(key_of(session_id));
     if (entry != nullptr && entry->image != nullptr) {
+        transport::Image& image = *entry->image;
         if (endpoint.timestamps.media_receive || endpoint.timestamps.channel_receive) {
             write_timestamps(endpoint.timestamps, packet);
+        } else if (!is_heartbeat(packet)) {
+            transport.expected.image = &image;
         }
-        transport::Image& image = *entry->image;
         images_.wake(image);
         image.on_data(
             now, origin_of(transport, packet), packet.bytes, static_cast<std::int32_t>(packet.length));

@@ -3,6 +3,7 @@
 /// threads: one; commands arrive over `commands`.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -25,6 +26,7 @@
 
 namespace fulmar::agent {
 
+class FastPath;
 class Sender;
 
 /// Sessions remembered per stream without an image; beyond it unknown sessions are ignored and counted, so
@@ -56,7 +58,12 @@ class Receiver {
     /// Whether every image rests.
     [[nodiscard]] bool is_idle() const { return images_.active().empty(); }
 
-    void on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
+    /// Where a queue puts the packets that it receives.
+    [[nodiscard]] std::span<port::RxPacket> burst() { return received_; }
+    /// Handles packets that the caller has received, and will release.
+    void on_packets(Instant now, std::span<const port::RxPacket> packets);
+    /// While this is set, poll() lets it hold a packet that came alone.
+    void hold_by(FastPath* fast_path) { fast_path_ = fast_path; }
 
     /// Wakes the subscribers that sleep on an image. Call this after writing to its log.
     void tell_readers(const transport::Image& image) const {
@@ -69,6 +76,8 @@ class Receiver {
     void plan_sleep(bool has_silent_client, wake::Nap& nap) const;
 
   private:
+    void on_packet(Instant now, const port::RxPacket& packet);
+    void on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
     void check_for_stall(Instant now);
     int drain_commands(Instant now);
     int poll_queues(Instant now);
@@ -101,7 +110,8 @@ class Receiver {
     std::vector<std::pair<transport::Image*, Instant>> at_rest_;  ///< of one duty cycle
     ReceiverCommand command_;  // a member: on the stack it would be initialised at each poll
     transport::TransmitBatch batch_;
-    std::vector<port::RxPacket> received_;
+    std::array<port::RxPacket, port::kBurstMax> received_;
+    FastPath* fast_path_ = nullptr;
     Instant next_pending_check_;
     std::size_t controls_ = 0;         ///< transports that ask for setups by themselves
     std::int64_t bytes_received_ = 0;  ///< not added to the shared counter yet

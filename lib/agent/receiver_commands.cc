@@ -150,6 +150,11 @@ void Receiver::remove_image(ReceiveChannelEndpoint& endpoint, transport::Image& 
             endpoint_forget(endpoint, image.stream_id());
         }
     }
+    for (ReceiveTransport* transport : endpoint.polled) {
+        if (transport->expected.image == &image) {
+            transport->expected = {};
+        }
+    }
     images_.remove(image);
     // SYNC(image.released): release; the conductor may free it from here on.
     image.released_by_receiver.store(true, std::memory_order_release);

@@ -135,6 +135,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
             endpoint.publications.erase(stream_key(publication.session_id(), publication.stream_id()));
             publications_.remove(publication);
             claims_.remove(publication);
+            expected_ = expected_ == &publication ? nullptr : expected_;
             // SYNC(publication.released): release; the conductor may free it from here on.
             publication.released_by_sender.store(true, std::memory_order_release);
             break;
@@ -193,6 +194,9 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
     SendChannelEndpoint& endpoint = send_endpoint_of(Transport::of(*publication.options().binding));
     if (const auto& offset = endpoint.timestamps.channel_send) {
         publication.write_timestamps(batch_, *offset, context_.clock->epoch_ns());
+    } else if (batch_.note(0).kind == transport::TransmitBatch::Kind::kData &&
+               endpoint.destinations == nullptr) {
+        expected_ = &publication;
     }
     const std::size_t taken = endpoint.destinations == nullptr
                                   ? endpoint.transport.queue->send(now, batch_.packets())
@@ -214,6 +218,24 @@ int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
     }
     context_.system[SystemCounter::kBytesSent].increment_relaxed(bytes);
     return static_cast<int>(taken);
+}
+
+bool Sender::send_expected(Instant now) {
+    if (expected_ == nullptr) {
+        return false;
+    }
+    const port::TxPacket packet = expected_->next_frame();
+    if (packet.length == 0 || Transport::of(*packet.binding).queue->send(now, {&packet, 1}) == 0) {
+        return false;
+    }
+    expected_->on_frame_sent(now, packet.length);
+    publications_.wake(*expected_);
+    expected_->show_resting(false);
+    if (expected_->sender_position() >= expected_->tell_at) [[unlikely]] {
+        tell_progress(*expected_);
+    }
+    context_.system[SystemCounter::kBytesSent].increment_relaxed(packet.length);
+    return true;
 }
 
 void Sender::check_destinations(Instant now) {

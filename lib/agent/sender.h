@@ -48,6 +48,20 @@ class Sender {
     void wake_due(Instant now) { publications_.wake_due(now); }
     /// The part of a duty cycle that sends, at the time of the last poll. Returns work done.
     int flush();
+    /// Whether no active publication has anything to do, and no producer has rung.
+    [[nodiscard]] bool is_quiet(Instant now) const {
+        for (const transport::NetworkPublication* publication : publications_.active()) {
+            if (!publication->is_quiet(now)) {
+                return false;
+            }
+        }
+        return !context_.bell.is_rung();
+    }
+    /// The publication that sent the last data, among those with one destination and without timestamps.
+    /// Null: none.
+    [[nodiscard]] transport::NetworkPublication* expected() const { return expected_; }
+    /// Sends that publication's next_frame(). False: it has none, or the port has no room.
+    bool send_expected(Instant now);
     /// When a status message last connected a publication.
     [[nodiscard]] Instant last_connection() const { return last_connection_; }
 
@@ -95,6 +109,7 @@ class Sender {
     transport::Schedule<transport::NetworkPublication> publications_;
     std::vector<std::pair<transport::NetworkPublication*, Instant>> at_rest_;  ///< of one duty cycle
     Claims claims_;
+    transport::NetworkPublication* expected_ = nullptr;
     std::vector<SendChannelEndpoint*> multi_destination_;  ///< endpoints
     std::size_t round_robin_ = 0;
     std::int32_t cycles_sent_ = 0;  ///< since the queues were looked at

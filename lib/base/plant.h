@@ -39,6 +39,8 @@ enum class Plant : int {
     kDeadReceiverStays,        ///< a receiver that fell silent is waited for all the same
     kDestinationStays,         ///< a removed destination is still sent to
     kOneReceiverLearned,       ///< only the first receiver that asks becomes a destination
+    kAnyFrameIsNext,           ///< a frame is taken for the next one, whatever its offset
+    kAnswerBeyondWindow,       ///< a frame that leaves at once does not heed its receiver's limit
     // term
     kInsertDropsTail,       ///< the end of a packet's last block is not copied
     kScanIgnoresLimit,      ///< a packet grows beyond what it may hold
@@ -51,6 +53,7 @@ enum class Plant : int {
     kClientNeverTimesOut,  ///< a dead client's resources are kept
     kNeverRejoins,         ///< a session that cooled down never comes back
     kAnswerToAnybody,      ///< a response goes to the first that waits for any
+    kLentFrameForgotten,   ///< a frame that a handler has read from the device's buffer is not inserted
     // archive
     kAcknowledgedBeforeSync,        ///< durable counts what a sync is only asked for
     kSyncErrorSwallowed,            ///< a sync that failed is taken for one that did not

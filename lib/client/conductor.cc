@@ -61,7 +61,11 @@ Conductor::Conductor(ClientOptions options, ClientPorts ports, DriverLink link)
       heartbeat_(client_id_, options_.name.substr(0, kNameMax)),
       last_poll_(ports.clock->now()),
       next_keepalive_(last_poll_ + options_.keepalive_interval),
-      next_timer_(next_keepalive_) {}
+      next_timer_(next_keepalive_) {
+    if (options_.lane != nullptr) {
+        options_.lane->attach_client();
+    }
+}
 
 Conductor::~Conductor() = default;
 

@@ -201,6 +201,7 @@ Result<std::unique_ptr<Image>> Conductor::make_image(const layout::AvailableImag
             "the driver gave an image an invalid start position: " + std::to_string(init.join_position));
     }
     init.conductor = this;
+    init.lane = options_.lane.get();
     init.mapping = std::move(log.mapping);
     init.log = log.log;
     init.correlation_id = event.image_correlation_id;

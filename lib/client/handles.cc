@@ -6,7 +6,10 @@ namespace fulmar {
 namespace client {
 
 OfferResult PublicationBase::tell_all(std::int64_t position) const {
-    tell_driver(position);
+    port::Lane* lane = init_.conductor->options().lane.get();
+    if (lane == nullptr || position < 0 || !lane->answer(init_.original_registration_id)) {
+        tell_driver(position);
+    }
     // Of the refusals, only an admin action may have written something: the padding at a term's end.
     if (position >= 0 || position == OfferResult::kAdminAction) {
         init_.audience.tell();

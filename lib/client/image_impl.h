@@ -11,7 +11,8 @@ int Image::bounded_poll(Handler&& handler, std::int64_t limit_position, int frag
     if (is_closed() || from >= limit_position) [[unlikely]] {
         return 0;
     }
-    const Window at = window(from, limit_position);
+    const port::Lane::Loan loan(init_.lane, init_.correlation_id, from, limit_position);
+    const Window at = window(loan, from, limit_position);
     int fragments = 0;
     const auto deliver = [&](const std::byte* frame, std::int32_t length) {
         if (length >= wire::kDataHeaderLength) [[likely]] {
@@ -36,7 +37,8 @@ int Image::bounded_controlled_poll(Handler&& handler, std::int64_t limit_positio
     if (is_closed() || from >= limit_position) [[unlikely]] {
         return 0;
     }
-    const Window at = window(from, limit_position);
+    const port::Lane::Loan loan(init_.lane, init_.correlation_id, from, limit_position);
+    const Window at = window(loan, from, limit_position);
     int fragments = 0;
     std::int64_t aborted_at = kNoLimit;
     const auto deliver = [&](const std::byte* frame, std::int32_t length) {

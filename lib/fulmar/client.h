@@ -29,6 +29,7 @@ namespace fulmar {
 namespace port {
 class MemoryMap;
 class Clock;
+class Lane;
 }  // namespace port
 
 namespace client {
@@ -87,6 +88,9 @@ struct ClientOptions {
     /// Destroying this client or one of its subscriptions calls no handler; only close() does. Set it when
     /// the handlers use the object that owns the client, whose other members may be destroyed first.
     bool quiet_destruction = false;
+    /// Internal: for Fulmar's own libraries; programs should not use it. connect() sets it if the driver is
+    /// an inline one of this process.
+    std::shared_ptr<port::Lane> lane;
 };
 
 /// Instead of the client-wide handlers, for one subscription.

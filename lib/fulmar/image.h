@@ -18,6 +18,7 @@
 #include "fulmar/result.h"
 #include "layout/log_buffer.h"
 #include "observe/counters.h"
+#include "port/lane.h"
 #include "port/memory_map.h"
 #include "term/read.h"
 
@@ -28,6 +29,7 @@ class Conductor;
 
 struct ImageInit {
     Conductor* conductor = nullptr;  ///< outlives every image
+    port::Lane* lane = nullptr;      ///< of an inline driver; lives as long as the conductor
     std::shared_ptr<port::Mapping> mapping;
     layout::LogBuffer log;
     observe::Counter position;
@@ -166,6 +168,12 @@ class Image {
                                   ~std::int64_t{wire::kFrameAlignment - 1};
         return {init_.log.term(base::partition_of_position(position, init_.log.shift())), base_position,
             offset, static_cast<std::int32_t>(room)};
+    }
+    /// A frame that an inline driver lends stands in for the term.
+    [[nodiscard]] Window window(
+        const port::Lane::Loan& loan, std::int64_t position, std::int64_t limit_position) const {
+        return loan ? Window{loan.frame().bytes, position, 0, loan.frame().length}
+                    : window(position, limit_position);
     }
     /// Whether everything in front of `position` has come. Beyond that a log of a full file system may have
     /// no pages, and looking there would end the process.

@@ -28,6 +28,10 @@ class Bell {
         std::atomic_ref(*word_).fetch_or(
             std::uint64_t{1} << bit_of(registration_id), std::memory_order_release);
     }
+    /// relaxed: answer() orders what follows.
+    [[nodiscard]] bool is_rung() const {
+        return std::atomic_ref(*word_).load(std::memory_order_relaxed) != 0;
+    }
     /// The bits that were rung since the last answer.
     [[nodiscard]] std::uint64_t answer() const {
         const std::atomic_ref word(*word_);

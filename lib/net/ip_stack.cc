@@ -11,6 +11,7 @@ namespace fulmar::net {
 namespace {
 
 constexpr std::uint32_t kBroadcastIp = 0xFFFF'FFFF;
+constexpr Duration kConfirmInterval = milliseconds(100);
 
 std::uint32_t mask_of(int prefix_length) {
     return prefix_length <= 0 ? 0 : ~std::uint32_t{0} << (32 - prefix_length);
@@ -46,10 +47,28 @@ IpStack::IpStack(const IpStackOptions& options)
 void IpStack::bind(std::uint16_t udp_port, std::uint16_t binding) {
     FULMAR_ASSERT(binding != 0xFFFF, "stored plus one");
     bindings_[udp_port] = static_cast<std::uint16_t>(binding + 1);
+    forget_flows();
 }
 
 void IpStack::unbind(std::uint16_t udp_port) {
     bindings_[udp_port] = 0;
+    forget_flows();
+}
+
+void IpStack::forget_flows() {
+    for (Flow& flow : flows_) {
+        flow.until = Instant{INT64_MIN};
+    }
+}
+
+/// Of a predicted frame, whose lengths are checked.
+bool IpStack::are_sums_accepted(std::span<const std::byte> frame, RxHints hints) {
+    const auto packet = frame.subspan(kIpOffset);
+    const auto ip = wire::parse_ipv4(packet);
+    const auto udp = wire::parse_udp(frame.subspan(kUdpOffset));
+    return ip && udp && hints.ip != RxHints::Check::kBad &&
+           (hints.ip == RxHints::Check::kGood || wire::ipv4_checksum_ok(packet.first(ip->header_length))) &&
+           udp_checksum_accepted(frame.subspan(kUdpOffset, udp->length), *ip, *udp, hints);
 }
 
 bool IpStack::is_broadcast(std::uint32_t ip) const {
@@ -69,6 +88,15 @@ Verdict IpStack::drop(std::uint64_t& reason) {
 }
 
 Verdict IpStack::classify(Instant now, std::span<const std::byte> frame, RxHints hints, Datagram& out) {
+    const auto hints_of = [hints] { return hints; };
+    if (hints.ip == RxHints::Check::kBad || !is_predicted(now, frame, hints_of, out, out.binding)) {
+        return take_apart(now, frame, hints, out);
+    }
+    out.offset = kHeadersLength;
+    return Verdict::kDatagram;
+}
+
+Verdict IpStack::take_apart(Instant now, std::span<const std::byte> frame, RxHints hints, Datagram& out) {
     if (frame.size() < wire::kEthernetHeaderLength) {
         return drop(stats_.rx_truncated);
     }
@@ -110,6 +138,12 @@ Verdict IpStack::on_ipv4(Instant now, std::span<const std::byte> frame, RxHints 
         const auto verdict = on_udp(segment, *ip, hints, out);
         if (verdict == Verdict::kDatagram || verdict == Verdict::kForSeveral) {
             hear(now, ip->source, from);
+        }
+        if (verdict == Verdict::kDatagram && ip->destination == options_.ip && out.offset == kHeadersLength) {
+            Flow& flow = flow_of(frame.data());
+            flow.until = (heard_ip_ == ip->source ? heard_at_ : now) + kConfirmInterval;
+            std::memcpy(flow.bytes.data(), frame.data(), kHeadersLength);
+            flow.binding = out.binding;
         }
         return verdict;
     }
@@ -246,7 +280,6 @@ void IpStack::overhear(Instant now, std::span<const std::byte> frame) {
 
 /// Confirms a neighbour, but does not look it up for every packet of a stream.
 void IpStack::hear(Instant now, std::uint32_t ip, const wire::MacAddress& mac) {
-    constexpr Duration kConfirmInterval = milliseconds(100);
     if (ip == heard_ip_ && mac == heard_mac_ && now < heard_at_ + kConfirmInterval) {
         return;
     }

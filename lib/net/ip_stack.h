@@ -13,6 +13,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <memory>
 #include <span>
 #include <vector>
@@ -118,6 +119,12 @@ class IpStack {
     /// Takes a received frame apart, padding and all. `out` is set for kDatagram and kForSeveral only.
     [[nodiscard]] Verdict classify(
         Instant now, std::span<const std::byte> frame, RxHints hints, Datagram& out);
+    /// The part of classify() that knows a datagram by the headers of an earlier one. Its payload follows
+    /// kHeadersLength bytes, and `out` gets its `length` and `source`. hints_of() is called only if checksums
+    /// are verified. False: it has done nothing.
+    template <class HintsOf, class Out>
+    [[nodiscard, gnu::always_inline]] inline bool is_predicted(
+        Instant now, std::span<const std::byte> frame, HintsOf hints_of, Out& out, std::uint16_t& binding);
     /// Who else gets the last datagram that was kForSeveral, each a copy of its own.
     [[nodiscard]] std::span<const GroupMember> others() const { return others_; }
     /// Learns from an ARP frame that another stack of this address has heard and answered.
@@ -130,6 +137,15 @@ class IpStack {
     /// Writes kHeadersLength bytes before a payload; reads the payload only for TxChecksum::kFull.
     [[nodiscard]] TxOutcome build_headers(Instant now, TxSource source, const port::Endpoint& destination,
         std::span<const std::byte> payload, std::byte* out);
+    /// Headers of one flow that stay in a buffer from datagram to datagram.
+    struct KeptHeaders;
+    /// Writes the headers of a flow to one host that build_headers() has served lately, except for what
+    /// depends on the payload. False: there are none such, and nothing is written.
+    [[nodiscard]] bool keep_headers(
+        TxSource source, const port::Endpoint& destination, KeptHeaders& kept, std::byte* out);
+    /// Completes those headers for a payload. False: they are out of date, or the payload is too long.
+    [[nodiscard, gnu::always_inline]] inline bool complete_headers(
+        const KeptHeaders& kept, std::span<const std::byte> payload, std::byte* out);
     /// The bindings here that get what is sent to a group, as well as the wire.
     [[nodiscard]] std::span<const GroupMember> members(const port::Endpoint& group) const {
         return groups_.find(group.ip.to_v4(), group.port);
@@ -164,6 +180,9 @@ class IpStack {
 
   private:
     static constexpr std::size_t kTemplates = 64;
+    static constexpr std::size_t kFlows = 16;
+    static constexpr std::size_t kIpOffset = wire::kEthernetHeaderLength;
+    static constexpr std::size_t kUdpOffset = kIpOffset + wire::kIpv4HeaderLength;
 
     /// Headers for one flow, with the sums of what does not change from packet to packet.
     struct alignas(64) Template {
@@ -171,10 +190,17 @@ class IpStack {
         std::uint64_t version = 0;    // of the neighbour table; 0 is never current
         std::uint32_t neighbour = 0;  // none of a group
         std::uint8_t ttl = 0;         // as asked for
-        wire::ChecksumSum ip_sum;
+        std::uint16_t ip_sum = 0;     // folded
         wire::ChecksumSum pseudo_sum;
         wire::ChecksumSum ports_sum;
         std::array<std::byte, kHeadersLength> bytes{};
+    };
+    /// The headers of a datagram that has passed every check. Another one that differs from it only in its
+    /// lengths, identification and checksums needs only those checked.
+    struct alignas(64) Flow {
+        Instant until{INT64_MIN};  ///< then its neighbour is confirmed again
+        std::array<std::byte, kHeadersLength> bytes{};
+        std::uint16_t binding = 0;
     };
     struct Parked {
         bool used = false;
@@ -185,6 +211,14 @@ class IpStack {
         std::uint64_t order = 0;
     };
 
+    /// By the low bytes of both ports.
+    [[nodiscard]] Flow& flow_of(const std::byte* frame) {
+        return flows_[std::to_integer<std::size_t>(frame[kUdpOffset + 1] ^ frame[kUdpOffset + 3]) % kFlows];
+    }
+    [[nodiscard]] bool are_sums_accepted(std::span<const std::byte> frame, RxHints hints);
+    void forget_flows();
+    [[nodiscard]] Verdict take_apart(
+        Instant now, std::span<const std::byte> frame, RxHints hints, Datagram& out);
     [[nodiscard]] Verdict drop(std::uint64_t& reason);
     [[nodiscard]] Verdict on_ipv4(
         Instant now, std::span<const std::byte> frame, RxHints hints, Datagram& out);
@@ -219,7 +253,11 @@ class IpStack {
     [[nodiscard]] TxOutcome resolve_route(Instant now, const Route& route, std::uint32_t& neighbour);
     [[nodiscard]] TxOutcome fill_template(
         Instant now, TxSource source, const port::Endpoint& destination, std::uint64_t key, Template& t);
-    void write_headers(
+    static void write_headers(
+        const Template& t, std::span<const std::byte> payload, TxChecksum checksum, std::byte* out);
+    [[gnu::always_inline]] static inline void write_lengths_and_sums(
+        const Template& t, std::span<const std::byte> payload, TxChecksum checksum, std::byte* out);
+    static void write_udp_checksum(
         const Template& t, std::span<const std::byte> payload, TxChecksum checksum, std::byte* out);
     [[nodiscard]] Template& template_for(std::uint64_t key);
 
@@ -239,6 +277,7 @@ class IpStack {
     std::span<const GroupMember> others_;
     IgmpHost igmp_;
     std::vector<Template> templates_;
+    std::array<Flow, kFlows> flows_{};
 
     std::vector<Parked> parked_;
     std::unique_ptr<std::byte[]> parked_memory_;
@@ -250,5 +289,75 @@ class IpStack {
     wire::MacAddress heard_mac_;
     Instant heard_at_;
 };
+
+struct IpStack::KeptHeaders : private Template {
+    friend class IpStack;
+};
+
+inline bool IpStack::complete_headers(
+    const KeptHeaders& kept, std::span<const std::byte> payload, std::byte* out) {
+    if (kept.version != neighbours_.version() || payload.size() > payload_max()) [[unlikely]] {
+        return false;
+    }
+    neighbours_.mark_used(kept.neighbour);
+    write_lengths_and_sums(kept, payload, options_.tx_checksum, out);
+    return true;
+}
+
+inline void IpStack::write_lengths_and_sums(
+    const Template& t, std::span<const std::byte> payload, TxChecksum checksum, std::byte* out) {
+    const auto udp_length = static_cast<std::uint16_t>(wire::kUdpHeaderLength + payload.size());
+    const auto total_length = static_cast<std::uint16_t>(wire::kIpv4HeaderLength + udp_length);
+    const std::uint32_t sum = std::uint32_t{t.ip_sum} + total_length;
+    wire::store_be16(out + kIpOffset + wire::kIpv4TotalLengthOffset, total_length);
+    wire::store_be16(
+        out + kIpOffset + wire::kIpv4ChecksumOffset, static_cast<std::uint16_t>(~(sum + (sum >> 16))));
+    wire::store_be16(out + kUdpOffset + wire::kUdpLengthOffset, udp_length);
+    if (checksum != TxChecksum::kNone) {  // the template has 0
+        write_udp_checksum(t, payload, checksum, out);
+    }
+}
+
+template <class HintsOf, class Out>
+inline bool IpStack::is_predicted(
+    Instant now, std::span<const std::byte> frame, HintsOf hints_of, Out& out, std::uint16_t& binding) {
+    if (frame.size() < kHeadersLength) {
+        return false;
+    }
+    const std::byte* bytes = frame.data();
+    const Flow& flow = flow_of(bytes);
+    const auto differs = [&]<class Word>(Word, std::size_t at) {
+        return base::load_le<Word>(bytes, at) != base::load_le<Word>(flow.bytes.data(), at);
+    };
+    constexpr std::size_t kFragmentTtlAndProtocol = kIpOffset + 6;
+    constexpr std::size_t kAddresses = kIpOffset + 12;
+    // The first 16 bytes reach up to the IP packet's length.
+    if (now >= flow.until || differs(std::uint64_t{}, 0) || differs(std::uint64_t{}, 8) ||
+        differs(std::uint32_t{}, kFragmentTtlAndProtocol) || differs(std::uint64_t{}, kAddresses) ||
+        differs(std::uint32_t{}, kUdpOffset)) {
+        return false;
+    }
+    const std::size_t udp_length = wire::load_be16(bytes + kUdpOffset + wire::kUdpLengthOffset);
+    if (udp_length < wire::kUdpHeaderLength || kUdpOffset + udp_length > frame.size() ||
+        wire::load_be16(bytes + kIpOffset + wire::kIpv4TotalLengthOffset) !=
+            wire::kIpv4HeaderLength + udp_length) {
+        return false;
+    }
+    if (options_.rx_verify) {
+        const RxHints hints = hints_of();
+        const bool are_good = hints.ip == RxHints::Check::kGood && hints.udp == RxHints::Check::kGood;
+        if (!are_good && !are_sums_accepted(frame, hints)) {
+            return false;
+        }
+    }
+    out.length = static_cast<std::uint32_t>(udp_length - wire::kUdpHeaderLength);
+    binding = flow.binding;
+    out.source.ip.bytes = {};
+    std::memcpy(out.source.ip.bytes.data(), bytes + kAddresses, sizeof(std::uint32_t));
+    out.source.ip.family = port::IpAddress::Family::kV4;
+    out.source.port = wire::load_be16(bytes + kUdpOffset);
+    base::count(stats_.rx_udp);
+    return true;
+}
 
 }  // namespace fulmar::net

@@ -9,8 +9,6 @@ namespace fulmar::net {
 
 namespace {
 
-constexpr std::size_t kIpOffset = wire::kEthernetHeaderLength;
-constexpr std::size_t kUdpOffset = kIpOffset + wire::kIpv4HeaderLength;
 constexpr std::uint8_t kGroupTtl = 1;
 
 std::uint64_t key_of(std::uint16_t source_port, const port::Endpoint& destination) {
@@ -49,6 +47,7 @@ TxOutcome IpStack::resolve_route(Instant now, const Route& route, std::uint32_t&
     neighbour = neighbours_.need(now, route.next_hop);
     if (neighbour == NeighbourTable::kNone || !neighbours_.usable(neighbour)) {
         heard_ip_ = 0;  // the next datagram from there may be the answer
+        forget_flows();
         return TxOutcome::kUnresolved;
     }
     neighbours_.mark_used(neighbour);
@@ -85,7 +84,7 @@ TxOutcome IpStack::fill_template(
     wire::write_ipv4(ip, bytes + kIpOffset);
     wire::store_be16(bytes + kIpOffset + wire::kIpv4ChecksumOffset, 0);
     wire::write_udp({source.port, destination.port, 0, 0}, bytes + kUdpOffset);
-    t.ip_sum = wire::sum_of({bytes + kIpOffset, wire::kIpv4HeaderLength});
+    t.ip_sum = wire::fold(wire::sum_of({bytes + kIpOffset, wire::kIpv4HeaderLength}));
     t.pseudo_sum = wire::pseudo_header_sum(ip.source, ip.destination, wire::kProtocolUdp, 0);
     t.ports_sum = wire::sum_of_be16(source.port) + wire::sum_of_be16(destination.port);
     t.neighbour = neighbour;
@@ -116,29 +115,34 @@ TxOutcome IpStack::build_headers(Instant now, TxSource source, const port::Endpo
     return TxOutcome::kReady;
 }
 
-void IpStack::write_headers(
+bool IpStack::keep_headers(
+    TxSource source, const port::Endpoint& destination, KeptHeaders& kept, std::byte* out) {
+    const auto key = key_of(source.port, destination);
+    const auto& t = template_for(key);
+    if (t.key != key || t.version != neighbours_.version() || t.ttl != source.ttl ||
+        t.neighbour == NeighbourTable::kNone) {
+        return false;
+    }
+    static_cast<Template&>(kept) = t;
+    std::memcpy(out, t.bytes.data(), kHeadersLength);
+    return true;
+}
+
+inline void IpStack::write_headers(
     const Template& t, std::span<const std::byte> payload, TxChecksum checksum, std::byte* out) {
     std::memcpy(out, t.bytes.data(), kHeadersLength);
-    const auto udp_length = static_cast<std::uint16_t>(wire::kUdpHeaderLength + payload.size());
-    const auto total_length = static_cast<std::uint16_t>(wire::kIpv4HeaderLength + udp_length);
-    auto* ip = out + kIpOffset;
-    wire::store_be16(ip + wire::kIpv4TotalLengthOffset, total_length);
-    wire::store_be16(
-        ip + wire::kIpv4ChecksumOffset, wire::finish_checksum(t.ip_sum + wire::sum_of_be16(total_length)));
-    auto* udp = out + kUdpOffset;
-    wire::store_be16(udp + wire::kUdpLengthOffset, udp_length);
-    const auto pseudo = t.pseudo_sum + wire::sum_of_be16(udp_length);
-    switch (checksum) {
-        case TxChecksum::kNone: return;  // the template has 0
-        case TxChecksum::kPartial:
-            wire::store_be16(udp + wire::kUdpChecksumOffset, wire::fold(pseudo));
-            return;
-        case TxChecksum::kFull:
-            wire::store_be16(udp + wire::kUdpChecksumOffset,
-                wire::finish_udp_checksum(
-                    pseudo + t.ports_sum + wire::sum_of_be16(udp_length) + wire::sum_of(payload)));
-            return;
-    }
+    write_lengths_and_sums(t, payload, checksum, out);
+}
+
+void IpStack::write_udp_checksum(
+    const Template& t, std::span<const std::byte> payload, TxChecksum checksum, std::byte* out) {
+    const auto length =
+        wire::sum_of_be16(static_cast<std::uint16_t>(wire::kUdpHeaderLength + payload.size()));
+    const auto pseudo = t.pseudo_sum + length;
+    wire::store_be16(out + kUdpOffset + wire::kUdpChecksumOffset,
+        checksum == TxChecksum::kPartial
+            ? wire::fold(pseudo)
+            : wire::finish_udp_checksum(pseudo + t.ports_sum + length + wire::sum_of(payload)));
 }
 
 void IpStack::park(

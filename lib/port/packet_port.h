@@ -124,6 +124,9 @@ class PacketQueue {
     /// differ from call to call. -1: the queue has to be polled.
     [[nodiscard]] virtual int descriptor() const { return -1; }
 
+    /// Whether a packet that came alone stays valid over later calls of receive(), until it is released.
+    [[nodiscard]] virtual bool lends_buffers() const { return false; }
+
     [[nodiscard]] virtual const QueueStats& stats() const = 0;
 };
 

@@ -96,6 +96,12 @@ class Image {
 
     /// A DATA, PAD or heartbeat datagram whose envelope was checked. Anything wrong inside is counted.
     void on_data(Instant now, const PacketOrigin& origin, const std::byte* packet, std::int32_t length);
+    /// Whether a datagram, of which nothing was checked yet, is one data frame that follows all that has
+    /// arrived, within the window. Such a frame passes every check of on_data(), and has its pages.
+    [[nodiscard]] bool is_next(const std::byte* packet, std::uint32_t length);
+    [[nodiscard]] std::int64_t next_position() const { return gaps_.hwm(); }
+    /// Does what on_data() would do with a datagram that is_next().
+    void on_next(Instant now, const PacketOrigin& origin, const std::byte* packet, std::int32_t length);
     /// A further SETUP of the same stream: its sender is one too, and stands at `position`.
     void on_setup(Instant now, const PacketOrigin& origin, std::int64_t position);
     /// That binding is going: nothing may be sent by it any more.
@@ -176,7 +182,7 @@ class Image {
     void check_for_missed_start(Instant now, const PacketOrigin& origin, std::int64_t position);
     void publish_positions();
     /// The furthest that anything we ever sent invites.
-    [[nodiscard]] std::int64_t window_end() const { return last_sm_position_ + log_.term_length() / 2; }
+    [[nodiscard]] std::int64_t window_end() const { return last_sm_position_ + (log_.term_length() >> 1); }
     void move_window();
     void send_status_message(Instant now, TransmitBatch& batch, std::uint8_t flags);
     void send_response_setup(TransmitBatch& batch);

@@ -140,6 +140,45 @@ void Image::on_data(Instant now, const PacketOrigin& origin, const std::byte* pa
     }
 }
 
+bool Image::is_next(const std::byte* packet, std::uint32_t length) {
+    if (length < wire::kDataHeaderLength) {
+        return false;
+    }
+    // In 64 bits no length overflows, and a negative one is too long.
+    const std::int64_t frame_length = base::load_le<std::uint32_t>(packet, wire::field::kFrameLength);
+    if (base::align_up<std::int64_t>(frame_length, wire::kFrameAlignment) != length ||
+        frame_length < wire::kDataHeaderLength) {
+        return false;
+    }
+    const std::int64_t position = gaps_.hwm();
+    const std::int64_t end = position + length;
+    const std::int32_t term_offset = base::compute_term_offset(position, log_.term_length());
+    const auto has = [packet](std::size_t field, auto value) {
+        return base::load_le<decltype(value)>(packet, field) == value;
+    };
+    return has(wire::field::kVersion, wire::kFrameVersion) &&
+           has(wire::field::kType, static_cast<std::uint16_t>(wire::FrameType::kData)) &&
+           has(wire::field::kSessionId, options_.session_id) &&
+           has(wire::field::kStreamId, options_.stream_id) &&
+           has(wire::field::kTermId,
+               base::compute_term_id(position, log_.shift(), options_.initial_term_id)) &&
+           (has(wire::field::kTermOffset, term_offset) || FULMAR_PLANTED(kAnyFrameIsNext)) &&
+           gaps_.size() == 0 && term_offset + std::int64_t{length} <= log_.term_length() &&
+           end <= window_end() && !is_rejected() &&
+           state_.load(std::memory_order_relaxed) == State::kActive && pages_.cover(end);
+}
+
+void Image::on_next(Instant now, const PacketOrigin& origin, const std::byte* packet, std::int32_t length) {
+    const std::int64_t position = gaps_.hwm();
+    const std::int64_t end = position + length;
+    heard(now, origin);
+    last_data_ = now;
+    (void)gaps_.arrive(position, end, now);
+    stop_readers_at(end);
+    term::insert(log_.at(position), 0, packet, length);
+    publish_positions();
+}
+
 /// While this image was made, other receivers or spies may have let the sender go on by more than it can send
 /// again. An image that has nothing to be read then ends soon, so that one where the sender is now can take
 /// its place. A single packet proves nothing: it may be forged.

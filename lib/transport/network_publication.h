@@ -97,6 +97,11 @@ class NetworkPublication {
     /// heartbeat. The batch then goes out, and on_transmitted() hears how many were taken.
     void poll_transmit(Instant now, TransmitBatch& batch);
     void on_transmitted(Instant now, const TransmitBatch& batch, std::size_t taken);
+    /// The packet that poll_transmit() would add, if that is a single data frame and nothing else waits.
+    /// Otherwise the packet has no length.
+    [[nodiscard]] port::TxPacket next_frame() const;
+    /// The port has taken that packet.
+    void on_frame_sent(Instant now, std::uint32_t length);
     /// No heartbeat has followed its last data yet, but more data may.
     [[nodiscard]] bool has_just_sent() const {
         return has_initial_connection_ && heartbeat_backoff_.wait() == options_.tail_probe_delay;
@@ -240,7 +245,7 @@ class NetworkPublication {
     // sender writes
     alignas(base::kCacheLineBytes) std::int64_t sender_position_;
     std::int64_t sender_limit_;
-    const std::byte* next_frame_ = nullptr;          ///< at sender_position_, as of end_turn()
+    const std::byte* next_frame_ = log_.at(options_.initial_position);  ///< at sender_position_
     std::int64_t spied_seen_ = base::kNullPosition;  ///< spied_position_, as of follow_spies()
     Instant last_setup_;
     Instant next_setup_;

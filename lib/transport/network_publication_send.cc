@@ -54,7 +54,6 @@ Instant NetworkPublication::next_turn(Instant now) const {
 void NetworkPublication::end_turn(Instant now) {
     const bool is_behind_spies = spied_seen_ > sender_position_ && receivers_.empty();
     turn.quiet_until = is_behind_spies ? now : next_timer(now);
-    next_frame_ = log_.at(sender_position_);
 }
 
 Instant NetworkPublication::next_timer(Instant now) const {
@@ -138,6 +137,7 @@ void NetworkPublication::follow_spies() {
             term, base::compute_term_offset(sender_position_, log_.term_length()), limit, log_.term_length());
         if (scan.bytes > 0) {
             sender_position_ += scan.bytes + scan.padding;
+            next_frame_ = log_.at(sender_position_);
             sender_limit_ = std::max(sender_limit_, sender_position_);
             counters_.sender_position.set_release(sender_position_);
             counters_.sender_limit.set_release(sender_limit_);
@@ -181,6 +181,31 @@ void NetworkPublication::add_data(Instant now, TransmitBatch& batch) {
         counters_.sender_back_pressure.increment_relaxed();
         system_[SystemCounter::kSenderFlowControlLimits].increment_relaxed();
     }
+}
+
+port::TxPacket NetworkPublication::next_frame() const {
+    const std::byte* frame = next_frame_;
+    const std::int32_t length = wire::frame_length_acquire(frame);
+    if (length < wire::kDataHeaderLength || length > options_.mtu || wire::is_padding(frame)) {
+        return {};
+    }
+    const std::int32_t aligned = wire::align_frame(length);
+    const bool may_leave =
+        (sender_position_ + aligned <= sender_limit_ || FULMAR_PLANTED(kAnswerBeyondWindow)) &&
+        aligned < log_.term_length() - base::compute_term_offset(sender_position_, log_.term_length()) &&
+        retransmits_.idle() && !options_.spies_simulate_connection;
+    if (!may_leave || wire::frame_length_acquire(frame + aligned) != 0) {
+        return {};
+    }
+    return {frame, static_cast<std::uint32_t>(aligned), options_.binding, destination_};
+}
+
+void NetworkPublication::on_frame_sent(Instant now, std::uint32_t length) {
+    flow_limited_ = false;
+    restart_heartbeats(now);
+    sender_position_ += length;
+    next_frame_ += length;
+    counters_.sender_position.set_release(sender_position_);
 }
 
 void NetworkPublication::restart_heartbeats(Instant now) {
@@ -336,6 +361,7 @@ void NetworkPublication::on_transmitted(Instant now, const TransmitBatch& batch,
     }
     if (position != sender_position_) {
         sender_position_ = position;
+        next_frame_ = log_.at(position);
         counters_.sender_position.set_release(position);
     }
 }

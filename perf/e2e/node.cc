@@ -7,7 +7,6 @@
 #include <unistd.h>
 #include <utility>
 
-#include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "pmd_glue/placement.h"
 
@@ -20,11 +19,6 @@ std::atomic<bool> g_stop{false};
 drivers::SystemClock& system_clock() {
     static drivers::SystemClock clock;
     return clock;
-}
-
-drivers::FileMemoryMap& files() {
-    static drivers::FileMemoryMap map;
-    return map;
 }
 
 }  // namespace
@@ -88,7 +82,7 @@ Result<std::unique_ptr<Node>> Node::open(const Options& options, std::function<v
         node->shares_cores_ = !is_ipc && std::thread::hardware_concurrency() < 3;
         client.on_wait = node->beside_;
     }
-    FULMAR_TRY(connected, Client::connect(std::move(client), {&files(), &system_clock()}));
+    FULMAR_TRY(connected, Client::connect(std::move(client)));
     node->client_ = std::move(connected);
     node->now_ = clock_now();
     return node;

@@ -54,6 +54,7 @@ void ClientApp::connect() {
     options.keepalive_interval = context_.timeouts.client_liveness / 6;
     options.resource_linger = context_.timeouts.image_liveness;
     options.own_thread = false;
+    options.lane = node_.lane();
     auto connected = Client::try_connect(options, {&node_.memory(), &node_.clock()});
     if (connected) {
         client_ = std::move(*connected);
@@ -92,7 +93,9 @@ int ClientApp::poll() {
     if (death_ != Death::kNone && context_.phase == Phase::kFaults && try_planned_death()) {
         return 1;
     }
+    const bool is_frame_offered = node_.lane() != nullptr && !node_.lane()->is_idle();
     work += poll_streams();
+    context_.counts[Count::frame_borrowed] += is_frame_offered && node_.lane()->is_idle() ? 1 : 0;
     if (context_.phase == Phase::kGone) {
         client_.reset();
         gone_ = true;

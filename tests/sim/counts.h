@@ -85,6 +85,8 @@ namespace fulmar::sim {
     COUNT(destination_removed)   \
     COUNT(conversation)          \
     COUNT(answered)              \
+    COUNT(frame_offered)         \
+    COUNT(frame_borrowed)        \
     COUNT(late_join)             \
     COUNT(slow_consumer)
 

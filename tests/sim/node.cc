@@ -24,6 +24,7 @@ Node::Node(int index, NodeOptions options, const WorldTime& time, Scheduler& sch
     Verdict& verdict, Counts& counts)
     : index_(index),
       options_(std::move(options)),
+      time_(time),
       scheduler_(scheduler),
       net_(net),
       verdict_(verdict),
@@ -49,6 +50,8 @@ void Node::start() {
     parts.memory = &memory_;
     parts.clock = &clock_;
     parts.seed = options_.seed + static_cast<std::uint64_t>(incarnation_);
+    lane_ = options_.has_fast_path ? std::make_shared<port::Lane>() : nullptr;
+    parts.lane = lane_;
     auto core = agent::DriverCore::create(std::move(parts));
     if (!core) {
         verdict_.fail("a driver did not start: " + core.error().message);
@@ -80,9 +83,22 @@ int Node::Agent::poll() {
         case Role::kReceiver: return core.poll_receiver(now);
         case Role::kResource: return core.poll_resource(now);
         case Role::kNetwork: return core.poll_network(now);
-        case Role::kEverything: return core.poll_inline(now);
+        case Role::kEverything: return node_.poll_everything(now);
     }
     return 0;
+}
+
+/// Programs mostly come before the driver's next turn, and sometimes after it.
+int Node::poll_everything(Instant now) {
+    const int work = running_->core->poll_inline(now);
+    if (lane_ != nullptr && !lane_->is_idle()) {
+        ++counts_[Count::frame_offered];
+        scheduler_.pause(agents_.front(), time_.now + nanoseconds(1500));
+        for (const Scheduler::Id program : programs_) {
+            scheduler_.wake(program);
+        }
+    }
+    return work;
 }
 
 void Node::wake(const port::PacketQueue& queue) {

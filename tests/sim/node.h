@@ -23,6 +23,7 @@ enum class Threading : std::uint8_t { kDedicated, kSharedNetwork, kShared };
 struct NodeOptions {
     agent::DriverOptions driver;
     Threading threading = Threading::kDedicated;
+    bool has_fast_path = false;  ///< shared threading: the node's programs run on the driver's thread
     Duration clock_origin{};
     std::int64_t clock_drift_ppm = 0;
     Scheduler::Pace pace;
@@ -54,6 +55,10 @@ class Node {
     [[nodiscard]] const NodeOptions& options() const { return options_; }
     [[nodiscard]] agent::DriverCore& driver() { return *running_->core; }
     [[nodiscard]] const std::vector<Scheduler::Id>& agents() const { return agents_; }
+    /// Of the running driver; null: it has no fast path.
+    [[nodiscard]] const std::shared_ptr<port::Lane>& lane() const { return lane_; }
+    /// A program that gets a turn soon after the driver has offered a frame.
+    void add_program(Scheduler::Id program) { programs_.push_back(program); }
     /// Lets the agent that polls `queue` run soon.
     void wake(const port::PacketQueue& queue);
 
@@ -80,9 +85,11 @@ class Node {
         std::vector<std::unique_ptr<Agent>> agents;
     };
     void add_counts();
+    int poll_everything(Instant now);
 
     int index_;
     NodeOptions options_;
+    const WorldTime& time_;
     Scheduler& scheduler_;
     SimNet& net_;
     Verdict& verdict_;
@@ -94,6 +101,8 @@ class Node {
     std::unique_ptr<Process> running_;
     std::vector<std::unique_ptr<Process>> dead_;
     std::vector<Scheduler::Id> agents_;
+    std::shared_ptr<port::Lane> lane_;
+    std::vector<Scheduler::Id> programs_;
     struct Seen {
         std::int64_t registration_id = 0;
         std::int64_t reference_id = 0;

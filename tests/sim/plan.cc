@@ -125,6 +125,7 @@ class PlanDrawer {
             node.pace.busy = nanoseconds(prng_.between(300, 3000));
             node.pace.idle_max = microseconds(prng_.between(100, 800));
             node.seed = prng_.next();
+            node.has_fast_path = node.threading == Threading::kShared && node.seed % 3 != 0;
             plan_.nodes.push_back(node);
         }
     }

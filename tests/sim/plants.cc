@@ -61,6 +61,12 @@ constexpr std::array kTransport{
     PlantRow{Plant::kClientNeverTimesOut, "client-never-times-out", "a dead client's resources are kept"},
     PlantRow{Plant::kNeverRejoins, "never-rejoins", "a session that cooled down never comes back"},
     PlantRow{Plant::kAnswerToAnybody, "answer-to-anybody", "a response goes to the first that waits for any"},
+    PlantRow{Plant::kAnyFrameIsNext, "any-frame-is-next",
+        "a frame is taken for the next one, whatever its offset"},
+    PlantRow{Plant::kAnswerBeyondWindow, "answer-beyond-window",
+        "a frame that leaves at once does not heed its receiver's limit"},
+    PlantRow{Plant::kLentFrameForgotten, "lent-frame-forgotten",
+        "a frame that a handler has read from the device's buffer is not inserted"},
 };
 constexpr std::array kArchive{
     PlantRow{Plant::kAcknowledgedBeforeSync, "acknowledged-before-sync",

@@ -39,7 +39,7 @@ void SimQueue::forget(const SimBinding& binding) {
 }
 
 std::size_t SimQueue::receive(Instant /*now*/, std::span<port::RxPacket> out) {
-    FULMAR_ASSERT(lent_.empty(), "packets are handed back before more are asked for");
+    FULMAR_ASSERT(lent_.size() <= 1, "a burst is handed back before more is asked for");
     std::size_t filled = 0;
     while (filled < out.size() && !waiting_.empty()) {
         const Waiting& packet = waiting_.front();
@@ -54,11 +54,13 @@ std::size_t SimQueue::receive(Instant /*now*/, std::span<port::RxPacket> out) {
 }
 
 void SimQueue::release(std::span<const port::RxPacket> packets) {
-    FULMAR_ASSERT(packets.size() == lent_.size(), "what was received is released as a whole");
-    for (const std::uint32_t buffer : lent_) {
-        port_.net().give_back(buffer);
+    for (const port::RxPacket& packet : packets) {
+        const auto lent = std::ranges::find_if(
+            lent_, [&](std::uint32_t buffer) { return port_.net().bytes_of(buffer) == packet.bytes; });
+        FULMAR_ASSERT(lent != lent_.end(), "what was received is released once");
+        port_.net().give_back(*lent);
+        lent_.erase(lent);
     }
-    lent_.clear();
 }
 
 bool SimQueue::deliver(

@@ -50,6 +50,7 @@ class SimQueue final : public port::PacketQueue {
     [[nodiscard]] std::size_t receive(Instant now, std::span<port::RxPacket> out) override;
     void release(std::span<const port::RxPacket> packets) override;
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override;
+    [[nodiscard]] bool lends_buffers() const override { return true; }
     [[nodiscard]] const port::QueueStats& stats() const override { return stats_; }
 
     /// Takes the buffer over; false when there is no room.

@@ -66,6 +66,7 @@ World::World(WorldPlan plan, bool verbose)
     for (const AppPlan& app : plan_.apps) {
         apps_.push_back(std::make_unique<ClientApp>(workload_, node(app.node), app));
         app_ids_.push_back(scheduler_.add(*apps_.back(), app.pace));
+        node(app.node).add_program(app_ids_.back());
     }
 }
 

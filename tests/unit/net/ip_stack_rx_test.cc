@@ -316,3 +316,40 @@ TEST_CASE("ip_stack: output not taken stays, in order, across the wrap of its me
         CHECK(lengths[2 * i + 1] == 142 + i);
     }
 }
+
+TEST_CASE("a frame that follows one of its flow gets the verdict that it would get alone") {
+    using Check = RxHints::Check;
+    const Bytes first = udp_frame("first");
+    std::vector<Bytes> frames{udp_frame("another length")};
+    for (std::size_t bit = 0; bit < 8 * frames[0].size(); ++bit) {
+        frames.push_back(frames[0]);
+        frames.back()[bit / 8] ^= static_cast<std::byte>(1U << bit % 8);
+    }
+    for (std::size_t length = 0; length < frames[0].size(); ++length) {
+        frames.push_back(frames[0]);
+        frames.back().resize(length);
+    }
+    for (const bool verifies : {true, false}) {
+        IpStackOptions options = our_options();
+        options.rx_verify = verifies;
+        Fixture alone(options);
+        Fixture behind(options);
+        for (const RxHints hints : {RxHints{}, {Check::kGood, Check::kGood}, {Check::kBad, Check::kGood},
+                 {Check::kGood, Check::kBad}}) {
+            for (const Bytes& frame : frames) {
+                alone.stack.bind(kOurPort, 7);  // It forgets its flows.
+                REQUIRE(behind.give(first) == Verdict::kDatagram);
+                const Verdict verdict = alone.give(frame, hints);
+                REQUIRE(behind.give(frame, hints) == verdict);
+                if (verdict == Verdict::kDatagram) {
+                    CHECK(text_of(frame, behind.datagram) == text_of(frame, alone.datagram));
+                    CHECK(behind.datagram.source == alone.datagram.source);
+                    CHECK(behind.datagram.binding == 7);
+                }
+            }
+        }
+        REQUIRE(behind.give(first) == Verdict::kDatagram);
+        behind.stack.unbind(kOurPort);
+        CHECK(behind.give(first) == Verdict::kDropped);
+    }
+}
