@@ -97,6 +97,11 @@ void Node::on(const MatchReply& reply, const Message& message, Instant /*now*/) 
         match_ = match_ == Match::kInstalling ? match_ : Match::kForeign;
         match_end_ = reply.begin;
         draw_question(terms_.last_term());
+    } else if (terms_.last_term() == state_.term) {
+        // All of it came from this leader, which may not have recorded as much yet. An acknowledgement of it
+        // may still be on its way there.
+        match_ = Match::kFound;
+        match_end_ = log_end_;
     } else if (own.term == reply.log_term) {
         match_ = Match::kFound;
         match_end_ = std::min(own.end, reply.end);

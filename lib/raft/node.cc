@@ -108,6 +108,9 @@ void Node::on_log(const LogUpdate& update) {
     if (is_whole_again) {
         missing_until_ = 0;
     }
+    if (!update.memberships.empty()) {
+        withdraw();
+    }
     if (is_whole_again || !update.memberships.empty()) {
         take_role();
     }
@@ -142,6 +145,7 @@ void Node::cut_tables(std::int64_t end) {
     terms_.truncate(end);
     while (memberships_.size() > 1 && memberships_.back().position > end) {
         memberships_.pop_back();
+        withdraw();
     }
     take_role();
 }
@@ -219,6 +223,13 @@ bool Node::may_campaign() const {
         }
     }
     return false;
+}
+
+/// Votes that were counted by two memberships may be a quorum of neither.
+void Node::withdraw() {
+    if (role_ == Role::kCandidate) {
+        role_ = Role::kFollower;
+    }
 }
 
 void Node::take_role() {

@@ -240,6 +240,7 @@ class Node {
     void become_follower(Term term, MemberId leader, Instant now);
     /// After a change of membership.
     void take_role();
+    void withdraw();
     void cut_tables(std::int64_t end);
     void stop_log();
     template <class Body>

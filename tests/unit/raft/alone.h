@@ -27,6 +27,7 @@ struct Alone {
         : Alone(members(count), durability, state) {}
     explicit Alone(const Membership& first, Durability durability = Durability::kQuorum, State state = {})
         : node({.id = 0, .disk = disk_of(0), .durability = durability}, state, facts(first), 1, now) {}
+    Alone(State state, const LogFacts& log) : node({.id = 0, .disk = disk_of(0)}, state, log, 1, now) {}
 
     static LogFacts facts(const Membership& first) {
         LogFacts log;

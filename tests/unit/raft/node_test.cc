@@ -599,3 +599,65 @@ TEST_CASE("raft node: a first request that comes a moment too early for the othe
     // The repeats end after one heartbeat's interval.
     CHECK(repeats == 11);
 }
+
+TEST_CASE("raft node: a candidate withdraws when a cut takes back the membership that it counts by") {
+    LogFacts log = Alone::facts(members(5));
+    log.terms.add({1, 0});
+    log.memberships.push_back({160, members(6)});
+    log.end = 160;
+    Alone at(State{.term = 1}, log);
+    at.hear(1, 2, Heartbeat{.round = 1});
+    const auto asked = std::get<MatchRequest>(of<MatchRequest>(at.ready()).at(0).body);
+    at.hear(1, 2, MatchReply{.question = asked.question, .log_term = 1, .end = 64});
+    REQUIRE(at.ready().order.value().kind == Order::Kind::kTruncate);
+
+    at.hear(1, 2, TimeoutNow{});
+    at.keep(at.ready());
+    at.hear(5, 3, VoteReply{.is_granted = true});
+    REQUIRE(at.node.votes().size() == 2);
+    at.node.on_truncated();
+    // Members 1, 2 and 3 may elect another leader of term 3.
+    at.hear(4, 3, VoteReply{.is_granted = true});
+    CHECK(at.node.role() == Role::kFollower);
+}
+
+TEST_CASE("raft node: a candidate withdraws when its stopping log brings another membership") {
+    Alone at(4);
+    at.hear(1, 1, Heartbeat{.round = 1});
+    const auto asked = std::get<MatchRequest>(of<MatchRequest>(at.ready()).at(0).body);
+    at.hear(1, 1, MatchReply{.question = asked.question});
+    REQUIRE(at.ready().order.value().kind == Order::Kind::kFollow);
+    at.append(64, 64, {{1, 0}});
+
+    at.hear(1, 1, TimeoutNow{});
+    at.keep(at.ready());
+    REQUIRE(at.node.votes().size() == 1);
+    MembershipEntry without_us{160, members(4)};
+    without_us.membership.members.erase(without_us.membership.members.begin());
+    at.node.on_log({.end = 160, .durable = 64, .memberships = {&without_us, 1}});
+    // Members 1 and 3 may elect another leader of term 2.
+    at.hear(2, 2, VoteReply{.is_granted = true});
+    CHECK(at.node.role() == Role::kFollower);
+}
+
+TEST_CASE("raft node: a follower that restarts keeps what its leader has sent and not yet recorded") {
+    LogFacts log = Alone::facts(members(3));
+    log.terms.add({1, 0});
+    log.terms.add({2, 64});
+    log.end = 256;
+    Alone at(State{.term = 2}, log);
+    at.hear(1, 2, Heartbeat{.round = 1});
+    MatchReply reply{.question = std::get<MatchRequest>(of<MatchRequest>(at.ready()).at(0).body).question};
+    SUBCASE("the leader has recorded a part of its term") {
+        reply.log_term = 2;
+        reply.end = 128;
+    }
+    SUBCASE("the leader has recorded nothing of its term") {
+        reply.log_term = 1;
+        reply.end = 64;
+    }
+    at.hear(1, 2, reply);
+    const Order order = at.ready().order.value();
+    CHECK(order.kind == Order::Kind::kFollow);
+    CHECK(order.position == 256);
+}
