@@ -1,4 +1,4 @@
-/// The log in a member's directory: its segments, as far as their checksums vouch for them, and what only its
+/// The log in a member's directory: its segments, as far as their checksums cover them, and what only its
 /// write-ahead ring holds. The member may be running.
 /// threads: one.
 #pragma once

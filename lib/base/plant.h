@@ -76,7 +76,7 @@ enum class Plant : int {
     kEarlyQuorum,          ///< a majority is enough before the log names the disks
     kTwoOfFiveCommit,      ///< a follower commits by itself among more than three voters
     kTwoOfAllCommit,       ///< a follower commits by itself although every voter is needed
-    kVouchedBeforeSync,    ///< a leader vouches for what is not durable
+    kPledgedBeforeSync,    ///< a leader pledges what is not durable
     kTailNotRecorded,      ///< a leader stops without recording all that it has sent
     kVoteBeforeTail,       ///< a former leader votes before it has recorded all that it has sent
     kReadBehindFollower,   ///< a read ignores what followers may have committed

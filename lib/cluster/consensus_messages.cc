@@ -115,29 +115,29 @@ struct Coding<raft::Heartbeat> {
     }
 };
 
-/// Stands for a heartbeat that vouches, which has a message of its own.
-struct Vouching {};
+/// Stands for a heartbeat that pledges, which has a message of its own.
+struct Pledging {};
 
 template <>
-struct Coding<Vouching> {
-    using Message = VouchingHeartbeatMessage;
+struct Coding<Pledging> {
+    using Message = PledgingHeartbeatMessage;
     using Plain = Coding<raft::Heartbeat>;
     static void put(sbe::Encoder<Message>& to, const raft::Heartbeat& body) {
         Plain::put(to, body);
-        to.set<"vouched">(body.vouched);
+        to.set<"pledged">(body.pledged);
     }
     static raft::Heartbeat get(const Taken<Message>& from) {
         raft::Heartbeat body = Plain::get(from);
-        body.vouched = from.get<"vouched">();
+        body.pledged = from.get<"pledged">();
         return body;
     }
     static Fault fault(const Taken<Message>& from, raft::Term term) {
         if (const Fault plain = Plain::fault(from, term)) {
             return plain;
         }
-        const std::int64_t vouched = from.get<"vouched">();
-        const bool is_held = vouched > 0 && is_position(vouched) && vouched <= from.get<"logEnd">();
-        return unless(is_held || vouched == raft::kAllSent, ConsensusFault::kPosition);
+        const std::int64_t pledged = from.get<"pledged">();
+        const bool is_held = pledged > 0 && is_position(pledged) && pledged <= from.get<"logEnd">();
+        return unless(is_held || pledged == raft::kAllSent, ConsensusFault::kPosition);
     }
 };
 
@@ -299,8 +299,8 @@ std::string_view to_string(ConsensusFault fault) {
 
 std::size_t encode(std::int32_t cluster_id, const raft::Message& message, std::span<std::byte> buffer) {
     if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body);
-        heartbeat != nullptr && heartbeat->vouched != 0) {
-        return put_as<Vouching>(cluster_id, message, *heartbeat, buffer);
+        heartbeat != nullptr && heartbeat->pledged != 0) {
+        return put_as<Pledging>(cluster_id, message, *heartbeat, buffer);
     }
     return std::visit(
         [&]<class Body>(const Body& body) { return put_as<Body>(cluster_id, message, body, buffer); },
@@ -310,7 +310,7 @@ std::size_t encode(std::int32_t cluster_id, const raft::Message& message, std::s
 Decoded decode(const Direction& way, std::span<const std::byte> bytes) {
     const auto header = sbe::read_header<MemberSchema>(bytes);
     if (!header) {
-        return take<Vouching>(way, bytes);
+        return take<Pledging>(way, bytes);
     }
     return take_any(std::type_identity<decltype(raft::Message::body)>{}, header->template_id, way, bytes);
 }

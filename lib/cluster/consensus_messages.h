@@ -19,7 +19,7 @@ namespace fulmar::cluster {
 
 /// The longest one, bytes.
 inline constexpr std::size_t kConsensusMessageMax = []<class... Ms>(sbe::Messages<Ms...>) {
-    return std::max({sbe::encoded_length<Ms>..., sbe::encoded_length<VouchingHeartbeatMessage>});
+    return std::max({sbe::encoded_length<Ms>..., sbe::encoded_length<PledgingHeartbeatMessage>});
 }(ConsensusMessages{});
 
 /// Terms beyond are refused: no cluster lives to see them, and adding to one below does not overflow.

@@ -46,17 +46,17 @@ struct TimeoutNowMessage : ConsensusMessage<"TimeoutNow", 7> {};
 using ConsensusMessages = sbe::Messages<VoteRequestMessage, VoteReplyMessage, HeartbeatMessage, AckMessage,
     MatchRequestMessage, MatchReplyMessage, TimeoutNowMessage>;
 
-struct VouchingSchema : sbe::Schema<"fulmar.cluster.vouching", 7160, 1,
+struct PledgingSchema : sbe::Schema<"fulmar.cluster.pledging", 7160, 1,
                             sbe::Description<"A leader lets followers commit by themselves.">> {
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
 };
 
-/// It takes the place of a Heartbeat whose `vouched` is not 0.
-struct VouchingHeartbeatMessage
-    : sbe::Message<VouchingSchema, "VouchingHeartbeat", 1, ClusterIdField, FromField, ToField,
+/// It takes the place of a Heartbeat whose `pledged` is not 0.
+struct PledgingHeartbeatMessage
+    : sbe::Message<PledgingSchema, "PledgingHeartbeat", 1, ClusterIdField, FromField, ToField,
           sbe::Field<"diskHigh", 4, std::uint64_t>, sbe::Field<"diskLow", 5, std::uint64_t>,
           sbe::Field<"term", 6, std::int64_t>, sbe::Field<"logEnd", 7, std::int64_t>,
           sbe::Field<"commit", 8, std::int64_t>, sbe::Field<"round", 9, std::uint64_t>,
-          sbe::Field<"vouched", 10, std::int64_t>> {};
+          sbe::Field<"pledged", 10, std::int64_t>> {};
 
 }  // namespace fulmar::cluster

@@ -55,7 +55,7 @@ class ShortMacKey {
 };
 
 /// Stands in for a key between members that have none. Its code is the same for every message, so it tells
-/// sessions apart and vouches for nothing.
+/// sessions apart and authenticates nothing.
 class SessionTag {
   public:
     explicit SessionTag(const Secret& secret) { std::copy_n(secret.begin(), tag_.size(), tag_.begin()); }

@@ -21,7 +21,7 @@ enum class ProtocolVersion : std::uint16_t {
     kShortMac = 2,    ///< and sessions that are sealed with SipHash (member_auth.h)
     kVitals = 3,      ///< and their clocks and standing (vitals_schema.h)
     kHistory = 4,     ///< and their levels and histories (level_schema.h), and a layer's messages
-    kFast = 5,        ///< and a leader's successor, heartbeats that vouch, and no MAC without a key
+    kFast = 5,        ///< and a leader's successor, heartbeats that pledge, and no MAC without a key
 };
 /// Of this build.
 inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kFast;

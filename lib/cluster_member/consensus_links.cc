@@ -145,12 +145,12 @@ void ConsensusLinks::send(const raft::Message& message) {
         seal_and_offer(*link, encode(options_.cluster_id, said, std::span(buffer_).subspan(kSealFront)));
     };
     if (!std::holds_alternative<raft::Heartbeat>(message.body) ||
-        link->auth.protocol() >= VouchingSchema::kProtocol) {
+        link->auth.protocol() >= PledgingSchema::kProtocol) {
         return put(message);
     }
     // An older build must still hear its leader, if only to learn from the log that it is too old.
     raft::Message plain = message;
-    std::get<raft::Heartbeat>(plain.body).vouched = 0;
+    std::get<raft::Heartbeat>(plain.body).pledged = 0;
     put(plain);
 }
 

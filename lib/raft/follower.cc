@@ -61,10 +61,10 @@ void Node::on(const Heartbeat& heartbeat, const Message& message, Instant now) {
     is_leader_gone_ = false;
     await_leader(now);
     const bool only_moves_commit = heartbeat.round == heartbeat_round_ &&
-                                   (heartbeat.commit > leader_commit_ || heartbeat.vouched > leader_vouched_);
+                                   (heartbeat.commit > leader_commit_ || heartbeat.pledged > leader_pledged_);
     heartbeat_round_ = std::max(heartbeat_round_, heartbeat.round);
     leader_commit_ = std::max(leader_commit_, heartbeat.commit);
-    leader_vouched_ = std::max(leader_vouched_, heartbeat.vouched);
+    leader_pledged_ = std::max(leader_pledged_, heartbeat.pledged);
     leader_disk_ = message.disk;
     if (log_ == Log::kStill && (match_ == Match::kAsking || match_ == Match::kInstalling)) {
         if (asked_.question == 0) {

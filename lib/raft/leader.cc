@@ -14,7 +14,7 @@ void Node::become_leader(Instant now) {
     leader_ = options_.id;
     leads_ = false;
     commit_told_ = commit_;
-    vouched_ = 0;
+    pledged_ = 0;
     progress_.clear();
     for (const Member& member : membership().members) {
         progress_[member.id].heard = now;
@@ -63,7 +63,7 @@ void Node::send_heartbeats() {
 /// Followers answer the first heartbeat of each round. Further ones only carry positions.
 void Node::tell_commit() {
     commit_told_ = commit_;
-    const Heartbeat heartbeat{.log_end = log_end_, .commit = commit_, .round = round_, .vouched = vouch()};
+    const Heartbeat heartbeat{.log_end = log_end_, .commit = commit_, .round = round_, .pledged = pledge()};
     for (const Member& member : membership().members) {
         if (member.id != options_.id) {
             send(member.id, heartbeat);

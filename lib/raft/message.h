@@ -26,7 +26,7 @@ struct VoteReply {
     bool is_granted = false;
 };
 
-/// Heartbeat::vouched of a leader that records all that it ever sends in its term before it votes again.
+/// Heartbeat::pledged of a leader that records all that it ever sends in its term before it votes again.
 inline constexpr std::int64_t kAllSent = INT64_MAX;
 
 /// I lead. To everybody, at intervals and when followers need to hear of progress.
@@ -35,7 +35,7 @@ struct Heartbeat {
     std::int64_t commit = 0;
     std::uint64_t round = 0;  ///< grows; comes back in acknowledgements
     /// I hold my log up to here at my durability, so a voter that holds it too may commit it. 0: none may.
-    std::int64_t vouched = 0;
+    std::int64_t pledged = 0;
 };
 
 /// You lead, and I have your bytes up to here.

@@ -203,7 +203,7 @@ void Node::become_follower(Term term, MemberId leader, Instant now) {
         asked_ = {};
         told_position_ = -1;
         heartbeat_round_ = 0;
-        leader_commit_ = leader_vouched_ = 0;
+        leader_commit_ = leader_pledged_ = 0;
         successor_ = kNobody;
         take_place();
         restart_election_timer(now);

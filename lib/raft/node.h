@@ -153,8 +153,8 @@ class Node {
     [[nodiscard]] bool lacks_terms() const { return lacks_terms_; }
 
     /// From now on this member, when it leads, lets followers commit by themselves where that is safe. Every
-    /// member must know Heartbeat::vouched.
-    void allow_follower_commit() { may_vouch_ = true; }
+    /// member must know Heartbeat::pledged.
+    void allow_follower_commit() { may_pledge_ = true; }
     /// Returns whether followers may have committed all that this member has published as a leader, and its
     /// log has not stopped since.
     [[nodiscard]] bool owes_tail() const { return owes_tail_; }
@@ -296,9 +296,9 @@ class Node {
 
     // follower_commit.cc
     [[nodiscard]] bool is_one_of_three() const;
-    [[nodiscard]] std::int64_t vouchable() const;
-    /// Returns Heartbeat::vouched for heartbeats that leave now, and remembers the promise.
-    [[nodiscard]] std::int64_t vouch();
+    [[nodiscard]] std::int64_t pledgeable() const;
+    /// Returns Heartbeat::pledged for heartbeats that leave now, and remembers the promise.
+    [[nodiscard]] std::int64_t pledge();
     [[nodiscard]] bool is_notice_due() const;
     [[nodiscard]] std::int64_t committed_at_most(std::int64_t published) const;
     void commit_with_leader();
@@ -345,10 +345,10 @@ class Node {
     std::uint64_t round_ = 0;
     Instant heartbeat_due_{};
     std::int64_t commit_told_ = 0;
-    bool may_vouch_ = false;
+    bool may_pledge_ = false;
     bool owes_tail_ = false;
     std::optional<Message> unjudged_;  // a VoteRequest that waits until the tail is recorded
-    std::int64_t vouched_ = 0;         // the most in this term
+    std::int64_t pledged_ = 0;         // the most in this term
     std::int64_t all_commit_by_ =
         -1;  // the position of a membership whose followers all commit by themselves
     std::vector<Read> reads_;
@@ -363,7 +363,7 @@ class Node {
     std::int64_t told_position_ = -1;
     std::uint64_t heartbeat_round_ = 0;
     std::int64_t leader_commit_ = 0;
-    std::int64_t leader_vouched_ = 0;
+    std::int64_t leader_pledged_ = 0;
     DiskId leader_disk_;
 
     std::optional<Order> order_;

@@ -30,7 +30,7 @@ constexpr std::size_t kCountedLength = 32;
 constexpr int kTurnsMax = 1'000'000;
 
 template <class T>
-T value_of(Result<T> result) {
+T needed(Result<T> result) {
     if (!result) {
         throw std::runtime_error(result.error().message);
     }
@@ -62,14 +62,14 @@ struct End {
         inside.ports = {port};
         inside.settings = settings;
         inside.settings.insert(inside.settings.end(), {"hugepages=off", "term-buffer-length=1m"});
-        driver = value_of(MediaDriver::start(std::move(inside)));
+        driver = needed(MediaDriver::start(std::move(inside)));
         ClientOptions options;
         options.dir = driver->dir();
         options.own_thread = false;
         options.on_wait = [this] { driver->poll(); };
-        client = value_of(Client::connect(std::move(options)));
-        subscription = value_of(client->add_subscription("aeron:udp?endpoint=" + from, 1001));
-        publication = value_of(client->add_exclusive_publication("aeron:udp?endpoint=" + to, 1001));
+        client = needed(Client::connect(std::move(options)));
+        subscription = needed(client->add_subscription("aeron:udp?endpoint=" + from, 1001));
+        publication = needed(client->add_exclusive_publication("aeron:udp?endpoint=" + to, 1001));
     }
     [[nodiscard]] bool is_ready() const {
         return publication->available_window() > 0 && subscription->is_connected();

@@ -57,7 +57,7 @@ ALLOWED = {
     'cluster_log': {'archive', 'base', 'cluster', 'fulmar', 'port', 'raft', 'wire'},
 }
 DPDK_ROOMS = ('pmd_glue', 'drivers/packet_dpdk', 'tests/dpdk', 'perf/micro', 'perf/instructions/echo_calls.cc')
-URING_ROOM = 'drivers/storage_file'
+URING_ROOMS = ('drivers/storage_file', 'perf/micro/socket_relay.cc')
 # Calls that a sans-IO module may not make: clocks, files, sockets, threads.
 IO_HEADERS = re.compile(r'^(sys/socket|sys/mman|fcntl|unistd|pthread|netinet/.*|arpa/.*)\.h$|^(thread|fstream|iostream|chrono)$')
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.M)
@@ -78,8 +78,8 @@ def violations(root: pathlib.Path):
         for kind, header in INCLUDE.findall(path.read_text(errors='replace')):
             if re.match(r'(rte_|hwloc|numa)', header) and not relative.startswith(DPDK_ROOMS):
                 yield f'{relative}: includes {header}; only {", ".join(DPDK_ROOMS[:2])} may'
-            if header == 'liburing.h' and not relative.startswith(URING_ROOM):
-                yield f'{relative}: includes {header}; only {URING_ROOM} may'
+            if header == 'liburing.h' and not relative.startswith(URING_ROOMS):
+                yield f'{relative}: includes {header}; only {URING_ROOMS[0]} may'
             if parts[0] != 'lib':
                 continue
             if header == 'base/plant.h' and path.suffix == '.h':

@@ -24,7 +24,7 @@ namespace {
 
 constexpr auto kRelaxed = std::memory_order_relaxed;
 
-enum class Plant : std::uint8_t {
+enum class Mistake : std::uint8_t {
     kNone,
     kLooksBeforeAnnouncing,
     kDrainsAfterLooking,
@@ -33,15 +33,15 @@ enum class Plant : std::uint8_t {
 };
 
 struct State {
-    explicit State(Plant planted) : plant(planted) { doorbell.show_awake(); }
+    explicit State(Mistake planted) : plant(planted) { doorbell.show_awake(); }
 
     void write(std::size_t log) {
         const auto ring = [this] { doorbell.ring([this] { (void)pipe.exchange(1, kRelaxed); }); };
-        if (plant == Plant::kRingsBeforeWriting) {
+        if (plant == Mistake::kRingsBeforeWriting) {
             ring();
         }
         frames[log].store(1, kRelaxed);
-        if (plant != Plant::kRingsBeforeWriting) {
+        if (plant != Mistake::kRingsBeforeWriting) {
             ring();
         }
         has_rung[log] = true;
@@ -55,23 +55,23 @@ struct State {
     void sleep_twice() {
         for (std::uint64_t sleep = 1; sleep <= 2; ++sleep) {
             doorbell.show_awake();
-            if (plant != Plant::kDrainsAfterLooking) {
+            if (plant != Mistake::kDrainsAfterLooking) {
                 (void)pipe.exchange(0, kRelaxed);
             }
-            if (plant == Plant::kLooksBeforeAnnouncing) {
+            if (plant == Mistake::kLooksBeforeAnnouncing) {
                 look();
             }
-            doorbell.announce(plant == Plant::kSleepsAreNotNumbered ? 1 : sleep);
-            if (plant != Plant::kLooksBeforeAnnouncing) {
+            doorbell.announce(plant == Mistake::kSleepsAreNotNumbered ? 1 : sleep);
+            if (plant != Mistake::kLooksBeforeAnnouncing) {
                 look();
             }
-            if (plant == Plant::kDrainsAfterLooking) {
+            if (plant == Mistake::kDrainsAfterLooking) {
                 (void)pipe.exchange(0, kRelaxed);
             }
         }
     }
 
-    Plant plant;
+    Mistake plant;
     alignas(8) std::array<std::byte, 8> word{};
     Doorbell doorbell{word.data()};
     SimAtomic<std::uint64_t> pipe;  // The kernel's, so every access sees the newest value.
@@ -81,7 +81,7 @@ struct State {
 };
 
 /// The first writer may die, or be stopped, at any point.
-std::function<void(Program&)> two_writers(Plant plant) {
+std::function<void(Program&)> two_writers(Mistake plant) {
     return [plant](Program& program) {
         auto s = std::make_shared<State>(plant);
         program.mortal_thread([s] { s->write(0); });
@@ -134,16 +134,17 @@ Options bounds() {
 }  // namespace
 
 TEST_CASE("model doorbell: no wake-up is lost, also when a writer dies while it rings") {
-    expect_pass(explore(bounds(), two_writers(Plant::kNone)));
+    expect_pass(explore(bounds(), two_writers(Mistake::kNone)));
 }
 
 TEST_CASE("model doorbell: the release and the acquire are needed") {
-    CHECK(sites_not_needed(bounds(), "doorbells.h", two_writers(Plant::kNone)) == std::vector<std::string>{});
+    CHECK(
+        sites_not_needed(bounds(), "doorbells.h", two_writers(Mistake::kNone)) == std::vector<std::string>{});
 }
 
 TEST_CASE("model doorbell: each planted fault loses a wake-up") {
-    for (const Plant plant : {Plant::kLooksBeforeAnnouncing, Plant::kDrainsAfterLooking,
-             Plant::kSleepsAreNotNumbered, Plant::kRingsBeforeWriting}) {
+    for (const Mistake plant : {Mistake::kLooksBeforeAnnouncing, Mistake::kDrainsAfterLooking,
+             Mistake::kSleepsAreNotNumbered, Mistake::kRingsBeforeWriting}) {
         CAPTURE(static_cast<int>(plant));
         CHECK_FALSE(explore(bounds(), two_writers(plant)).passed);
     }

@@ -104,7 +104,7 @@ constexpr std::array kRaft{
         "a follower commits by itself among more than three voters"},
     PlantRow{Plant::kTwoOfAllCommit, "two-of-all-commit",
         "a follower commits by itself although every voter is needed"},
-    PlantRow{Plant::kVouchedBeforeSync, "vouched-before-sync", "a leader vouches for what is not durable"},
+    PlantRow{Plant::kPledgedBeforeSync, "pledged-before-sync", "a leader pledges what is not durable"},
     PlantRow{Plant::kTailNotRecorded, "tail-not-recorded",
         "a leader stops without recording all that it has sent"},
     PlantRow{Plant::kVoteBeforeTail, "vote-before-tail",

@@ -48,7 +48,7 @@ auto parts(const raft::VoteReply& b) {
     return std::tuple(b.is_pre, b.is_granted);
 }
 auto parts(const raft::Heartbeat& b) {
-    return std::tuple(b.log_end, b.commit, b.round, b.vouched);
+    return std::tuple(b.log_end, b.commit, b.round, b.pledged);
 }
 auto parts(const raft::Ack& b) {
     return std::tuple(b.position, b.round);
@@ -96,8 +96,8 @@ struct Draw {
             case 1: drawn.body = raft::VoteReply{prng.chance(0.5), prng.chance(0.5)}; break;
             case 2: {
                 const std::int64_t end = position();
-                const std::array vouched{std::int64_t{0}, position(end), raft::kAllSent};
-                drawn.body = raft::Heartbeat{end, position(end), prng.next(), vouched[prng.below(3)]};
+                const std::array pledged{std::int64_t{0}, position(end), raft::kAllSent};
+                drawn.body = raft::Heartbeat{end, position(end), prng.next(), pledged[prng.below(3)]};
                 break;
             }
             case 3: drawn.body = raft::Ack{prng.chance(0.2) ? -1 : position(), prng.next()}; break;
@@ -219,15 +219,15 @@ TEST_CASE("consensus messages: another schema, template, version or block is ref
 }
 
 TEST_CASE(
-    "consensus messages: a heartbeat that vouches has a schema of its own, and names a position of the log") {
-    static_assert(fulmar::test::laid<VouchingHeartbeatMessage>(1, 68,
+    "consensus messages: a heartbeat that pledges has a schema of its own, and names a position of the log") {
+    static_assert(fulmar::test::laid<PledgingHeartbeatMessage>(1, 68,
         {{"clusterId", 0}, {"from", 4}, {"to", 8}, {"diskHigh", 12}, {"diskLow", 20}, {"term", 28},
-            {"logEnd", 36}, {"commit", 44}, {"round", 52}, {"vouched", 60}}));
+            {"logEnd", 36}, {"commit", 44}, {"round", 52}, {"pledged", 60}}));
     auto bytes = encoded(message(raft::Heartbeat{64, 32, 1, 64}));
-    CHECK(sbe::read_header<VouchingSchema>(bytes));
+    CHECK(sbe::read_header<PledgingSchema>(bytes));
     CHECK(refusal(bytes).empty());
-    for (const std::int64_t vouched : {-32, 33, 96}) {
-        CHECK(refusal(message(raft::Heartbeat{64, 32, 1, vouched})) == said(ConsensusFault::kPosition));
+    for (const std::int64_t pledged : {-32, 33, 96}) {
+        CHECK(refusal(message(raft::Heartbeat{64, 32, 1, pledged})) == said(ConsensusFault::kPosition));
     }
     bytes[8 + 60] = std::byte{0};
     CHECK(refusal(bytes) == said(ConsensusFault::kPosition));

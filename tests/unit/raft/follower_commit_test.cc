@@ -22,28 +22,28 @@ struct Following : Alone {
         REQUIRE(ready().order);
     }
     /// Returns the commit position with this much of the log, and this word of the leader.
-    std::int64_t commit_with(std::int64_t end, std::int64_t durable, std::int64_t vouched) {
+    std::int64_t commit_with(std::int64_t end, std::int64_t durable, std::int64_t pledged) {
         append(end, durable, node.log_end() == 0 ? std::vector<TermEntry>{{1, 0}} : std::vector<TermEntry>{});
-        hear(1, 1, Heartbeat{.log_end = 4096, .commit = 64, .round = 1, .vouched = vouched});
+        hear(1, 1, Heartbeat{.log_end = 4096, .commit = 64, .round = 1, .pledged = pledged});
         return node.settle_commit();
     }
 };
 
-/// Member 0 leads, has committed its first event, and has been allowed to vouch.
-struct Vouching : Alone {
-    explicit Vouching(Durability durability, const Membership& first = members(3))
+/// Member 0 leads, has committed its first event, and has been allowed to pledge.
+struct Pledging : Alone {
+    explicit Pledging(Durability durability, const Membership& first = members(3))
         : Alone(first, durability) {
         node.allow_follower_commit();
         lead();
         pass(milliseconds(20));
-        CHECK(last_vouched() == 0);  // Nothing of its term is committed yet.
+        CHECK(last_pledged() == 0);  // Nothing of its term is committed yet.
         hear(1, 1, Ack{.position = 64});
         hear(2, 1, Ack{.position = 64});
     }
     /// Returns -1 if no heartbeat is due.
-    std::int64_t last_vouched() {
+    std::int64_t last_pledged() {
         const std::vector<Message> heartbeats = of<Heartbeat>(ready());
-        return heartbeats.empty() ? -1 : std::get<Heartbeat>(heartbeats.back().body).vouched;
+        return heartbeats.empty() ? -1 : std::get<Heartbeat>(heartbeats.back().body).pledged;
     }
 };
 
@@ -99,7 +99,7 @@ TEST_CASE(
     "raft node: a follower commits nothing by itself before its leader's first event, or beside a change") {
     Following at(members(3));
     at.append(32, 32);
-    at.hear(1, 1, Heartbeat{.log_end = 4096, .round = 1, .vouched = 4096});
+    at.hear(1, 1, Heartbeat{.log_end = 4096, .round = 1, .pledged = 4096});
     CHECK(at.node.settle_commit() == 0);
 
     Membership next = members(4);
@@ -108,30 +108,30 @@ TEST_CASE(
     const std::vector<MembershipEntry> changes{{256, next}};
     at.node.on_log({512, 512, terms, changes});
     CHECK(at.node.settle_commit() == 0);
-    at.hear(1, 1, Heartbeat{.log_end = 4096, .commit = 256, .round = 1, .vouched = 4096});
+    at.hear(1, 1, Heartbeat{.log_end = 4096, .commit = 256, .round = 1, .pledged = 4096});
     CHECK(at.node.settle_commit() == 512);
 }
 
-TEST_CASE("raft node: a leader vouches only when it is allowed to, and never where all are needed") {
+TEST_CASE("raft node: a leader pledges only when it is allowed to, and never where all are needed") {
     Alone old;
     old.lead();
     old.hear(1, 1, Ack{.position = 64});
-    CHECK(std::get<Heartbeat>(of<Heartbeat>(old.ready()).at(0).body).vouched == 0);
-    CHECK(Vouching(Durability::kAll).last_vouched() == 0);
+    CHECK(std::get<Heartbeat>(of<Heartbeat>(old.ready()).at(0).body).pledged == 0);
+    CHECK(Pledging(Durability::kAll).last_pledged() == 0);
 }
 
-TEST_CASE("raft node: a leader that vouches tells of its syncs instead of its commits") {
-    Vouching at(Durability::kQuorum);
-    CHECK(at.last_vouched() == 64);
+TEST_CASE("raft node: a leader that pledges tells of its syncs instead of its commits") {
+    Pledging at(Durability::kQuorum);
+    CHECK(at.last_pledged() == 64);
     at.append(256, 64);
-    CHECK(at.last_vouched() == -1);
+    CHECK(at.last_pledged() == -1);
     at.append(256, 128);
-    CHECK(at.last_vouched() == 128);
+    CHECK(at.last_pledged() == 128);
     at.hear(1, 1, Ack{.position = 256});
-    CHECK(at.last_vouched() == -1);
+    CHECK(at.last_pledged() == -1);
     CHECK(at.node.commit() == 128);
     at.hear(2, 1, Ack{.position = 256});  // The followers are ahead of its disk.
-    CHECK(at.last_vouched() == 128);
+    CHECK(at.last_pledged() == 128);
     CHECK_FALSE(at.node.owes_tail());
 }
 
@@ -143,16 +143,16 @@ TEST_CASE("raft node: a leader in memory sends no notices, unless a learner need
         first.members.push_back({3, disk_of(3), false});
         wanted = kAllSent;
     }
-    Vouching at(Durability::kMemory, first);
-    CHECK(at.last_vouched() == kAllSent);
+    Pledging at(Durability::kMemory, first);
+    CHECK(at.last_pledged() == kAllSent);
     at.append(256, 64);
     at.hear(1, 1, Ack{.position = 256});
-    CHECK(at.last_vouched() == wanted);
+    CHECK(at.last_pledged() == wanted);
     CHECK(at.node.commit() == 256);
 }
 
 TEST_CASE("raft node: a read waits for what a follower may have committed") {
-    Vouching at(Durability::kMemory);
+    Pledging at(Durability::kMemory);
     (void)at.ready();
     at.node.read(7, 256);
     const std::uint64_t round = std::get<Heartbeat>(of<Heartbeat>(at.ready()).at(0).body).round;
@@ -165,7 +165,7 @@ TEST_CASE("raft node: a read waits for what a follower may have committed") {
 
 TEST_CASE("raft node: a leader in memory judges a candidate only when it has recorded all that it sent") {
     for (const std::int64_t candidates_end : {64, 256}) {
-        Vouching at(Durability::kMemory);
+        Pledging at(Durability::kMemory);
         (void)at.ready();
         at.hear(2, 2, VoteRequest{.is_transfer = true, .log_term = 1, .log_end = candidates_end});
         CHECK(of<VoteReply>(at.ready()).empty());
