@@ -41,6 +41,14 @@ void RaftOracle::on_cut(const RaftHost& host, std::size_t count) {
     }
 }
 
+/// A later term may have committed the tail without this member. Its own term has counted on it.
+void RaftOracle::on_tail_dropped(const RaftHost& host) {
+    if (host.recorded < committed_.size() && committed_[host.recorded].term == host.leads) {
+        verdict_.fail(name(host) + " drops what a follower has committed with it at " +
+                      std::to_string(committed_[host.recorded].end));
+    }
+}
+
 bool RaftOracle::is_held(const RaftHost& by, std::size_t index) const {
     const std::size_t held = durability_ == raft::Durability::kMemory ? by.log.size() : by.log.durable();
     return index < held && by.log.entries()[index].id == committed_[index].id;

@@ -21,6 +21,8 @@ class RaftOracle {
     void on_leads(const RaftHost& host, raft::Term term);
     void on_vote(raft::MemberId voter, const raft::DiskId& disk, raft::Term term, raft::MemberId candidate);
     void on_cut(const RaftHost& host, std::size_t count);
+    /// A former leader drops what it has published and not recorded.
+    void on_tail_dropped(const RaftHost& host);
     /// After each step of `host`.
     void check_commit(RaftHost& host);
 

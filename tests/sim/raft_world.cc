@@ -194,7 +194,8 @@ void RaftWorld::finish_orders(RaftHost& host) {
             count(RaftCount::kTailRecorded, host.recorded < host.log.size() ? 1 : 0);
             tell(host);
         } else if (host.recorded < host.log.size()) {
-            cut(host, host.log.end_of(host.recorded));
+            oracle_.on_tail_dropped(host);
+            host.log.cut(host.recorded);
         }
         host.leads = 0;
         host.follows = {};
