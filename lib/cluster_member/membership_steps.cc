@@ -35,6 +35,8 @@ void MembershipSteps::on_other_disk(
     if (known.is_set()) {
         former_disks_[member] = known;
     }
+    // The operator's word was for the last disk. It may be months old, if another leader gave the vote.
+    replaced_.erase(member);
 }
 
 bool MembershipSteps::propose(const Membership& next) {
@@ -169,7 +171,8 @@ Status MembershipSteps::replace(raft::MemberId member) {
     if (listed != nullptr && listed->disk == known->second) {
         return fail(ErrorCode::kGeneric,
             "member " + std::to_string(member) +
-                " was last heard with the disk that the log knows: if that is lost, start the member with an empty directory first");
+                " was last heard with the disk that the log knows: nothing is left to do if `fulmar cluster status` "
+                "shows it as a voter or a learner; if that disk is lost, start the member with an empty directory first");
     }
     replaced_.insert(member);
     return Done{};

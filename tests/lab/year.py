@@ -82,7 +82,7 @@ class Life:
         for member in draws.sample(site.cluster.members, len(site.cluster.members)):
             site.lose_disk(member)
             site.cluster.start(member)
-            site.operate('cluster', 'replace', member.id)
+            site.take_in(member)
             site.wait(lambda: member.status()['standing'] == 'voter', f'the vote of member {member.id}')
             site.await_full_strength()
         with self._replicas:

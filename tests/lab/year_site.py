@@ -148,6 +148,11 @@ class Site:
     def operate(self, *words):
         return self.wait(lambda: self.ask(*words), f'`fulmar {" ".join(map(str, words))}` to succeed')
 
+    def take_in(self, member):
+        """A command that has timed out may have worked, and is then refused. The member gets the log in any case."""
+        self.wait(lambda: self.ask('cluster', 'replace', member.id) or member.status()['commit'] > 0,
+                  f'member {member.id} to be taken in')
+
     def await_full_strength(self):
         self.wait(lambda: (self.ask('cluster', 'status') or {}).get('failures_bearable') == 1, 'three voters')
 
