@@ -15,7 +15,7 @@ import sys
 
 PUBLIC = 'fulmar'
 # Public headers need a part of these; the release installed them whole.
-INNER = ['base', 'ring', 'wire', 'layout', 'port', 'observe', 'term', 'client']
+INNER = ['base', 'ring', 'wire', 'layout', 'port', 'observe', 'term', 'wake', 'client']
 INCLUDE = re.compile(r'^(#include )"([^"]+)"', re.M)
 # Each source of a project that has Fulmar as a subproject reads the stamp, and is so compiled again when a header has changed.
 STAMP = '''#if defined(__cplusplus) && __cplusplus < 202002L
