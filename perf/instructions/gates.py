@@ -23,13 +23,13 @@ from collections.abc import Iterator
 
 import count
 
-TURN_MAX = 15_000
 SIDE = 128  # as in turn_calls.cc
-# Arguments of gated_paths, and what their streams are called here.
+# Arguments of gated_paths, what their streams are called here, and the bound of a turn. After a stall, one turn makes up for
+# a millisecond's checks of life cycles.
 TURNS = {
-    'turns-10000': '10,000 idle streams',
-    'turns-mixed': '2,000 idle streams of all kinds, a stall',
-    'turns-1000': '1,000 idle streams',
+    'turns-10000': ('10,000 idle streams', 15_000),
+    'turns-mixed': ('2,000 idle streams of all kinds, a stall', 25_000),
+    'turns-1000': ('1,000 idle streams', 15_000),
 }
 # Arguments of gated_paths; for each of its functions measured_NAME, what it is called here and its bound a message.
 MEANS = {
@@ -66,10 +66,11 @@ def longest_turns(program: str, argument: str) -> list[Figure]:
             turns = dict(read_turns(lines))
     if len(turns) != expected:
         sys.exit(f"{argument}: callgrind counted {len(turns)} of {expected} turns; build with valgrind's headers installed")
+    streams, bound = TURNS[argument]
     figures: list[Figure] = []
     for first, who in enumerate(('driver', 'client')):
         longest = max(range(first, expected, 2), key=turns.__getitem__)
-        figures.append((f'longest turn, {who}, {TURNS[argument]} (turn {longest})', turns[longest], TURN_MAX))
+        figures.append((f'longest turn, {who}, {streams} (turn {longest})', turns[longest], bound))
     return figures
 
 

@@ -85,8 +85,9 @@ class LogWorld {
                 disk_, drivers::MemoryStorage::Options{.seed = draws_.next()}),
             faults, clock_);
         faults_ = faulty.get();
-        storage_ = std::make_unique<SlowSync>(std::move(faulty), clock_,
-            microseconds(draws_.chance(0.5) ? draws_.between(50, 300) : 0), draws_.next());
+        const std::uint64_t seed = draws_.next();
+        storage_ = std::make_unique<SlowSync>(
+            std::move(faulty), clock_, microseconds(draws_.chance(0.5) ? draws_.between(50, 300) : 0), seed);
         hub_ = std::make_unique<archive::StorageHub>(*storage_);
         turns_left_ = draws_.between(1, draws_.chance(0.2) ? 300 : 5'000);
     }
@@ -178,14 +179,25 @@ class LogWorld {
         check_segments();
     }
 
+    /// A first start that is interrupted may use up an id.
+    [[nodiscard]] std::int64_t recording_id() const {
+        for (const port::DirectoryEntry& entry : disk_.list()) {
+            if (const auto name = archive::parse_segment_name(entry.name)) {
+                return name->recording_id;
+            }
+        }
+        return 0;
+    }
+
     /// Of padding, a segment has only the header.
     void check_segments() {
         MemberDirectory directory(disk_);
+        const std::int64_t id = recording_id();
         std::vector<std::byte> segment;
         for (auto at = static_cast<std::size_t>(snapshot_); at < stream_.size();) {
             const std::size_t offset = at % kTermLength;
             if (offset == 0 || segment.empty()) {
-                const std::string name = archive::segment_name(0, static_cast<std::int64_t>(at - offset));
+                const std::string name = archive::segment_name(id, static_cast<std::int64_t>(at - offset));
                 segment = directory.file(name).value_or(std::vector<std::byte>());
                 segment.resize(kTermLength);
             }

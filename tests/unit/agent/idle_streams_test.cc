@@ -85,6 +85,8 @@ TEST_CASE("agent: a sender without an active stream finds a first message in few
     IdleStreams streams;
     for (std::size_t i = 0; i < kStreams; i += 37) {
         streams.world.run({streams.sender.get(), streams.receiver.get()}, milliseconds(20));
+        // A cycle serves only a few of the timers that those long steps have made late.
+        streams.world.run({streams.sender.get(), streams.receiver.get()}, milliseconds(2), microseconds(10));
         streams.offer(i);
         CHECK(streams.cycles_until_sent(i) == 1);
     }

@@ -61,8 +61,9 @@ TEST_CASE("fail-over: members that sleep hold no election, and replace a stopped
     scene.wake_ups = 0;
     scene.run(seconds(1));
     CHECK(scene.member(leader).consensus().term() == term);
-    MESSAGE(scene.wake_ups / 3, " wake-ups of a member in an idle second");
-    CHECK(scene.wake_ups / 3 < 1500);  // of 5,000 turns
+    const int wake_ups = scene.wake_ups / 3;
+    MESSAGE(wake_ups, " wake-ups of a member in an idle second");
+    CHECK(wake_ups < 1500);  // of 5,000 turns
 
     scene.connect();
     scene.set_stopped(leader, true);
