@@ -129,8 +129,8 @@ void Node::on(const VoteRequest& request, const Message& message, Instant now) {
         unjudged_ = message;  // A follower may have committed more than this log has recorded so far.
         return;
     }
-    const bool free = state_.voted_for == kNobody || state_.voted_for == message.from;
-    const bool granted = free && leader_ == kNobody && is_log_enough(request);
+    // A candidate asks once in a term. Who asks again under its id may have another disk, and another log.
+    const bool granted = state_.voted_for == kNobody && leader_ == kNobody && is_log_enough(request);
     if (granted) {
         change_state(state_.term, message.from);
         restart_election_timer(now);

@@ -79,12 +79,27 @@ TEST_CASE("raft node: a vote waits for its disk, is cast once, and not for a sho
 
     at.hear(2, 3, VoteRequest{});
     CHECK_FALSE(std::get<VoteReply>(of<VoteReply>(at.ready())[0].body).is_granted);
-    at.hear(1, 3, VoteRequest{});
-    CHECK(std::get<VoteReply>(of<VoteReply>(at.ready())[0].body).is_granted);
     at.hear(2, 2, VoteRequest{});
     const auto old = of<VoteReply>(at.ready());
     CHECK_FALSE(std::get<VoteReply>(old[0].body).is_granted);
     CHECK(old[0].term == 3);
+}
+
+TEST_CASE("raft node: a candidate that returns on another disk gets no second vote in the same term") {
+    Alone at;
+    at.hear(1, 3, VoteRequest{.is_transfer = true});
+    const Ready voted = at.ready();
+    REQUIRE(std::get<VoteReply>(of<VoteReply>(voted).at(0).body).is_granted);
+    at.keep(voted);
+
+    // Member 1 may have led term 3 on its first disk, and would now write other bytes in that term.
+    Alone restarted(3, Durability::kQuorum, at.node.state());
+    for (Alone* voter : {&at, &restarted}) {
+        const VoteRequest request{.is_transfer = true};
+        voter->node.step(
+            {.from = 1, .to = 0, .disk = disk_of(9), .term = 3, .after = {}, .body = request}, voter->now);
+        CHECK_FALSE(std::get<VoteReply>(of<VoteReply>(voter->ready()).at(0).body).is_granted);
+    }
 }
 
 TEST_CASE("raft node: who hears a leader elects no other, but for a transfer") {
