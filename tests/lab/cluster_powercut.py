@@ -51,12 +51,13 @@ def examine(member):
 
 
 def dropped(cluster, written, found):
-    """By what members say of their logs when they are back."""
+    """Returns how much the segments have lost, by what members say of their logs when they are back. The rings bring
+    most of it back."""
     bytes_lost = 0
     for member in cluster.members:
         end = int(re.search(r'log: ends at (\d+)', member.process.stdout).group(1))
         assert end == found[member.id]['log_end'], f'member {member.id} finds {end}, and `cluster recover` {found[member.id]}'
-        bytes_lost += max(written[member.id] - end, 0)
+        bytes_lost += max(written[member.id] - (end - found[member.id]['ring_bytes']), 0)
     return bytes_lost
 
 
