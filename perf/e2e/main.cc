@@ -76,7 +76,8 @@ void add_common(CLI::App& app, Arguments& arguments) {
     app.add_flag("--json", options.json, "one JSON object on stdout");
     std::map<std::string, BodyCheck> checks{{"full", BodyCheck::kFull}, {"header", BodyCheck::kHeader}};
     app.add_option("--check", options.check, "what the checksum covers: full or header")
-        ->transform(CLI::CheckedTransformer(checks, CLI::ignore_case));
+        ->transform(CLI::CheckedTransformer(checks, CLI::ignore_case).description(""))
+        ->type_name("TEXT");
 }
 
 /// Of a cluster or a sequencer.
