@@ -108,7 +108,8 @@ void LogOpening::on_replayed() {
     const auto replay = std::exchange(replay_, nullptr);
     if (replay->is_damaged()) {
         return fail({ErrorCode::kGeneric,
-            "the cluster's log is damaged: " + replay->error()->message + kTakeInAgain});
+            "the cluster's log is damaged: " + replay->error()->message + kTakeInAgain +
+                "; if no member has a sound log, keep the directory, and see \"A member's directory\" in deployment.md"});
     }
     if (replay->error()) {
         return fail(*replay->error());

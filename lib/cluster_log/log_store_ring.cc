@@ -66,14 +66,23 @@ void LogStore::take_made_ring(Instant now) {
 }
 
 void LogStore::begin_ring(Instant now) {
-    if (ring_ticket_ == 0) {
-        // The file was empty when this store began to count. The time also tells apart copies of other lives.
-        if (ring_generation_ == 0 || !FULMAR_PLANTED(kRingOutlivesCut)) {
-            ring_generation_ = std::max(ring_generation_ + 1, epoch_offset_ms_ + now.ns / 1'000'000);
+    if (ring_->error()) {
+        fail(*ring_->error());
+    } else if (!ring_->has_mark()) {
+        if (!ring_->is_idle()) {
+            return;
         }
-        catalog_->catalog().set_ring_generation(ring_generation_);
-        ring_ticket_ = catalog_->commit();
-    } else if (catalog_->is_persisted(ring_ticket_) && ring_->is_idle()) {
+        // The time tells apart the rings of other lives, and of other members.
+        if (ring_generation_ == 0 || !FULMAR_PLANTED(kRingOutlivesCut)) {
+            ring_generation_ = std::max(ring_generation_ + 1, epoch_offset_ms_ * 1'000'000 + now.ns);
+        }
+        ring_->mark(ring_generation_);
+    } else if (ring_ticket_ == 0) {
+        if (ring_->poll_mark()) {
+            catalog_->catalog().set_ring_generation(ring_generation_);
+            ring_ticket_ = catalog_->commit();
+        }
+    } else if (catalog_->is_persisted(ring_ticket_)) {
         ring_->begin(ring_generation_, writer_->submitted_position());
         is_ring_on_ = true;
     }

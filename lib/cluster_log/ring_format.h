@@ -7,7 +7,8 @@
 ///
 /// A commit is one record or several. Every record has its own header, so no command can pass for one.
 /// `durable` says up to where the log survived a power cut when the record was written. Only records of the
-/// generation in the catalog count, wherever they lie in the file.
+/// generation in the catalog count, wherever they lie in the file. The file always has one, which may be
+/// empty.
 /// threads: pure functions.  units: bytes, positions of the log.
 #pragma once
 

@@ -33,6 +33,13 @@ void RingReading::step() {
 
 void RingReading::on_answer(port::StorageCompletion& completion) {
     if (state_ == State::kClose) {
+        // A file of zeros is an operator's word to go on without the ring.
+        if (records_.empty() &&
+            std::ranges::any_of(content_, [](std::byte byte) { return byte != std::byte{0}; })) {
+            return fail(
+                {ErrorCode::kGeneric, std::string(kRingFileName) +
+                                          " was overwritten, or is of another member or an earlier start"});
+        }
         std::ranges::sort(records_, {}, [](const Record& record) { return record.header.position; });
         return finish();
     }

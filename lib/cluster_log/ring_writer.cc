@@ -28,6 +28,21 @@ RingWriter::RingWriter(archive::StorageHub& hub, port::FileHandle file, std::siz
       gathering_(std::min(kCommitLengthMax, length / kRingCommitsMin)),
       writing_(gathering_.size()) {}
 
+/// Commits reach the last record last, and the ring is full of their own by then.
+void RingWriter::mark(std::int64_t generation) {
+    FULMAR_ASSERT(is_idle(), "no commit of an earlier generation is under way");
+    seal_ring_record(std::span(writing_).first<kRingRecordLength>(), {.generation = generation});
+    next_ = ends_.size();
+    first_ = next_ - 1;
+    wanted_ = Wanted::kWrite;
+    has_mark_ = true;
+}
+
+bool RingWriter::poll_mark() {
+    (void)submit_commit();
+    return is_idle() && !error_;
+}
+
 void RingWriter::begin(std::int64_t generation, std::int64_t position) {
     FULMAR_ASSERT(is_idle(), "no commit of an earlier generation is under way");
     generation_ = generation;

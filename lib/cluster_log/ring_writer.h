@@ -29,6 +29,12 @@ class RingWriter final : public archive::StorageUser {
     /// `file` is from RingMaking.  `interval`: the longest time for which only the ring holds a commit.
     RingWriter(archive::StorageHub& hub, port::FileHandle file, std::size_t length, Duration interval);
 
+    /// Writes an empty record of a generation that the catalog does not name yet. A start knows by it that
+    /// the file is its own. It must be idle.
+    void mark(std::int64_t generation);
+    [[nodiscard]] bool has_mark() const { return has_mark_; }
+    /// Returns whether the mark is durable.
+    [[nodiscard]] bool poll_mark();
     /// Begins a generation that the catalog names durably. The log goes on at `position`. It must be idle.
     void begin(std::int64_t generation, std::int64_t position);
     /// Takes the next bytes of the log: whole frames.
@@ -36,7 +42,10 @@ class RingWriter final : public archive::StorageUser {
     /// Submits what is due, and returns how much. The segments are durable up to `synced`.
     int poll(Instant now, std::int64_t synced);
     /// Submits no more of this generation.
-    void end() { wanted_ = Wanted::kNothing; }
+    void end() {
+        wanted_ = Wanted::kNothing;
+        has_mark_ = false;
+    }
 
     /// All before it survives a power cut.
     [[nodiscard]] std::int64_t durable() const { return durable_; }
@@ -63,6 +72,7 @@ class RingWriter final : public archive::StorageUser {
     port::FileHandle file_;
     const Duration interval_;
     std::int64_t generation_ = 0;
+    bool has_mark_ = false;
     std::int64_t position_ = 0;  // behind all that was added
     std::int64_t durable_ = 0;
 

@@ -142,6 +142,18 @@ TEST_CASE("log ring: a bad last record is torn, and one that a later record call
         REQUIRE(at.disk.remove(std::string(kRingFileName)) == drivers::MemoryDisk::Code::kOk);
         CHECK(at.is_refused_for("cannot read member.ring"));
     }
+    SUBCASE("the file is another member's") {
+        RingRig other;
+        other.now = other.now + microseconds(1);
+        REQUIRE(other.start());
+        other.lead_with_ring();
+        at.put(kRingFileName, other.content(kRingFileName));
+        CHECK(at.is_refused_for("is of another member"));
+    }
+    SUBCASE("the file is overwritten") {
+        at.put(kRingFileName, std::vector(at.content(kRingFileName).size(), std::byte{0x5a}));
+        CHECK(at.is_refused_for("member.ring was overwritten"));
+    }
     SUBCASE("the file is short") {
         at.put(kRingFileName, std::span<const std::byte>(at.content(kRingFileName)).first(kRingRecordLength));
         CHECK(at.is_refused_for("member.ring has 4096 bytes"));
