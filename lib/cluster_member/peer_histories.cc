@@ -26,6 +26,14 @@ std::string lineage_text(const Lineage& lineage) {
            " up to position " + std::to_string(lineage.used_until);
 }
 
+/// Whether an operator has recovered this log from the other one's history, and so has given the other up.
+bool is_recovered_from(const Lineage& own, const Lineage& other) {
+    const std::vector<Branch>& branches = own.history.branches;
+    return !branches.empty() && branches.back().cause == BranchCause::kRecovered &&
+           std::ranges::find(branches.begin(), branches.end() - 1, other.history.id(), &Branch::id) !=
+               branches.end() - 1;
+}
+
 /// Without a majority on its side, a member cannot know that the other one has the wrong directory.
 std::string stranger_text(raft::MemberId member, bool has_majority) {
     const std::string id = std::to_string(member);
@@ -134,7 +142,8 @@ void PeerHistories::judge(Instant now) {
         if (!report.is_recent || !parts_.former.hears(member)) {
             continue;
         }
-        differences_.push_back(stranger_text(member, has_majority));
+        differences_.push_back(
+            stranger_text(member, has_majority || is_recovered_from(lineage, report.lineage)));
         if (!strangers_.contains(member) && parts_.options.on_error) {
             parts_.options.on_error({ErrorCode::kGeneric, differences_.back()});
         }
@@ -144,7 +153,12 @@ void PeerHistories::judge(Instant now) {
 }
 
 void PeerHistories::end_if_outnumbered(const Lineage& lineage, Instant now) {
-    if (2 * differences_.size() <= parts_.options.members.size()) {
+    const auto against = std::ranges::count_if(strangers_, [&](raft::MemberId member) {
+        const Report& report = reports_.at(member);
+        // Under `memory` a member that was given up returns with a disk that nobody knows.
+        return report.is_recent && parts_.former.hears(member) && !is_recovered_from(lineage, report.lineage);
+    });
+    if (2 * against <= std::ssize(parts_.options.members)) {
         outnumbered_since_.reset();
         return;
     }

@@ -22,7 +22,7 @@ void judge_quorum(ClusterRow& row, const MemberReading& member, const Look& look
     });
     if (member.own.is_set(of_cluster::kNeedsRecovery)) {
         add_matter(row, Severity::kCritical,
-            "too many disks are lost to elect a leader; stop this member, and run `fulmar cluster recover DIR` on its `dir`");
+            "too few members have a vote to elect a leader; if no member leads, `fulmar cluster status` says how to recover");
     } else if (row.failures_bearable && *row.failures_bearable < 0) {
         add_matter(row, Severity::kCritical, "too few members are left to go on");
     } else if (row.failures_bearable == 0 && configured_peers >= 2) {

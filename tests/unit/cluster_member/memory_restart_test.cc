@@ -69,6 +69,26 @@ TEST_CASE("memory: after each restart of all members, one is recovered and takes
     }
 }
 
+TEST_CASE("memory: members that were given up with longer logs do not end the recovered one") {
+    ClusterScene scene(3, raft::Durability::kMemory);
+    await_votes(scene, 3);
+    scene.connect();
+    const int survivor = (scene.serving() + 1) % 3;
+    scene.shut_down(survivor);
+    scene.run(milliseconds(20));
+    for (const int other : {1, 2}) {
+        scene.run(milliseconds(250));  // until the logs are synced
+        scene.cut_power((survivor + other) % 3);
+    }
+    scene.recover(survivor);
+    for (int id = 0; id < 3; ++id) {
+        scene.start(id);
+    }
+    scene.run(seconds(2));
+    CHECK_FALSE(scene.member(survivor).error());
+    CHECK(scene.serving() == survivor);
+}
+
 /// `backup restore --durability memory` writes such a membership.
 TEST_CASE("memory: a leader names its voters' disks although the membership has disks that were given up") {
     ClusterScene scene(1, raft::Durability::kMemory);

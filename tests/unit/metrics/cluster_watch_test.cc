@@ -36,7 +36,7 @@ TEST_CASE("cluster watch: it warns when the next failure stops a cluster that co
     CHECK(Looks<ClusterWatch>().next(one_of_two).at(0).matter.empty());
     CHECK(cluster_matter({{kFailuresBearable, -1}}) == "too few members are left to go on");
     CHECK(cluster_matter({{kFailuresBearable, -1}, {kNeedsRecovery, 1}})
-              .ends_with("`fulmar cluster recover DIR` on its `dir`"));
+              .ends_with("`fulmar cluster status` says how to recover"));
 }
 
 TEST_CASE("cluster watch: a short hold is normal, and a long one, a refusal and a suspension are not") {
