@@ -44,7 +44,8 @@ class NamedPipe final : public port::Pipe {
 
 class NamedPipes final : public port::Pipes {
   public:
-    NamedPipes(int folder, std::size_t count) : folder_(folder), writers_(count) {
+    NamedPipes(int folder, std::size_t count)
+        : folder_(folder), writers_(count), spare_(::fcntl(folder, F_DUPFD_CLOEXEC, 0)) {
         for (std::atomic<int>& writer : writers_) {
             writer.store(-1, std::memory_order_relaxed);
         }
@@ -55,6 +56,7 @@ class NamedPipes final : public port::Pipes {
                 (void)::close(descriptor);
             }
         }
+        (void)::close(spare_.load(std::memory_order_relaxed));
         (void)::close(folder_);
     }
     NamedPipes(const NamedPipes&) = delete;
@@ -66,7 +68,7 @@ class NamedPipes final : public port::Pipes {
         if (descriptor < 0) {
             const int opened = open_pipe(seat);
             if (opened < 0) {
-                return;  // The sleeper wakes at its deadline, and the next write tries again.
+                return write_by_spare(seat);
             }
             if (writers_[seat].compare_exchange_strong(descriptor, opened, std::memory_order_acq_rel)) {
                 descriptor = opened;
@@ -74,9 +76,7 @@ class NamedPipes final : public port::Pipes {
                 (void)::close(opened);
             }
         }
-        const char byte = 0;
-        // A full pipe refuses the byte, and is readable already.
-        [[maybe_unused]] const ssize_t count = ::write(descriptor, &byte, 1);
+        write_byte(descriptor);
     }
 
     [[nodiscard]] std::unique_ptr<port::Pipe> take(std::size_t seat) override {
@@ -93,6 +93,28 @@ class NamedPipes final : public port::Pipes {
     }
 
   private:
+    /// A full pipe refuses the byte, and is readable already.
+    static void write_byte(int descriptor) {
+        const char byte = 0;
+        [[maybe_unused]] const ssize_t count = ::write(descriptor, &byte, 1);
+    }
+
+    /// A process that has no descriptor left gives up its spare one for the moment. If another thread is
+    /// quicker, the sleeper wakes at its deadline.
+    void write_by_spare(std::size_t seat) {
+        // relaxed: the number alone changes hands.
+        const int spare = spare_.exchange(kInUse, std::memory_order_relaxed);
+        if (spare == kInUse) {
+            return;
+        }
+        (void)::close(spare);
+        if (const int descriptor = open_pipe(seat); descriptor >= 0) {
+            write_byte(descriptor);
+            (void)::close(descriptor);
+        }
+        spare_.store(::fcntl(folder_, F_DUPFD_CLOEXEC, 0), std::memory_order_relaxed);
+    }
+
     /// Everybody opens a pipe for reading and writing. A writer is then its own reader and never gets
     /// SIGPIPE, and a reader never sees a hang-up. Anything but a pipe is left alone.
     [[nodiscard]] int open_pipe(std::size_t seat) const {
@@ -112,6 +134,8 @@ class NamedPipes final : public port::Pipes {
 
     const int folder_;  ///< A later driver has a new folder, whose pipes are not ours.
     std::vector<std::atomic<int>> writers_;
+    static constexpr int kInUse = -2;
+    std::atomic<int> spare_;  ///< -1: there is none
 };
 
 class SystemWakeups final : public port::Wakeups {

@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <string>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <thread>
@@ -214,6 +215,28 @@ TEST_CASE("sleep: a pipe takes any number of writes without a reader, and has on
     std::array seen{port::Readable{owner->descriptor()}};
     CHECK(system.make_blocker()->block(seen, kPatience));
     CHECK(seen[0].is_ready);
+}
+
+TEST_CASE("sleep: a writer without a free descriptor still wakes each sleeper") {
+    const Folder folder;
+    port::Wakeups& system = drivers::system_wakeups();
+    REQUIRE(system.create_pipes(folder.path, 2));
+    const auto pipes = system.open_pipes(folder.path, 2).value();
+    const std::array owners{pipes->take(0), pipes->take(1)};
+
+    rlimit usual{};
+    REQUIRE(::getrlimit(RLIMIT_NOFILE, &usual) == 0);
+    const int first_free = ::dup(owners[0]->descriptor());
+    (void)::close(first_free);
+    const rlimit exhausted{static_cast<rlim_t>(first_free), usual.rlim_max};
+    REQUIRE(::setrlimit(RLIMIT_NOFILE, &exhausted) == 0);
+    pipes->write(0);
+    pipes->write(1);
+    REQUIRE(::setrlimit(RLIMIT_NOFILE, &usual) == 0);
+    for (const auto& owner : owners) {
+        pollfd readable{owner->descriptor(), POLLIN, 0};
+        CHECK(::poll(&readable, 1, 0) == 1);
+    }
 }
 
 TEST_CASE("sleep: a file or a link in a pipe's place is not written to") {
