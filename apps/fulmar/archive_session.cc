@@ -94,7 +94,8 @@ Result<ArchiveSession> ArchiveSession::open(const ArchiveServer& server, std::st
 
 Status ArchiveSession::poll() {
     if (archive_->poll() == 0) {
-        (void)await_news(*waiter_);
+        const Instant now = client_->now();
+        (void)await_news(*waiter_, archive_->next_due(now) - now);
     }
     FULMAR_TRY_VOID(check_client(*client_));
     if (heard_->error) {

@@ -47,6 +47,9 @@ int run_pub(const PubOptions& options) {
         return report("pub", added.error());
     }
     if (!wait_for([&] { return (*publication)->is_connected(); }, options.timeout_s)) {
+        if (stop_requested()) {
+            return report("pub", {ErrorCode::kGeneric, "interrupted while waiting for a subscriber"});
+        }
         return report("pub",
             {ErrorCode::kGeneric,
                 fmt::format("no subscriber on {} stream {} within {} s; start one with: "
