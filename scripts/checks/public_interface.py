@@ -40,6 +40,9 @@ KNOWN: dict[str, str] = {
     'subscription.h': 'client/image_set.h client::Conductor client::ImageSet client::ImageSet::PollScope '
                       'client::SubscriptionInit layout::kNullCounterId',
 }
+# The one exception: a poll is a template, and asks the inline driver's lane without a call (lib/decisions/0058).
+KNOWN['client.h'] += ' port::Lane'
+KNOWN['image.h'] += ' port/lane.h port::Lane port::Lane::Loan'
 COMMENT_OR_LITERAL = re.compile(r'''//[^\n]*|/\*.*?\*/|"(?:[^"\\\n]|\\.)*"|(?<!\w)'(?:[^'\\\n]|\\.)+\'''', re.S)
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]((\w+)/[^>"]+)[>"]', re.M)
 NAMESPACE = re.compile(r'\bnamespace\s+(?:fulmar::)?(\w+)[\w:]*\s*\{')
