@@ -7,7 +7,7 @@ import functools
 from collections.abc import Callable, Mapping, Sequence
 
 from programs import Figures, Programs
-from wires import Wire
+from wires import Wire, with_fault
 
 REQUESTS, REPLIES = 40123, 40124
 ECHO, STREAM = ('ping', 'pong'), ('pub', 'sub')
@@ -102,12 +102,19 @@ def _stream(programs: Programs, wire: Wire, size: int, is_quick: bool = True) ->
         f'{DEVICE}, one copy on each side': _inline(programs, wire, 'raw', STREAM, [*arguments, '--copy'])}, is_quick)
 
 
+def _lossy_stream(programs: Programs, wire: Wire) -> Row:
+    arguments = ['--size', '288', '--check', 'header']
+    return Row('streams', f'288 B over {wire.name}, with loss', _perf('stream', *arguments), False, {
+        '1 % lost each way': _inline(programs, with_fault(wire, 'loss:0.01'), 'stream', STREAM, arguments),
+        'none lost': _inline(programs, wire, 'stream', STREAM, arguments)}, is_quick=False)
+
+
 def device_rows(programs: Programs, wire: Wire) -> list[Row]:
     return [_echo(programs, wire, 32, picture='round-trip'), _echo(programs, wire, 288), _echo(programs, wire, 32, 50_000),
             _among_idle(programs, wire, 'a busy stream of 32 B', []),
             # At this rate the measured stream rests between two messages, too.
             _among_idle(programs, wire, 'a first message of 32 B', ['--rate', '200']),
-            *(_stream(programs, wire, size) for size in (32, 288, 1344))]
+            *(_stream(programs, wire, size) for size in (32, 288, 1344)), _lossy_stream(programs, wire)]
 
 
 def second_device_rows(programs: Programs, wire: Wire) -> list[Row]:

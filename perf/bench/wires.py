@@ -32,6 +32,15 @@ def _end(host: Host, device: str, number: int) -> End:
     return End(host, f'{device},ip=10.99.7.{number}/24', f'10.99.7.{number}')
 
 
+def with_fault(wire: Wire, fault: str) -> Wire:
+    @contextlib.contextmanager
+    def ends() -> Iterator[Ends]:
+        with wire.ends() as both:
+            first, other = (dataclasses.replace(end, port=f'{end.port},fault={fault}') for end in both)
+            yield first, other
+    return Wire(wire.name, ends)
+
+
 def memif(here: Host) -> Wire:
     @contextlib.contextmanager
     def ends() -> Iterator[Ends]:

@@ -64,7 +64,7 @@ struct Backup {
     Backup(Client& own_client, const SequencerOptions& where, port::Clock& clock)
         : client(own_client),
           visitor(client, {.members = where.members, .channel = where.channel, .is_bulk = true}),
-          run({.piece_size = 1 << 17, .piece_interval = milliseconds(10)}, {visitor, hub, clock}, {}) {}
+          run({.piece_size = 1 << 20, .piece_interval = milliseconds(10)}, {visitor, hub, clock}, {}) {}
 
     Client& client;
     cluster_client::Visitor visitor;
