@@ -17,8 +17,9 @@ constexpr Duration kRaftStep = milliseconds(1);
 
 }  // namespace
 
-RaftWorld::RaftWorld(std::uint64_t seed, bool verbose)
-    : prng_(seed),
+RaftWorld::RaftWorld(std::uint64_t seed, bool verbose, RaftWatcher& watcher)
+    : watcher_(watcher),
+      prng_(seed),
       verdict_(time_, verbose),
       durability_(draw_durability()),
       oracle_(verdict_, hosts_, durability_) {
@@ -46,6 +47,7 @@ RaftWorld::RaftWorld(std::uint64_t seed, bool verbose)
 }
 
 RaftWorldResult RaftWorld::run() {
+    watcher_.on_cluster(first_, durability_, followers_commit_);
     for (RaftHost& host : hosts_) {
         start(host);
     }
@@ -99,6 +101,7 @@ void RaftWorld::start(RaftHost& host) {
     host.recorded = host.log.size();
     host.commit_seen = 0;
     host.commit_checked = 0;
+    watcher_.on_start(host);
 }
 
 void RaftWorld::turn(RaftHost& host) {
@@ -110,13 +113,20 @@ void RaftWorld::turn(RaftHost& host) {
             oracle_.on_vote(host.id, host.disk, host.state.term, host.id);
         }
         host.node->on_state_durable(host.state_durable);
+        watcher_.on_state_durable(host);
     }
     append(host);
     finish_orders(host);
     host.node->tick(time_.now);
+    watcher_.on_tick(host);
     ask(host);
     raft::Ready ready;
-    for (int i = 0; i < 20 && host.node->ready(ready); ++i) {
+    for (int i = 0; i < 20; ++i) {
+        if (!host.node->ready(ready)) {
+            watcher_.on_ready(host, {});
+            break;
+        }
+        watcher_.on_ready(host, ready);
         take(host, ready);
     }
     send_waiting(host);
@@ -201,11 +211,13 @@ void RaftWorld::finish_orders(RaftHost& host) {
         host.follows = {};
         host.log.sync();
         host.node->on_stopped(host.log.end());
+        watcher_.on_stopped(host);
     }
     if (host.cut_at && time_.now >= *host.cut_at) {
         host.cut_at.reset();
         cut(host, host.cut_to);
         host.node->on_truncated();
+        watcher_.on_truncated(host);
     }
 }
 
@@ -232,6 +244,7 @@ void RaftWorld::tell(RaftHost& host) {
         }
     }
     host.node->on_log({host.log.end(), host.log.durable_end(), terms, memberships});
+    watcher_.on_log(host);
 }
 
 void RaftWorld::append(RaftHost& host) {
@@ -277,12 +290,14 @@ void RaftWorld::ask(RaftHost& host) {
         // The report may be false, and that must cost no more than an election.
         if (node.is_leader_late() && !is_quiet() && prng_.chance(0.02)) {
             node.on_leader_unreachable();
+            watcher_.on_leader_unreachable(host);
         }
         return;
     }
     if (prng_.chance(0.3)) {
         reads_[++last_read_] = {host.id, oracle_.committed_end()};
         node.read(last_read_, host.leads == node.term() ? host.log.end() : 0);
+        watcher_.on_read(host);
     }
     if (host.leads == 0 || host.stops_at || is_quiet()) {
         return;
@@ -290,6 +305,7 @@ void RaftWorld::ask(RaftHost& host) {
     if (prng_.chance(0.002)) {
         const auto to = static_cast<MemberId>(prng_.below(hosts_.size()));
         count(RaftCount::kTransfer, node.transfer(to) ? 1 : 0);
+        watcher_.on_transfer(host, to);
     }
     if (prng_.chance(0.02)) {
         change_membership(host);
@@ -338,7 +354,12 @@ void RaftWorld::change_membership(RaftHost& host) {
 }
 
 RaftWorldResult run_raft_world(std::uint64_t seed, bool verbose) {
-    return RaftWorld(seed, verbose).run();
+    RaftWatcher nobody;
+    return RaftWorld(seed, verbose, nobody).run();
+}
+
+RaftWorldResult run_raft_world(std::uint64_t seed, RaftWatcher& watcher) {
+    return RaftWorld(seed, false, watcher).run();
 }
 
 }  // namespace fulmar::sim

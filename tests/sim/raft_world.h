@@ -15,6 +15,8 @@
 
 namespace fulmar::sim {
 
+class RaftWatcher;
+
 enum class RaftCount : std::uint8_t {
     kTerm,
     kCommitted,
@@ -53,5 +55,6 @@ struct RaftWorldResult {
 };
 
 [[nodiscard]] RaftWorldResult run_raft_world(std::uint64_t seed, bool verbose = false);
+[[nodiscard]] RaftWorldResult run_raft_world(std::uint64_t seed, RaftWatcher& watcher);
 
 }  // namespace fulmar::sim

@@ -11,6 +11,7 @@
 #include "base/prng.h"
 #include "tests/sim/raft_host.h"
 #include "tests/sim/raft_oracle.h"
+#include "tests/sim/raft_watcher.h"
 #include "tests/sim/raft_world.h"
 #include "tests/sim/verdict.h"
 
@@ -22,7 +23,7 @@ inline constexpr Duration kRaftQuiet = seconds(4);
 
 class RaftWorld {
   public:
-    RaftWorld(std::uint64_t seed, bool verbose);
+    RaftWorld(std::uint64_t seed, bool verbose, RaftWatcher& watcher);
 
     RaftWorldResult run();
 
@@ -94,6 +95,7 @@ class RaftWorld {
 
     void mix(std::uint64_t value) { result_.hash = (result_.hash ^ value) * 0x9e3779b97f4a7c15ULL; }
 
+    RaftWatcher& watcher_;
     base::Prng prng_;
     WorldTime time_;
     Verdict verdict_;

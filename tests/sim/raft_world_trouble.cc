@@ -67,6 +67,7 @@ void RaftWorld::deliver() {
         RaftHost& to = hosts_[static_cast<std::size_t>(flying.message.to)];
         if (to.node != nullptr) {
             to.node->step(flying.message, time_.now);
+            watcher_.on_step(to, flying.message);
         }
     }
 }
