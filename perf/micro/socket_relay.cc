@@ -28,7 +28,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kDatagramBytes = 64;  ///< a frame's header and 32 bytes
 constexpr unsigned kBuffers = 32;
-constexpr std::size_t kDatagramBytes = 2048;
+constexpr std::size_t kReceiveBytes = 2048;
 constexpr long kSocketsMax = 256;
 constexpr int kWarmUp = 1000;
 constexpr int kEmptyTurns = 100'000;
@@ -73,7 +73,7 @@ class PlainReceiver {
             require(::epoll_ctl(epoll_, EPOLL_CTL_ADD, end.sockets[i], &event) == 0, "epoll");
         }
         for (std::size_t i = 0; i < kBuffers; ++i) {
-            vectors_[i] = {&memory_[i * kDatagramBytes], kDatagramBytes};
+            vectors_[i] = {&memory_[i * kReceiveBytes], kReceiveBytes};
             headers_[i].msg_hdr = {.msg_name = &sources_[i],
                 .msg_namelen = sizeof sources_[i],
                 .msg_iov = &vectors_[i],
@@ -96,7 +96,7 @@ class PlainReceiver {
     const End& end_;
     int epoll_;
     std::size_t turn_ = 0;
-    std::vector<char> memory_ = std::vector<char>(kBuffers * kDatagramBytes);
+    std::vector<char> memory_ = std::vector<char>(kBuffers * kReceiveBytes);
     std::array<iovec, kBuffers> vectors_{};
     std::array<sockaddr_in, kBuffers> sources_{};
     std::array<mmsghdr, kBuffers> headers_{};
@@ -142,7 +142,7 @@ class UringReceiver {
     io_uring_buf_ring* buffers() { return reinterpret_cast<io_uring_buf_ring*>(entries_.data()); }
 
     void lend(unsigned buffer) {
-        io_uring_buf_ring_add(buffers(), &memory_[buffer * kDatagramBytes], kDatagramBytes,
+        io_uring_buf_ring_add(buffers(), &memory_[buffer * kReceiveBytes], kReceiveBytes,
             static_cast<std::uint16_t>(buffer), io_uring_buf_ring_mask(kBuffers), 0);
         io_uring_buf_ring_advance(buffers(), 1);
     }
@@ -159,7 +159,7 @@ class UringReceiver {
     alignas(4096) std::array<io_uring_buf, kBuffers> entries_{};
     io_uring ring_{};
     msghdr shape_{.msg_namelen = sizeof(sockaddr_in)};
-    std::vector<char> memory_ = std::vector<char>(kBuffers * kDatagramBytes);
+    std::vector<char> memory_ = std::vector<char>(kBuffers * kReceiveBytes);
 };
 
 template <typename Receiver>
