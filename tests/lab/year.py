@@ -83,8 +83,6 @@ class Life:
             site.lose_disk(member)
             site.cluster.start(member)
             site.take_in(member)
-            site.wait(lambda: member.status()['standing'] == 'voter', f'the vote of member {member.id}')
-            site.await_full_strength()
         with self._replicas:
             auditor.start()
         site.await_ready('auditor/a')

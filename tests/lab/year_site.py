@@ -149,9 +149,13 @@ class Site:
         return self.wait(lambda: self.ask(*words), f'`fulmar {" ".join(map(str, words))}` to succeed')
 
     def take_in(self, member):
-        """A command that has timed out may have worked, and is then refused. The member gets the log in any case."""
-        self.wait(lambda: self.ask('cluster', 'replace', member.id) or member.status()['commit'] > 0,
-                  f'member {member.id} to be taken in')
+        """The command is repeated until the member has its vote. One that has timed out may have worked, and is then
+        refused. One that was taken is lost if its leader is."""
+        def has_vote():
+            self.ask('cluster', 'replace', member.id)
+            own, leaders = member.status(), self.ask('cluster', 'status') or {}
+            return own['commit'] > 0 and own['standing'] == 'voter' and leaders.get('failures_bearable') == 1
+        self.wait(has_vote, f'the vote of member {member.id}')
 
     def await_full_strength(self):
         self.wait(lambda: (self.ask('cluster', 'status') or {}).get('failures_bearable') == 1, 'three voters')
