@@ -160,7 +160,8 @@ struct Ping {
 
 }  // namespace
 
-// A thread that missed its ring would sleep on for 10 to 100 ms, and none looks in shorter intervals.
+// A client that missed its ring would sleep on for over 50 ms. A driver's timers are shorter than a busy
+// machine's delays, so `system no fixed sleeps` stops them instead.
 TEST_CASE("sleep: no round trip between processes waits for a timer") {
     for (const Threading threading :
         {Threading::kInline, Threading::kShared, Threading::kSharedNetwork, Threading::kDedicated}) {
@@ -180,7 +181,7 @@ TEST_CASE("sleep: no round trip between processes waits for a timer") {
             std::ranges::sort(times);
             MESSAGE("median round trip: " << times[times.size() / 2].ns / 1000 << " us");
             // The lower quartile, since a busy machine delays some.
-            CHECK(times[times.size() / 4] < milliseconds(2));
+            CHECK(times[times.size() / 4] < milliseconds(30));
             CHECK(ping.waiter.counts().looks == 0);
             CHECK(ping.waiter.counts().woken > 0);
         }
