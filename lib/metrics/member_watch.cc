@@ -28,8 +28,7 @@ void judge_standing(MemberRow& row, const MemberReading& member, std::optional<S
             add_matter(row, Severity::kWarning, "it has no vote until it has caught up");
             break;
         case Standing::kOtherDisk:
-            add_matter(row, Severity::kCritical,
-                "it has lost its disk and has no vote (under `memory`, a restart does that)");
+            add_matter(row, Severity::kCritical, "it has lost its disk and has no vote");
             // `replace` needs a leader, and there is none until the cluster is recovered.
             if (!member.own.is_set(of_member::kNeedsRecovery)) {
                 row.matter += "; run `fulmar cluster replace " +
