@@ -48,9 +48,10 @@ Status Rounds::verify(Stream& stream) {
     });
     std::int64_t reached = stream.verified;
     FULMAR_TRY_VOID(wait("a replay's end", [&] {
-        (void)subscription->poll(assembler, 100);
-        if (!subscription->images().empty()) {
-            reached = std::max(reached, subscription->images().front()->position());
+        // An image leaves the list as soon as it is drained, so the list is taken before the poll.
+        if (const auto images = subscription->images(); !images.empty()) {
+            (void)subscription->poll(assembler, 100);
+            reached = std::max(reached, images.front()->position());
         }
         return is_wrong || reached >= descriptor.stop_position;
     }));

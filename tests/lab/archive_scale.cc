@@ -321,8 +321,8 @@ class Scale {
         while (reached < figures.bytes) {
             const int work = replay.poll(
                 [&](std::span<const std::byte>, const Header& header) { reached = header.position(); }, 64);
-            if (!replay.images().empty()) {
-                reached = std::max(reached, replay.images().front()->position());
+            if (const auto images = replay.images(); !images.empty()) {
+                reached = std::max(reached, images.front()->position());
             }
             idle.idle(work + session.poll());
             if (work > 0) {
