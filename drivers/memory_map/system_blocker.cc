@@ -13,6 +13,8 @@ namespace fulmar::drivers {
 
 namespace {
 
+constexpr std::size_t kPolledExpected = 64;
+
 timespec timespec_of(Duration length) {
     return {length.ns / seconds(1).ns, length.ns % seconds(1).ns};
 }
@@ -25,7 +27,9 @@ void close_if_open(int descriptor) {
 
 }  // namespace
 
-SystemBlocker::SystemBlocker() : event_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+SystemBlocker::SystemBlocker() : event_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+    polled_.reserve(kPolledExpected);
+}
 
 SystemBlocker::~SystemBlocker() {
     close_if_open(event_);

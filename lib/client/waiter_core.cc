@@ -14,6 +14,7 @@ constexpr Duration kShortSleep = microseconds(100);
 constexpr std::uint32_t kSpinPenaltyMax = 256;
 /// Before it looks in growing intervals, a thread yields as often as the back-off of the driver's threads.
 constexpr std::uint32_t kYieldsBeforeLooks = 100;
+constexpr std::size_t kDescriptorsExpected = 32;
 }  // namespace
 
 void Waiter::Core::Spin::on_work() {
@@ -48,6 +49,7 @@ Waiter::Core::Core(port::Clock& clock, port::Wakeups* wakeups)
     if (wakeups != nullptr) {
         shared_ = std::make_shared<Waker::Core>();
         shared_->blocker = wakeups->make_blocker();
+        nap_.descriptors.reserve(kDescriptorsExpected);
     }
 }
 

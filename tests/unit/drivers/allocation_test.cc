@@ -13,6 +13,7 @@
 #include "drivers/packet_loop/loop_network.h"
 #include "drivers/packet_udp/udp_port.h"
 #include "drivers/storage_file/file_storage.h"
+#include "fulmar/waiter.h"
 #include "net/ip_stack.h"
 #include "tests/temporary_directory.h"
 
@@ -195,6 +196,17 @@ TEST_CASE("allocation: none in two IP stacks that resolve, park and talk") {
     CHECK(arrived == 1'200);
     CHECK(a.stats().parked == 1);
     CHECK(a.stats().tx_arp_requests > 1);  // asked, and refreshed before it expired
+}
+
+TEST_CASE("allocation: none in a waiter's first sleep") {
+    drivers::UdpPort port;
+    Waiter waiter;
+    waiter.watch(port.queue(PacketPort::Role::kSender).descriptor());
+    CHECK(allocations_in([&] {
+        while (waiter.counts().timed_out == 0) {
+            waiter.idle(0, waiter.now() + microseconds(100));
+        }
+    }) == 0);
 }
 
 TEST_CASE("allocation: none in writes, reads and syncs of files, on either thread") {
