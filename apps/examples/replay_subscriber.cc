@@ -1,5 +1,8 @@
 // Prints the messages of a recording: the newest of a stream, or one by its id. Record one with
 // record_publisher.
+#include <atomic>
+#include <memory>
+
 #include "apps/examples/example.h"
 #include "fulmar/archive_client.h"
 #include "fulmar/fragment_assembler.h"
@@ -64,7 +67,12 @@ int main(int argc, char** argv) {
     }
     ReplayParams params;
     params.length = kReplayAllAndStop;
-    auto replay = (*archive)->replay(recording_id, replay_channel, kReplayStream, params);
+    // A short replay may come and go between two looks at the images, so a handler notes its end.
+    const auto has_ended = std::make_shared<std::atomic<bool>>(false);
+    SubscriptionHandlers handlers;
+    handlers.on_unavailable_image = [has_ended](Image&) { *has_ended = true; };
+    auto replay =
+        (*archive)->replay(recording_id, replay_channel, kReplayStream, params, std::move(handlers));
     if (!replay) {
         return failed(replay.error());
     }
@@ -73,9 +81,7 @@ int main(int argc, char** argv) {
             static_cast<int>(message.size()), reinterpret_cast<const char*>(message.data()));
     });
     Waiter waiter(**client);
-    bool has_begun = false;
-    while (running && (*archive)->is_connected() && !(has_begun && (*replay)->has_no_images())) {
-        has_begun = has_begun || !(*replay)->has_no_images();
+    while (running && (*archive)->is_connected() && !*has_ended) {
         waiter.idle((*replay)->poll(print, 10) + (*archive)->poll(), (*archive)->next_due((*client)->now()));
     }
     return 0;

@@ -3,6 +3,7 @@
 #include <memory>
 #include <mutex>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 
 #include "apps/fulmar/archive_session.h"
@@ -54,6 +55,12 @@ class ReplayEnd {
     void tell(const Image& image) {
         const std::scoped_lock lock(mutex_);
         is_whole_ = image.is_end_of_stream() && !image.is_publication_revoked();
+        join_position_ = image.join_position();
+    }
+    /// Returns where the image began, once it has ended.
+    [[nodiscard]] std::optional<std::int64_t> join_position() const {
+        const std::scoped_lock lock(mutex_);
+        return join_position_;
     }
     /// Nothing was lost, and the archive said that this was all.
     [[nodiscard]] bool is_whole() const {
@@ -64,6 +71,7 @@ class ReplayEnd {
   private:
     mutable std::mutex mutex_;
     bool is_whole_ = false;
+    std::optional<std::int64_t> join_position_;
 };
 
 /// Whether it ended where it was to end. An archive tells what went wrong before it answers what is asked
@@ -105,8 +113,9 @@ Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed&
     const Instant patience = session.client().now() + session->options().message_timeout;
     Status heard = Done{};
     while (wants_more() && !stop_requested()) {
-        if (printed.position == kNullPosition && !subscription->has_no_images()) {
-            printed.position = subscription->images().front()->join_position();
+        if (const auto images = subscription->images();
+            printed.position == kNullPosition && !images.empty()) {
+            printed.position = images.front()->join_position();
         }
         if (subscription->poll(assembler, kFragmentLimit) > 0) {
             (void)session->poll();  // pings
@@ -116,7 +125,9 @@ Status print_all(ArchiveSession& session, const ReplayOptions& options, Printed&
             return heard;  // and what came before it is printed
         }
         const bool has_begun = printed.position != kNullPosition;
-        if (has_begun && subscription->has_no_images()) {
+        // The image leaves the list before its handler runs, and an empty one may never be seen there.
+        if (const auto joined = end->join_position()) {
+            printed.position = has_begun ? printed.position : *joined;
             return check_end(session, options, *end);
         }
         if (!has_begun && session.client().now() >= patience) {

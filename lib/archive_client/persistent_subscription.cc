@@ -263,7 +263,8 @@ ArchiveResult<Image*> PersistentSubscription::poll_live_subscription() {
     if (live_ == nullptr) {
         FULMAR_TRY_VOID(live_.await(archive_.client(), options_.live_channel, options_.live_stream_id));
     }
-    return live_ == nullptr || live_->has_no_images() ? nullptr : live_->images().front();
+    const auto images = live_ == nullptr ? std::span<Image* const>() : live_->images();
+    return images.empty() ? nullptr : images.front();
 }
 
 ArchiveResult<int> PersistentSubscription::switch_over() {

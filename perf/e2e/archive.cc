@@ -222,9 +222,9 @@ class Bench {
         FULMAR_TRY(subscription, session_->replay(recording_id_, "aeron:ipc", 10'000 + next_stream_, {}));
         std::int64_t reached = 0;
         FULMAR_TRY_VOID(await("the replay", [&] {
-            (void)subscription->poll([](std::span<const std::byte>, const Header&) {}, 2000);
-            if (!subscription->images().empty()) {
-                reached = subscription->images().front()->position();
+            if (const auto images = subscription->images(); !images.empty()) {
+                (void)subscription->poll([](std::span<const std::byte>, const Header&) {}, 2000);
+                reached = images.front()->position();
             }
             return static_cast<std::uint64_t>(reached) >= bytes_;
         }));

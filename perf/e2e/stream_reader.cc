@@ -34,10 +34,11 @@ void StreamReader::run() {
     };
     YieldIdle idle;
     while (!stop_.load(std::memory_order_acquire)) {
+        const auto images = subscription_->images();
         const int work = subscription_->poll(read, 2000);
-        if (!subscription_->images().empty()) {
+        if (!images.empty()) {
             has_image_.store(true, std::memory_order_release);
-            position_.store(subscription_->images().front()->position(), std::memory_order_release);
+            position_.store(images.front()->position(), std::memory_order_release);
         }
         idle.idle(work);
     }
