@@ -134,6 +134,11 @@ void HealthWatch::look_at_members(Instant now) {
         sound_peers + silent_peers >= membership.majority()) {
         health_.needs_recovery = false;
     }
+    // A second recovery would start a second cluster.
+    if (health_.needs_recovery && is_left_behind_) {
+        health_.needs_recovery = false;
+        health_.standing = Standing::kRemoved;
+    }
     if (health_.needs_recovery && !needed_recovery) {
         warn(
             std::string(

@@ -42,6 +42,8 @@ class HealthWatch {
     /// A query has failed. Only the first failure is reported, because clients choose how many there are.
     void on_failed_query(const Error& error);
     void set_lost_clients(bool has_lost);
+    /// See PeerHistories::is_left_behind().
+    void set_left_behind(bool is_left_behind) { is_left_behind_ = is_left_behind; }
 
     [[nodiscard]] const MemberHealth& health() const { return health_; }
     [[nodiscard]] LeaderTime& time() { return time_; }
@@ -75,6 +77,7 @@ class HealthWatch {
     CatchingUp catching_up_;
     DiskRoom disk_;
     MemberHealth health_;
+    bool is_left_behind_ = false;
     Instant look_at_{};
     Lasting wrong_clock_;
     Lasting time_ahead_;

@@ -43,6 +43,13 @@ std::string stranger_text(raft::MemberId member, bool has_majority) {
                          : "either of the two may be the wrong one, so check `dir` and [members] on both");
 }
 
+std::string left_behind_text(raft::MemberId recovered, raft::MemberId own) {
+    return "member " + std::to_string(recovered) +
+           " was recovered without this member, and is not heard: start this one with an empty directory, and run "
+           "`fulmar cluster replace " +
+           std::to_string(own) + "` on the leader's host";
+}
+
 }  // namespace
 
 Lineage PeerHistories::own() const {
@@ -143,12 +150,16 @@ void PeerHistories::judge(Instant now) {
             continue;
         }
         differences_.push_back(
-            stranger_text(member, has_majority || is_recovered_from(lineage, report.lineage)));
+            is_recovered_from(report.lineage, lineage)
+                ? left_behind_text(member, parts_.options.id)
+                : stranger_text(member, has_majority || is_recovered_from(lineage, report.lineage)));
         if (!strangers_.contains(member) && parts_.options.on_error) {
             parts_.options.on_error({ErrorCode::kGeneric, differences_.back()});
         }
     }
     strangers_ = std::move(strangers);
+    is_left_behind_ = std::ranges::any_of(
+        reports_, [&lineage](const auto& each) { return is_recovered_from(each.second.lineage, lineage); });
     end_if_outnumbered(lineage, now);
 }
 

@@ -62,6 +62,8 @@ class PeerHistories {
     }
     /// Returns null if the member has been silent for a while, or is of an older build.
     [[nodiscard]] const Report* report_of(raft::MemberId member) const;
+    /// Returns whether an operator has recovered another member from this one's history.
+    [[nodiscard]] bool is_left_behind() const { return is_left_behind_; }
     /// Says which members are of another history and what helps, a line each.
     [[nodiscard]] const std::vector<std::string>& differences() const { return differences_; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
@@ -79,6 +81,7 @@ class PeerHistories {
     std::map<raft::MemberId, Report> reports_;
     std::set<raft::MemberId> strangers_;
     std::vector<std::string> differences_;
+    bool is_left_behind_ = false;
     Instant due_{};
     std::optional<Instant> outnumbered_since_;
     std::optional<Error> error_;

@@ -87,6 +87,11 @@ TEST_CASE("memory: members that were given up with longer logs do not end the re
     scene.run(seconds(2));
     CHECK_FALSE(scene.member(survivor).error());
     CHECK(scene.serving() == survivor);
+    for (const int other : {1, 2}) {
+        const auto& health = scene.member((survivor + other) % 3).health();
+        CHECK_FALSE(health.needs_recovery);
+        CHECK(to_string(health.standing) == "removed");
+    }
 }
 
 /// `backup restore --durability memory` writes such a membership.
