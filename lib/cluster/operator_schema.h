@@ -74,7 +74,7 @@ using PeerGroup = sbe::Group<"peers", 37, sbe::Since<5>, sbe::Field<"id", 38, st
 /// the latest version that it shares with a member. differences: where members differ and should not, a line
 /// each. The fields of version 5 are those of MemberHealth, with times in nanoseconds. snapshotAge is -1 if
 /// it is not known. whyNotReady is empty if the member is ready. directory is that of its media driver.
-/// layerTrouble is Layer::trouble(), or else MemberHealth::backup_trouble.
+/// layerTrouble is Layer::trouble(), or else a line on a backup or on the ring.
 ///
 /// Version 6 adds the level and the present Branch (history.h). upgradeObstacles says which members an
 /// upgrade waits for. backups is a run of BackupReached messages, and `clusterTime` is to be compared with

@@ -65,6 +65,8 @@ class LogStore {
     void use_ring() { wants_ring_ = options_.durability != raft::Durability::kMemory; }
     /// Whether small blocks go through the ring now.
     [[nodiscard]] bool has_ring() const { return is_ring_on_; }
+    /// Whether an attempt to make the ring has failed, and none has succeeded since.
+    [[nodiscard]] bool lacks_ring() const { return ring_ == nullptr && make_ring_at_ != Instant{}; }
     /// Returns once why the ring could not be made. The log goes on without it, and tries again later.
     [[nodiscard]] std::optional<Error> take_ring_trouble() {
         return std::exchange(ring_trouble_, std::nullopt);

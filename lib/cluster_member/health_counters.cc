@@ -98,6 +98,8 @@ void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
         health.snapshot_time_ns == 0 ? -1 : std::max(time_ns - health.snapshot_time_ns, std::int64_t{0}));
     own(type::kSnapshotFailing, "Cluster snapshot failing", health.snapshot_failure.empty() ? 0 : 1);
     own(type::kFailedQueries, "Cluster failed queries", health.failed_queries);
+    own(type::kInMemory, "Cluster in memory", health.is_in_memory ? 1 : 0);
+    own(type::kRingMissing, "Cluster ring missing", health.lacks_ring ? 1 : 0);
     set_backups(health.backups);
     for (const PeerHealth& peer : health.peers) {
         set_about(

@@ -42,6 +42,7 @@ class HealthWatch {
     /// A query has failed. Only the first failure is reported, because clients choose how many there are.
     void on_failed_query(const Error& error);
     void set_lost_clients(bool has_lost);
+    void set_lacks_ring(bool lacks) { health_.lacks_ring = lacks; }
     /// See PeerHistories::is_left_behind().
     void set_left_behind(bool is_left_behind) { is_left_behind_ = is_left_behind; }
 

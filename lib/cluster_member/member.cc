@@ -223,6 +223,7 @@ int Member::do_chores_after_messages() {
 void Member::watch_health() {
     if (health_.poll(now_)) {
         health_.set_left_behind(histories_.is_left_behind());
+        health_.set_lacks_ring(log_->lacks_ring());
         health_.set_lost_clients(sessions().has_lost_clients());
         health_counters_.set(health(), health_.time().at(now_));
         snapshots_.set_disk_free(health().disk_free);

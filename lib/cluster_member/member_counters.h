@@ -61,6 +61,8 @@ inline constexpr std::int32_t kClientsLost = 7247;  ///< MemberHealth::has_lost_
 inline constexpr std::int32_t kBackupClaimBytes = 7248;
 inline constexpr std::int32_t kBackupClaimState = 7249;  ///< a BackupClaimState
 inline constexpr std::int32_t kLevel = 7290;             ///< of the log, as far as the member has applied it
+inline constexpr std::int32_t kInMemory = 7298;          ///< MemberHealth::is_in_memory
+inline constexpr std::int32_t kRingMissing = 7299;       ///< MemberHealth::lacks_ring
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.

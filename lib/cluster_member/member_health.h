@@ -91,6 +91,8 @@ struct MemberHealth {
     std::int64_t disk_free = -1;
     /// The disk has less room than the log needs until its next snapshot.
     bool is_disk_low = false;
+    /// The write-ahead ring could not be made, so each commit takes more flushes.
+    bool lacks_ring = false;
 
     /// The cluster's time at the newest snapshot on this member, or 0.  units: ns since 1970
     std::int64_t snapshot_time_ns = 0;

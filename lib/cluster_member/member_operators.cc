@@ -52,6 +52,14 @@ void tell_health(
     answer.data<"snapshotFailure">(std::string_view(health.snapshot_failure).substr(0, kSnapshotFailureMax));
 }
 
+std::string_view worst_trouble(std::string_view of_layer, const MemberHealth& health) {
+    const std::string_view trouble = of_layer.empty() ? health.backup_trouble : of_layer;
+    if (trouble.empty() && health.lacks_ring) {
+        return "the member cannot make its member.ring, so commands take longer: check its disk and free space";
+    }
+    return trouble;
+}
+
 bool is_peer(const MemberHealth& health, raft::MemberId member, Standing standing) {
     const auto peer = std::ranges::find(health.peers, member, &PeerHealth::id);
     return peer != health.peers.end() && peer->standing == standing;
@@ -130,8 +138,7 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     }
     tell_health(answer, health(), is_apart(), clock_ns());
     answer.data<"directory">(client_.dir());
-    const std::string_view trouble = layer_ ? layer_->trouble() : std::string_view();
-    answer.data<"layerTrouble">(trouble.empty() ? std::string_view(health().backup_trouble) : trouble);
+    answer.data<"layerTrouble">(worst_trouble(layer_ ? layer_->trouble() : std::string_view(), health()));
     tell_history(answer);
 }
 

@@ -79,7 +79,10 @@ std::string why_member_is_not_ready(const Look& look) {
         if (!member.silence.empty()) {
             return "the member does not work: " + member.silence;
         }
-        if (health.standing == cluster::Standing::kOtherDisk && member.id) {
+        health.is_in_memory = member.own.is_set(kInMemory);
+        health.needs_recovery = member.own.is_set(kNeedsRecovery);
+        if (health.standing == cluster::Standing::kOtherDisk && member.id && !health.is_in_memory &&
+            !health.needs_recovery) {
             // Anybody may read the probe, so it names no directory.
             return "the member has lost its disk and has no vote: take it in with `fulmar cluster replace " +
                    std::to_string(*member.id) + "`, and give its `driver-dir` as --dir";

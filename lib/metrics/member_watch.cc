@@ -28,6 +28,12 @@ void judge_standing(MemberRow& row, const MemberReading& member, std::optional<S
             add_matter(row, Severity::kWarning, "it has no vote until it has caught up");
             break;
         case Standing::kOtherDisk:
+            if (member.own.is_set(of_member::kInMemory)) {
+                row.standing = "restarted";
+                add_matter(
+                    row, Severity::kCritical, "it has restarted, and has no vote until a leader takes it in");
+                break;
+            }
             add_matter(row, Severity::kCritical, "it has lost its disk and has no vote");
             // `replace` needs a leader, and there is none until the cluster is recovered.
             if (!member.own.is_set(of_member::kNeedsRecovery)) {
@@ -80,6 +86,10 @@ MemberRow local_row(const MemberReading& member) {
     if (own.is_set(of_member::kDiskLow)) {
         add_matter(
             row, Severity::kCritical, "its disk is nearly full; make room, as `fulmar cluster status` says");
+    }
+    if (own.is_set(of_member::kRingMissing)) {
+        add_matter(row, Severity::kWarning,
+            "it cannot make its ring, so commands take longer; `fulmar errors` says why");
     }
     if (own.is_set(of_member::kSnapshotFailing)) {
         add_matter(row, Severity::kWarning, "its last snapshot failed; `fulmar errors` says why");

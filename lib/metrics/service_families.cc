@@ -81,6 +81,10 @@ constexpr std::array kServiceFamilies{
     Typed{
         of_service::kDiskLow, member_gauge("fulmar_cluster_disk_low",
                                   "1 if a member's disk has room for fewer than eight segments of the log.")},
+    Typed{of_service::kRingMissing,
+        member_gauge("fulmar_cluster_ring_missing", "1 while a member cannot make its write-ahead ring.")},
+    Typed{of_service::kInMemory,
+        member_gauge("fulmar_cluster_in_memory", "1 if a member's durability is memory.")},
     Typed{of_service::kSnapshotAge, known_gauge("fulmar_cluster_snapshot_age_seconds",
                                         "Age of a member's newest snapshot.", kNanoseconds)},
     Typed{of_service::kSnapshotFailing,

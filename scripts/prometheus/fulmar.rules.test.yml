@@ -256,7 +256,19 @@ tests:
           - exp_labels: {severity: critical, cluster: "0", member: "1"}
             exp_annotations:
               summary: Member 1 of cluster 0 has lost its disk and has no vote.
-              description: Take it in again with `fulmar cluster replace 1 --dir DRIVER-DIR`.
+              description: Take it in again with `fulmar cluster replace 1 --dir DRIVER-DIR`. Under durability memory it has only restarted, and needs a leader.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_ring_missing{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterRingMissing}
+      - eval_time: 3m
+        alertname: FulmarClusterRingMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Member 1 of cluster 0 cannot make its write-ahead ring.
+              description: Commands are as safe, but take longer. `fulmar errors` says why.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_member_lag_seconds{instance="a",cluster="0",member="1"}', values: '0.1x12 0+5x24'}

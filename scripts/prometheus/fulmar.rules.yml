@@ -146,7 +146,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} has lost its disk and has no vote.
-          description: Take it in again with `fulmar cluster replace {{ $labels.member }} --dir DRIVER-DIR`.
+          description: Take it in again with `fulmar cluster replace {{ $labels.member }} --dir DRIVER-DIR`. Under durability memory it has only restarted, and needs a leader.
       - alert: FulmarClusterMemberBehind
         expr: max without (instance) (fulmar_cluster_member_lag_seconds) > 1
         for: 5s
@@ -195,6 +195,12 @@ groups:
         annotations:
           summary: The disk of member {{ $labels.member }} of cluster {{ $labels.cluster }} is nearly full.
           description: First make room for two snapshots and a segment on every member's disk. `fulmar cluster status --dir DRIVER-DIR` says how to shorten the log then.
+      - alert: FulmarClusterRingMissing
+        expr: fulmar_cluster_ring_missing == 1
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} cannot make its write-ahead ring.
+          description: Commands are as safe, but take longer. `fulmar errors` says why.
       - alert: FulmarClusterSnapshotFailing
         expr: fulmar_cluster_snapshot_failing == 1
         labels: {severity: warning}

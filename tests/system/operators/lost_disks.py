@@ -49,6 +49,14 @@ class LostDisks(ClusterTest):
         self.assertFalse(self.status(2)['ready'])
         await_that(lambda: self.readiness(0)[0] == self.readiness(1)[0] == 200, 'the others are ready', 30)
 
+    def test_the_status_names_a_ring_that_cannot_be_made(self):
+        in_the_way = f'{self.directory(0)}/member.ring'
+        os.makedirs(in_the_way)
+        self.start_sound_cluster()
+        await_that(lambda: 'cannot make its member.ring' in self.verb(0, 'status').stdout, 'the trouble', 30)
+        os.rmdir(in_the_way)
+        await_that(lambda: 'member.ring' not in self.verb(0, 'status').stdout, 'the next attempt', 30)
+
     def test_a_member_ends_when_its_directory_is_deleted(self):
         leader, member, _ = self.start_sound_cluster()
         shutil.rmtree(self.directory(member))

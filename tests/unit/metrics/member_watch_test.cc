@@ -67,6 +67,11 @@ TEST_CASE("member watch: it names a lost disk, a full disk, a failed snapshot an
         counters.insert(counters.end(), more.begin(), more.end());
         return Looks<MemberWatch>().next(counters);
     };
+    const auto restarted =
+        with({{kInMemory, 1}, {kStanding, static_cast<int>(cluster::Standing::kOtherDisk)}})[1];
+    CHECK(restarted.standing == "restarted");
+    CHECK(restarted.matter == "it has restarted, and has no vote until a leader takes it in");
+    CHECK(with({{kRingMissing, 1}})[1].matter.starts_with("it cannot make its ring"));
     const auto lost = with({{kPeerStanding, static_cast<int>(cluster::Standing::kOtherDisk), "", {0, 2}}})[2];
     CHECK(lost.severity == Severity::kCritical);
     CHECK(lost.matter == "it has lost its disk and has no vote; run `fulmar cluster replace 2`");
