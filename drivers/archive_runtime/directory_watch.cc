@@ -1,9 +1,11 @@
 #include "drivers/archive_runtime/directory_watch.h"
 
+#include <cerrno>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <string>
+#include <sys/stat.h>
 
 namespace fulmar::drivers {
 
@@ -20,6 +22,28 @@ void DirectoryWatch::watch(const std::stop_token& stop) {
             is_lost_.store(true, std::memory_order_relaxed);
             return;
         }
+        // SYNC(directory_watch.file): acquire; pairs with the release in watch_file().
+        if (has_file_.load(std::memory_order_acquire)) {
+            check_file();
+        }
+    }
+}
+
+void DirectoryWatch::watch_file(std::string_view name) {
+    file_ = name;
+    // SYNC(directory_watch.file): release; publishes the name.
+    has_file_.store(true, std::memory_order_release);
+}
+
+void DirectoryWatch::check_file() {
+    struct stat named {};
+    const std::string path = lock_.directory() + "/" + std::string(file_);
+    const bool is_found = ::stat(path.c_str(), &named) == 0;
+    if (is_found && !inode_) {
+        inode_ = named.st_ino;
+    }
+    if (is_found ? inode_ != named.st_ino : errno == ENOENT) {
+        is_file_lost_.store(true, std::memory_order_relaxed);
     }
 }
 

@@ -5,12 +5,14 @@
 #include <filesystem>
 #include <sys/random.h>
 #include <system_error>
+#include <utility>
 
 #include "archive/catalog.h"
 #include "archive/storage_hub.h"
 #include "archive_server/credentials.h"
 #include "cluster/error_file.h"
 #include "cluster/member_key.h"
+#include "cluster_log/ring_format.h"
 #include "config/advice.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/archive_runtime/directory_watch.h"
@@ -32,6 +34,7 @@ namespace {
 /// Of an image that ended: longer than any disk should hold up what is on its way.
 constexpr Duration kImageLinger = seconds(10);
 constexpr Duration kCloseTimeout = seconds(5);
+constexpr Duration kWatchInterval = milliseconds(10);
 constexpr const char* kNoKey = "members: no key, anybody on the network can impersonate a member";
 
 std::string_view to_string(raft::Durability durability) {
@@ -106,7 +109,8 @@ class RunningNode final : public Node {
     Status check_log_mtu();
     Status open_member();
     Status reopen_member();
-    void end_without_directory();
+    void watch_files();
+    void end_with(Error error);
     void warn(const std::string& text) const;
     [[nodiscard]] bool sleeps() const { return options_.idle == config::IdleStrategy::kWake; }
 
@@ -118,6 +122,8 @@ class RunningNode final : public Node {
     std::unique_ptr<archive::Credentials> credentials_;
     std::optional<DirectoryLock> lock_;
     std::optional<DirectoryWatch> watch_;
+    Instant watch_at_;
+    bool watches_ring_ = false;
     std::unique_ptr<port::Storage> storage_;
     FileStorage* files_ = nullptr;  // storage_, or what it stands on
     std::unique_ptr<archive::StorageHub> hub_;
@@ -358,14 +364,32 @@ Status RunningNode::reopen_member() {
     storage_.reset();
     member_.reset();
     opening_.reset();
+    watch_.emplace(*lock_);  // The new member makes a new ring.
+    watches_ring_ = false;
     FULMAR_TRY_VOID(open_storage());
     return open_member();
 }
 
-void RunningNode::end_without_directory() {
-    error_ = watch_->error(
-        "put the directory back, or start the member with an empty one and run `fulmar cluster replace " +
-        std::to_string(options_.member.id) + "`");
+void RunningNode::watch_files() {
+    if (watch_->is_lost()) {
+        end_with(watch_->error(
+            "put the directory back, or start the member with an empty one and run `fulmar cluster replace " +
+            std::to_string(options_.member.id) + "`"));
+    } else if (watch_->is_file_lost() && !member_->snapshots().is_installing()) {
+        // A crash would now leave a log that does not open. An orderly end needs no ring.
+        member_->close();
+        if (member_->is_closed()) {
+            end_with({ErrorCode::kGeneric,
+                options_.dir + "/" + std::string(cluster::kRingFileName) +
+                    " was deleted or replaced while in use, so the member has synced its log and ended: start it again"});
+        }
+    } else if (member_->has_ring() && !std::exchange(watches_ring_, true)) {
+        watch_->watch_file(cluster::kRingFileName);
+    }
+}
+
+void RunningNode::end_with(Error error) {
+    error_ = std::move(error);
     errors_->record(*error_, clock_.epoch_ms());
 }
 
@@ -385,8 +409,9 @@ int RunningNode::poll() {
             error_ = opened.error();
         }
     }
-    if (watch_->is_lost() && !error_) [[unlikely]] {
-        end_without_directory();
+    if (now >= watch_at_ && !error_) [[unlikely]] {
+        watch_at_ = now + kWatchInterval;
+        watch_files();
     }
     return work;
 }

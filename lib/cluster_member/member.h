@@ -80,6 +80,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     /// on polling until is_closed.
     void close() { hand_over_.begin_leaving(now_); }
     [[nodiscard]] bool is_closed() const { return log_->is_closed(); }
+    /// The log's files include a write-ahead ring that is in use.
+    [[nodiscard]] bool has_ring() const { return log_->has_ring(); }
     /// Listens on all its addresses.
     [[nodiscard]] bool is_ready() const;
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }

@@ -57,6 +57,16 @@ class LostDisks(ClusterTest):
         os.rmdir(in_the_way)
         await_that(lambda: 'member.ring' not in self.verb(0, 'status').stdout, 'the next attempt', 30)
 
+    def test_a_member_ends_in_order_when_its_ring_is_deleted(self):
+        leader, *_ = self.start_sound_cluster()
+        await_that(lambda: '"ring"' in run([FULMAR, 'cluster', 'verify', self.directory(leader), '--json']).stdout, 'a ring', 30)
+        self.put(leader, 'kept')
+        os.remove(f'{self.directory(leader)}/member.ring')
+        self.assertEqual(self.nodes[leader].wait(), 1)
+        self.assertIn('member.ring was deleted or replaced', self.nodes[leader].stderr)
+        self.start_member(leader)
+        await_that(lambda: self.readiness(leader)[0] == 200, 'it votes again', 30)
+
     def test_a_member_ends_when_its_directory_is_deleted(self):
         leader, member, _ = self.start_sound_cluster()
         shutil.rmtree(self.directory(member))
