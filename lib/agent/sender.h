@@ -78,7 +78,7 @@ class Sender {
     void on_woken(std::span<const port::Readable> seen);
 
   private:
-    void listen_to(const transport::NetworkPublication& publication);
+    void listen_to(transport::NetworkPublication& publication);
     void tell_progress(transport::NetworkPublication& publication) const;
     void check_for_stall(Instant now);
     int drain_commands(Instant now);

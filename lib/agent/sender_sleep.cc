@@ -12,6 +12,7 @@ void Sender::listen(std::uint64_t seat) {
     seats_ |= seat;
     publications_.for_each([seat](transport::NetworkPublication& publication) {
         wake::listen(publication.log().frame_listeners(), seat);
+        publication.spare_wakeups();
     });
 }
 
@@ -22,9 +23,10 @@ void Sender::stop_listening(std::uint64_t seat) {
     });
 }
 
-void Sender::listen_to(const transport::NetworkPublication& publication) {
+void Sender::listen_to(transport::NetworkPublication& publication) {
     if (seats_ != 0) {
         wake::listen(publication.log().frame_listeners(), seats_);
+        publication.spare_wakeups();
         ++additions_;
     }
 }

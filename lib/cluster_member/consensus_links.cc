@@ -92,7 +92,8 @@ bool ConsensusLinks::probe_unreachable(raft::MemberId member, Instant now) {
         return true;
     }
     if (now >= link->probe_at) {
-        link->probe_at = now + options_.heartbeat_interval / 3;
+        // A socket reports a refusal to the send that follows it.
+        link->probe_at = now + options_.heartbeat_interval / 16;
         (void)link->publication->append_padding(0);
     }
     return false;

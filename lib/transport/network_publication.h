@@ -104,8 +104,11 @@ class NetworkPublication {
     void on_frame_sent(Instant now, std::uint32_t length);
     /// No heartbeat has followed its last data yet, but more data may.
     [[nodiscard]] bool has_just_sent() const {
-        return has_initial_connection_ && heartbeat_backoff_.wait() == options_.tail_probe_delay;
+        return has_initial_connection_ && heartbeat_backoff_.wait() == heartbeat_backoff_.wait_after(0);
     }
+    /// The sender's thread sleeps, so each heartbeat costs a wake-up. Early ones are then sent only while the
+    /// stream loses packets.
+    void spare_wakeups();
     /// When poll_transmit() has something to do, unless a producer, a receiver or the conductor gives it
     /// something earlier; `now`: at once.
     [[nodiscard]] Instant next_turn(Instant now) const;
@@ -216,6 +219,8 @@ class NetworkPublication {
     void add_heartbeat(Instant now, TransmitBatch& batch);
     void expire_receivers(Instant now);
     void restart_heartbeats(Instant now);
+    void set_probe_delay(Duration delay);
+    void note_loss(Instant now);
     [[nodiscard]] std::int64_t oldest_unconsumed() const;
     [[nodiscard]] std::int64_t retransmit_floor() const;
     [[nodiscard]] bool is_frame_at(const std::byte* frame, std::int64_t position) const;
@@ -253,12 +258,14 @@ class NetworkPublication {
     Instant end_of_stream_due_;  ///< not told earlier
     base::Backoff heartbeat_backoff_;
     Instant next_expiry_check_;
+    Instant lossy_until_ = Instant::never();  ///< never: the probes' delay stays as it is
     port::Endpoint destination_;
     bool eos_announced_ = false;
     bool has_initial_connection_ = false;
     bool setup_elicited_ = false;
     bool flow_limited_ = false;
     bool shows_resting_ = false;
+    bool spares_wakeups_ = false;
     ReceiverLiveness receivers_;
     std::optional<GroupFlowControl> group_;
     RetransmitHandler retransmits_;

@@ -91,6 +91,7 @@ void NetworkPublication::on_nak(Instant now, const wire::Nak& nak) {
         return;
     }
     counters_.naks_received.increment_relaxed();
+    note_loss(now);
     const std::int64_t position =
         base::compute_position(nak.term_id, nak.term_offset, log_.shift(), options_.initial_term_id);
     if (position >= sender_position_ ||

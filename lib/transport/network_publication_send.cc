@@ -18,6 +18,12 @@ constexpr int kRetransmitsPerPass = 16;
 /// Followed behind spies per duty cycle, at least one frame of any length: what costs is a header each.
 constexpr std::int32_t kSpiedBytesMax = 64 * 1024;
 constexpr Duration kReceiverExpiryInterval = milliseconds(100);
+/// It is longer than the interval of a cluster's heartbeats, which then need no probes.
+constexpr Duration kSleeperProbeDelay = milliseconds(16);
+/// A stream counts as lossy for so long after a NAK.
+constexpr Duration kLossyFor = seconds(60);
+/// It also does for so long after a setup.
+constexpr Duration kJoining = milliseconds(250);
 }  // namespace
 
 void NetworkPublication::poll_transmit(Instant now, TransmitBatch& batch) {
@@ -85,6 +91,7 @@ void NetworkPublication::add_setup(Instant now, TransmitBatch& batch) {
     }
     write_setup(options_.binding, destination_, batch);
     last_setup_ = now;
+    note_loss(now);
     next_setup_ = now + options_.setup_interval;
     if (!receivers_.empty()) {
         setup_elicited_ = false;
@@ -212,6 +219,33 @@ void NetworkPublication::restart_heartbeats(Instant now) {
     heartbeat_backoff_.reset();
     next_heartbeat_ = now + heartbeat_backoff_.wait();
     end_of_stream_due_ = now + options_.heartbeat_interval;
+}
+
+void NetworkPublication::spare_wakeups() {
+    spares_wakeups_ = true;
+    lossy_until_ = Instant::never();
+    // Without any doubling, a stream would count as having just sent for ever.
+    set_probe_delay(
+        std::max(options_.tail_probe_delay, std::min(kSleeperProbeDelay, options_.heartbeat_interval / 2)));
+}
+
+void NetworkPublication::set_probe_delay(Duration delay) {
+    heartbeat_backoff_ = {delay, options_.heartbeat_interval};
+}
+
+/// A receiver that joins often misses packets before it has its image, which says nothing about the network.
+void NetworkPublication::note_loss(Instant now) {
+    if (!spares_wakeups_) {
+        return;
+    }
+    const Instant until = now - last_setup_ < kJoining ? last_setup_ + kJoining : now + kLossyFor;
+    if (lossy_until_ != Instant::never()) {
+        lossy_until_ = std::max(lossy_until_, until);
+        return;
+    }
+    lossy_until_ = until;
+    set_probe_delay(options_.tail_probe_delay);
+    next_heartbeat_ = earlier(next_heartbeat_, now + options_.tail_probe_delay);
 }
 
 void NetworkPublication::add_heartbeat(Instant now, TransmitBatch& batch) {
@@ -383,6 +417,9 @@ void NetworkPublication::expire_receivers(Instant now) {
         set_sender_limit(group_->on_idle(now, sender_limit_));
     }
     retransmits_.on_timer(now);
+    if (now >= lossy_until_) {
+        spare_wakeups();
+    }
     show_receivers();
     update_connected();
 }

@@ -191,6 +191,38 @@ TEST_CASE("network_publication: a lost last packet is announced by an early hear
     CHECK(read[0] == message(1, 100));
 }
 
+TEST_CASE("network_publication: a sleeping sender probes early only for a minute after a loss") {
+    StreamPair pair;
+    connect(pair);
+    pair.publication->spare_wakeups();
+    const auto run_for = [&](Duration step) {
+        pair.now = pair.now + step;
+        for (const auto& datagram : pair.sender_out()) {
+            pair.to_image(datagram);
+        }
+        for (const auto& datagram : pair.receiver_out()) {
+            pair.to_publication(datagram);
+        }
+    };
+    const auto ms_to_repair = [&] {
+        REQUIRE(pair.offer(message(1, 100)) > 0);
+        (void)pair.sender_out();  // lost
+        const Instant lost = pair.now;
+        while (pair.read().empty() && pair.now - lost < seconds(1)) {
+            run_for(microseconds(50));
+        }
+        return (pair.now - lost).ns / milliseconds(1).ns;
+    };
+    run_for(seconds(1));
+    CHECK(ms_to_repair() == 16);
+    run_for(seconds(1));
+    CHECK(ms_to_repair() == 0);
+    for (int i = 0; i < 610; ++i) {
+        run_for(milliseconds(100));
+    }
+    CHECK(ms_to_repair() == 16);
+}
+
 TEST_CASE("network_publication: a reader can look at the last data before the stream ends") {
     StreamPair pair;
     connect(pair);
