@@ -8,9 +8,14 @@
 namespace fulmar {
 
 namespace {
-constexpr Duration kSpinTime = microseconds(25);
+constexpr Duration kSpinTime = microseconds(100);
+constexpr Duration kSpinWithoutYield = microseconds(1);
+/// No time slice of Linux's scheduler is shorter.
+constexpr Duration kLongYield = microseconds(700);
+/// Long yields that are further apart come from passing work, and not from a thread that spins.
+constexpr Duration kLongYieldsApart = milliseconds(10);
 /// A sleep that ends sooner might have been spun through, if the other side had spun too.
-constexpr Duration kShortSleep = microseconds(100);
+constexpr Duration kShortSleep = microseconds(200);
 constexpr std::uint32_t kSpinPenaltyMax = 256;
 /// Before it looks in growing intervals, a thread yields as often as the back-off of the driver's threads.
 constexpr std::uint32_t kYieldsBeforeLooks = 100;
@@ -38,10 +43,24 @@ bool Waiter::Core::Spin::goes_on(Instant now) {
     return until_ != Instant::never();
 }
 
+bool Waiter::Core::Spin::should_yield(Instant now) const {
+    return until_ - now < kSpinTime - kSpinWithoutYield;
+}
+
 void Waiter::Core::Spin::on_woken(Duration slept) {
+    until_ = Instant::never();
     const bool is_short = slept < kShortSleep;
     skips_ -= is_short && skips_ > 0 ? 1 : 0;
     is_promising_ = is_short && skips_ == 0;
+}
+
+void Waiter::Core::Yields::on_yield(Instant begin, Instant end) {
+    if (end - begin > kLongYield) {
+        if (begin - paused_until_ > kLongYieldsApart) {
+            pause_.reset();
+        }
+        paused_until_ = end + pause_.next();
+    }
 }
 
 Waiter::Core::Core(port::Clock& clock, port::Wakeups* wakeups)
@@ -114,12 +133,7 @@ bool Waiter::Core::prepare(int work, Instant deadline) {
     if (is_announced_) {
         return plan(now, deadline);
     }
-    if (nap_.must_look && yields_ < kYieldsBeforeLooks) {
-        ++yields_;
-        shared_->blocker->yield();
-    } else if (!nap_.must_look && spin_.goes_on(now)) {
-        cpu_relax();
-    } else {
+    if (!lingers(now)) {
         for (const auto& watched : watched_) {
             watched->announce();
         }
@@ -127,6 +141,23 @@ bool Waiter::Core::prepare(int work, Instant deadline) {
         busy_rounds_ = 0;
     }
     return false;
+}
+
+bool Waiter::Core::lingers(Instant now) {
+    if (nap_.must_look ? yields_ >= kYieldsBeforeLooks : !spin_.goes_on(now)) {
+        return false;
+    }
+    if (!nap_.must_look && !spin_.should_yield(now)) {
+        cpu_relax();
+        return true;
+    }
+    if (!yielding_.are_allowed(now)) {
+        return false;
+    }
+    ++yields_;
+    shared_->blocker->yield();
+    yielding_.on_yield(now, clock_.now());
+    return true;
 }
 
 void Waiter::Core::on_work() {

@@ -49,13 +49,15 @@ class Waiter::Core {
     [[nodiscard]] const Counts& counts() const { return counts_; }
 
   private:
-    /// Spinning pays when the answer comes sooner than a sleep and a wake-up take. Where it does not, it
-    /// takes the core from the thread that would answer, so each failure makes the next attempt rarer.
+    /// Spinning pays when the answer comes sooner than a sleep and a wake-up take. Each failure makes the
+    /// next attempt rarer.
     class Spin {
       public:
         void on_work();
         /// True: poll again.
         [[nodiscard]] bool goes_on(Instant now);
+        /// The thread that would answer may need this core, if the answer has not come at once.
+        [[nodiscard]] bool should_yield(Instant now) const;
         void on_woken(Duration slept);
 
       private:
@@ -66,6 +68,20 @@ class Waiter::Core {
         std::uint32_t penalty_ = 1;
     };
 
+    /// A yield to a thread that never sleeps loses a whole time slice, where a wake-up would take the core
+    /// back at once. Long yields therefore stop the yielding, for pauses that double.
+    class Yields {
+      public:
+        [[nodiscard]] bool are_allowed(Instant now) const { return now >= paused_until_; }
+        void on_yield(Instant begin, Instant end);
+
+      private:
+        Instant paused_until_;
+        base::Backoff pause_{milliseconds(4), seconds(1)};
+    };
+
+    /// True: the thread has paused for a moment, and polls again before it announces a sleep.
+    [[nodiscard]] bool lingers(Instant now);
     /// True: nap_ is planned and the flag says asleep. end_sleep() must follow.
     [[nodiscard]] bool prepare(int work, Instant deadline);
     void on_work();
@@ -80,6 +96,7 @@ class Waiter::Core {
     wake::Nap nap_;
     Instant slept_at_;
     Spin spin_;
+    Yields yielding_;
     base::Backoff look_;
     Counts counts_;
     std::uint32_t busy_rounds_ = 0;

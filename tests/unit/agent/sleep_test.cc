@@ -275,6 +275,29 @@ TEST_CASE("sleep: a waiter looks once a millisecond with a driver that has no be
     }
 }
 
+TEST_CASE("sleep: a thread stops yielding to one that keeps the core, and tries again later") {
+    SleepingStream stream(kIpc, {.writer_rings = false});
+    stream.writer.thread->is_stopped = true;
+    int yields = 0;
+    Duration slice = milliseconds(3);
+    stream.site.kernel.on_yield = [&] {
+        ++yields;
+        stream.site.world.clock.advance(slice);
+    };
+    const auto send = [&](int count) {
+        for (yields = 0; count > 0; --count) {
+            (void)stream.send_one();
+            stream.site.run_for(microseconds(200));
+        }
+    };
+    send(500);
+    CHECK(yields < 50);
+    slice = {};
+    stream.site.run_for(seconds(1));
+    send(10);
+    CHECK(yields >= 500);
+}
+
 TEST_CASE("sleep: nobody rings for threads that spin, and a stopped sleeper is rung once") {
     SleepingStream stream(kIpc, {});
     for (auto& thread : stream.site.threads) {

@@ -35,7 +35,7 @@ class VirtualWakeups final : public port::Wakeups {
             return is_woken;
         }
         void interrupt() override { is_interrupted_ = true; }
-        void yield() override {}
+        void yield() override { kernel_.on_yield(); }
         int descriptor() override { return 0; }
         bool delegate(std::span<const port::Readable> descriptors, Duration timeout) override {
             descriptors_.assign(descriptors.begin(), descriptors.end());
@@ -84,6 +84,7 @@ class VirtualWakeups final : public port::Wakeups {
     }
 
     Blocked* newest = nullptr;
+    std::function<void()> on_yield = [] {};
     int writes = 0;  ///< to pipes
 
   private:
