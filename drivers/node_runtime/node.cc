@@ -248,7 +248,10 @@ Status RunningNode::open_storage() {
     file.directory = options_.dir;
     file.capacity = 1024;
     file.idle = options_.idle;
-    file.park_max = kNodeParkMax;
+    // Each look may take the member's core, which pays only where acknowledgements wait for the disk.
+    if (options_.member.durability != raft::Durability::kMemory) {
+        file.park_max = kNodeParkMax;
+    }
     file.defers_waking = true;
     if (sleeps()) {
         file.owner = waiter_.waker();

@@ -17,7 +17,8 @@ namespace {
 constexpr std::int32_t kHoldMax = 32 * 1024;
 /// No message and no lag is longer, as a part of a term.
 constexpr std::int32_t kTermParts = 8;
-constexpr Duration kGatherInterval = microseconds(500);
+/// A write wakes the storage's thread. By this time the message has been answered, even on shared cores.
+constexpr Duration kGatherInterval = milliseconds(2);
 
 }  // namespace
 
@@ -56,8 +57,10 @@ int LogStore::poll(Instant now) {
     has_submitted_ = false;
     if (writer_ != nullptr) {
         work += writer_->poll(now);
-        if (is_gathered_due(now) && write_gathered()) {
+        if (!gathered_.empty() && write_gathered_at_ == Instant{}) {
             write_gathered_at_ = now + kGatherInterval;
+        }
+        if (is_gathered_due(now) && write_gathered()) {
             work += writer_->poll(now);
         }
         if (wants_ring_ && !error_) {
@@ -234,6 +237,7 @@ bool LogStore::is_gathered_due(Instant now) const {
 bool LogStore::write_gathered() {
     if (!gathered_.empty() && writer_->write(gathered_, writer_->submitted_position())) {
         gathered_ = {};
+        write_gathered_at_ = {};
     }
     return gathered_.empty();
 }

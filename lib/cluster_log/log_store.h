@@ -11,8 +11,8 @@
 /// whole, since a log ends behind a message and what was written behind it had to be cut. Only what is too
 /// long to wait is written at once.
 ///
-/// Under Durability::kMemory no acknowledgement waits for a write. Small blocks are then gathered for half a
-/// millisecond where they lie, or until the write before them is done, and are written as one.
+/// Under Durability::kMemory no acknowledgement waits for a write. Small blocks are then gathered for two
+/// milliseconds where they lie, or until the write before them is done, and are written as one.
 ///
 /// Otherwise, after use_ring(), small blocks become durable by a write-ahead ring (ring_writer.h), and the
 /// segments are synced only now and then. The catalog names the ring's generation before the first record is
