@@ -144,9 +144,11 @@ def kind(channel):
 
 def ping_pong(bench, ping_dir, pong_dir, ping, pong, stream, messages, ping_netns=None, pong_netns=None):
     streams = ['-s', str(stream), '-S', str(stream + 1)]
+    if kind(ping) != 'ipc' and len(os.sched_getaffinity(0)) < 4:
+        messages = min(messages, 1000)  # The samples spin, so a stock driver waits for time slices.
     bench.sample('cpong', pong_dir, '-c', ping, '-C', pong, *streams, netns=pong_netns)
-    pinger = bench.sample('cping', ping_dir, '-c', ping, '-C', pong, *streams, '-w', '2000', '-m', str(messages), '-L',
-                          '32', netns=ping_netns)
+    pinger = bench.sample('cping', ping_dir, '-c', ping, '-C', pong, *streams, '-w', str(messages // 10),
+                          '-m', str(messages), '-L', '32', netns=ping_netns)
     need(pinger.wait(90) == 0, f'cping: {pinger.output()}')
     return rtt_of(pinger.stdout)
 

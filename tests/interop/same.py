@@ -247,8 +247,9 @@ def send_destinations(asker, endpoint):
     first = asker.destination(ADD_SEND, publication, f'aeron:udp?endpoint={endpoint}')
     asker.await_event(0x0F02)
     asker.destination(ADD_SEND, publication, f'aeron:udp?endpoint={other}')
-    asker.destination(ADD_SEND, publication, 'aeron:udp?endpoint=127.0.0.3:9')
+    # An image and a command take their ids from one counter.
     await_that(lambda: sum(kind == 0x0F02 for kind, _ in asker.drain()) == 2, 'two images')
+    asker.destination(ADD_SEND, publication, 'aeron:udp?endpoint=127.0.0.3:9')
     await_that(lambda: destinations_of(asker) == 3, 'three destinations')
     asker.destination(REMOVE_SEND, publication, 'aeron:udp?endpoint=127.0.0.3:9')
     asker.destination(REMOVE_SEND, publication, 'aeron:udp?endpoint=127.0.0.3:9')
