@@ -10,7 +10,7 @@
 namespace fulmar::base {
 
 /// While the thread's streams are open and flow.
-inline constexpr Duration kSteadyLook = milliseconds(5);
+inline constexpr Duration kSteadyLook = milliseconds(10);
 /// While it connects, elects or catches up. Such work has steps that follow each other without any event.
 inline constexpr Duration kUnsteadyLook = microseconds(250);
 
