@@ -47,7 +47,7 @@ def rates_of(text):
 def measure_rate(bench, directory, publisher, channel, stream, length):
     """The median of the subscriber's one-second rates."""
     subscriber = bench.sample('rate_subscriber', directory, '-c', channel, '-s', stream)
-    sender = bench.sample(publisher, directory, '-c', channel, '-s', stream, '-m', '2000000000', '-L', length)
+    sender = bench.sample(publisher, directory, '-c', channel, '-s', stream, '-L', length, '-m', '2000000000')
     await_that(lambda: len(rates_of(subscriber.stdout)) >= 2, 'rates', 30, subscriber)
     time.sleep(ARGUMENTS.seconds)  # the measurement
     rates = sorted(rates_of(subscriber.stdout)[1:])
@@ -59,8 +59,9 @@ def measure_rate(bench, directory, publisher, channel, stream, length):
 def check_streaming(bench, figures):
     drivers = both_drivers(bench)
     number = 0
-    for publisher in ('streaming_publisher', 'streaming_exclusive_publisher'):
-        for length in ('32', '1024'):
+    # The exclusive sample takes -L for the number of messages, and always sends 32 bytes.
+    for publisher, lengths in (('streaming_publisher', ('32', '1024')), ('streaming_exclusive_publisher', ('32',))):
+        for length in lengths:
             for medium in ('ipc', 'udp'):
                 rates = {}
                 for name, driver in drivers.items():
