@@ -38,13 +38,15 @@ enum class RejectReason : std::uint8_t {
     kQuantity = 5,
     kTooManyOrders = 6,
     kUnknownOrder = 7,
+    kPositionLimit = 8,
 };
 struct RejectReasonType
     : sbe::Enum<"RejectReason", RejectReason, sbe::Value<"Malformed", RejectReason::kMalformed>,
           sbe::Value<"Instrument", RejectReason::kInstrument>, sbe::Value<"Side", RejectReason::kSide>,
           sbe::Value<"Price", RejectReason::kPrice>, sbe::Value<"Quantity", RejectReason::kQuantity>,
           sbe::Value<"TooManyOrders", RejectReason::kTooManyOrders>,
-          sbe::Value<"UnknownOrder", RejectReason::kUnknownOrder>> {};
+          sbe::Value<"UnknownOrder", RejectReason::kUnknownOrder>,
+          sbe::Value<"PositionLimit", RejectReason::kPositionLimit>> {};
 
 enum class CancelReason : std::uint8_t { kRequested = 1, kExpired = 2, kDisconnected = 3 };
 struct CancelReasonType

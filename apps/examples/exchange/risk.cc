@@ -9,7 +9,11 @@
 namespace exchange {
 
 void Risk::on_message(const fulmar::Sequenced& message, fulmar::Turn&) {
-    if (const auto trade = sbe::Decoder<Trade>::decode(message.bytes)) {
+    book(message.bytes);
+}
+
+void Risk::book(std::span<const std::byte> message) {
+    if (const auto trade = sbe::Decoder<Trade>::decode(message)) {
         const std::int64_t quantity = trade->get<"quantity">();
         move({trade->get<"buyer">(), trade->get<"instrument">()}, quantity);
         move({trade->get<"seller">(), trade->get<"instrument">()}, -quantity);

@@ -29,6 +29,8 @@ class Risk final : public fulmar::Application {
         std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override;
 
+    /// Moves two positions if the message is a trade.
+    void book(std::span<const std::byte> message);
     /// Negative: the account has sold more than it bought.
     [[nodiscard]] std::int64_t position(std::uint32_t account, std::uint16_t instrument) const;
 

@@ -24,6 +24,7 @@ std::string name_of(RejectReason reason) {
         case RejectReason::kQuantity: return fmt::format("a quantity is 1 to {}", kQuantityMax);
         case RejectReason::kTooManyOrders: return "too many orders are open; try again later";
         case RejectReason::kUnknownOrder: return "this gateway has no such order open";
+        case RejectReason::kPositionLimit: return "the account would exceed its position limit";
     }
     return "for a reason that this program does not know";
 }

@@ -1,0 +1,19 @@
+#include "apps/examples/exchange/risk_check.h"
+
+#include "apps/examples/exchange/reports.h"
+#include "fulmar/sbe/decoder.h"
+
+namespace exchange {
+
+void RiskCheck::on_message(const fulmar::Sequenced& message, fulmar::Turn& turn) {
+    if (const auto order = sbe::Decoder<NewOrder>::decode(message.bytes)) {
+        const std::int64_t position =
+            positions_.position(order->get<"account">(), order->get<"instrument">());
+        if ((order->get<"side">() == Side::kBuy ? position : -position) + order->get<"quantity">() > limit_) {
+            return report_rejected(turn, RejectReason::kPositionLimit);
+        }
+    }
+    pass(message);
+}
+
+}  // namespace exchange

@@ -1,0 +1,71 @@
+/// A pipeline joins several stages into one application. What a stage passes on reaches the next stage in the
+/// same turn, so it costs no trip through the log.
+///
+///     fulmar::Pipeline pipeline({std::make_shared<RiskCheck>()}, std::make_shared<Engine>());
+///     return fulmar::follow("engine", 2, pipeline, argc, argv);
+///
+/// The first stage receives the order's messages. Every stage, from the first to the last, receives
+/// on_source(), on_live(), and the refusals of what any stage has written. Each stage has its own timers, and
+/// may write into the order. The snapshot and the state hash cover all stages.
+/// threads: the application's. Nothing is allocated per message after a warm-up.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "fulmar/application.h"
+
+namespace fulmar {
+
+class Stage;
+
+class Pipeline final : public Application {
+  public:
+    using Stages = std::vector<std::shared_ptr<Stage>>;
+
+    /// The last stage may be any application. A stage belongs to one pipeline at a time.
+    /// bounds: 254 stages before the last one.
+    Pipeline(Stages stages, std::shared_ptr<Application> last);
+    ~Pipeline() override;
+
+    void on_message(const Sequenced& message, Turn& turn) override;
+    void on_timer(std::uint64_t timer, Turn& turn) override;
+    void on_source(const SequencerSource& source, SourceEvent event, Turn& turn) override;
+    void on_live(std::uint64_t index) override;
+    [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) override;
+    /// Stages are matched from the last one backwards, and a plain application counts as a last stage. So a
+    /// new version may add stages in front, which begin empty.
+    [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
+    [[nodiscard]] std::uint64_t state_hash() const override;
+
+  private:
+    friend class Stage;
+    class Core;
+    std::unique_ptr<Core> core_;
+};
+
+/// An application that stands before another one. It also runs alone, and then passes nothing on.
+class Stage : public Application {
+  public:
+    /// A later stage is writing this message into the order. The call may come from inside pass().
+    virtual void on_written(SourceId to, std::span<const std::byte> bytes) {
+        (void)to;
+        (void)bytes;
+    }
+
+  protected:
+    /// Calls the next stage's on_message(), whose replies go to `message.from`. The message may be a changed
+    /// copy. Call it any number of times from on_message(), on_timer() or on_source(). It ignores a refusal,
+    /// because every stage receives those anyway.
+    /// errors: in a pipeline, it throws std::logic_error if it is called from anywhere else.
+    void pass(const Sequenced& message);
+
+  private:
+    friend class Pipeline;
+    Pipeline::Core* pipeline_ = nullptr;
+};
+
+}  // namespace fulmar

@@ -1,0 +1,59 @@
+/// The implementation of a pipeline (lib/decisions/0066). A stage's rank is the number of stages after it.
+/// threads: the application's.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "fulmar/pipeline.h"
+#include "sequencer/application/stage_timers.h"
+
+namespace fulmar {
+
+class Pipeline::Core {
+  public:
+    Core(Stages stages, std::shared_ptr<Application> last);
+    ~Core();
+    Core(const Core&) = delete;
+    Core& operator=(const Core&) = delete;
+
+    // ---- pipeline.cc
+    void on_message(const Sequenced& message, Turn& turn);
+    void on_timer(std::uint64_t id, Turn& turn);
+    void on_source(const SequencerSource& source, SourceEvent event, Turn& turn);
+    void on_live(std::uint64_t index);
+    void pass(const Stage& from, const Sequenced& message);
+
+    // ---- pipeline_state.cc
+    [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted);
+    [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version);
+    [[nodiscard]] std::uint64_t state_hash() const;
+
+  private:
+    class StageTurn;
+    class StageWriter;
+    enum class Layout : std::uint8_t { kUnknown, kPlain, kStages };
+
+    [[nodiscard]] std::size_t size() const { return stages_.size() + 1; }
+    [[nodiscard]] Application& stage(std::size_t rank) const {
+        return rank == 0 ? *last_ : *stages_[stages_.size() - rank];
+    }
+    [[nodiscard]] Status load_alias(std::span<const std::byte> record);
+
+    const Stages stages_;
+    const std::shared_ptr<Application> last_;
+    sequencer::StageTimers timers_;
+    StageTurn* turn_ = nullptr;  // of the innermost handler that is running
+
+    std::size_t saving_ = 0;  // the rank of the stage whose snapshot is being taken
+    bool has_saved_mark_ = false;
+    std::vector<std::byte> record_;
+    Layout loading_ = Layout::kUnknown;
+    std::optional<std::size_t> announced_;  // the rank of the next record, which has no tag
+};
+
+}  // namespace fulmar

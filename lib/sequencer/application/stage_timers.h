@@ -1,0 +1,71 @@
+/// Gives the timers of a pipeline's stages distinct ids among the timers of its replica.
+///
+/// The high byte of such an id is the stage's rank. A timer that needs the high byte itself gets an alias,
+/// which lasts until the timer fires or is cancelled.
+/// threads: one owner. A new alias reuses the memory of those that have ended.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <memory_resource>
+#include <optional>
+
+namespace fulmar::sequencer {
+
+class StageTimers {
+  public:
+    /// The high byte of an alias. Ranks are lower.
+    static constexpr std::uint64_t kAliasRank = 255;
+
+    struct Timer {
+        std::uint64_t rank = 0;  ///< the number of stages after its own
+        std::uint64_t id = 0;
+
+        auto operator<=>(const Timer&) const = default;
+    };
+
+    /// Returns the replica's id for a timer that is being scheduled.
+    [[nodiscard]] std::uint64_t add(const Timer& timer) {
+        if (const auto known = find(timer)) {
+            return *known;
+        }
+        const std::uint64_t alias = timers_.empty() ? kAliasRank << kRankShift : timers_.rbegin()->first + 1;
+        (void)restore(alias, timer);
+        return alias;
+    }
+    /// Returns nothing for a timer that needs an alias and has none.
+    [[nodiscard]] std::optional<std::uint64_t> find(const Timer& timer) const {
+        if (timer.id <= kIdMask) {
+            return timer.rank << kRankShift | timer.id;
+        }
+        const auto found = aliases_.find(timer);
+        return found == aliases_.end() ? std::nullopt : std::optional(found->second);
+    }
+    /// The replica's timer with this id has ended. An unknown alias comes back with kAliasRank.
+    Timer remove(std::uint64_t id) {
+        const auto alias = timers_.extract(id);
+        if (alias.empty()) {
+            return {id >> kRankShift, id & kIdMask};
+        }
+        aliases_.erase(alias.mapped());
+        return alias.mapped();
+    }
+
+    /// These two are for snapshots. restore() returns false if add() cannot have made the alias.
+    [[nodiscard]] const std::pmr::map<std::uint64_t, Timer>& by_alias() const { return timers_; }
+    [[nodiscard]] bool restore(std::uint64_t alias, const Timer& timer) {
+        return alias >> kRankShift == kAliasRank && !find(timer) && timers_.emplace(alias, timer).second &&
+               aliases_.emplace(timer, alias).second;
+    }
+
+  private:
+    static constexpr int kRankShift = 56;
+    static constexpr std::uint64_t kIdMask = (std::uint64_t{1} << kRankShift) - 1;
+
+    std::pmr::unsynchronized_pool_resource memory_;
+    std::pmr::map<std::uint64_t, Timer> timers_{&memory_};
+    std::pmr::map<Timer, std::uint64_t> aliases_{&memory_};
+};
+
+}  // namespace fulmar::sequencer
