@@ -7,10 +7,11 @@ backup_verbs_lib = static_library('fulmar_backup_verbs',
     override_options: lightly_optimized)
 backup_verbs_dep = declare_dependency(link_with: backup_verbs_lib, dependencies: backup_verbs_deps)
 
-restore_verbs_deps = [restore_dep, sequencer_client_dep, sbe_dep, backup_verbs_deps]
+restore_verbs_deps = [restore_dep, sequencer_client_dep, sbe_dep, output_dep, backup_verbs_deps]
 export_verb_lib = static_library('fulmar_export_verb',
-    'order_bound.cc', 'order_escapes.cc', 'order_events.cc', 'order_export.cc', 'order_formats.cc', 'order_notes.cc',
+    'order_bound.cc', 'order_events.cc', 'order_export.cc', 'order_formats.cc', 'order_notes.cc',
     'order_sources.cc', 'sequencer_log.cc', 'sequencer_log_backup.cc', 'sequencer_log_directory.cc', 'sequencer_log_members.cc',
+    'sequencer_tape.cc', 'stored_log.cc', 'tape_source.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: restore_verbs_deps,
     override_options: lightly_optimized)

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "apps/fulmar/order_escapes.h"
 #include "backup/utc_text.h"
+#include "drivers/output/escapes.h"
 
 namespace fulmar::cli {
 
@@ -41,7 +41,7 @@ void append_pair(std::string_view key, std::string_view value, std::string& out)
     out += key;
     out += ' ';
     const std::size_t begin = out.size();
-    append_escaped(value, out);
+    drivers::append_escaped(value, out);
     for (std::size_t at = out.find(':', begin); at != std::string::npos; at = out.find(':', at + 1)) {
         if (at + 1 == out.size() || out[at + 1] == ' ') {
             out.replace(at, 1, "\\x3a");
@@ -66,7 +66,7 @@ void append_json_key(std::string_view key, std::string& out) {
 
 void append_json_text(std::string_view key, std::string_view text, std::string& out) {
     append_json_key(key, out);
-    append_json_string(text, out);
+    drivers::append_json_string(text, out);
 }
 
 void append_csv_details(const OrderEvent& event, std::string& out) {
@@ -77,7 +77,7 @@ void append_csv_details(const OrderEvent& event, std::string& out) {
             continue;
         }
         if (const auto* text = std::get_if<std::string>(&detail->value)) {
-            append_csv_text(*text, out);
+            drivers::append_csv_text(*text, out);
         } else {
             out += detail_text(*detail);
         }
@@ -90,16 +90,16 @@ void append_csv_details(const OrderEvent& event, std::string& out) {
         }
     }
     out += ',';
-    append_csv_text(others, out);
+    drivers::append_csv_text(others, out);
 }
 
 void append_csv_value(const nlohmann::ordered_json& value, std::string& out) {
     if (value.is_string()) {
-        append_csv_text(value.get_ref<const std::string&>(), out);
+        drivers::append_csv_text(value.get_ref<const std::string&>(), out);
     } else if (value.is_number()) {
         out += value.dump();
     } else if (!value.is_null()) {
-        append_csv_text(compact_json(value), out);
+        drivers::append_csv_text(compact_json(value), out);
     }
 }
 
@@ -158,7 +158,7 @@ void OrderFormatter::write_header(std::string& out) const {
     }
     for (const std::string& column : field_columns_) {
         out += ',';
-        append_csv_text("fields." + column, out);
+        drivers::append_csv_text("fields." + column, out);
     }
     out += '\n';
 }
@@ -186,7 +186,7 @@ void OrderFormatter::write_text(const OrderEvent& event, const Decoded& decoded,
     append_pair("undecoded", decoded.failure, out);
     if (const std::string_view bytes = chars_of_message(event); !bytes.empty()) {
         out += ": ";
-        append_escaped(bytes, out);
+        drivers::append_escaped(bytes, out);
     }
 }
 
@@ -207,7 +207,7 @@ void OrderFormatter::write_json(const OrderEvent& event, const Decoded& decoded,
         out += std::to_string(event.bytes->size());
         append_json_text("message", chars_of_message(event), out);
         out += ",\"hex\":\"";
-        append_hex(chars_of_message(event), out);
+        drivers::append_hex(chars_of_message(event), out);
         out += '"';
     }
     if (decoded.fields != nullptr) {
@@ -227,17 +227,17 @@ void OrderFormatter::write_csv(const OrderEvent& event, const Decoded& decoded, 
     out += ',';
     out += event.bytes ? std::to_string(event.bytes->size()) : "";
     out += ',';
-    append_csv_text(chars_of_message(event), out);
+    drivers::append_csv_text(chars_of_message(event), out);
     out += ",\"";
-    append_hex(chars_of_message(event), out);
+    drivers::append_hex(chars_of_message(event), out);
     out += '"';
     if (schemas_.empty()) {
         return;
     }
     out += ',';
-    append_csv_text(decoded.type, out);
+    drivers::append_csv_text(decoded.type, out);
     out += ',';
-    append_csv_text(decoded.failure, out);
+    drivers::append_csv_text(decoded.failure, out);
     for (const std::string& column : field_columns_) {
         out += ',';
         if (decoded.fields != nullptr && decoded.fields->contains(column)) {

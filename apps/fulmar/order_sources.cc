@@ -13,16 +13,22 @@ std::vector<std::string> names_of_sources(const sequencer::OrderState& order) {
     return names;
 }
 
-Result<OrderSources> read_order_sources(ArchiveStorage& storage, const std::string& file_name) {
-    sequencer::MemberOrder state;
+Result<std::int64_t> load_member_order(
+    ArchiveStorage& storage, const std::string& file_name, sequencer::MemberOrder& state) {
     cluster::SnapshotInput input(storage.hub(), file_name,
         [&state](std::span<const std::byte> record) { return backup::load_order_record(state, record); });
     storage.run(input);
     if (input.error()) {
         return Unexpected{*input.error()};
     }
+    return input.head().position;
+}
+
+Result<OrderSources> read_order_sources(ArchiveStorage& storage, const std::string& file_name) {
+    sequencer::MemberOrder state;
+    FULMAR_TRY(position, load_member_order(storage, file_name, state));
     const sequencer::OrderState& order = state.order();
-    return OrderSources{{input.head().position, order.index(), order.time_ns()}, names_of_sources(order)};
+    return OrderSources{{position, order.index(), order.time_ns()}, names_of_sources(order)};
 }
 
 }  // namespace fulmar::cli

@@ -1,9 +1,11 @@
 // fulmar sbe decode: messages as JSON by a schema that is read when the program runs.
+#include <charconv>
 #include <filesystem>
 #include <fmt/core.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <sstream>
 
 #include "apps/fulmar/recording_file.h"
 #include "apps/fulmar/sbe_json.h"
@@ -22,6 +24,7 @@ constexpr std::string_view kVerb = "sbe decode";
 struct DecodeOptions : StreamOptions {
     std::string schema;
     std::vector<std::string> files;
+    bool is_hex = false;
     bool is_live = false;
 };
 
@@ -52,6 +55,24 @@ class Decoder {
             }
             print_json(visitor_.message());
         }
+    }
+
+    /// Prints exactly one line, so that a program can pair it with its message.
+    void decode_hex(std::string_view digits) {
+        std::vector<unsigned char> bytes(digits.size() / 2);
+        bool is_hex = digits.size() % 2 == 0;
+        for (std::size_t at = 0; is_hex && at < bytes.size(); ++at) {
+            const char* const pair = digits.data() + 2 * at;
+            is_hex = std::from_chars(pair, pair + 2, bytes[at], 16).ptr == pair + 2;
+        }
+        const auto walked = sbe::walk(schema_, std::as_bytes(std::span(bytes)), visitor_);
+        if (is_hex && walked) {
+            ++decoded_;
+            return print();
+        }
+        ++bad_;
+        print_json(
+            {{"undecoded", is_hex ? walked.error().text() : "the line is not pairs of hexadecimal digits"}});
     }
 
     void print() { print_json(visitor_.message()); }
@@ -96,6 +117,15 @@ Status decode_file(const std::string& path, Decoder& decoder) {
     return Done{};
 }
 
+Status decode_hex_lines(const std::string& path, Decoder& decoder) {
+    FULMAR_TRY(content, read_whole(path));
+    std::istringstream lines(content);
+    for (std::string line; decoder.wants_more() && std::getline(lines, line);) {
+        decoder.decode_hex(line);
+    }
+    return Done{};
+}
+
 Status decode_files(const DecodeOptions& options, Decoder& decoder) {
     std::string segment;  // the one being read
     RecordingReader recording(
@@ -108,7 +138,9 @@ Status decode_files(const DecodeOptions& options, Decoder& decoder) {
         if (!decoder.wants_more()) {
             return Done{};
         }
-        if (std::filesystem::path(path).extension() == ".rec") {
+        if (options.is_hex) {
+            FULMAR_TRY_VOID(decode_hex_lines(path, decoder));
+        } else if (std::filesystem::path(path).extension() == ".rec") {
             segment = path;
             FULMAR_TRY_VOID(recording.read(path));
         } else {
@@ -171,6 +203,10 @@ Run add_sbe_decode(CLI::App& app) {
         "messages back to back, or segments of a recording in order (.rec); none, or -: stdin");
     auto* channel = verb->get_option("--channel")->excludes(files);
     auto* stream = verb->get_option("--stream")->excludes(files);
+    verb->add_flag("--hex", options->is_hex,
+            "each line is one message in hexadecimal; a bad one is printed as `undecoded`")
+        ->excludes(channel)
+        ->excludes(stream);
     verb->add_option("--count", options->count, "stop after so many messages")->check(drivers::positive());
     verb->footer(
         "With --channel or --stream it subscribes as `fulmar sub` does, until interrupted. A bad message\n"

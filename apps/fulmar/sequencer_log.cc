@@ -78,7 +78,7 @@ Status export_order(const OrderLogOptions& options) {
                                : options.is_csv         ? OrderFormat::kCsv
                                                         : OrderFormat::kText;
     OrderFormatter formatter(format, std::move(schemas));
-    ExportConsole console;
+    ExportConsole console(kExportVerb);
     OrderExport out(options.selection, formatter,
         {.write = [&](std::string_view lines) { return console.write(lines); },
             .tell = [&](const std::string& line) { console.tell(line); }});
@@ -132,7 +132,7 @@ void add_export_selection(CLI::App& verb, OrderLogOptions& options) {
 
 void ExportConsole::tell(const std::string& line) {
     progress_.erase();
-    (void)report(kExportVerb, {ErrorCode::kGeneric, line});
+    (void)report(verb_, {ErrorCode::kGeneric, line});
 }
 
 void ExportConsole::show_progress(std::int64_t done, std::int64_t total) {
@@ -151,6 +151,16 @@ Status ExportConsole::write(std::string_view lines) {
                                              std::generic_category().message(errno));
     }
     return Done{};
+}
+
+LogTaker taker_for(OrderExport& out, ExportConsole& console, std::int64_t begin, std::int64_t end) {
+    return {.take = [&out](std::span<const std::byte> message, std::int64_t /*begin*/) { out.take(message); },
+        .wants_more = [&out] { return out.wants_more(); },
+        .on_progress =
+            [&console, begin, end](std::int64_t position) {
+                console.show_progress(position - begin, end - begin);
+                return !stop_requested();
+            }};
 }
 
 Run add_sequencer_log(CLI::App& sequencer) {

@@ -11,6 +11,7 @@
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/member_options.h"
 #include "apps/fulmar/order_export.h"
+#include "apps/fulmar/stored_log.h"
 #include "apps/fulmar/work_progress.h"
 
 namespace fulmar::cli {
@@ -18,6 +19,8 @@ namespace fulmar::cli {
 /// What a source says beside the export, on standard error.
 class ExportConsole {
   public:
+    explicit ExportConsole(std::string_view verb) : verb_(verb) {}
+
     void tell(const std::string& line);
     /// units: bytes of the log
     void show_progress(std::int64_t done, std::int64_t total);
@@ -25,9 +28,14 @@ class ExportConsole {
     [[nodiscard]] Status write(std::string_view lines);
 
   private:
+    const std::string_view verb_;
     WorkProgress progress_;
     const bool is_output_terminal_ = ::isatty(STDOUT_FILENO) != 0;
 };
+
+/// Feeds the export, and shows the progress between two positions.
+[[nodiscard]] LogTaker taker_for(
+    OrderExport& out, ExportConsole& console, std::int64_t begin, std::int64_t end);
 
 struct LiveSource {
     Common common;

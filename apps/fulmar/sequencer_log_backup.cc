@@ -5,7 +5,6 @@
 #include "apps/fulmar/backup_directory.h"
 #include "apps/fulmar/order_sources.h"
 #include "apps/fulmar/sequencer_log.h"
-#include "backup/backup_reader.h"
 
 namespace fulmar::cli {
 
@@ -33,47 +32,11 @@ OrderSources newest_sources(BackupDirectory& directory, ExportConsole& console) 
     return {};
 }
 
-/// Feeds one stretch of the backup to the export. It is a job for run_backup_job.
-class StretchFeed {
-  public:
-    StretchFeed(BackupDirectory& directory, std::int64_t from, OrderExport& out)
-        : reader_(directory.storage().hub(), directory.catalog(), from), out_(out) {}
-
-    void poll() {
-        reader_.poll();
-        while (const auto message = reader_.next()) {
-            out_.take(message->bytes);
-            if (!out_.wants_more() || (++messages_ % kMessagesPerLook == 0 && stop_requested())) {
-                reader_.stop();
-            }
-        }
-    }
-    [[nodiscard]] bool is_done() const { return reader_.is_done(); }
-    [[nodiscard]] const backup::BackupReader& reader() const { return reader_; }
-
-  private:
-    static constexpr std::uint64_t kMessagesPerLook = 1024;
-
-    backup::BackupReader reader_;
-    OrderExport& out_;
-    std::uint64_t messages_ = 0;
-};
-
 }  // namespace
 
 Status export_from_backup(const std::string& dir, OrderExport& out, ExportConsole& console) {
-    FULMAR_TRY(directory, BackupDirectory::open(dir));
+    FULMAR_TRY(directory, open_sequencer_backup(dir));
     const backup::Catalog& catalog = directory.catalog();
-    if (catalog.pieces().empty() || !catalog.cluster()) {
-        return Unexpected{directory.fault().value_or(
-            Error{ErrorCode::kGeneric, dir + " holds no log yet: let `fulmar backup run` go on"})};
-    }
-    if (!catalog.cluster()->is_sequencer) {
-        return fail(
-            ErrorCode::kGeneric, dir +
-                                     " is the backup of a cluster that is no sequencer: restore it, and "
-                                     "read the directory with `fulmar cluster log`");
-    }
     OrderSources sources = newest_sources(directory, console);
     sequencer::Place begin = first_piece_for(catalog, out.selection());
     // Sources that were opened after the snapshot get their ids from the log, so none of that may be skipped.
@@ -93,14 +56,8 @@ Status export_from_backup(const std::string& dir, OrderExport& out, ExportConsol
                 "no member's snapshot names the sources after a gap, so newer ones have only numbers");
             out.stop_naming();
         }
-        StretchFeed feed(directory, from, out);
-        run_backup_job(directory.storage(), feed, [&] {
-            console.show_progress(
-                feed.reader().position() - begin.position, catalog.end()->position - begin.position);
-        });
-        if (feed.reader().error()) {
-            return Unexpected{*feed.reader().error()};
-        }
+        FULMAR_TRY_VOID(
+            read_stretch(directory, from, taker_for(out, console, begin.position, catalog.end()->position)));
         named_until = std::max(named_until, stretch.end.position);
     }
     if (stop_requested() || !out.wants_more()) {

@@ -12,5 +12,6 @@ Run add_sequencer_promote(CLI::App& sequencer);
 Run add_sequencer_retire(CLI::App& sequencer);
 Run add_sequencer_snapshot(CLI::App& sequencer);
 Run add_sequencer_status(CLI::App& sequencer);
+Run add_sequencer_tape(CLI::App& sequencer);
 
 }  // namespace fulmar::cli

@@ -1,5 +1,5 @@
 # Standard output and standard error of programs that must not wait for their reader.
-output_lib = static_library('fulmar_output', 'line_writer.cc', 'output.cc',
+output_lib = static_library('fulmar_output', 'escapes.cc', 'line_writer.cc', 'output.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: threads_dep,
     build_by_default: not is_part)

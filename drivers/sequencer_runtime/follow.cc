@@ -13,6 +13,7 @@
 #include "drivers/flags/parse.h"
 #include "drivers/output/output.h"
 #include "drivers/secret_file/credentials.h"
+#include "drivers/sequencer_runtime/rehearsal_flags.h"
 #include "drivers/sequencer_runtime/start.h"
 #include "fulmar/sequencer.h"
 #include "fulmar/waiter.h"
@@ -113,10 +114,8 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     CLI::App command("Runs '" + std::string(group) +
                      "' on a sequencer's order. Start several: they compute the same, and the order has each "
                      "message once.");
-    command
-        .add_option(
-            "--members", options.sequencer.members, "The sequencer's members: 0=host:port,1=host:port,...")
-        ->required();
+    command.add_option("--members", options.sequencer.members,
+        "The sequencer's members: 0=host:port,1=host:port,... (required without --replay)");
     command.add_option(
         "--dir", driver.dir, "The driver's directory (default: FULMAR_DIR, AERON_DIR, or the user's)");
     command.add_option("--channel", options.sequencer.channel,
@@ -163,8 +162,12 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         ->capture_default_str()
         ->check(CLI::IsMember(strategies));
     command.add_flag("--json", is_json, "Print index and state once a second, as JSON lines");
+    drivers::RehearsalFlags rehearsal(command);
     if (const auto status = drivers::parse_flags(command, argc, argv)) {
         return *status;
+    }
+    if (rehearsal.is_replay()) {
+        return rehearsal.run_replay(group, version, application);
     }
     if (!credentials_file.empty()) {
         auto credentials = drivers::read_credentials(credentials_file);

@@ -210,7 +210,8 @@ inline constexpr int kRestartStatus = 75;
 /// The main() of a program that runs one application; `--help` lists its flags. It waits for the media driver
 /// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. After an operator has
 /// halted or retired the application it returns the value of `--halt-status`, which is 1 by default. It
-/// returns kRestartStatus if the application's state must be discarded.
+/// returns kRestartStatus if the application's state must be discarded. With `--replay` it returns the
+/// verdict of replay() (fulmar/rehearsal.h).
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 
 }  // namespace fulmar

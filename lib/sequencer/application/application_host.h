@@ -55,6 +55,8 @@ class ApplicationHost {
     /// Either call this or a HostLoad of one application for every replica, before the first message, or for
     /// none. The host then begins at the earliest of their positions.
     void begin_empty(Replica& replica, const Place& first, OrderState order, std::int64_t position);
+    /// The host begins at the earliest position that is offered.
+    void offer_start(OrderState order, std::int64_t position);
 
     /// Applies the next message of the log. `position` is where that message ends. The cluster's own messages
     /// have no index, and applications do not see them.
@@ -97,14 +99,14 @@ class ApplicationHost {
     };
 
     void defer(const Deferred& deferred);
-    /// The host begins at the earliest position that is offered.
-    void offer_start(OrderState order, std::int64_t position);
     /// Lets the deferred replicas run whose index has been reached.
     [[gnu::cold]] [[nodiscard]] Status wake();
 
     template <class M>
     [[nodiscard]] Status apply_as(std::span<const std::byte> message);
-    [[nodiscard]] Status on(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages);
+    /// It is flattened, so that its cost does not depend on what else is compiled with it.
+    [[gnu::flatten]] [[nodiscard]] Status on(
+        const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages);
     [[nodiscard]] Status on(const sbe::Decoder<Opened>& event, std::span<const std::byte>);
     [[nodiscard]] Status on(const sbe::Decoder<Gone>& event, std::span<const std::byte>);
     [[nodiscard]] Status on(const sbe::Decoder<Refused>& event, std::span<const std::byte>);
@@ -119,7 +121,7 @@ class ApplicationHost {
     void notify(Each&& each);
     /// Notifies the replicas that the messages which `event` names were refused.
     template <class M>
-    void notify_refused(const sbe::Decoder<M>& event, const std::string& why);
+    [[gnu::noinline]] void notify_refused(const sbe::Decoder<M>& event, const std::string& why);
     void notify_source(const SourceState& source, SourceEvent event);
     void record_state(std::uint64_t index) {
         if ((index & compare_mask_) == 0) [[unlikely]] {

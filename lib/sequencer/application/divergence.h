@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <span>
 #include <string>
@@ -38,6 +39,12 @@ struct Divergence {
     /// The summary, and both messages with all their bytes.
     [[nodiscard]] std::string text() const;
 };
+
+/// Uses memcmp, because the standard algorithms compare std::byte one at a time.
+[[nodiscard]] inline bool has_same_bytes(std::span<const std::byte> one, std::span<const std::byte> other) {
+    return one.size() == other.size() &&
+           (one.empty() || std::memcmp(one.data(), other.data(), one.size()) == 0);
+}
 
 /// A digest of the parts that replicas compare: bytes, recipient and cause.
 [[nodiscard]] std::uint64_t digest_of(const Output& output);

@@ -1,12 +1,12 @@
 #include "sequencer/application/replica.h"
 
 #include <algorithm>
-#include <cstring>
 #include <exception>
 #include <utility>
 
 #include "base/digest.h"
 #include "base/plant.h"
+#include "sequencer/application/comparison.h"
 #include "sequencer/order/batch.h"
 
 namespace fulmar::sequencer {
@@ -14,12 +14,6 @@ namespace {
 
 Output copy_of(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause) {
     return {{bytes.begin(), bytes.end()}, to, cause};
-}
-
-/// Uses memcmp, because the standard algorithms compare std::byte one at a time.
-bool has_same_bytes(std::span<const std::byte> one, std::span<const std::byte> other) {
-    return one.size() == other.size() &&
-           (one.empty() || std::memcmp(one.data(), other.data(), one.size()) == 0);
 }
 
 /// Call it only in a catch block.
@@ -67,6 +61,7 @@ void Replica::report(const std::string& what) const {
 }
 
 void Replica::stop(EndReason reason, std::uint64_t index, const std::string& why) {
+    confirms_ = false;
     if (!error_) {
         error_.emplace(
             reason, "the application '" + group_ + "' ended at index " + std::to_string(index) + ": " + why);
@@ -110,8 +105,8 @@ void Replica::report_length(std::size_t length) const {
 
 void Replica::compare(const Sequenced& logged) {
     own_messages_.add({logged.index, logged.sequence, 1});
-    if (divergence_ || error_) [[unlikely]] {
-        return;
+    if (!confirms_) [[unlikely]] {
+        return show_to_comparison(logged);
     }
     FULMAR_SIM_ASSERT(logged.sequence == outbox_.first(), "the outbox begins where the order ends");
     // A message's cause precedes it in the order, so a correct replica has computed the message by now.
@@ -125,11 +120,17 @@ void Replica::compare(const Sequenced& logged) {
     on_mismatch(logged);
 }
 
+void Replica::show_to_comparison(const Sequenced& logged) {
+    if (comparison_ != nullptr && !error_) {
+        comparison_->on_logged({logged.bytes, logged.to, logged.cause});
+    }
+}
+
 bool Replica::confirm(const sbe::Decoder<Batch>& batch, std::span<const std::byte> messages) {
     const Outbox::Run run{
         .first = batch.get<"sequence">(), .cause = batch.get<"cause">(), .count = batch.get<"count">()};
     const std::int64_t last_ns = batch.get<"time">() + run.count - 1;
-    if (batch.get<"source">() != source_ || !may_write() || timers_.deadline() <= last_ns ||
+    if (batch.get<"source">() != source_ || !confirms_ || timers_.deadline() <= last_ns ||
         !outbox_.equals(run, messages)) {
         return false;
     }
@@ -159,17 +160,27 @@ void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::strin
     Sequenced refused = first;
     refused.is_refused = true;
     refused.bytes = std::as_bytes(std::span(why));
-    for (std::uint16_t i = 0; i < count; ++i, ++refused.sequence) {
-        FULMAR_SIM_ASSERT(refused.sequence == outbox_.first(), "the outbox begins where the order ends");
-        if (refused.sequence >= outbox_.next()) {
-            return diverge({.index = refused.index, .sequence = refused.sequence});
+    for (std::uint16_t i = 0; i < count && !divergence_; ++i, ++refused.sequence) {
+        if (const auto own = take_refused(refused)) {
+            refused.to = own->to;
+            refused.cause = own->cause;
+            invoke(refused.index, kEverybody, [&] { application_.on_message(refused, *this); });
         }
-        const Outbox::Message own = outbox_.at(refused.sequence);
-        refused.to = own.to;
-        refused.cause = own.cause;
-        outbox_.release(refused.sequence);
-        invoke(refused.index, kEverybody, [&] { application_.on_message(refused, *this); });
     }
+}
+
+std::optional<Outbox::Message> Replica::take_refused(const Sequenced& refused) {
+    if (comparison_ != nullptr) {
+        return comparison_->on_refused(refused.index, max_length_);
+    }
+    FULMAR_SIM_ASSERT(refused.sequence == outbox_.first(), "the outbox begins where the order ends");
+    if (refused.sequence >= outbox_.next()) {
+        diverge({.index = refused.index, .sequence = refused.sequence});
+        return std::nullopt;
+    }
+    const Outbox::Message own = outbox_.at(refused.sequence);
+    outbox_.release(refused.sequence);
+    return own;
 }
 
 void Replica::on_source(const SourceState& source, SourceEvent event, std::uint64_t index) {
@@ -248,7 +259,9 @@ void Replica::on_state_hash(const StateAt& state) {
         return;
     }
     last_compared_ = state.index;
-    if (own->hash != state.hash) {
+    if (comparison_ != nullptr) {
+        comparison_->on_state(state.index, own->hash, state.hash);
+    } else if (own->hash != state.hash) {
         diverge({.index = state.index, .own_digest = own->hash, .logged_digest = state.hash});
     }
 }
@@ -262,6 +275,7 @@ void Replica::diverge(Divergence divergence) {
     if (divergence.logged) {
         divergence.logged_digest = digest_of(*divergence.logged);
     }
+    confirms_ = false;
     divergence_ = std::move(divergence);
     outbox_.restart(outbox_.next() - 1);
 }

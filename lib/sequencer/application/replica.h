@@ -28,6 +28,8 @@
 
 namespace fulmar::sequencer {
 
+class Comparison;
+
 class Replica final : private Turn {
   public:
     /// The hash of the application's state after an index.
@@ -45,6 +47,14 @@ class Replica final : private Turn {
     void set_max_length(std::size_t length) { max_length_ = length; }
     /// The handler receives the failures that the application survives.
     void report_to(std::function<void(const Error&)> on_error) { on_error_ = std::move(on_error); }
+    /// From now on the comparison gets the group's outputs and state hashes, and empties the outbox. The
+    /// replica never diverges, and its owner neither sends its output nor takes its snapshots.
+    void rehearse(Comparison& comparison) {
+        comparison_ = &comparison;
+        confirms_ = false;
+    }
+    /// The index of the event that the application handles, or has handled last.
+    [[nodiscard]] std::uint64_t cause() const { return cause_; }
 
     // ---- for the code that sends this replica's output
 
@@ -123,7 +133,7 @@ class Replica final : private Turn {
         halted_at_ = source.id == source_ ? index : halted_at_;
     }
     /// Records the state hash after an index at which all replicas record theirs.
-    void record_state(std::uint64_t index);
+    [[gnu::noinline]] void record_state(std::uint64_t index);
 
   private:
     friend class BenchGroup;
@@ -158,9 +168,12 @@ class Replica final : private Turn {
     [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application) const;
     void deliver(Sequenced& message);
     void compare(const Sequenced& logged);
+    [[gnu::noinline]] void show_to_comparison(const Sequenced& logged);
+    /// Returns this replica's output that the refusal is about, if it has one.
+    [[nodiscard]] std::optional<Outbox::Message> take_refused(const Sequenced& refused);
     [[gnu::cold, gnu::noinline]] void on_mismatch(const Sequenced& logged);
     [[gnu::cold, gnu::noinline]] void report_length(std::size_t length) const;
-    void fire_timers(std::uint64_t index, std::int64_t time_ns);
+    [[gnu::noinline]] void fire_timers(std::uint64_t index, std::int64_t time_ns);
     void diverge(Divergence divergence);
     /// Calls the application for the event at `index`, which `sender` wrote. An exception ends the replica.
     template <class Call>
@@ -169,12 +182,13 @@ class Replica final : private Turn {
     [[nodiscard]] static Status try_call(std::string_view name, const std::function<void()>& call);
     void report(const std::string& what) const;
     /// Ends the replica. The application is not called again.
-    void stop(EndReason reason, std::uint64_t index, const std::string& why);
+    [[gnu::cold, gnu::noinline]] void stop(EndReason reason, std::uint64_t index, const std::string& why);
 
     const std::string group_;
     const std::uint32_t version_;
     Application& application_;
     SourceId source_ = 0;
+    bool confirms_ = true;  // it may write, and does not rehearse
     Outbox outbox_;
     Timers timers_;
     OwnMessages own_messages_;
@@ -191,6 +205,7 @@ class Replica final : private Turn {
     bool has_unfinished_snapshot_ = false;  // take_snapshot has not returned true since it began
     bool has_real_snapshots_ = false;       // the application has loaded or written a snapshot
     HashWatch hash_watch_;
+    Comparison* comparison_ = nullptr;
     std::function<void(const Error&)> on_error_;
 };
 

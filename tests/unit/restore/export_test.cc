@@ -1,9 +1,9 @@
 // Exports of the order: what is selected, how it is written, and what happens when a part is missing.
 #include <nlohmann/json.hpp>
 
-#include "apps/fulmar/order_escapes.h"
 #include "apps/fulmar/order_export.h"
 #include "base/prng.h"
+#include "drivers/output/escapes.h"
 #include "fulmar/sbe/schema_xml.h"
 #include "order_writer.h"
 #include "sequencer/order/keeping_entries.h"
@@ -167,11 +167,11 @@ TEST_CASE("each format has the time in UTC, and a message's bytes") {
 
 TEST_CASE("text that a spreadsheet or a terminal would obey stays text") {
     for (const std::string formula : {"=1+1", "+1", "-1", "@SUM(A1)", "  =1", "\uff1d1", "'quoted"}) {
-        CHECK(escaped(append_csv_text, formula) == "\"'" + formula + "\"");
+        CHECK(escaped(drivers::append_csv_text, formula) == "\"'" + formula + "\"");
     }
-    CHECK(escaped(append_csv_text, "\t=1") == R"("\x09=1")");
-    CHECK(escaped(append_csv_text, "1=1") == "\"1=1\"");
-    CHECK(escaped(append_escaped, "\u00e4\x1b\xc2\x9b\xe2\x80\xa8\xc0\xaf") ==
+    CHECK(escaped(drivers::append_csv_text, "\t=1") == R"("\x09=1")");
+    CHECK(escaped(drivers::append_csv_text, "1=1") == "\"1=1\"");
+    CHECK(escaped(drivers::append_escaped, "\u00e4\x1b\xc2\x9b\xe2\x80\xa8\xc0\xaf") ==
           "\u00e4"
           R"(\x1b\xc2\x9b\xe2\x80\xa8\xc0\xaf)");
 }
@@ -182,7 +182,7 @@ TEST_CASE("any bytes make the JSON string that the JSON library makes of them") 
     for (int round = 0; round < 5000; ++round) {
         std::string bytes(draws.below(6), ' ');
         std::ranges::generate(bytes, [&] { return kAwkward[draws.below(kAwkward.size())]; });
-        const std::string back = nlohmann::json::parse(escaped(append_json_string, bytes));
+        const std::string back = nlohmann::json::parse(escaped(drivers::append_json_string, bytes));
         const std::string valid = nlohmann::json::parse(
             nlohmann::json(bytes).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
         CHECK(back == valid);

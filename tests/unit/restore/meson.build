@@ -2,9 +2,9 @@ unit_groups += {
     'restore': {'files': files('restore_test.cc'), 'deps': [restore_dep, storage_memory_dep]},
     'export': {
         'files': files('export_test.cc'),
-        'with': files('../../../apps/fulmar/order_bound.cc', '../../../apps/fulmar/order_escapes.cc',
+        'with': files('../../../apps/fulmar/order_bound.cc',
             '../../../apps/fulmar/order_events.cc', '../../../apps/fulmar/order_export.cc',
             '../../../apps/fulmar/order_formats.cc', '../../../apps/fulmar/order_notes.cc', '../../../apps/fulmar/sbe_json.cc'),
-        'deps': [restore_dep, sbe_dep, fulmar_dep, json_dep, fmt_dep],
+        'deps': [restore_dep, sbe_dep, output_dep, fulmar_dep, json_dep, fmt_dep],
     },
 }

@@ -1,8 +1,9 @@
 // Telling an application a message, and comparing what it writes, takes no memory once it has run for a
 // while.
 #include "base/bytes.h"
+#include "fulmar/pipeline.h"
 #include "order_log.h"
-#include "sequencer/application/application_host.h"
+#include "sequencer/application/rehearsal.h"
 #include "tests/unit/allocations.h"
 
 using namespace fulmar;
@@ -17,7 +18,7 @@ class Echo final : public Application {
   public:
     void on_message(const Sequenced& message, Turn& turn) override {
         turn.reply(message.bytes);
-        turn.schedule(message.index % 50, message.time_ns + 20);
+        turn.schedule(message.index % 50 - 25, message.time_ns + 20);
         turn.cancel(message.index % 70);
     }
     void on_timer(std::uint64_t, Turn&) override { ++timers; }
@@ -27,9 +28,16 @@ class Echo final : public Application {
     std::uint64_t timers = 0;
 };
 
+class PassOn final : public Stage {
+    void on_message(const Sequenced& message, Turn&) override { pass(message); }
+    bool take_snapshot(SnapshotWriter&, std::size_t) override { return true; }
+    Status load_snapshot(std::span<const std::byte>, std::uint32_t) override { return Done{}; }
+    std::uint64_t state_hash() const override { return 0; }
+};
+
 }  // namespace
 
-TEST_CASE("application host: a message takes no memory in steady state") {
+TEST_CASE("application host: a message takes no memory in steady state, also in a rehearsed pipeline") {
     constexpr std::size_t kBatches = 4'000;
     OrderLog log;
     std::vector<Bytes> events{log.open("gate"), log.open("echo", SourceKind::kGroup)};
@@ -43,6 +51,9 @@ TEST_CASE("application host: a message takes no memory in steady state") {
     Echo echo;
     ApplicationHost host({.compare_interval = 1024});
     const Replica& replica = host.add("echo", 1, echo);
+    Pipeline pipeline({std::make_shared<PassOn>()}, std::make_shared<Echo>());
+    ApplicationHost other({.compare_interval = 1024});
+    Rehearsal rehearsal(other, "echo", 2, pipeline);
     std::int64_t position = 0;
     std::size_t before = 0;
     for (std::size_t i = 0; i < events.size(); ++i) {
@@ -50,7 +61,7 @@ TEST_CASE("application host: a message takes no memory in steady state") {
             before = allocations;
         }
         position += 64;
-        if (!host.apply(events[i], position)) {
+        if (!host.apply(events[i], position) || !other.apply(events[i], position)) {
             break;
         }
     }
@@ -58,5 +69,6 @@ TEST_CASE("application host: a message takes no memory in steady state") {
     CHECK(host.index() == log.index);
     CHECK(replica.may_write());
     CHECK(replica.outbox().size() == 0);
+    CHECK(rehearsal.comparison().findings().outputs == 3 * (kBatches - 1));
     CHECK(echo.timers > kBatches);
 }

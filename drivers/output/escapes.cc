@@ -1,4 +1,4 @@
-#include "apps/fulmar/order_escapes.h"
+#include "drivers/output/escapes.h"
 
 #include <algorithm>
 #include <array>
@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <utility>
 
-namespace fulmar::cli {
+namespace fulmar::drivers {
 
 namespace {
 
@@ -113,4 +113,4 @@ void append_csv_text(std::string_view bytes, std::string& out) {
     out += '"';
 }
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::drivers

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace fulmar::cli {
+namespace fulmar::drivers {
 
 /// Two lower-case digits for each byte.
 void append_hex(std::string_view bytes, std::string& out);
@@ -21,4 +21,4 @@ void append_json_string(std::string_view bytes, std::string& out);
 /// formula gets an apostrophe in front, and so does text that begins with one.
 void append_csv_text(std::string_view bytes, std::string& out);
 
-}  // namespace fulmar::cli
+}  // namespace fulmar::drivers

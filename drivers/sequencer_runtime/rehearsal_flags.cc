@@ -1,0 +1,50 @@
+#include "drivers/sequencer_runtime/rehearsal_flags.h"
+
+#include <cstdio>
+
+#include "drivers/flags/number_flags.h"
+#include "drivers/output/output.h"
+
+namespace fulmar::drivers {
+
+RehearsalFlags::RehearsalFlags(CLI::App& command) {
+    command.option_defaults()->group(
+        "Rehearsal, which writes nothing and compares this build's outputs with the log's");
+    replay_flag_ = command.add_option("--replay", replay_.dir,
+        "Replay a member's directory or a backup, and print JSON. The exit status is 0 if all is equal, 1 if not, and 2 if "
+        "nothing was compared or the log cannot be read");
+    replay_flag_->type_name("DIR")->excludes("--members", "--standby", "--snapshots", "--from-start");
+    const auto add_index = [&](const std::string& name, std::uint64_t& index, const std::string& help) {
+        command.add_option(name, index, help)->type_name("INDEX")->check(positive())->needs(replay_flag_);
+    };
+    add_index("--from", replay_.from,
+        "The first index to compare (default: the oldest at which this build can start)");
+    add_index("--to", replay_.to, "The last index to handle (default: the log's end)");
+    add_index("--break", replay_.break_at, "Stop the process for a debugger before it handles this index");
+    command.add_option("--schema", schema_, "Decode the messages of differences by this SBE schema's XML");
+    command.add_option(
+        "--tool", replay_.tool, "The `fulmar` that reads the files and the schema (default: that in PATH)");
+    command.callback([this, &command] {
+        if (!is_replay() && command.count("--members") == 0) {
+            throw CLI::RequiredError("--members");
+        }
+    });
+}
+
+int RehearsalFlags::run_replay(
+    std::string_view group, std::uint32_t version, Application& application) const {
+    const Status can_decode = decoding().check();
+    const ReplayOutcome outcome = can_decode ? replay(group, version, application, replay_)
+                                             : ReplayOutcome{.error = can_decode.error()};
+    if (outcome.error) {
+        print_error_line(outcome.error->message);
+    }
+    // print_line() would drop a long line rather than wait for its reader.
+    if (std::puts(outcome_json(outcome, decoding()).c_str()) < 0 || std::fflush(stdout) != 0) {
+        print_error_line("the replay's result cannot be written: check where standard output goes");
+        return static_cast<int>(ReplayOutcome::Verdict::kUnknown);
+    }
+    return static_cast<int>(outcome.verdict);
+}
+
+}  // namespace fulmar::drivers

@@ -1,0 +1,83 @@
+/// A rehearsal runs a build of an application on real input, sends nothing, and compares the build's outputs
+/// with those in the log. Outputs are matched by their cause, so one answer more or less is one difference.
+/// The application gets no on_live(), since it must not act on the outside world.
+/// threads: one.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "fulmar/application.h"
+#include "fulmar/result.h"
+
+namespace fulmar {
+
+/// What a rehearsal has found so far.
+struct Findings {
+    static constexpr std::size_t kDifferencesKept = 100;
+    static constexpr std::size_t kOutputsKept = 16;
+
+    struct Message {
+        SourceId source = kEverybody;  ///< an input's writer, or an output's recipient
+        std::vector<std::byte> bytes{};
+    };
+    enum class Kind : std::uint8_t {
+        kOutputs,  ///< The outputs that `index` has caused differ.
+        kState,    ///< The state hashes after `index` differ.
+        kRefusal,  ///< The log refuses an output at `index`, and this build has none that is too long.
+    };
+    struct Difference {
+        Kind kind = Kind::kOutputs;
+        std::uint64_t index = 0;
+        /// It is empty if the index is no message to the application, or if its answer came very late.
+        std::optional<Message> input{};
+        std::uint64_t equal = 0;  ///< So many outputs of this cause are equal before the first that differs.
+        std::vector<Message> logged{};  ///< the outputs after those, up to kOutputsKept
+        std::vector<Message> own{};
+        std::uint64_t logged_hash = 0;
+        std::uint64_t own_hash = 0;
+    };
+
+    std::uint64_t outputs = 0;  ///< the log's outputs that were compared
+    std::uint64_t states = 0;  ///< the state hashes that were compared; only those of the build's version are
+    std::uint64_t differences = 0;
+    std::vector<Difference> first{};  ///< up to kDifferencesKept
+};
+
+struct ReplayOptions {
+    std::string dir;  ///< a member's directory, or a backup
+    /// The first index to compare. The replay begins at the newest snapshot before it. 0: it begins at the
+    /// oldest place from which the build can start.
+    std::uint64_t from = 0;
+    std::uint64_t to = 0;  ///< the last index that the application receives; 0: the end of the log
+    /// Before the application receives this index or a later one, the process stops once with SIGSTOP.
+    std::uint64_t break_at = 0;
+    /// This program reads the files, and shows its progress on standard error. It is searched in PATH.
+    std::string tool = "fulmar";
+};
+
+struct ReplayOutcome {
+    enum class Verdict : std::uint8_t {
+        kEqual = 0,
+        kDifferent = 1,  ///< There are differences, or the application threw.
+        kUnknown = 2,    ///< Nothing was compared, or the log or a snapshot could not be read.
+    };
+
+    Verdict verdict = Verdict::kUnknown;
+    Findings findings{};
+    std::uint64_t from = 0;  ///< the first and the last index that were compared
+    std::uint64_t to = 0;
+    std::uint64_t cut_off = 0;     ///< the build's outputs after the log's last one; they are no differences
+    std::optional<Error> error{};  ///< why the replay has ended early, or has compared nothing
+};
+
+/// Rehearses on a stored log, with no driver and no cluster. `application` must be new. Afterwards it has the
+/// state after ReplayOutcome::to.
+[[nodiscard]] ReplayOutcome replay(
+    std::string_view group, std::uint32_t version, Application& application, const ReplayOptions& options);
+
+}  // namespace fulmar

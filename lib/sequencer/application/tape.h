@@ -1,0 +1,51 @@
+/// A tape is what `fulmar sequencer tape` writes for a program that replays a stored log
+/// (lib/decisions/0067). The two may be of different versions, so no frame ever changes:
+///
+///     kind:u32  length:u32  bytes  padding to 8
+///
+/// kBegin comes first, then kSnapshot and kEntry any number of times, and kEnd last.
+/// threads: values.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "base/bytes.h"
+
+namespace fulmar::sequencer::tape {
+
+enum class FrameKind : std::uint32_t {
+    kBegin = 0x7061'7401,  ///< a Begin
+    kSnapshot,             ///< the next bytes of a snapshot's file (host_snapshot.h)
+    kEntry,                ///< the next message of the log
+    kEnd,  ///< It is empty at the log's end. Otherwise it has an error, and may come at any time.
+};
+
+/// Its numbers are little-endian.
+struct Begin {
+    std::uint64_t max_length = 0;  ///< Turn::max_length()
+    std::uint64_t index = 0;       ///< The application receives what follows this index.
+    std::int64_t time_ns = 0;      ///< of that index
+    /// 1: the application begins empty. The snapshot then holds only the order, at or before `index`.
+    std::uint64_t is_empty = 0;
+};
+
+inline constexpr std::size_t kFrameHeader = 8;
+/// No message of a log is longer.
+inline constexpr std::size_t kFrameBytesMax = std::size_t{1} << 24;
+
+[[nodiscard]] constexpr std::size_t frame_length(std::size_t bytes) {
+    return base::align_up(kFrameHeader + bytes, kFrameHeader);
+}
+
+inline void append_frame(FrameKind kind, std::span<const std::byte> bytes, std::vector<std::byte>& tape) {
+    const std::size_t begin = tape.size();
+    tape.resize(begin + kFrameHeader);
+    base::store_le(tape.data(), begin, static_cast<std::uint64_t>(kind) | std::uint64_t{bytes.size()} << 32);
+    tape.insert(tape.end(), bytes.begin(), bytes.end());
+    tape.resize(begin + frame_length(bytes.size()));
+}
+
+}  // namespace fulmar::sequencer::tape

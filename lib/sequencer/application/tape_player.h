@@ -1,0 +1,58 @@
+/// Rehearses a build on a tape (tape.h). The tape is not trusted.
+/// threads: one owner.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "sequencer/application/host_load.h"
+#include "sequencer/application/rehearsal.h"
+#include "sequencer/application/tape.h"
+
+namespace fulmar::sequencer {
+
+class TapePlayer {
+  public:
+    /// Only `from` and `to` of the options count here.
+    TapePlayer(std::string_view group, std::uint32_t version, Application& build,
+        const ReplayOptions& options, const ApplicationHost::Options& of_host = {});
+
+    [[nodiscard]] Rehearsal& rehearsal() { return rehearsal_; }
+
+    /// Plays the next bytes of the tape, in pieces of any length.
+    void take(std::span<const std::byte> bytes);
+    [[nodiscard]] bool wants_more() const {
+        return !has_ended_ && !error_ && !rehearsal_.replica().error() &&
+               !rehearsal_.comparison().is_finished();
+    }
+    /// The tape breaks off for this reason.
+    void abort(Error why) { error_ = std::move(why); }
+    /// Call it when no more is wanted.
+    [[nodiscard]] ReplayOutcome outcome() const;
+
+  private:
+    [[nodiscard]] Status play(tape::FrameKind kind, std::span<const std::byte> bytes);
+    [[nodiscard]] Status begin(std::span<const std::byte> bytes);
+    [[nodiscard]] Status load(std::span<const std::byte> bytes);
+    [[nodiscard]] Status finish_load();
+    /// Says why a replay without a fault proves nothing, or less than was asked for.
+    [[nodiscard]] std::optional<Error> shortfall() const;
+
+    std::uint64_t from_;
+    const std::uint64_t to_;
+    ApplicationHost host_;
+    Rehearsal rehearsal_;
+    tape::Begin begin_;
+    ApplicationHost order_only_;  // loads the snapshot if the application begins empty
+    std::optional<HostLoad> load_;
+    bool is_loaded_ = false;
+    std::vector<std::byte> unread_;
+    bool has_ended_ = false;
+    std::optional<Error> error_;
+};
+
+}  // namespace fulmar::sequencer
