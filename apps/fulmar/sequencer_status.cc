@@ -177,6 +177,18 @@ nlohmann::ordered_json replicas_json(const std::vector<ReplicaStatus>& replicas,
     return list;
 }
 
+nlohmann::ordered_json canaries_json(const SourceStatus& application, const OrderStatus& status) {
+    nlohmann::ordered_json list = nlohmann::ordered_json::array();
+    for (const sequencer::CanaryReport& canary : application.canaries) {
+        list.push_back({{"name", canary.replica}, {"applied", canary.applied},
+            {"behind", status.behind(canary.applied)}, {"version", canary.version}, {"live", canary.is_live},
+            {"outputs", canary.outputs}, {"states", canary.states}, {"differences", canary.differences},
+            {"first_difference",
+                canary.differences > 0 ? nlohmann::ordered_json(canary.first_difference) : nullptr}});
+    }
+    return list;
+}
+
 nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus& status) {
     nlohmann::ordered_json entry{{"name", source.name}, {"kind", source.is_group ? "group" : "gateway"},
         {"gone", source.is_gone}, {"epoch", source.epoch}, {"sequence", source.sequence},
@@ -200,6 +212,7 @@ nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus
         entry["live"] = source.counts->live;
         entry["diverged"] = source.counts->diverged;
         entry["standbys"] = replicas_json(source.standbys, status);
+        entry["canaries"] = canaries_json(source, status);
     }
     return entry;
 }
@@ -270,6 +283,13 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
     }
     for (const ReplicaStatus& standby : source.standbys) {
         print_replica(standby, true, status);
+    }
+    for (const sequencer::CanaryReport& canary : source.canaries) {
+        fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}\n", "canary",
+            base::printable(canary.replica), canary.applied, status.behind(canary.applied), canary.version,
+            metrics::count_text(canary.differences, "difference"),
+            metrics::count_text(canary.outputs, "output"),
+            canary.differences > 0 ? fmt::format(", first at index {}", canary.first_difference) : "");
     }
 }
 

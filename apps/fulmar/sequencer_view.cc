@@ -75,6 +75,22 @@ Status take_standbys(MemberLine& line, OrderStatus& status) {
     return Done{};
 }
 
+Status take_canaries(MemberLine& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kCanariesInstead));
+    if (sbe::Decoder<sequencer::StandbysAnswer>::decode(bytes)) {
+        return Done{};  // The member is too old to know canaries.
+    }
+    FULMAR_TRY(answer, MemberAnswer<sequencer::CanariesAnswer>::read(std::move(bytes)));
+    for (const auto entry : answer->group<"canaries">()) {
+        sequencer::CanaryReport canary = sequencer::canary_of(entry);
+        const auto application = std::ranges::find(status.sources, canary.name, &SourceStatus::name);
+        if (application != status.sources.end()) {
+            application->canaries.push_back(std::move(canary));
+        }
+    }
+    return Done{};
+}
+
 /// Asks the member for its sources from number `first` on. One answer may hold a part of them.
 Result<MemberAnswer<SequencerAnswer>> ask_for_sources(MemberLine& line, std::int32_t first) {
     FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kSequencer, first));
@@ -123,6 +139,7 @@ Result<OrderStatus> view_order(MemberLine& line) {
     }
     if (status.is_serving && !status.is_older) {
         FULMAR_TRY_VOID(take_standbys(line, status));
+        FULMAR_TRY_VOID(take_canaries(line, status));
     }
     return status;
 }

@@ -44,6 +44,7 @@ struct SourceStatus {
     bool is_held = false;  ///< until an operator decides about replicas that differ
     std::vector<ReplicaStatus> replicas{};
     std::vector<ReplicaStatus> standbys{};
+    std::vector<sequencer::CanaryReport> canaries{};
     std::optional<ReplicaCounts> counts{};
     std::optional<Duration> snapshot_age{};
     std::optional<std::int64_t> kept_from{};  ///< Members keep the log from here on for it.

@@ -93,6 +93,18 @@ Table applications_of(const std::vector<metrics::SourceRow>& rows) {
     return table;
 }
 
+Table canaries_of(const std::vector<metrics::SourceRow>& rows) {
+    Table table("~>>>", {"rehearsed", "canaries", "compared", "differences"});
+    for (const auto& row : rows) {
+        if (row.canaries > 0) {
+            table.add({row.name, number_cell(row.canaries), number_cell(row.canary_outputs),
+                          number_cell(row.canary_differences)},
+                metrics::Severity::kNone, "");
+        }
+    }
+    return table;
+}
+
 Table gateways_of(const std::vector<metrics::SourceRow>& rows) {
     Table table("~<", {"gateway", "state"});
     for (const auto& row : rows) {
@@ -199,9 +211,9 @@ std::vector<std::size_t> heights_of(
 std::vector<std::string> top_lines(const watch::Overview& overview, const TopView& view) {
     const Screen& screen = view.screen;
     std::vector tables{table_of(overview.clusters), table_of(overview.members),
-        applications_of(overview.sources), gateways_of(overview.sources), table_of(overview.applications),
-        table_of(overview.archives), table_of(overview.recordings), table_of(overview.ports),
-        table_of(overview.streams, view.shows_own_streams)};
+        applications_of(overview.sources), canaries_of(overview.sources), gateways_of(overview.sources),
+        table_of(overview.applications), table_of(overview.archives), table_of(overview.recordings),
+        table_of(overview.ports), table_of(overview.streams, view.shows_own_streams)};
     const std::size_t folded = overview.streams.size() - tables.back().size();
     std::erase_if(tables, [](const Table& table) { return table.size() == 0; });
 

@@ -48,7 +48,9 @@ ordered_json fields_of(const metrics::SourceRow& row) {
         {"replicas", or_null(row.replicas)}, {"standbys", or_null(row.standbys)},
         {"diverged", or_null(row.diverged)}, {"lowest_version", or_null(row.lowest_version)},
         {"highest_version", or_null(row.highest_version)}, {"lag", or_null(row.lag)},
-        {"snapshot_age_s", or_null(row.snapshot_age)}};
+        {"snapshot_age_s", or_null(row.snapshot_age)}, {"canaries", or_null(row.canaries)},
+        {"canary_outputs", or_null(row.canary_outputs)},
+        {"canary_differences", or_null(row.canary_differences)}};
 }
 
 ordered_json fields_of(const metrics::ArchiveRow& row) {

@@ -15,6 +15,7 @@
 #include "drivers/secret_file/credentials.h"
 #include "drivers/sequencer_runtime/rehearsal_flags.h"
 #include "drivers/sequencer_runtime/start.h"
+#include "drivers/sequencer_runtime/status_lines.h"
 #include "fulmar/sequencer.h"
 #include "fulmar/waiter.h"
 
@@ -52,52 +53,6 @@ int exit_status(EndReason reason, int halt_status) {
     }
     return reason == EndReason::kHalted || reason == EndReason::kRetired ? halt_status : 1;
 }
-
-/// Prints the application's progress: as text when it becomes live, or as JSON once a second.
-class StatusLines {
-  public:
-    StatusLines(std::string_view group, bool is_json) : group_(group), is_json_(is_json) {}
-
-    void update(const Follower& follower, Instant now) {
-        const bool is_live = follower.is_live();
-        if (is_json_ ? now >= print_at_ : is_live && !was_live_) {
-            print(follower);
-            print_at_ = now + seconds(1);
-        }
-        if (is_live && !is_json_ && !std::exchange(has_told_origin_, true) &&
-            !follower.origin(group_).empty()) {
-            drivers::print_line("began with " + std::string(follower.origin(group_)));
-        }
-        was_live_ = is_live;
-    }
-    /// JSON output gets a last line with the end reason.
-    void finish(const Follower& follower) const {
-        if (is_json_) {
-            print(follower);
-        }
-    }
-
-  private:
-    void print(const Follower& follower) const {
-        const std::string index = std::to_string(follower.index());
-        if (!is_json_) {
-            return drivers::print_line("live at index " + index);
-        }
-        const std::string end =
-            follower.error() ? R"(,"end_reason":")" + std::string(to_string(follower.end_reason())) + '"'
-                             : "";
-        const std::string_view from = follower.origin(group_);  // It needs no escapes.
-        const std::string origin = from.empty() ? "" : R"(,"origin":")" + std::string(from) + '"';
-        drivers::print_line(R"({"index":)" + index + R"(,"live":)" + (follower.is_live() ? "true" : "false") +
-                            origin + end + "}");
-    }
-
-    const std::string_view group_;
-    const bool is_json_;
-    bool has_told_origin_ = false;
-    bool was_live_ = false;
-    Instant print_at_{};
-};
 
 }  // namespace
 
@@ -176,6 +131,10 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         }
         options.sequencer.credentials = *std::move(credentials);
     }
+    if (const Status can_decode = rehearsal.decoding().check(); !can_decode) {
+        return print_error(can_decode.error());
+    }
+    options.canary = rehearsal.is_canary();
     options.writes = !is_standby;
     options.start = start == "now" ? FirstIndex::kNow : FirstIndex::kOldest;
     options.on_progress = drivers::print_error_line;
@@ -204,23 +163,24 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         return print_error(follower.error());
     }
     (*follower)->add(group, version, application);
-    StatusLines lines(group, is_json);
+    drivers::StatusLines lines(**follower, group, is_json, rehearsal.decoding());
     Waiter waiter(**client);
     drivers::Idle idle(strategies.at(idle_word), microseconds(100));
     while (!must_end.load(std::memory_order_relaxed)) {
         const Instant now = (*client)->now();
         const int work = (*follower)->poll(now);
         if ((*follower)->error()) {
-            lines.finish(**follower);
+            lines.finish();
             const EndReason reason = (*follower)->end_reason();
             if (reason != EndReason::kDriverGone) {  // the client's on_error has printed that one
                 (void)print_error(*(*follower)->error());
             }
             return exit_status(reason, halt_status);
         }
-        lines.update(**follower, now);
+        lines.update(now);
         idle.idle(work, waiter, work > 0 ? now : (*follower)->next_due(now));
     }
+    lines.finish();
     (*follower)->close();
     return 0;
 }

@@ -43,7 +43,12 @@ Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions
 
 Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions options, EndReason& reason) {
     reason = EndReason::kInvalidOptions;
-    if (options.replica.empty() && options.writes) {
+    if (options.canary && !options.snapshots.empty()) {
+        return fail(ErrorCode::kGeneric,
+            "a canary takes no snapshots, since its state may differ: leave `snapshots` empty");
+    }
+    options.writes = options.writes && !options.canary;
+    if (options.replica.empty() && (options.writes || options.canary)) {
         return fail(ErrorCode::kGeneric,
             "replica is empty: give this replica a name that no other replica of its application has");
     }

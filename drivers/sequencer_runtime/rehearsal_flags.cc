@@ -21,12 +21,20 @@ RehearsalFlags::RehearsalFlags(CLI::App& command) {
         "The first index to compare (default: the oldest at which this build can start)");
     add_index("--to", replay_.to, "The last index to handle (default: the log's end)");
     add_index("--break", replay_.break_at, "Stop the process for a debugger before it handles this index");
+    command
+        .add_flag("--canary", is_canary_,
+            "Follow the live order, print the differences, and show their number in `fulmar sequencer status`")
+        ->excludes("--replay", "--standby", "--snapshots", "--start");
     command.add_option("--schema", schema_, "Decode the messages of differences by this SBE schema's XML");
     command.add_option(
         "--tool", replay_.tool, "The `fulmar` that reads the files and the schema (default: that in PATH)");
     command.callback([this, &command] {
         if (!is_replay() && command.count("--members") == 0) {
             throw CLI::RequiredError("--members");
+        }
+        // Somebody who has forgotten --canary must not start a replica that writes.
+        if (!is_replay() && !is_canary_ && command.count("--schema") + command.count("--tool") > 0) {
+            throw CLI::ValidationError("--schema and --tool are for a rehearsal: add --canary or --replay");
         }
     });
 }

@@ -19,6 +19,7 @@ class RehearsalFlags {
     RehearsalFlags& operator=(const RehearsalFlags&) = delete;
 
     [[nodiscard]] bool is_replay() const { return replay_flag_->count() > 0; }
+    [[nodiscard]] bool is_canary() const { return is_canary_; }
     [[nodiscard]] Decoding decoding() const { return {replay_.tool, schema_}; }
     /// Replays, prints the outcome, and returns the exit status.
     [[nodiscard]] int run_replay(
@@ -27,6 +28,7 @@ class RehearsalFlags {
   private:
     ReplayOptions replay_;
     std::string schema_;
+    bool is_canary_ = false;
     CLI::Option* replay_flag_ = nullptr;
 };
 

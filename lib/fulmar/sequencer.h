@@ -22,6 +22,7 @@
 #include "fulmar/cluster/options.h"
 #include "fulmar/cluster/send_result.h"
 #include "fulmar/end_reason.h"
+#include "fulmar/rehearsal.h"
 #include "fulmar/result.h"
 #include "fulmar/route.h"
 #include "fulmar/time.h"
@@ -156,6 +157,9 @@ struct FollowerOptions {
     FirstIndex start = FirstIndex::kOldest;
     /// Receives a line every few seconds while a large snapshot is fetched or loaded.
     std::function<void(std::string_view)> on_progress{};
+    /// If true, the follower rehearses on the live order (fulmar/rehearsal.h), and tells the leader what it
+    /// finds. It never writes, whatever `writes` says. It needs a `replica` name, and can have no folder.
+    bool canary = false;
 };
 
 /// Runs one or more applications on the thread that polls. They are called in the order in which they were
@@ -196,6 +200,9 @@ class Follower {
     /// Says for a person where the application's state came from, such as `the snapshot at index 700 from
     /// member 1`. It is empty if the application has begun with the order, and until it has begun.
     [[nodiscard]] std::string_view origin(std::string_view group) const;
+    /// What a canary has found so far. It is null unless this is a canary of that application, and is valid
+    /// until close().
+    [[nodiscard]] const Findings* findings(std::string_view group) const;
     /// Takes a last snapshot if it has a folder, and leaves.
     void close();
 

@@ -154,6 +154,14 @@ constexpr std::array kServiceFamilies{
     Typed{of_sequencer::kApplicationLag,
         source_gauge("fulmar_sequencer_application_lag_messages",
             "Messages that an application's fastest replica has not handled yet.")},
+    Typed{of_sequencer::kCanaries,
+        source_gauge("fulmar_sequencer_canaries", "Canaries that run beside an application.")},
+    Typed{
+        of_sequencer::kCanaryOutputs, source_gauge("fulmar_sequencer_canary_outputs",
+                                          "Outputs that the canary with the most differences has compared.")},
+    Typed{of_sequencer::kCanaryDifferences,
+        source_gauge("fulmar_sequencer_canary_differences",
+            "Most differences that one of an application's canaries has found.")},
     Typed{of_sequencer::kGatewayState, one_of(kGatewayStates, "fulmar_sequencer_gateway_state",
                                            "Whether a gateway is connected.", Family::By::kSource)},
 

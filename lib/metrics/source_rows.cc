@@ -69,12 +69,18 @@ SourceRow application_row(std::int32_t cluster, const std::string& name, const C
         .diverged = values.known(of_source::kReplicasDiverged),
         .lowest_version = values.known(of_source::kVersionLowest),
         .highest_version = values.known(of_source::kVersionHighest),
-        .lag = values.known(of_source::kApplicationLag)};
+        .lag = values.known(of_source::kApplicationLag),
+        .canaries = values.known(of_source::kCanaries),
+        .canary_outputs = values.known(of_source::kCanaryOutputs),
+        .canary_differences = values.known(of_source::kCanaryDifferences)};
     if (const auto age = values.known(of_source::kApplicationSnapshotAgeMs)) {
         row.snapshot_age = milliseconds(std::min(*age, INT64_MAX / milliseconds(1).ns));
     }
     if (const auto state = values.state<sequencer::ApplicationState>(of_source::kApplicationState)) {
         judge_application(row, *state, values);
+    }
+    if (row.canary_differences > 0) {
+        add_matter(row, Severity::kNotice, "a canary differs; `fulmar sequencer status` says where");
     }
     return row;
 }

@@ -27,6 +27,9 @@ struct SourceRow {
     std::optional<std::int64_t> highest_version{};
     std::optional<std::int64_t> lag{};  ///< of the fastest replica.  units: messages
     std::optional<Duration> snapshot_age{};
+    std::optional<std::int64_t> canaries{};  ///< This and the next two are empty without a canary.
+    std::optional<std::int64_t> canary_outputs{};
+    std::optional<std::int64_t> canary_differences{};
     Severity severity = Severity::kNone;
     std::string matter{};
 };

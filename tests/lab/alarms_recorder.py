@@ -75,9 +75,12 @@ class Recorder:
             assert until < self._second(deadline), f'{alert} does not fire in time'
             time.sleep(2)
 
+    def has_any_fired(self):
+        return self._first_firing('.+', self._second(time.monotonic())) is not None
+
     def _first_firing(self, alert, until):
         """The test expects that the alert never fires. If it does, promtool fails and prints the time."""
-        query = f'min(min_over_time(timestamp(ALERTS{{alertname="{alert}",alertstate="firing"}})[{until + 1}s:1s]))'
+        query = f'min(min_over_time(timestamp(ALERTS{{alertname=~"{alert}",alertstate="firing"}})[{until + 1}s:1s]))'
         test = {'interval': '1s', 'input_series': list(self._series(until)),
                 'promql_expr_test': [{'expr': query, 'eval_time': f'{until}s', 'exp_samples': []}]}
         tests = {'rule_files': [str(RULES)], 'evaluation_interval': '1s', 'tests': [test]}

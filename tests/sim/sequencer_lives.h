@@ -68,6 +68,7 @@ class ReplicaLife final : public SimProcess::Life {
     [[nodiscard]] std::uint64_t index() const { return core_.index(); }
     [[nodiscard]] bool is_live() const { return core_.is_live(); }
     [[nodiscard]] std::uint64_t timers() const { return engine_.timers(); }
+    [[nodiscard]] const Findings* findings() const { return core_.findings("engine"); }
 
   private:
     SnapshotShelf::Files& files_;

@@ -70,6 +70,13 @@ void SequencerOracle::judge(std::span<const std::byte> message) {
         kept_index_ = std::max(kept_index_.value_or(0), kept->get<"atIndex">());
         return;
     }
+    const auto is_canarys = [](const auto& entry) {
+        return entry && entry->template data<"replica">() == kCanary;
+    };
+    if (is_canarys(sbe::Decoder<sequencer::Opened>::decode(message)) ||
+        is_canarys(sbe::Decoder<sequencer::Registered>::decode(message))) {
+        return fail("a canary has written something that has an index");
+    }
     const auto header = sbe::read_header<sequencer::SequencerSchema>(message);
     if (!header) {
         return;  // a cluster's own

@@ -27,6 +27,9 @@ namespace fulmar::sim {
 
 class SequencerOracle {
   public:
+    /// No entry of the log may name this replica. Without an opening it can write nothing.
+    static constexpr std::string_view kCanary = "canary";
+
     struct Options {
         /// From this index on some replicas answer one byte more than others. 0: they are all alike.
         std::uint64_t differs_from = 0;

@@ -47,6 +47,7 @@ class SequencerGuests final : public ClusterGuests {
           clock_draws_(seed, 59),
           gone_draws_(seed, 61),
           level_draws_(seed, 79),
+          has_canary_(seed % 5 == 2),
           counts_(counts) {}
 
     void configure(cluster::MemberOptions& member) override;
@@ -76,6 +77,7 @@ class SequencerGuests final : public ClusterGuests {
     Guest& add(std::string name, Node& node, const std::function<SimProcess::Begin(Guest&)>& begin);
     void add_gateway(const std::string& name);
     void add_replica(const std::string& name, bool is_standby);
+    void add_canary();
     void add_operator();
     void add_observer(const std::string& name);
     void add_careless(const std::string& name);
@@ -95,6 +97,7 @@ class SequencerGuests final : public ClusterGuests {
     base::Prng clock_draws_;
     base::Prng gone_draws_;
     base::Prng level_draws_;
+    const bool has_canary_;
     std::array<std::uint64_t, kSequencerCounts>& counts_;
     std::string members_;
     const ClusterStage* stage_ = nullptr;
@@ -169,6 +172,9 @@ void SequencerGuests::enter(const ClusterStage& stage) {
     if (draws_.chance(0.3)) {
         add_careless("careless");
     }
+    if (has_canary_) {
+        add_canary();
+    }
 }
 
 std::int64_t SequencerGuests::committed() const {
@@ -241,6 +247,20 @@ void SequencerGuests::add_replica(const std::string& name, bool is_standby) {
         return [this, follower, differs_from, &guest](Client& client) {
             return std::make_unique<ReplicaLife>(
                 client, "engine/" + follower.replica, follower, guest.files, differs_from, *oracle_);
+        };
+    });
+}
+
+void SequencerGuests::add_canary() {
+    Node& node = any_node();
+    const std::string name(SequencerOracle::kCanary);
+    const FollowerOptions follower{
+        .sequencer = options(node, name), .replica = name, .writes = false, .canary = true};
+    (void)add(name, node, [this, follower](Guest& guest) {
+        guest.files.has_folder = false;
+        return [this, follower, &guest](Client& client) {
+            return std::make_unique<ReplicaLife>(
+                client, follower.replica, follower, guest.files, 0, *oracle_);
         };
     });
 }
@@ -341,7 +361,9 @@ void SequencerGuests::stop() {
 std::string SequencerGuests::missing(const Guest& guest) const {
     const SimProcess::Life* life = guest.process->life();
     // Members that have lost their disks begin anew with a snapshot, and keep the log for those that write.
-    if (guest.has_left || (guest.lacks_log && guest.process->name() == "engine/standby")) {
+    const std::string& name = guest.process->name();
+    if (guest.has_left ||
+        (guest.lacks_log && (name == "engine/standby" || name == SequencerOracle::kCanary))) {
         return "";
     }
     if (life == nullptr) {
@@ -411,6 +433,13 @@ void SequencerGuests::check_end() {
         } else if (const auto* replica = dynamic_cast<const ReplicaLife*>(life)) {
             count(SequencerCount::kTimer, replica->timers());
             count(SequencerCount::kSnapshotLoaded, guest->files.loaded);
+            if (const Findings* found = replica->findings()) {
+                count(SequencerCount::kCanaryOutput, found->outputs);
+                if (found->differences > 0 &&
+                    (options_.differs_from == 0 || found->first.front().index < options_.differs_from)) {
+                    return stage_->verdict.fail("the canary finds a difference where all builds are alike");
+                }
+            }
         }
     }
     oracle_->check_end();

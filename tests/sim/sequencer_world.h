@@ -39,6 +39,7 @@ enum class SequencerCount : std::uint8_t {
     kHeld,
     kContinued,
     kTrueTime,
+    kCanaryOutput,
     kCount,
 };
 inline constexpr std::size_t kSequencerCounts = static_cast<std::size_t>(SequencerCount::kCount);
@@ -46,7 +47,7 @@ inline constexpr std::array<std::string_view, kSequencerCounts> kSequencerCountN
     "published", "timer_fired", "refused", "source_opened", "source_gone", "tick", "gateway_killed",
     "gateway_doubled", "replica_killed", "replica_closed", "observer_killed", "lagged",
     "replica_snapshot_loaded", "feed_replay", "feed_left_behind", "promoted", "asked_snapshot",
-    "replica_diverged", "application_held", "application_continued", "true_time"};
+    "replica_diverged", "application_held", "application_continued", "true_time", "canary_output"};
 
 struct SequencerWorldResult {
     ClusterWorldResult cluster;

@@ -12,7 +12,7 @@ system_env = environment({
 system_python = isolated
 # The tests that do not run alone.
 sharing = {}
-foreach name : ['archive', 'archive_client', 'clock_steps', 'names', 'restarts', 'sequencer_operators']
+foreach name : ['archive', 'archive_client', 'clock_steps', 'names', 'restarts', 'sequencer_operators', 'sequencer_rehearsal']
     sharing += {name: patient}
 endforeach
 # The longest starts first.
@@ -69,7 +69,7 @@ endforeach
 # Gateways and applications of a sequencer.
 sequencer_peer = executable('sequencer_peer', 'sequencer_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 system_env.set('SEQUENCER_PEER', sequencer_peer.full_path())
-foreach name : ['sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_operators', 'sequencer_stored']
+foreach name : ['sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_operators', 'sequencer_rehearsal', 'sequencer_stored']
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
         timeout: 600, kwargs: sharing.get(name, alone))
@@ -79,6 +79,10 @@ many_streams = executable('many_streams', 'many_streams.cc', dependencies: examp
 system_env.set('MANY_STREAMS', many_streams.full_path())
 test('system watching', system_python, args: files('watching.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, sequencer_peer, many_streams],
+    suite: 'system', timeout: 300, is_parallel: false)
+test('system sequencer canary', system_python,
+    args: [files('../lab/canary.py'), '--json', '--short'], env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
     suite: 'system', timeout: 300, is_parallel: false)
 test('system sequencer powercut', system_python,
     args: [files('../lab/sequencer_powercut.py'), '--json', '--rounds', '3'], env: system_env,

@@ -6,6 +6,7 @@
 // The first two write every message that they are told to the file of `--told`, which `count`
 // has before its other flags: index, time and text, a line each.
 // `miscount FLAGS` is a replica of the counter that counts one too many from the tenth message on.
+// `slip COUNT FLAGS` counts one too many in that one answer.
 #include <array>
 #include <cerrno>
 #include <charconv>
@@ -79,7 +80,8 @@ class Told {
 
 class CountingApplication final : public Application {
   public:
-    CountingApplication(Told& told, std::uint64_t wrong_from) : told_(told), wrong_from_(wrong_from) {}
+    CountingApplication(Told& told, std::uint64_t wrong_from, std::uint64_t wrong_to = UINT64_MAX)
+        : told_(told), wrong_from_(wrong_from), wrong_to_(wrong_to) {}
 
     void on_message(const Sequenced& message, Turn& turn) override {
         told_.add(message);
@@ -88,7 +90,7 @@ class CountingApplication final : public Application {
             turn.schedule(kAlarm, message.time_ns + kAlarmAfter.ns);
         }
         ++count_;
-        const std::uint64_t told = count_ + (count_ >= wrong_from_ ? 1 : 0);
+        const std::uint64_t told = count_ + (count_ >= wrong_from_ && count_ <= wrong_to_ ? 1 : 0);
         turn.reply(as_bytes(std::string(as_text(message.bytes)) + " " + std::to_string(told)));
     }
     bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
@@ -110,6 +112,7 @@ class CountingApplication final : public Application {
 
     Told& told_;
     const std::uint64_t wrong_from_;
+    const std::uint64_t wrong_to_;
     std::uint64_t count_ = 0;
 };
 
@@ -268,6 +271,12 @@ int main(int argc, char** argv) {
     if (role == "witness") {
         return witness(argc - 1, argv + 1);
     }
+    if (role == "slip" && argc > 2) {
+        Told told;
+        const std::uint64_t wrong = numbers<1>(as_bytes(argv[2]))[0];
+        CountingApplication counter(told, wrong, wrong);
+        return follow("counter", 1, counter, argc - 2, argv + 2);
+    }
     if (role == "count" || role == "miscount") {
         Told told;
         const bool is_kept = argc > 3 && std::string_view(argv[2]) == "--told";
@@ -279,6 +288,6 @@ int main(int argc, char** argv) {
         return follow("counter", 1, counter, argc - skipped, argv + skipped);
     }
     std::fprintf(stderr,
-        "usage: sequencer_peer ask --help | count [--told FILE] --help | miscount --help | witness --help\n");
+        "usage: sequencer_peer ask --help | count [--told FILE] --help | miscount --help | slip COUNT --help | witness --help\n");
     return 2;
 }

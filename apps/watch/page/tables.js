@@ -12,6 +12,7 @@ const SNAPSHOT_AGE = column('Snapshot age', 'snapshot_age_s', 'number', timeText
 const STATE = column('State', 'state', '');
 const count = (title, key) => column(title, key, 'number', countText);
 const ofSequencer = each => ({...each, isShown: rows => rows.some(row => row.index !== null)});
+const ofCanaries = each => ({...each, isShown: rows => rows.some(row => row.canaries)});
 const clockDifference = seconds => seconds ? (seconds < 0 ? '−' : '+') + timeText(Math.abs(seconds)) : '–';
 const versions = (lowest, row) => lowest === null ? '–' : [...new Set([lowest, row.highest_version])].join(' to ');
 const channelWithPurpose = (channel, row) => row.purpose ?
@@ -37,7 +38,9 @@ const TABLES = {
     programs: {title: 'Applications', rows: sourcesWith('application'), limit: 20, columns: [
         column('Name', 'name', 'name'), STATE, count('Live replicas', 'replicas'), count('Standbys', 'standbys'),
         count('Diverged', 'diverged'), column('Version', 'lowest_version', 'number', versions), count('Messages behind', 'lag'),
-        SNAPSHOT_AGE, MATTER]},
+        SNAPSHOT_AGE,
+        ...[count('Canaries', 'canaries'), count('Compared', 'canary_outputs'), count('Differences', 'canary_differences')].map(ofCanaries),
+        MATTER]},
     gateways: {title: 'Gateways', rows: sourcesWith('gateway'), limit: 5, columns: [column('Name', 'name', 'name'), STATE]},
     applications: {title: 'Replicas and gateways on this driver', limit: 10, columns: [
         column('Name', 'name', 'name'),

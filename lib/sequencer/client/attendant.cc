@@ -4,9 +4,9 @@
 
 namespace fulmar::sequencer {
 
-void Attendant::send(Instant now, const Attendance& attendance) {
+void Attendant::send(Instant now, std::vector<std::byte> request) {
     send_at_ = now + kAttendInterval;
-    question_.ask(cluster_client::VisitTarget::leader(), encode_attendance(attendance));
+    question_.ask(cluster_client::VisitTarget::leader(), std::move(request));
 }
 
 std::optional<Result<AttendAnswer, Ending>> Attendant::poll(Instant now) {

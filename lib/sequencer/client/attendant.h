@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cluster_client/visitor.h"
 #include "fulmar/result.h"
@@ -20,7 +21,8 @@ class Attendant {
     explicit Attendant(cluster_client::Visitor& visitor) : visitor_(visitor), question_(visitor) {}
 
     [[nodiscard]] bool is_due(Instant now) const { return now >= send_at_ && !question_.is_open(); }
-    void send(Instant now, const Attendance& attendance);
+    /// request: an AttendRequest or a CanaryRequest.
+    void send(Instant now, std::vector<std::byte> request);
     /// The replica has news, so the next request is due at once.
     void hurry() { send_at_ = {}; }
     /// Withdraws the open request.

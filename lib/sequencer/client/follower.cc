@@ -17,8 +17,18 @@ using sequencer::ReplicaWriter;
 
 void Follower::Core::add(std::string_view group, std::uint32_t version, Application& application) {
     FULMAR_ASSERT(!visitor_, "applications are added before the first poll");
-    hosted_.push_back({.replica = &host_.add(group, version, application)});
-    hosted_.back().replica->report_to(options_.sequencer.on_error);
+    auto rehearsal = options_.canary
+                         ? std::make_unique<sequencer::Rehearsal>(host_, group, version, application)
+                         : nullptr;
+    Replica& replica = options_.canary ? rehearsal->replica() : host_.add(group, version, application);
+    replica.report_to(options_.sequencer.on_error);
+    hosted_.push_back({.replica = &replica, .rehearsal = std::move(rehearsal)});
+}
+
+const Findings* Follower::Core::findings(std::string_view group) const {
+    const auto found =
+        std::ranges::find_if(hosted_, [&](const Hosted& hosted) { return hosted.replica->group() == group; });
+    return found != hosted_.end() && options_.canary ? &found->rehearsal->comparison().findings() : nullptr;
 }
 
 std::string_view Follower::Core::origin(std::string_view group) const {
@@ -166,7 +176,7 @@ std::string Follower::Core::describe_wait() const {
 void Follower::Core::on_instruction(std::span<const std::byte> message) {
     const auto instruction = sbe::Decoder<sequencer::Instruction>::decode(message);
     // Instructions from before this process joined are ignored. Its own options say how it starts.
-    if (!instruction || !host_.is_live()) {
+    if (!instruction || !host_.is_live() || options_.canary) {
         return;
     }
     const std::string_view replica = instruction->data<"replica">();
@@ -311,6 +321,9 @@ std::size_t Follower::max_length() const {
 }
 std::string_view Follower::origin(std::string_view group) const {
     return core_->origin(group);
+}
+const Findings* Follower::findings(std::string_view group) const {
+    return core_->findings(group);
 }
 void Follower::close() {
     core_->close();

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "sequencer/client/follower_core.h"
+#include "sequencer/order/canary.h"
+#include "sequencer/order/encoded.h"
 
 namespace fulmar {
 
@@ -23,7 +25,8 @@ void Follower::Core::attend(Hosted& hosted, Instant now) {
         hosted.attendant->hurry();
     }
     if (hosted.attendant->is_due(now)) {
-        hosted.attendant->send(now, attendance_of(hosted));
+        hosted.attendant->send(
+            now, options_.canary ? canary_request(hosted) : encode_attendance(attendance_of(hosted)));
     }
     if (auto answer = hosted.attendant->poll(now)) {
         *answer ? on_answer(hosted, **std::move(answer)) : on_refusal(hosted, answer->error());
@@ -63,6 +66,23 @@ sequencer::Attendance Follower::Core::attendance_of(const Hosted& hosted) const 
         .is_stub = hosted.asks.is_stub};
 }
 
+std::vector<std::byte> Follower::Core::canary_request(const Hosted& hosted) const {
+    const Findings& found = hosted.rehearsal->comparison().findings();
+    const sequencer::CanaryReport told{.name = hosted.replica->group(),
+        .replica = options_.replica,
+        .instance = seed_,
+        .application = hosted.registration.application,
+        .version = hosted.replica->version(),
+        .applied = host_.index(),
+        .is_live = is_live(),
+        .outputs = found.outputs,
+        .states = found.states,
+        .differences = found.differences,
+        .first_difference = found.first.empty() ? 0 : found.first.front().index};
+    return sequencer::encoded<sequencer::CanaryRequest>(
+        told.names_length(), [&told](auto& to) { sequencer::put_canary(to, told); });
+}
+
 void Follower::Core::on_answer(Hosted& hosted, sequencer::AttendAnswer answer) {
     const bool was_answered = std::exchange(hosted.is_answered, true);
     const std::string& group = hosted.replica->group();
@@ -86,13 +106,17 @@ void Follower::Core::on_answer(Hosted& hosted, sequencer::AttendAnswer answer) {
     known = {answer.application, answer.first, std::move(answer.snapshots), answer.withdrawn_at};
     hosted.is_forbidden = answer.is_forbidden;
     // An ask that is withdrawn before its snapshot has begun is forgotten.
-    if (Asks& asks = hosted.asks; !asks.is_begun && uses_members(hosted)) {
+    if (Asks& asks = hosted.asks; !asks.is_begun && uses_members(hosted) && !options_.canary) {
         asks.open = answer.ask == asks.finished ? 0 : answer.ask;
         asks.index = answer.ask_index;
     }
 }
 
 void Follower::Core::on_refusal(Hosted& hosted, const sequencer::Ending& refusal) {
+    if (options_.canary && !hosted.is_answered) {
+        return end({refusal.reason == EndReason::kNameTaken ? EndReason::kRefused : refusal.reason,
+            "the canary of '" + hosted.replica->group() + "' is refused: " + refusal.message});
+    }
     // Standbys and observers of earlier builds ran without a login, and may continue to where replays are
     // open.
     const bool may_go_on =
@@ -106,7 +130,9 @@ void Follower::Core::on_refusal(Hosted& hosted, const sequencer::Ending& refusal
     }
     hosted.is_answered = true;
     if (!std::exchange(hosted.has_reported_refusal, true)) {
-        report({ErrorCode::kGeneric, text + "; it continues, but the members get no snapshots from it"});
+        report({ErrorCode::kGeneric,
+            text + "; it continues, but " +
+                (options_.canary ? "the status does not show it" : "the members get no snapshots from it")});
     }
 }
 

@@ -18,6 +18,7 @@
 #include "sequencer/application/application_host.h"
 #include "sequencer/application/ending.h"
 #include "sequencer/application/host_snapshot.h"
+#include "sequencer/application/rehearsal.h"
 #include "sequencer/client/attendant.h"
 #include "sequencer/client/cluster_wait.h"
 #include "sequencer/client/feed_reader.h"
@@ -37,6 +38,8 @@ class Follower::Core {
     Core(Client& client, FollowerOptions options, std::unique_ptr<sequencer::SnapshotStore> snapshots)
         : client_(client), options_(std::move(options)), snapshots_(std::move(snapshots)) {
         FULMAR_ASSERT(snapshots_ != nullptr || options_.from_start, "snapshots need files");
+        FULMAR_ASSERT(
+            !options_.canary || (!options_.writes && !has_folder()), "a canary writes and stores nothing");
     }
 
     void add(std::string_view group, std::uint32_t version, Application& application);
@@ -53,6 +56,7 @@ class Follower::Core {
     [[nodiscard]] EndReason end_reason() const { return end_reason_; }
     [[nodiscard]] std::size_t max_length() const { return max_length_; }
     [[nodiscard]] std::string_view origin(std::string_view group) const;
+    [[nodiscard]] const Findings* findings(std::string_view group) const;
 
   private:
     /// Kept small, because the applications' output is sent only after the poll. One log message can be a
@@ -102,6 +106,8 @@ class Follower::Core {
         /// deadline.
         std::uint64_t unconfirmed = 0;
         Instant confirm_by{};
+
+        std::unique_ptr<sequencer::Rehearsal> rehearsal{};  ///< only a canary has one
     };
 
     /// A snapshot that is being written.
@@ -130,6 +136,7 @@ class Follower::Core {
     // ---- follower_attendance.cc
     void attend(Hosted& hosted, Instant now);
     [[nodiscard]] sequencer::Attendance attendance_of(const Hosted& hosted) const;
+    [[nodiscard]] std::vector<std::byte> canary_request(const Hosted& hosted) const;
     void on_answer(Hosted& hosted, sequencer::AttendAnswer answer);
     void on_refusal(Hosted& hosted, const sequencer::Ending& refusal);
     /// Whether the application's snapshots come from the members and go to them.

@@ -102,6 +102,10 @@ void Follower::Core::on_started(Hosted& hosted, sequencer::ReplicaStart::Begun& 
     FULMAR_ASSERT(first_trace_.position == host_.position(), "the host begins where the feed does");
     hosted.origin = std::move(begun.origin);
     hosted.is_from_zero = begun.is_from_zero;
+    if (options_.canary && begun.snapshot.index != 0) {
+        // The outputs that wait in the snapshot are not this build's.
+        hosted.rehearsal->comparison().begin_at(begun.snapshot.index + 1);
+    }
     if (begun.fetched == nullptr) {
         hosted.stored = begun.snapshot;
     } else if (has_folder()) {
@@ -125,7 +129,7 @@ void Follower::Core::begin(Instant now) {
     for (Hosted& hosted : hosted_) {
         if (options_.writes) {
             start_writing(hosted);
-        } else if (!options_.replica.empty()) {
+        } else if (!options_.replica.empty() && !options_.canary) {
             hosted.beacon = std::make_unique<sequencer::StandbyBeacon>(client_, options_, *hosted.replica);
         }
     }

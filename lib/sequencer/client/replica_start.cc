@@ -194,7 +194,8 @@ void ReplicaStart::load() {
         return;
     }
     const std::string advice =
-        candidate_.file.empty()
+        parts_.options.canary ? "correct the program, or run the canary with --from-start"
+        : candidate_.file.empty()
             ? "correct the program, or withdraw the snapshot with `fulmar sequencer snapshot " +
                   parts_.replica.group() + " --drop " + std::to_string(begun_.snapshot.index) +
                   " --dir DIR` on a member's machine, where DIR is its `driver-dir`"

@@ -50,6 +50,12 @@ inline constexpr std::int32_t kApplicationLag = 7279;  ///< messages that its fa
 /// A member that leads, or has led, has one for each gateway: a GatewayState, or -1 unless it leads.
 inline constexpr std::int32_t kGatewayState = 7280;
 
+// The leader has these counters for an application while it has canaries. The last two are those of the
+// canary with the most differences, or else with the most outputs.
+inline constexpr std::int32_t kCanaries = 7281;
+inline constexpr std::int32_t kCanaryOutputs = 7282;  ///< the log's outputs that it has compared
+inline constexpr std::int32_t kCanaryDifferences = 7283;
+
 // Every member has these counters at level 2.
 inline constexpr std::int32_t kOldestIndex = 7300;  ///< the first index that this member can find
 inline constexpr std::int32_t kTimeKeptMs = 7301;   ///< from that index to the last one

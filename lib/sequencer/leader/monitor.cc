@@ -4,6 +4,7 @@
 #include <array>
 #include <cstring>
 #include <optional>
+#include <utility>
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -69,6 +70,7 @@ void Monitor::update(Instant now, const Facts& facts) {
     if (facts.log.retention != nullptr) {
         update_retention(*facts.log.retention);
     }
+    update_canaries(facts.canaries.first(leads_ ? facts.canaries.size() : 0));
     if (leads_) {
         update_sources(facts.log);
     } else {
@@ -88,6 +90,28 @@ void Monitor::update_inputs(Instant now, const Facts& facts) {
     set(totals_, counter_type::kInputsStoppedMs, "inputs stopped ms",
         leads_ ? in_milliseconds(stopped) : kNotKnownHere);
     warnings_.check_inputs(now, inputs, stopped);
+}
+
+void Monitor::update_canaries(std::span<const CanaryRoster::Entry> canaries) {
+    struct Sum {
+        std::int64_t count = 0;
+        std::pair<std::uint64_t, std::uint64_t> most;  // differences, outputs
+    };
+    std::map<std::string, Sum> sums;
+    for (const CanaryRoster::Entry& each : canaries) {
+        Sum& sum = sums[name_in_counter(each.said.name)];
+        sum = {sum.count + 1, std::max(sum.most, {each.said.differences, each.said.outputs})};
+    }
+    std::erase_if(rehearsed_, [&sums](const auto& each) { return !sums.contains(each.first); });
+    for (const auto& [name, sum] : sums) {
+        Subject& subject = rehearsed_[name];
+        subject.name = name;
+        set(subject, counter_type::kCanaries, "canaries", sum.count);
+        set(subject, counter_type::kCanaryOutputs, "canary outputs",
+            static_cast<std::int64_t>(sum.most.second));
+        set(subject, counter_type::kCanaryDifferences, "canary differences",
+            static_cast<std::int64_t>(sum.most.first));
+    }
 }
 
 void Monitor::update_sources(const LogExtent& log) {

@@ -10,6 +10,7 @@
 #include "client/pending_counter.h"
 #include "cluster_member/options.h"
 #include "sequencer/leader/application_health.h"
+#include "sequencer/leader/canary_roster.h"
 #include "sequencer/leader/service_warnings.h"
 #include "sequencer/order/claims.h"
 
@@ -26,6 +27,7 @@ class Monitor {
         bool is_suspended = false;
         LogExtent log;
         const Claims* claims = nullptr;  ///< It says which names are retired.
+        std::span<const CanaryRoster::Entry> canaries{};
     };
 
     /// All four outlive it.
@@ -51,6 +53,7 @@ class Monitor {
 
     void update_inputs(Instant now, const Facts& facts);
     void update_retention(const RetentionView& view);
+    void update_canaries(std::span<const CanaryRoster::Entry> canaries);
     void update_sources(const LogExtent& log);
     /// Sets the values that only a leader knows to -1, and shows the problems that the log reveals.
     void update_as_follower();
@@ -73,6 +76,7 @@ class Monitor {
     std::map<SourceId, Subject> sources_;
     std::map<std::string, Subject> holders_;
     std::map<std::string, Subject> backups_;
+    std::map<std::string, Subject> rehearsed_;
     Instant update_due_;
     Instant running_at_;  ///< when the cluster was last seen not suspended
     bool leads_ = false;

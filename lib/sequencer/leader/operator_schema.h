@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "cluster/operator_schema.h"
+#include "sequencer/order/canary.h"
 #include "sequencer/order/keeping_schema.h"
 #include "sequencer/order/schema.h"
 
@@ -87,6 +88,17 @@ struct StandbysAnswer
               sbe::Field<"version", 4, std::uint32_t>, sbe::Field<"source", 5, std::uint16_t>,
               sbe::Data<"name", 6, sbe::VarAscii>>,
           sbe::Since<5>> {};
+
+/// With this in place of a member's id, OperatorVerb::kStandbys asks for a CanariesAnswer. An older member
+/// still sends a StandbysAnswer.
+inline constexpr std::int32_t kCanariesInstead = -2;
+
+template <class... Fields>
+using CanaryGroupWith = sbe::Group<"canaries", 2, Fields...>;
+/// Lists as many canaries as fit.
+struct CanariesAnswer
+    : sbe::Message<cluster::OperatorSchema, "CanariesAnswer", 13,
+          sbe::Field<"correlationId", 1, std::int64_t>, WithCanaryFields<CanaryGroupWith>, sbe::Since<6>> {};
 
 template <class... Fields>
 using KeptSnapshotGroupWith = sbe::Group<"snapshots", 30, Fields...>;

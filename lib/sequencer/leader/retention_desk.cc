@@ -37,12 +37,14 @@ int RetentionDesk::poll(Instant now) {
 }
 
 void RetentionDesk::on_visit(cluster::Visit& visit) {
+    if (const auto canary = sbe::Decoder<CanaryRequest>::decode(visit.request())) {
+        return visit.require_login() ? answer_canary(canary_of(*canary), visit) : void();
+    }
     std::optional<Attendance> attendance = decode_attendance(visit.request());
     if (!attendance || !visit.require_login()) {
         return;
     }
-    // Without an authenticator all clients are alike.
-    const auto principal = member_.options.authenticator != nullptr ? visit.principal() : Principal();
+    const Principal principal = principal_of(visit);
     Waiting request{*std::move(attendance), {principal.begin(), principal.end()}, visit.defer(),
         waiting_.size() < kWaitingMax ? now_ + kRegistrationPatience : now_};
     if (!answer(request)) {
@@ -50,11 +52,36 @@ void RetentionDesk::on_visit(cluster::Visit& visit) {
     }
 }
 
+/// Without an authenticator all clients are alike.
+Principal RetentionDesk::principal_of(const cluster::Visit& visit) const {
+    return member_.options.authenticator != nullptr ? visit.principal() : Principal();
+}
+
+void RetentionDesk::answer_canary(const CanaryReport& report, cluster::Visit& visit) {
+    if (!leading_term()) {
+        return refer_to_leader(visit.defer());
+    }
+    const Result<AttendAnswer> told =
+        retention_.inform({.name = report.name, .replica = report.replica, .application = report.application},
+            principal_of(visit));
+    if (!told) {
+        return visit.refuse(cluster::VisitFault::kRefused, told.error().message);
+    }
+    if (told->standing != Standing::kRetired) {
+        canaries_.take(report, now_);
+    }
+    visit.answer(encode_attend_answer(*told));
+}
+
+void RetentionDesk::refer_to_leader(cluster::VisitReply reply) const {
+    const bool is_elected = member_.leadership.leader == member_.options.id;
+    reply.refuse(is_elected ? cluster::VisitFault::kAgain : cluster::VisitFault::kNotLeader,
+        is_elected ? "the leader does not serve yet" : "only the leader registers replicas");
+}
+
 bool RetentionDesk::answer(Waiting& request) {
     if (!leading_term()) {
-        const bool is_elected = member_.leadership.leader == member_.options.id;
-        request.reply.refuse(is_elected ? cluster::VisitFault::kAgain : cluster::VisitFault::kNotLeader,
-            is_elected ? "the leader does not serve yet" : "only the leader registers replicas");
+        refer_to_leader(std::move(request.reply));
         return true;
     }
     const Result<AttendAnswer> answer = retention_.attend(request.attendance, request.principal);

@@ -9,6 +9,7 @@
 
 #include "cluster_member/layer.h"
 #include "cluster_member/visit.h"
+#include "sequencer/leader/canary_roster.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/places/places.h"
 #include "sequencer/retention/retention.h"
@@ -36,6 +37,7 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     [[nodiscard]] const Retention& retention() const { return retention_; }
     [[nodiscard]] ApplicationSnapshots& snapshots() { return snapshots_; }
     [[nodiscard]] const ApplicationSnapshots& snapshots() const { return snapshots_; }
+    [[nodiscard]] CanaryRoster& canaries() { return canaries_; }
 
   private:
     static constexpr std::size_t kWaitingMax = 256;
@@ -48,6 +50,9 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
         Instant deadline;
     };
 
+    [[nodiscard]] Principal principal_of(const cluster::Visit& visit) const;
+    void answer_canary(const CanaryReport& report, cluster::Visit& visit);
+    void refer_to_leader(cluster::VisitReply reply) const;
     /// Returns whether the request has been answered.
     [[nodiscard]] bool answer(Waiting& request);
 
@@ -91,6 +96,7 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     ApplicationSnapshots snapshots_;
     std::vector<Waiting> waiting_;
     Instant now_;
+    CanaryRoster canaries_;
 };
 
 }  // namespace fulmar::sequencer

@@ -15,6 +15,7 @@
 #include "sequencer/leader/leader.h"
 #include "sequencer/leader/monitor.h"
 #include "sequencer/leader/operator_commands.h"
+#include "sequencer/leader/operator_schema.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/order_layer.h"
 #include "sequencer/leader/retention_desk.h"
@@ -105,7 +106,9 @@ class SequencerLayer final : public OrderLayer {
 
     void update_counters(Instant now) override {
         if (monitor_.is_due(now, leads())) {
-            monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent(), &claims()});
+            desk_.canaries().forget_silent(now);
+            monitor_.update(now,
+                {leads(), member_.state.is_suspended(), log_extent(), &claims(), desk_.canaries().all()});
         }
     }
 
@@ -113,6 +116,9 @@ class SequencerLayer final : public OrderLayer {
         const cluster::OperatorQuestion& question, Instant now, std::span<std::byte> buffer) override {
         if (question.verb == cluster::OperatorVerb::kRetention) {
             return encode_retention(desk_.retention().view(), question, buffer);
+        }
+        if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kCanariesInstead) {
+            return encode_canaries(desk_.canaries(), question, buffer);
         }
         const StatusView view{.applied = applied(),
             .leader = leader_,

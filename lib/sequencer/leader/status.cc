@@ -161,4 +161,20 @@ Result<std::span<const std::byte>> encode_standbys(
     return finish_answer(answer);
 }
 
+Result<std::span<const std::byte>> encode_canaries(
+    const CanaryRoster& roster, const cluster::OperatorQuestion& question, std::span<std::byte> buffer) {
+    sbe::Encoder<CanariesAnswer> answer(buffer);
+    answer.set<"correlationId">(question.correlation_id);
+    std::size_t room = buffer.size() - sbe::encoded_length<CanariesAnswer>;
+    auto canaries = answer.group<"canaries">();
+    for (const CanaryRoster::Entry& each : roster.all()) {
+        const std::size_t length = sbe::element_length<CanariesAnswer, "canaries"> + each.said.names_length();
+        if (length <= room) {
+            room -= length;
+            put_canary(canaries.add(), each.said);
+        }
+    }
+    return finish_answer(answer);
+}
+
 }  // namespace fulmar::sequencer

@@ -10,6 +10,7 @@
 #include "fulmar/result.h"
 #include "raft/types.h"
 #include "sequencer/leader/application_health.h"
+#include "sequencer/leader/canary_roster.h"
 #include "sequencer/order/claims.h"
 #include "sequencer/order/order_state.h"
 
@@ -37,5 +38,8 @@ struct StatusView {
 /// Returns a StandbysAnswer with as many standbys as fit into `buffer`.
 [[nodiscard]] Result<std::span<const std::byte>> encode_standbys(
     const StatusView& view, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
+/// The same for a CanariesAnswer.
+[[nodiscard]] Result<std::span<const std::byte>> encode_canaries(
+    const CanaryRoster& roster, const cluster::OperatorQuestion& question, std::span<std::byte> buffer);
 
 }  // namespace fulmar::sequencer

@@ -188,9 +188,7 @@ Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principa
     }
     follow_leadership();
     const ClaimedApplication* application = claims_.find(attendance.name);
-    // An id that the log never had is of another history. The replica finds that out by itself.
-    if (attendance.application != 0 && attendance.application <= claims_.last_id() &&
-        claims_.find(attendance.application) == nullptr) {
+    if (is_retired_id(attendance.application)) {
         return AttendAnswer{.standing = Standing::kRetired};
     }
     const Situation at = situation();
@@ -216,7 +214,34 @@ Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principa
     if (knows_replicas() || at.end >= plan_.full_at) {
         asks_.update(at, *application);
     }
-    return answer_to(*application, *replica);
+    AttendAnswer answer = answer_about(*application);
+    if (const SnapshotAsks::Ask* ask = asks_.ask_of(application->id);
+        ask != nullptr && ask->instance == attendance.instance) {
+        answer.ask = ask->number;
+        answer.ask_index = ask->index;
+    }
+    return answer;
+}
+
+Result<AttendAnswer> Retention::inform(const Attendance& canary, Principal principal) const {
+    if (is_retired_id(canary.application)) {
+        return AttendAnswer{.standing = Standing::kRetired};
+    }
+    FULMAR_TRY_VOID(check_attendance(situation(), canary, principal));
+    if (const ClaimedApplication* application = claims_.find(canary.name)) {
+        return answer_about(*application);
+    }
+    if (order_.find(canary.name) == nullptr || claims_.is_retired(canary.name)) {
+        return fail(ErrorCode::kGeneric,
+            "the cluster has no such application to compare it with: start a replica first");
+    }
+    // Replicas that never registered have begun with the order.
+    return AttendAnswer{.standing = Standing::kFirstLevel};
+}
+
+/// An id that the log never had is of another history. The replica finds that out by itself.
+bool Retention::is_retired_id(ApplicationId id) const {
+    return id != 0 && id <= claims_.last_id() && claims_.find(id) == nullptr;
 }
 
 std::optional<Place> Retention::oldest_for_all() const {
@@ -265,7 +290,7 @@ void Retention::record(const ClaimedApplication& application, Attendee& replica,
     }
 }
 
-AttendAnswer Retention::answer_to(const ClaimedApplication& application, const Attendee& replica) const {
+AttendAnswer Retention::answer_about(const ClaimedApplication& application) const {
     const Situation at = situation();
     const cluster::HistoryId history = host_.history().id();
     AttendAnswer answer{.application = application.id,
@@ -278,11 +303,6 @@ AttendAnswer Retention::answer_to(const ClaimedApplication& application, const A
     std::copy_if(application.snapshots.rbegin(), application.snapshots.rend(),
         std::back_inserter(answer.snapshots),
         [&](const KeptSnapshot& each) { return each.place.position >= at.begin && !is_suspect(each); });
-    if (const SnapshotAsks::Ask* ask = asks_.ask_of(application.id);
-        ask != nullptr && ask->instance == replica.said.instance) {
-        answer.ask = ask->number;
-        answer.ask_index = ask->index;
-    }
     return answer;
 }
 

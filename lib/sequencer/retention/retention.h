@@ -87,6 +87,8 @@ class Retention {
     // ---- replicas
 
     [[nodiscard]] Result<AttendAnswer> attend(Attendance attendance, Principal principal);
+    /// Tells a canary where its application begins. Only the names and `application` of the request count.
+    [[nodiscard]] Result<AttendAnswer> inform(const Attendance& canary, Principal principal) const;
     [[nodiscard]] Status may_keep(
         const KeptSnapshot& snapshot, std::string_view replica, Principal principal);
     /// Returns false if the log has no room now.
@@ -127,8 +129,8 @@ class Retention {
     [[nodiscard]] std::optional<Place> oldest_for_all() const;
     [[nodiscard]] Error register_application(const Attendance& attendance, Principal principal);
     void record(const ClaimedApplication& application, Attendee& replica, Principal principal);
-    [[nodiscard]] AttendAnswer answer_to(
-        const ClaimedApplication& application, const Attendee& replica) const;
+    [[nodiscard]] AttendAnswer answer_about(const ClaimedApplication& application) const;
+    [[nodiscard]] bool is_retired_id(ApplicationId id) const;
     [[nodiscard]] bool is_suspect(const KeptSnapshot& snapshot) const;
 
     // Each of these three returns whether it has appended an entry.
