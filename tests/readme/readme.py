@@ -146,6 +146,12 @@ class Commands(PageTest):
         self.run_page('apps/manual/audit.md', {'message from bob': 1, 'message from engine': 1, '"NewOrder",,1015,100,2\n': 1,
                                                'Done. History': 1, '"live":true': 1}, prepare=PROGRAMS)
 
+    def test_rehearsing_a_new_build(self):
+        self.link_checkout()
+        self.run_page('apps/manual/rehearsal.md', {'"verdict":"equal"': 1, 'exit status 1\n': 1, '"message": "Rejected"': 1,
+                                                   '"quantity": 5000': 1, 'first at index': 1, 'outputs compared': 1},
+                      prepare=PROGRAMS)
+
     def test_an_exchange(self):
         self.link_checkout()
         self.run_page('apps/examples/exchange/README.md', {'executed: 100 at 10.15, 0 left': 2, '"pass": true': 1})
