@@ -85,6 +85,8 @@ enum class Plant : int {
     kDoubleApply,        ///< a command that was applied is applied again
     kSnapshotMisplaced,  ///< a snapshot knows more than the log up to the position that it names
     kLostSessionTable,   ///< a snapshot is loaded without what became of clients' commands
+    kLearnerCommits,     ///< a learner's acknowledgement counts for the commit
+    kTwoStepsAtOnce,     ///< two changes of membership are made at once
     // cluster's log
     kRingToldEarly,    ///< a commit counts before its sync has completed
     kRingOverwritten,  ///< records are overwritten before the segments are synced
@@ -109,6 +111,9 @@ enum class Plant : int {
     kDivergedKept,        ///< the snapshot of a replica that has diverged is kept
     kHistoryUnchecked,    ///< a reader goes on although its state is of another history
     kFoundBatchLate,      ///< an index is found one batch late
+    kSwitchedLate,        ///< a switch is applied one message late
+    kPendingDropped,      ///< a hand-over drops the outputs that the log lacks
+    kWritesBeforeDone,    ///< the new version writes before its hand-over is done
     kCount,
 };
 
