@@ -13,6 +13,9 @@
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/command.h"
 #include "apps/fulmar/operator_line.h"
+#include "cluster/seat.h"
+#include "cluster/seat_schema.h"
+#include "cluster/visit_schema.h"
 #include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
@@ -27,14 +30,33 @@ struct ClusterOptions {
     Common common;
     double timeout_s = 5;
     std::int32_t member = -1;
+    std::string address;
+    std::string ingress;
 };
 
-bool lists_member(const MemberStatus& status, std::int32_t id) {
-    bool is_listed = false;
+/// Returns nothing if the member is not in the membership.
+std::optional<bool> has_vote(const MemberStatus& status, std::int32_t id) {
     for (const auto member : status->group<"members">()) {
-        is_listed = is_listed || member.get<"id">() == id;
+        if (member.get<"id">() == id) {
+            return member.get<"isVoter">() != 0;
+        }
     }
-    return is_listed;
+    return std::nullopt;
+}
+
+bool changes_members(OperatorVerb verb) {
+    return verb == OperatorVerb::kAdd || verb == OperatorVerb::kPromote || verb == OperatorVerb::kDemote ||
+           verb == OperatorVerb::kRemove;
+}
+
+/// Returns what follows the request.
+std::vector<std::byte> wanted_seat(const ClusterOptions& options) {
+    if (options.address.empty()) {
+        return {};
+    }
+    return cluster::encode_visit<cluster::SeatWanted>([&options](sbe::Encoder<cluster::SeatWanted>& wanted) {
+        wanted.data<"address">(options.address).data<"ingress">(options.ingress);
+    });
 }
 
 struct Verb {
@@ -66,8 +88,23 @@ constexpr std::array kVerbs{
         "member {0} is shutting down"},
     Verb{"replace", "take a member back in after its disk was replaced", OperatorVerb::kReplace, true,
         nullptr, "", "the leader is taking member {0} in: it gets a vote when it has caught up; see {1}"},
+    Verb{"add", "add a running member as a learner, which has the log but no vote", OperatorVerb::kAdd, true,
+        [](const MemberStatus& status, std::int32_t member) { return has_vote(status, member).has_value(); },
+        "member {0} is added, and stays a learner until it is promoted",
+        "the leader has begun to add member {0}: give the command again unless {1} lists it"},
+    Verb{"promote", "give a learner a vote", OperatorVerb::kPromote, true,
+        [](const MemberStatus& status, std::int32_t member) {
+            return has_vote(status, member).value_or(false);
+        },
+        "member {0} is a voter", "member {0} gets its vote when it has caught up: see {1}"},
+    Verb{"demote", "take a member's vote, so that it stays a learner", OperatorVerb::kDemote, true,
+        [](const MemberStatus& status, std::int32_t member) {
+            return !has_vote(status, member).value_or(true);
+        },
+        "member {0} stays a learner until it is promoted",
+        "member {0} loses its vote as soon as the other voters can do without it: see {1}"},
     Verb{"remove", "remove a member from the membership", OperatorVerb::kRemove, true,
-        [](const MemberStatus& status, std::int32_t member) { return !lists_member(status, member); },
+        [](const MemberStatus& status, std::int32_t member) { return !has_vote(status, member).has_value(); },
         "member {0} is removed from the membership, and can be stopped",
         "the leader has begun to remove member {0}: keep it running until another member's status no longer lists it"},
     Verb{"upgrade", "raise the cluster's level when all members run this version; there is no way back",
@@ -81,13 +118,13 @@ constexpr std::array kVerbs{
 
 /// Returns whether the effect was seen.
 Result<bool> carry_out(OperatorLine& line, const Verb& known, const MemberStatus& before, std::int32_t member,
-    Duration timeout) {
+    const ClusterOptions& options) {
     const bool may_be_done = known.verb == OperatorVerb::kTransfer || known.verb == OperatorVerb::kUpgrade;
     if (may_be_done && known.has_effect(before, member)) {
         return true;
     }
-    const Instant end = line.now() + timeout;
-    FULMAR_TRY_VOID(line.command(known.verb, member));
+    const Instant end = line.now() + timeout_of(options.timeout_s);
+    FULMAR_TRY_VOID(line.command(known.verb, member, wanted_seat(options)));
     // A member may never hear that it was removed.
     const bool is_own_removal = known.verb == OperatorVerb::kRemove && member == before->get<"memberId">();
     std::optional<std::int64_t> logged_until;
@@ -96,7 +133,7 @@ Result<bool> carry_out(OperatorLine& line, const Verb& known, const MemberStatus
         if (status && known.has_effect(*status, member)) {
             // A membership shows before it is committed.
             logged_until = logged_until.value_or((*status)->get<"endPosition">());
-            if (known.verb != OperatorVerb::kRemove || (*status)->get<"commitPosition">() >= *logged_until) {
+            if (!changes_members(known.verb) || (*status)->get<"commitPosition">() >= *logged_until) {
                 return true;
             }
         }
@@ -124,15 +161,31 @@ Result<std::int32_t> member_meant(
     return lost.front();
 }
 
+/// Returns what an operator should know after a change of members, as the rest of a line.
+std::string warnings_after(OperatorLine& line, OperatorVerb verb, bool is_finished) {
+    std::string text;
+    if (is_finished && changes_members(verb)) {
+        const auto status = line.status();
+        const std::string warning = status ? even_voters_warning(*status) : "";
+        text = warning.empty() ? "" : "; " + warning;
+    }
+    if (verb == OperatorVerb::kRemove) {
+        text +=
+            "; gateways and replicas of older versions learn no addresses, so restart them with the new list of members";
+    }
+    return text;
+}
+
 Status run_verb(const ClusterOptions& options, const Verb& known) {
     const Duration timeout = timeout_of(options.timeout_s);
     FULMAR_TRY(line, OperatorLine::open(options.common, "cluster", timeout));
     FULMAR_TRY(before, line->status());
     FULMAR_TRY(member, member_meant(options, known, before));
-    FULMAR_TRY(is_finished, carry_out(*line, known, before, member, timeout));
+    FULMAR_TRY(is_finished, carry_out(*line, known, before, member, options));
     print_outcome(options.common,
         fmt::format(fmt::runtime(is_finished ? known.done : known.begun), member,
-            fmt::format("`fulmar cluster status --dir {}`", shell_word(line->dir()))),
+            fmt::format("`fulmar cluster status --dir {}`", shell_word(line->dir()))) +
+            warnings_after(*line, known.verb, is_finished),
         is_finished);
     return Done{};
 }
@@ -151,6 +204,19 @@ Run add_verb(CLI::App& cluster, const Verb& known) {
                             : "the member's id")
             ->required(!is_optional)
             ->check(drivers::non_negative());
+    }
+    if (known.verb == OperatorVerb::kAdd) {
+        const auto check = [](const std::string& address) -> std::string {
+            return cluster::is_seat_address(address)
+                       ? ""
+                       : "give the host:port at which others reach the member, with a port from 1 to 65531";
+        };
+        verb->add_option("ADDRESS", options->address, "the member's host:port, as in its own [members]")
+            ->required()
+            ->check(check);
+        verb->add_option("--ingress", options->ingress,
+                "where clients reach it, if its [ingress] names another host:port")
+            ->check(check);
     }
     if (known.verb != OperatorVerb::kShutdown) {
         verb->footer(

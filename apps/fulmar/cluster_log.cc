@@ -16,6 +16,7 @@
 #include "cluster/history_entries.h"
 #include "cluster/membership_message.h"
 #include "cluster/messages.h"
+#include "cluster/seat.h"
 #include "drivers/flags/number_flags.h"
 #include "fulmar/sbe/dispatch.h"
 
@@ -42,6 +43,9 @@ class LogText {
         }
         if (const auto membership = cluster::decode_membership(bytes)) {
             return say(position, "membership", members_text(*membership));
+        }
+        if (const auto seat = cluster::decode_seat(bytes)) {
+            return say(position, "seat", seat_text(*seat));
         }
         if (const auto command = sbe::Decoder<cluster::Command>::decode(bytes)) {
             return command_of(position, command->get<"clusterSessionId">(),
@@ -72,6 +76,13 @@ class LogText {
     bool command_of(std::int64_t position, std::int64_t session, const std::string& text) {
         return !options_.shows_commands ||
                say(position, "message", fmt::format("session {}: {}", session, text));
+    }
+    static std::string seat_text(const cluster::Seat& seat) {
+        const char* const part = seat.part == cluster::SeatPart::kVoter     ? "vote"
+                                 : seat.part == cluster::SeatPart::kLearner ? "stay a learner"
+                                                                            : "be removed";
+        return fmt::format(
+            "member {}{}{} is to {}", seat.id, seat.address.empty() ? "" : " at ", seat.address, part);
     }
     static std::string members_text(const raft::Membership& membership) {
         std::string text;

@@ -22,8 +22,8 @@ using cluster::Standing;
 
 constexpr std::array<std::string_view, 4> kRoles{"learner", "follower", "candidate", "leader"};
 /// For JSON, in the order of Standing.
-constexpr std::array<std::string_view, 6> kStandings{
-    "voter", "catching_up", "learner", "lost_disk", "unreachable", "removed"};
+constexpr std::array<std::string_view, 7> kStandings{
+    "voter", "catching_up", "learner", "lost_disk", "unreachable", "removed", "permanent_learner"};
 
 template <std::size_t kSize, class Index>
 std::string_view word(const std::array<std::string_view, kSize>& words, Index index) {
@@ -112,7 +112,7 @@ void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vect
         const std::string words = fmt::format("cluster replace {}", id);
         lines.push_back(fmt::format(
             "member {} is configured, but not in the membership: to take it in, {}start it with an empty directory "
-            "and run {}",
+            "and run {}; if it has left for good, delete it from [members]",
             id, when,
             id == status->get<"memberId">() ? fmt::format("`fulmar {}` with another member's --dir", words)
                                             : advice.command(words)));
@@ -148,6 +148,9 @@ std::vector<std::string> troubles_of(const MemberStatus& status, const Advice& a
     }
     advise_on_disks(status, advice, lines);
     advise_on_clients(status, advice, lines);
+    if (std::string warning = even_voters_warning(status); !warning.empty()) {
+        lines.push_back(std::move(warning));
+    }
     if (status->get<"isSuspended">() != 0) {
         lines.push_back("the cluster takes no commands until " + advice.command("cluster resume"));
     }
@@ -323,6 +326,21 @@ Result<MemberStatus> fetch_status(const StatusOptions& options) {
 }
 
 }  // namespace
+
+std::string even_voters_warning(const MemberStatus& status) {
+    int voters = 0;
+    for (const auto member : status->group<"members">()) {
+        voters += member.get<"isVoter">() != 0 ? 1 : 0;
+    }
+    // A learner that is being taken in changes the number by itself.
+    if (voters % 2 != 0 || status->get<"leaderId">() < 0 ||
+        !members_that_are(status, Standing::kLearner).empty()) {
+        return {};
+    }
+    return fmt::format(
+        "{} voters bear no more failures than {}, and need a larger quorum: promote or demote a member",
+        voters, voters - 1);
+}
 
 std::vector<std::int32_t> members_that_are(const MemberStatus& status, Standing standing) {
     std::vector<std::int32_t> ids;

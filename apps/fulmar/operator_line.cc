@@ -1,7 +1,6 @@
 #include "apps/fulmar/operator_line.h"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -162,13 +161,15 @@ std::optional<std::vector<std::byte>> OperatorLine::take(std::int64_t correlatio
     return answer;
 }
 
-Result<std::vector<std::byte>> OperatorLine::ask(cluster::OperatorVerb verb, std::int32_t member) {
+Result<std::vector<std::byte>> OperatorLine::ask_with(
+    cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest) {
     const std::int64_t correlation_id = client_->next_correlation_id();
-    std::array<std::byte, sbe::encoded_length<cluster::OperatorRequest>> request;
+    std::vector<std::byte> request(sbe::encoded_length<cluster::OperatorRequest> + rest.size());
     sbe::Encoder<cluster::OperatorRequest>(request)
         .set<"correlationId">(correlation_id)
         .set<"verb">(verb)
         .set<"memberId">(member);
+    std::ranges::copy(rest, request.end() - std::ssize(rest));
     const Instant end = now() + timeout_;
     FULMAR_TRY_VOID(send(correlation_id, request));
     Waiter waiter(*client_);
@@ -182,11 +183,12 @@ Result<std::vector<std::byte>> OperatorLine::ask(cluster::OperatorVerb verb, std
     }
 }
 
-Status OperatorLine::command(cluster::OperatorVerb verb, std::int32_t member) {
+Status OperatorLine::command(
+    cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest) {
     const Instant end = now() + timeout_;
     for (;;) {
         FULMAR_TRY(before, verb == cluster::OperatorVerb::kShutdown ? status() : await_leader(*this, end));
-        FULMAR_TRY(bytes, ask(verb, member));
+        FULMAR_TRY(bytes, ask_with(verb, member, rest));
         FULMAR_TRY(outcome, Outcome::read(std::move(bytes)));
         Status done = status_of(*outcome, dir());
         // An older member only takes commands while it serves, and does not say whether to try again.

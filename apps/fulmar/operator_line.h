@@ -31,10 +31,13 @@ class OperatorLine final : public MemberLine {
     OperatorLine(std::unique_ptr<Client> client, Duration timeout);
 
     [[nodiscard]] Result<std::vector<std::byte>> ask(
-        cluster::OperatorVerb verb, std::int32_t member) override;
+        cluster::OperatorVerb verb, std::int32_t member) override {
+        return ask_with(verb, member, {});
+    }
     /// Gives a command, and repeats it while the cluster elects a leader.  errors: why it was not carried
-    /// out.
-    [[nodiscard]] Status command(cluster::OperatorVerb verb, std::int32_t member);
+    /// out. `rest` follows the request.
+    [[nodiscard]] Status command(
+        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest = {});
     /// Does the same for a sequencer. The command goes to each new leader, until the log shows its result.
     [[nodiscard]] Status command(
         sequencer::ControlVerb verb, std::string_view name, std::string_view replica);
@@ -49,6 +52,8 @@ class OperatorLine final : public MemberLine {
         void operator()(std::span<const std::byte> answer, const Header& /*header*/) const;
     };
 
+    [[nodiscard]] Result<std::vector<std::byte>> ask_with(
+        cluster::OperatorVerb verb, std::int32_t member, std::span<const std::byte> rest);
     [[nodiscard]] Status send(std::int64_t correlation_id, std::span<const std::byte> request);
     /// Returns the answer if it has come.
     [[nodiscard]] std::optional<std::vector<std::byte>> take(std::int64_t correlation_id);

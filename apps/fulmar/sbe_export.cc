@@ -12,6 +12,7 @@
 #include "cluster/history_schema.h"
 #include "cluster/mark_file.h"
 #include "cluster/messages.h"
+#include "cluster/seat_schema.h"
 #include "fulmar/sbe/describe.h"
 #include "sequencer/application/snapshot_schema.h"
 #include "sequencer/order/keeping_schema.h"
@@ -35,6 +36,8 @@ constexpr std::array kExported{
     Exported{"cluster-mark", "the cluster's mark files", &sbe::write_schema<cluster::MarkFileHeader>},
     Exported{"cluster-history", "the entries of a cluster's log about histories and backups",
         &sbe::write_schema_of<cluster::HistoryMessages>},
+    Exported{"cluster-seats", "the entry of a cluster's log about a member's address and part",
+        &sbe::write_schema<cluster::MemberSeat>},
     Exported{"cluster-snapshot", "the records of a member's snapshots",
         &sbe::write_schema_of<sequencer::member_snapshot::Records>},
     Exported{"sequencer", "the events of a sequencer's log", &sbe::write_schema_of<sequencer::LogEvents>},

@@ -1,4 +1,4 @@
-/// Finds the history of a stored log without applying it.
+/// Finds the history and the seats of a stored log without applying it.
 /// threads: one owner.
 #pragma once
 
@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cluster/history.h"
+#include "cluster/seat.h"
 #include "cluster/used_log.h"
 #include "fulmar/error.h"
 
@@ -42,6 +43,8 @@ class HistoryScan {
     void take(std::span<const std::byte> frame, std::int64_t end);
 
     [[nodiscard]] const Lineage& lineage() const { return lineage_; }
+    /// Returns the seats that the frames have named. Those of the snapshot are not among them.
+    [[nodiscard]] const Seats& seats() const { return seats_; }
     /// Returns the first entry's fault that no leader of this version would write.
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
@@ -49,6 +52,7 @@ class HistoryScan {
     void take_message(std::span<const std::byte> message, std::int64_t end);
 
     Lineage lineage_;
+    Seats seats_;
     UsedLog used_;
     std::int64_t end_;  // of the last whole message
     raft::Term term_;

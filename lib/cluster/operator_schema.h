@@ -31,6 +31,9 @@ enum class OperatorVerb : std::uint8_t {
     kStandbys = 9,    ///< the standbys that a sequencer's leader has heard of
     kUpgrade = 10,    ///< raises the cluster's level to the newest that the leader knows
     kRetention = 11,  ///< what a sequencer keeps; memberId: the first item to tell of
+    kAdd = 20,      ///< the member named becomes a learner; a SeatWanted (seat_schema.h) follows the request
+    kPromote = 21,  ///< the learner named is to vote
+    kDemote = 22,   ///< the member named is to stay a learner
 };
 /// Whether a verb only asks how things are.
 [[nodiscard]] constexpr bool is_question(OperatorVerb verb) {
@@ -44,7 +47,8 @@ struct OperatorVerbType
           sbe::Value<"SHUTDOWN", OperatorVerb::kShutdown>, sbe::Value<"REPLACE", OperatorVerb::kReplace>,
           sbe::Value<"REMOVE", OperatorVerb::kRemove>, sbe::Value<"SEQUENCER", OperatorVerb::kSequencer>,
           sbe::Value<"STANDBYS", OperatorVerb::kStandbys>, sbe::Value<"UPGRADE", OperatorVerb::kUpgrade>,
-          sbe::Value<"RETENTION", OperatorVerb::kRetention>> {};
+          sbe::Value<"RETENTION", OperatorVerb::kRetention>, sbe::Value<"ADD", OperatorVerb::kAdd>,
+          sbe::Value<"PROMOTE", OperatorVerb::kPromote>, sbe::Value<"DEMOTE", OperatorVerb::kDemote>> {};
 
 struct OperatorRequest
     : sbe::Message<OperatorSchema, "OperatorRequest", 1, sbe::Field<"correlationId", 1, std::int64_t>,

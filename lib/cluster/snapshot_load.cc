@@ -19,6 +19,7 @@ enum class Part : std::uint8_t {
     kBegin,
     kBranches,
     kBackups,
+    kSeats,
     kSessions,
     kTimers,
     kLayer,
@@ -32,6 +33,7 @@ Part part_of(std::uint16_t template_id) {
         case SnapshotBegin::kId: return Part::kBegin;
         case SnapshotBranch::kId: return Part::kBranches;
         case SnapshotBackup::kId: return Part::kBackups;
+        case SnapshotSeat::kId: return Part::kSeats;
         case SnapshotSession::kId:
         case SnapshotReply::kId: return Part::kSessions;
         case SnapshotTimer::kId: return Part::kTimers;
@@ -81,6 +83,7 @@ Status SnapshotLoad::take_any(std::uint16_t template_id, std::span<const std::by
         case SnapshotBegin::kId: return take_as<SnapshotBegin>(record);
         case SnapshotBranch::kId: return take_as<SnapshotBranch>(record);
         case SnapshotBackup::kId: return take_as<SnapshotBackup>(record);
+        case SnapshotSeat::kId: return take_as<SnapshotSeat>(record);
         case SnapshotSession::kId: return take_as<SnapshotSession>(record);
         case SnapshotReply::kId: return take_as<SnapshotReply>(record);
         case SnapshotTimer::kId: return take_as<SnapshotTimer>(record);
@@ -156,6 +159,15 @@ Status SnapshotLoad::on(const sbe::Decoder<SnapshotBackup>& backup, std::span<co
     }
     std::ranges::copy(head, claim.head.begin());
     return state_.backups.put(std::move(claim)) ? Status(Done{}) : refuse("it has too many backups");
+}
+
+Status SnapshotLoad::on(const sbe::Decoder<SnapshotSeat>& record, std::span<const std::byte>) {
+    const std::optional<Seat> seat = decode_seat(record.data<"seat">());
+    if (!seat || seat->position >= state_.position || state_.history.level < Level::kFast ||
+        !state_.seats.emplace(seat->id, *seat).second) {
+        return refuse("its member's seat is invalid");
+    }
+    return Done{};
 }
 
 Status SnapshotLoad::on(const sbe::Decoder<SnapshotSession>& session, std::span<const std::byte>) {

@@ -32,6 +32,7 @@ class SnapshotLoad {
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotBranch>& branch, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotBackup>& backup, std::span<const std::byte> payload);
+    [[nodiscard]] Status on(const sbe::Decoder<SnapshotSeat>& record, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotSession>& session, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotReply>& reply, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotTimer>& timer, std::span<const std::byte> payload);

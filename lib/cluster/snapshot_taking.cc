@@ -77,7 +77,8 @@ SnapshotTaking::Stage SnapshotTaking::write_next() {
     switch (stage_) {
         case Stage::kBegin: write_begin(); return Stage::kBranches;
         case Stage::kBranches: return write_branch() ? stage_ : Stage::kBackups;
-        case Stage::kBackups: return write_backup() ? stage_ : Stage::kSessions;
+        case Stage::kBackups: return write_backup() ? stage_ : Stage::kSeats;
+        case Stage::kSeats: return write_seat() ? stage_ : Stage::kSessions;
         case Stage::kSessions: return write_session() ? stage_ : Stage::kTimers;
         case Stage::kTimers: return write_timer() ? stage_ : Stage::kLayer;
         case Stage::kLayer: return write_layer() ? stage_ : Stage::kServices;
@@ -143,6 +144,17 @@ bool SnapshotTaking::write_backup() {
             .template data<"name">(claim.name)
             .template data<"head">(std::span<const std::byte>(claim.head));
     });
+    return true;
+}
+
+bool SnapshotTaking::write_seat() {
+    const auto next = state_.seats.upper_bound(seat_);
+    if (next == state_.seats.end()) {
+        return false;
+    }
+    seat_ = next->first;
+    const std::vector<std::byte> seat = encode_seat(next->second);
+    write<SnapshotSeat>([&](auto& to) { to.template data<"seat">(std::span(seat)); });
     return true;
 }
 

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "cluster/history_entries.h"
 #include "cluster/membership_message.h"
+#include "cluster/seat_schema.h"
 
 namespace fulmar::cluster {
 
@@ -164,6 +165,7 @@ Status StateMachine::apply_any(std::span<const std::byte> message) {
         case kKindOf<ClusterActionRequest>: return apply_as<ClusterActionRequest>(message);
         case kKindOf<NewLeadershipTermEvent>: return apply_as<NewLeadershipTermEvent>(message);
         case kKindOf<MembershipMessage>: return apply_membership(message);
+        case kKindOf<MemberSeat>: return apply_seat(message);
         case kKindOf<HistoryBegins>: return apply_history(message);
         case kKindOf<BackupReached>: return apply_as<BackupReached>(message);
         case kKindOf<BackupRetired>: return apply_as<BackupRetired>(message);
@@ -343,6 +345,12 @@ Status StateMachine::apply_history(std::span<const std::byte> message) {
         return refuse(extended.error().message);
     }
     state_.time_ns = std::max(state_.time_ns, entry->branch.time_ns);
+    if (entry->branch.has_cut()) {
+        // The operator has chosen the voters anew, and may have chosen a learner.
+        for (auto& [id, seat] : state_.seats) {
+            seat.part = SeatPart::kVoter;
+        }
+    }
     if (entry->branch.cause == BranchCause::kRestored) {
         state_.backups.clear();
         while (const SessionTable::Session* session = state_.sessions.find_from(0)) {
@@ -363,6 +371,15 @@ Status StateMachine::apply_membership(std::span<const std::byte> message) {
     }
     state_.membership = {.position = state_.position, .membership = *std::move(membership)};
     used_.on_membership();
+    return Done{};
+}
+
+Status StateMachine::apply_seat(std::span<const std::byte> message) {
+    const std::optional<Seat> seat = decode_seat(message);
+    if (!seat || seat->position >= state_.position || state_.history.level < Level::kFast) {
+        return refuse("a member's seat is invalid");
+    }
+    state_.seats[seat->id] = *seat;
     return Done{};
 }
 

@@ -86,6 +86,7 @@ enum class VisitStep : std::uint8_t {
     kChallenge = 3,    ///< to a VisitLogin; bytes: what the authenticator wants answered
     kTicket = 4,       ///< to a VisitLogin; bytes: the ticket
     kRejected = 5,     ///< to a VisitLogin; bytes: the reason as text
+    kMembers = 6,  ///< before an answer, when the members have changed; bytes: a MembersNow (seat_schema.h)
 };
 
 /// step: a VisitStep. fault: a VisitFault. leaderId is -1 if the member knows no leader. leader is the

@@ -83,6 +83,7 @@ void ClientSessions::prepare(const SessionTable& open, Instant now) {
 }
 
 void ClientSessions::lead(raft::Term term, const SessionTable& open, Instant now) {
+    endpoints_ = ingress_endpoints(options_);
     term_ = term;
     std::erase_if(sessions_, [&open](const auto& prepared) { return !is_listed(open, prepared.first); });
     prepare(open, now);

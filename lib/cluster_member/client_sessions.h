@@ -43,7 +43,7 @@ class ClientSessions {
     };
 
     ClientSessions(const MemberOptions& options, Client& client, LogAppender& log)
-        : options_(options), client_(client), log_(log), endpoints_(ingress_endpoints(options)) {}
+        : options_(options), client_(client), log_(log) {}
 
     /// This member may be elected soon. It opens streams to the first few clients, which prepare() takes
     /// over.
@@ -126,7 +126,7 @@ class ClientSessions {
     const MemberOptions& options_;
     Client& client_;
     LogAppender& log_;
-    const std::string endpoints_;
+    std::string endpoints_;  // of the members, as they were when this one began to lead
     raft::Term term_ = 0;
     std::unordered_map<SessionId, Session> sessions_;
     std::unordered_map<SessionId, std::unique_ptr<Egress>> spare_;

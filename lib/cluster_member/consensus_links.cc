@@ -15,16 +15,31 @@ constexpr Duration kLinkRetry = seconds(1);
 }  // namespace
 
 ConsensusLinks::ConsensusLinks(const MemberOptions& options, Client& client, const Secret& draw, Instant now)
-    : options_(options), client_(client), subscriptions_(client) {
-    for (const MemberAddress& member : options.members) {
-        if (member.id == options.id) {
+    : options_(options), client_(client), subscriptions_(client), draw_(draw) {
+    on_members(now);
+    subscriptions_.listen(own_addresses(options, &MemberAddress::consensus), options.consensus_stream_id);
+}
+
+void ConsensusLinks::on_members(Instant now) {
+    for (std::unique_ptr<Link>& link : std::exchange(links_, {})) {
+        const raft::MemberId id = link->way.to;
+        if (const MemberAddress* member = options_.find(id);
+            member == nullptr || member->consensus != link->address) {
+            link->publication = {};
+            link->retry_at = {};
+        }
+        unused_[id] = std::move(link);
+    }
+    for (const MemberAddress& member : options_.members) {
+        if (member.id == options_.id) {
             continue;
         }
-        const Direction way{options.cluster_id, options.id, member.id};
-        const MemberAuth::Options auth{.out = way, .key = options.key, .draw = draw};
-        links_.push_back(std::make_unique<Link>(way, auth, now));
+        const Direction way{options_.cluster_id, options_.id, member.id};
+        const MemberAuth::Options auth{.out = way, .key = options_.key, .draw = draw_};
+        auto known = unused_.extract(member.id);
+        links_.push_back(known ? std::move(known.mapped()) : std::make_unique<Link>(way, auth, now));
+        links_.back()->address = member.consensus;
     }
-    subscriptions_.listen(own_addresses(options, &MemberAddress::consensus), options.consensus_stream_id);
 }
 
 const ConsensusLinks::Link* ConsensusLinks::find(raft::MemberId member) const {
@@ -44,8 +59,7 @@ void ConsensusLinks::open(Link& link, Instant now) {
     const Status status =
         link.publication.is_asked()
             ? link.publication.look()
-            : link.publication.ask(client_, consensus_channel(options_.find(link.way.to)->consensus),
-                  options_.consensus_stream_id);
+            : link.publication.ask(client_, consensus_channel(link.address), options_.consensus_stream_id);
     if (!status) {
         link.retry_at = now + kLinkRetry;
         if (options_.on_error) {
@@ -103,7 +117,7 @@ void ConsensusLinks::take(std::span<const std::byte> datagram, Instant now, Cons
     const auto claimed = MemberAuth::claimed_sender(datagram);
     Link* link = claimed ? find(*claimed) : nullptr;
     if (link == nullptr) {
-        counts_.refused += backups_.take(datagram, now) ? 0 : 1;
+        counts_.refused += (claimed && unused_.contains(*claimed)) || backups_.take(datagram, now) ? 0 : 1;
         return;
     }
     const Opened opened = link->auth.open(datagram);

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -53,6 +54,9 @@ class ConsensusLinks {
 
     /// `draw`: from the system's randomness, new at each start.
     ConsensusLinks(const MemberOptions& options, Client& client, const Secret& draw, Instant now);
+
+    /// MemberOptions::members has changed.
+    void on_members(Instant now);
 
     /// Hands out what has arrived.
     int receive(Instant now, ConsensusHandler& handler);
@@ -102,6 +106,7 @@ class ConsensusLinks {
         Instant probe_at{};
         std::uint64_t session = 0;  // that was told to the handler
         std::optional<Instant> last_handshake{};
+        std::string address;
     };
     /// No datagram is longer on a network with an MTU of 1500.
     static constexpr std::size_t kMessageMax = 1280;
@@ -122,6 +127,10 @@ class ConsensusLinks {
     BackupRefusals backups_{client_};
     std::array<std::byte, kMessageMax> buffer_{};
     Counts counts_;
+    const Secret draw_;
+    /// Of members that have no address now. A link is made only once, since a second one would repeat its
+    /// draws.
+    std::map<raft::MemberId, std::unique_ptr<Link>> unused_;
 };
 
 }  // namespace fulmar::cluster

@@ -23,6 +23,22 @@ void HandOver::if_apart() {
     }
 }
 
+bool HandOver::to_another(const Seats& seats, Instant now) {
+    if (node_.transfer_target() != raft::kNobody || now < ask_at_) {
+        return node_.transfer_target() != raft::kNobody;
+    }
+    raft::MemberId best = raft::kNobody;
+    for (const raft::Member& member : node_.membership().members) {
+        if (member.is_voter && part_in(seats, member.id) == SeatPart::kVoter &&
+            is_connected_peer(member.id) && !comparison_.is_apart(member.id) &&
+            node_.acknowledged_by(member.id) > node_.acknowledged_by(best)) {
+            best = member.id;
+        }
+    }
+    ask_at_ = now + options_.election_timeout * 4;
+    return node_.transfer(best).has_value();
+}
+
 void HandOver::begin_leaving(Instant now) {
     if (leave_by_) {
         return;

@@ -1,9 +1,11 @@
-/// Passes the leadership to another member when this one shuts down, or when it differs from a quorum.
+/// Passes the leadership to another member when this one shuts down, differs from a quorum, or is in the way
+/// of a change of members.
 /// threads: the member's.
 #pragma once
 
 #include <optional>
 
+#include "cluster/seat.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/member_comparison.h"
 #include "raft/node.h"
@@ -20,6 +22,10 @@ class HandOver {
     /// A leader that differs from a quorum asks one of that quorum to lead. It asks the next one each time,
     /// because a member may be silent.
     void if_apart();
+
+    /// Asks the voter with the longest log to lead. The log stands still meanwhile, so a failed attempt is
+    /// followed by a pause. Returns whether an attempt is under way.
+    bool to_another(const Seats& seats, Instant now);
 
     /// The member shuts down. A successor gets two election timeouts to take over.
     void begin_leaving(Instant now);
@@ -39,6 +45,7 @@ class HandOver {
     const MemberComparison& comparison_;
     raft::MemberId asked_last_ = raft::kNobody;
     std::optional<Instant> leave_by_;
+    Instant ask_at_{};
     bool has_left_ = false;
 };
 

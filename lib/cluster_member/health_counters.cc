@@ -79,6 +79,27 @@ void HealthCounters::set_backups(const std::vector<BackupHealth>& backups) {
     }
 }
 
+void HealthCounters::set_peers(const std::vector<PeerHealth>& peers) {
+    std::erase_if(peers_,
+        [&peers](const auto& each) { return std::ranges::count(peers, each.first, &PeerHealth::id) == 0; });
+    for (const PeerHealth& peer : peers) {
+        const auto [entry, is_new] = peers_.try_emplace(peer.id);
+        PeerCounters& counters = entry->second;
+        if (is_new) {
+            counters.standing = counter_about(
+                peer.id, options_, client_, counter_type::kPeerStanding, "Cluster peer standing");
+            counters.clock_difference = counter_about(peer.id, options_, client_,
+                counter_type::kPeerClockDifference, "Cluster peer clock difference, ns");
+        }
+        if (counters.standing.poll()) {
+            counters.standing.set(static_cast<std::int64_t>(peer.standing));
+        }
+        if (counters.clock_difference.poll()) {
+            counters.clock_difference.set(peer.clock_difference.value_or(Duration{}).ns);
+        }
+    }
+}
+
 void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
     namespace type = counter_type;
     next_ = 0;
@@ -100,13 +121,9 @@ void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
     own(type::kFailedQueries, "Cluster failed queries", health.failed_queries);
     own(type::kInMemory, "Cluster in memory", health.is_in_memory ? 1 : 0);
     own(type::kRingMissing, "Cluster ring missing", health.lacks_ring ? 1 : 0);
+    own(type::kVoters, "Cluster voters", health.voters);
     set_backups(health.backups);
-    for (const PeerHealth& peer : health.peers) {
-        set_about(
-            peer.id, type::kPeerStanding, "Cluster peer standing", static_cast<std::int64_t>(peer.standing));
-        set_about(peer.id, type::kPeerClockDifference, "Cluster peer clock difference, ns",
-            peer.clock_difference.value_or(Duration{}).ns);
-    }
+    set_peers(health.peers);
     set_histogram(type::kCommitTimeBucket, type::kCommitTimeSum, "Cluster commit times", commit_times_);
     set_histogram(type::kSyncTimeBucket, type::kSyncTimeSum, "Cluster sync times", sync_times_);
 }

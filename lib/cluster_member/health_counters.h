@@ -30,6 +30,7 @@ class HealthCounters {
     void set_next(std::int64_t value, Make&& make);
     void set_about(raft::MemberId member, std::int32_t type_id, const char* name, std::int64_t value);
     void set_backups(const std::vector<BackupHealth>& backups);
+    void set_peers(const std::vector<PeerHealth>& peers);
     void set_histogram(
         std::int32_t bucket_type, std::int32_t sum_type, const char* name, const TimeHistogram& times);
 
@@ -44,6 +45,11 @@ class HealthCounters {
         client::PendingCounter state;
     };
     std::map<std::string, BackupCounters> backups_;
+    struct PeerCounters {
+        client::PendingCounter standing;
+        client::PendingCounter clock_difference;
+    };
+    std::map<raft::MemberId, PeerCounters> peers_;
 };
 
 }  // namespace fulmar::cluster

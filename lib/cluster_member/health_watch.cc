@@ -33,11 +33,18 @@ bool HealthWatch::Lasting::is_due(bool is_troubled, Instant now) {
 
 HealthWatch::HealthWatch(const Parts& parts)
     : parts_(parts), vitals_(parts.options, parts.links, parts.clock), disk_(parts.storage) {
-    for (const MemberAddress& member : parts.options.members) {
-        if (member.id != parts.options.id) {
-            health_.peers.push_back({.id = member.id});
+    on_members();
+}
+
+void HealthWatch::on_members() {
+    std::vector<PeerHealth> peers;
+    for (const MemberAddress& member : parts_.options.members) {
+        if (member.id != parts_.options.id) {
+            peers.push_back(health_.peer(member.id));
         }
     }
+    health_.peers = std::move(peers);
+    look_at_ = {};
 }
 
 bool HealthWatch::on_message(const Direction& way, std::span<const std::byte> message) {
@@ -108,10 +115,16 @@ void HealthWatch::look_at_members(Instant now) {
                           .applied = has_term ? parts_.state.position() : 0},
         now);
     const bool is_sound = catching_up_.is_caught_up() && node.missing_until() == 0;
+    const SeatPart own_part = part_in(parts_.state.seats(), parts_.options.id);
     health_.standing = standing_of({.id = parts_.options.id,
                                        .disk = node.disk(),
-                                       .told = is_sound ? Standing::kVoter : Standing::kCatchingUp},
+                                       .told = is_sound ? Standing::kVoter : Standing::kCatchingUp,
+                                       .stays_learner = own_part == SeatPart::kLearner},
         membership);
+    // The leader may stop sending before the membership without this member has arrived.
+    if (own_part == SeatPart::kRemoved && !health_.has_leader) {
+        health_.standing = Standing::kRemoved;
+    }
 
     std::size_t sound_peers = 0;
     std::size_t silent_peers = 0;
@@ -120,11 +133,13 @@ void HealthWatch::look_at_members(Instant now) {
         const Standing told = vitals_.told(peer.id)
                                   .value_or(PeerVitals::Told{lags ? Standing::kCatchingUp : Standing::kVoter})
                                   .standing;
-        peer.standing = standing_of(
-            {peer.id, vitals_.answers(peer.id, now), parts_.former.disk_of(peer.id), told}, membership);
+        peer.answers = vitals_.answers(peer.id, now);
+        peer.standing = standing_of({peer.id, peer.answers, parts_.former.disk_of(peer.id), told,
+                                        part_in(parts_.state.seats(), peer.id) == SeatPart::kLearner},
+            membership);
         peer.clock_difference = vitals_.clocks().difference(peer.id, now);
-        sound_peers += vitals_.answers(peer.id, now) && told == Standing::kVoter ? 1 : 0;
-        silent_peers += vitals_.answers(peer.id, now) ? 0 : 1;
+        sound_peers += peer.answers && told == Standing::kVoter ? 1 : 0;
+        silent_peers += peer.answers ? 0 : 1;
     }
     const bool needed_recovery = health_.needs_recovery;
     count_failures(health_, parts_.options.id, membership, parts_.options.durability);

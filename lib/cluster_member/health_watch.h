@@ -39,6 +39,8 @@ class HealthWatch {
     bool poll(Instant now) { return now >= look_at_ && (look(now), true); }
     /// Returns false if the message is none of VitalsMessages.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
+    /// MemberOptions::members has changed.
+    void on_members();
     /// A query has failed. Only the first failure is reported, because clients choose how many there are.
     void on_failed_query(const Error& error);
     void set_lost_clients(bool has_lost);

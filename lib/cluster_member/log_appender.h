@@ -77,7 +77,7 @@ class LogAppender {
     /// Returns the end of this term's last BackupRetired, or 0.
     [[nodiscard]] std::int64_t backups_retired_until() const { return backups_retired_until_; }
 
-    /// Appends an entry of the layer, given in pieces. A member without that layer ends at it.
+    /// Appends a seat or an entry of the layer, given in pieces. A member that does not know it ends there.
     [[nodiscard]] bool append_event(std::span<const std::span<const std::byte>> pieces);
 
     /// Any other event; `fill(encoder)` sets what is its own.

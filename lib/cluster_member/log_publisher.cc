@@ -75,10 +75,23 @@ void LogPublisher::set_members(const raft::Membership& members) {
     }
 }
 
+void LogPublisher::set_seats(const Seats& seats) {
+    if (seats_ != seats) {
+        seats_ = seats;
+    }
+    if (is_started() && publication_ != nullptr) {
+        choose_destinations();
+    }
+}
+
+bool LogPublisher::sends_to(raft::MemberId member) const {
+    const raft::Member* listed = members_.find(member);
+    return listed != nullptr && member != options_.id && options_.find(member) != nullptr &&
+           (listed->is_voter || part_in(seats_, member) == SeatPart::kVoter);
+}
+
 void LogPublisher::choose_destinations() {
-    const auto is_gone = [this](const Destination& destination) {
-        return members_.find(destination.member) == nullptr;
-    };
+    const auto is_gone = [this](const Destination& destination) { return !sends_to(destination.member); };
     for (const Destination& destination : destinations_) {
         if (is_gone(destination) && destination.request != -1) {
             (void)publication_->async_remove_destination(destination.request);
@@ -88,7 +101,7 @@ void LogPublisher::choose_destinations() {
     for (const raft::Member& member : members_.members) {
         const bool is_known = std::any_of(destinations_.begin(), destinations_.end(),
             [&member](const Destination& destination) { return destination.member == member.id; });
-        if (member.id != options_.id && options_.find(member.id) != nullptr && !is_known) {
+        if (sends_to(member.id) && !is_known) {
             destinations_.push_back({.member = member.id});
         }
     }

@@ -1,7 +1,8 @@
-/// A leader's log on its way out: one stream to all other members, which its own recorder reads as a spy.
+/// A leader's log on its way out: one stream to the other members, which its own recorder reads as a spy.
 ///
 /// It goes on when a quorum has room for it: a slower follower is left behind and catches up
-/// (catchup_server.h).
+/// (catchup_server.h). A permanent learner always gets the log that way. On this stream it would count for
+/// that quorum, and let the stream run away from the voters.
 ///
 /// threads: the member's.  errors: error(), until the next start. A member that cannot be reached by its name is
 /// told to on_error and tried again.
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "client/requested.h"
+#include "cluster/seat.h"
 #include "cluster_member/options.h"
 #include "fulmar/client.h"
 #include "raft/membership.h"
@@ -32,6 +34,8 @@ class LogPublisher {
     void stop();
     /// Members have changed: sends to those there are.
     void set_members(const raft::Membership& members);
+    /// Call it whenever the seats or the members' addresses may have changed.
+    void set_seats(const Seats& seats);
     void poll(Instant now);
     /// So many followers must have room for the stream to go on. It is said when the stream is made: a
     /// cluster that shrinks needs another one.
@@ -64,6 +68,7 @@ class LogPublisher {
     };
 
     [[nodiscard]] Status ask(const Beginning& beginning);
+    [[nodiscard]] bool sends_to(raft::MemberId member) const;
     void choose_destinations();
     void open_destination(Destination& destination, Instant now);
     void check(const Status& status);
@@ -72,6 +77,7 @@ class LogPublisher {
     Client& client_;
     raft::Term term_ = 0;
     raft::Membership members_;
+    Seats seats_;
     std::size_t followers_needed_ = 0;
     std::optional<Beginning> prepared_;  // of publication_ and spy_, while they are not started
     std::uint16_t attempts_ = 0;

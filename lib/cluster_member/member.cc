@@ -63,6 +63,21 @@ void watch_ring(LogStore& log, Level level, const MemberOptions& options) {
     }
 }
 
+/// The planted bug: a learner's acknowledgement stands for that of a voter.
+void count_learner_as_voter(raft::Node& node, raft::Message message, Instant now) {
+    const raft::Member* sender = node.membership().find(message.from);
+    if (sender == nullptr || sender->is_voter || !std::holds_alternative<raft::Ack>(message.body)) {
+        return;
+    }
+    for (const raft::Member& member : node.membership().members) {
+        if (member.is_voter && member.id != message.to) {
+            message.from = member.id;
+            message.disk = member.disk;
+        }
+    }
+    node.step(message, now);
+}
+
 }  // namespace
 
 Member::Member(Init init, const Ports& ports, MemberOpening& opening)
@@ -85,6 +100,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
           seed_of(init.draw)),
       health_({options_, *ports.clock, storage_, links_, node_, former_, state_, snapshots_}),
       histories_({options_, links_, former_, state_}, opening.log().history().lineage()),
+      book_({options_, node_, links_, state_, health_.health()}, opening.log().history().seats()),
       visits_(options_, client_, init.draw, [this](Visit& visit) { on_visit(visit); }),
       cluster_requests_({options_, storage_, node_, *log_, state_, snapshots_, health_}),
       levels_({options_, node_, links_, histories_, state_, appender_}, derive(init.draw, "history")),
@@ -98,7 +114,8 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
                        health_, clients_.leadership(), clients_.sessions(), appender_, links_,
                        visits_.tickets(), seed_of(derive(init.draw, "layer"))})
                  : nullptr),
-      membership_(options_, node_, appender_, opening.log().disk()),
+      membership_({options_, node_, state_, health_.health(), appender_}),
+      seats_({options_, node_, state_, health_.health(), former_, histories_, levels_, book_, membership_}),
       desk_(client_, {options_, links_, clients_.leadership(), layer_.get()}),
       counters_(options_, client_),
       health_counters_(options_, client_) {
@@ -222,12 +239,24 @@ int Member::do_chores_after_messages() {
 
 void Member::watch_health() {
     if (health_.poll(now_)) {
+        watch_members();
         health_.set_left_behind(histories_.is_left_behind());
         health_.set_lacks_ring(log_->lacks_ring());
         health_.set_lost_clients(sessions().has_lost_clients());
         health_counters_.set(health(), health_.time().at(now_));
         snapshots_.set_disk_free(health().disk_free);
     }
+}
+
+void Member::watch_members() {
+    if (book_.poll(now_)) {
+        links_.on_members(now_);
+        comparison_.on_members();
+        health_.on_members();
+        counters_.on_members(options_, client_);
+    }
+    streams_.publisher().set_seats(state_.seats());
+    visits_.set_members(book_.members_now());
 }
 
 /// What has come of the log goes to its files, and the consensus hears of it.
@@ -344,7 +373,7 @@ bool Member::on_comparison(const Direction& way, std::span<const std::byte> mess
     if (former_.on_message(way, message) || histories_.on_message(way, message, now_) ||
         comparison_.on_message(way, message) || health_.on_message(way, message) ||
         desk_.on_message(way, message) || succession_.on_message(way, message) ||
-        (hears(way.from) && snapshots_.on_message(way, message))) {
+        (hears(way.from) && (snapshots_.on_message(way, message) || book_.on_message(way, message, now_)))) {
         return true;
     }
     return layer_ && message.size() >= sbe::header_length<Command> && hears(way.from) &&
@@ -361,6 +390,9 @@ void Member::on_consensus(const raft::Message& message) {
     }
     membership_.on_heard(message.from, message.disk);
     node_.step(message, now_);
+    if (FULMAR_PLANTED(kLearnerCommits)) {
+        count_learner_as_voter(node_, message, now_);
+    }
 }
 
 }  // namespace fulmar::cluster

@@ -36,6 +36,7 @@
 #include "cluster_member/operator_desk.h"
 #include "cluster_member/options.h"
 #include "cluster_member/peer_histories.h"
+#include "cluster_member/seat_desk.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "cluster_member/succession.h"
 #include "cluster_member/visit_requests.h"
@@ -109,6 +110,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] Status replace(raft::MemberId member) { return on_verb(OperatorVerb::kReplace, member); }
     /// As a leader: raises the cluster's level.  errors: one line saying why not.
     [[nodiscard]] Status upgrade() { return on_verb(OperatorVerb::kUpgrade, raft::kNobody); }
+    /// As a leader: takes any command of an operator.
+    [[nodiscard]] OperatorHandler& operators() { return *this; }
     /// An operator wants it to end, in order.
     [[nodiscard]] bool is_shutdown_asked() const { return is_shutdown_asked_; }
 
@@ -119,6 +122,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int do_chores();
     int do_chores_after_messages();
     void watch_health();
+    void watch_members();
     int take_log(bool polls_files);
     int serve_readers();
     int run_consensus();
@@ -160,6 +164,8 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     // member_operators.cc
     void on_status(sbe::Encoder<StatusAnswer>& answer) override;
     [[nodiscard]] Status on_verb(OperatorVerb verb, std::int32_t member) override;
+    [[nodiscard]] Status on_add(
+        std::int32_t member, std::string_view address, std::string_view ingress) override;
     void tell_history(sbe::Encoder<StatusAnswer>& answer) const;
     [[nodiscard]] std::string why_not_serving() const;
 
@@ -181,7 +187,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
         streams_.catchup().stop(from, stop.get<"sessionId">());
     }
 
-    const MemberOptions options_;
+    MemberOptions options_;  // Only book_ changes them.
     Client& client_;
     archive::StorageHub& storage_;
     const std::function<void()> flush_;
@@ -205,6 +211,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
     HealthWatch health_;
     PeerHistories histories_;
+    AddressBook book_;
 
     // Visitors
     VisitServer visits_;
@@ -222,6 +229,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
 
     // Operators
     MembershipSteps membership_;
+    SeatDesk seats_;
     OperatorDesk desk_;
     MemberCounters counters_;
     HealthCounters health_counters_;

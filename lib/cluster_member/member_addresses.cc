@@ -70,8 +70,15 @@ Status check_ports(const std::vector<MemberAddress>& members) {
 }
 
 MemberAddresses::MemberAddresses(const MemberOptions& options) : id_(options.id) {
+    on_members(options);
+}
+
+void MemberAddresses::on_members(const MemberOptions& options) {
+    std::erase_if(own_, [&options](const auto& each) { return options.find(each.first) == nullptr; });
     for (const MemberAddress& member : options.members) {
-        own_.emplace(member.id, Entry{address_text(member), member.ingress, member.id == options.id});
+        Entry& entry = own_[member.id];
+        const std::string address = address_text(member);
+        entry = {address, member.ingress, member.id == id_ || (entry.is_reached && entry.address == address)};
     }
 }
 

@@ -33,6 +33,14 @@ class MemberAddresses {
     };
 
     explicit MemberAddresses(const MemberOptions& options);
+    /// MemberOptions::members has changed.
+    void on_members(const MemberOptions& options);
+    /// Forgets what was noted by and of the members for which `is_outside` holds.
+    template <class IsOutside>
+    void forget(IsOutside is_outside) {
+        std::erase_if(others_,
+            [&](const auto& each) { return is_outside(each.first.first) || is_outside(each.first.second); });
+    }
 
     /// Of this member's configuration. Whether a member was reached is told by set_reached.
     [[nodiscard]] const std::map<raft::MemberId, Entry>& own() const { return own_; }

@@ -56,6 +56,16 @@ void MemberComparison::on_session(raft::MemberId member) {
     introduce(member);
 }
 
+void MemberComparison::on_members() {
+    addresses_.on_members(options_);
+    std::erase_if(services_, [this](const auto& each) { return options_.find(each.first) == nullptr; });
+}
+
+/// Configurations may differ about members that have left, or have yet to be added.
+bool MemberComparison::is_outside(raft::MemberId member) const {
+    return node_.membership().names_disks() && node_.membership().find(member) == nullptr;
+}
+
 void MemberComparison::introduce(raft::MemberId to) {
     if (const auto own = services_.find(options_.id); own != services_.end()) {
         links_.send<RunningServices>(to, [&](auto& running) { running.template data<"names">(own->second); });
@@ -183,6 +193,7 @@ void MemberComparison::poll(Instant now) {
 
 void MemberComparison::find_differences(Instant now) {
     std::vector<std::string> passing;
+    addresses_.forget([this](raft::MemberId member) { return is_outside(member); });
     addresses_.describe(passing);
     describe_links(passing, now);
     std::erase_if(lasting_, [&](const auto& line) {
@@ -207,7 +218,7 @@ void MemberComparison::find_differences(Instant now) {
 void MemberComparison::describe_links(std::vector<std::string>& lines, Instant now) const {
     const std::string own = address_text(*options_.find(options_.id));
     for (const MemberAddress& member : options_.members) {
-        if (member.id == options_.id || links_.has_session(member.id)) {
+        if (member.id == options_.id || links_.has_session(member.id) || is_outside(member.id)) {
             continue;
         }
         const auto asked = links_.last_handshake(member.id);
@@ -215,6 +226,9 @@ void MemberComparison::describe_links(std::vector<std::string>& lines, Instant n
             lines.push_back(name(member.id) + " is reached at " + address_text(member) +
                             " and does not answer: does its configuration have this member at " + own +
                             ", and the same key and cluster-id?");
+            if (!node_.membership().names_disks()) {
+                lines.back() += " A new member of a running cluster waits for `fulmar cluster add`.";
+            }
         } else if (asked && now < *asked + kStillAsks) {
             lines.push_back(name(member.id) + " is heard, but nobody listens at " + address_text(member) +
                             ", where this member's configuration has it: one of the two is wrong");

@@ -38,6 +38,8 @@ class MemberComparison {
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
     void poll(Instant now);
+    /// MemberOptions::members has changed.
+    void on_members();
 
     /// How far the log may be applied in this turn, of what is committed.
     [[nodiscard]] std::int64_t apply_until(std::int64_t commit) const {
@@ -78,6 +80,7 @@ class MemberComparison {
     template <class M, class Fill>
     void tell_all(Fill&& fill);
     void judge();
+    [[nodiscard]] bool is_outside(raft::MemberId member) const;
     void find_differences(Instant now);
     void describe_links(std::vector<std::string>& lines, Instant now) const;
     void describe_services(std::vector<std::string>& lines) const;

@@ -58,8 +58,13 @@ MemberCounters::MemberCounters(const MemberOptions& options, Client& client)
       applied_(counter_about(options.id, options, client, counter_type::kApplied, "Cluster log-applied:")),
       leader_commit_(counter_about(
           options.id, options, client, counter_type::kLeaderCommit, "Cluster leader's commit:")) {
+    on_members(options, client);
+}
+
+void MemberCounters::on_members(const MemberOptions& options, Client& client) {
+    std::erase_if(peers_, [&options](const Peer& peer) { return options.find(peer.id) == nullptr; });
     for (const MemberAddress& other : options.members) {
-        if (other.id != options.id) {
+        if (other.id != options.id && std::ranges::count(peers_, other.id, &Peer::id) == 0) {
             peers_.push_back({other.id,
                 counter_about(
                     other.id, options, client, counter_type::kPeerAcknowledged, "Cluster peer acknowledged:"),

@@ -63,6 +63,7 @@ inline constexpr std::int32_t kBackupClaimState = 7249;  ///< a BackupClaimState
 inline constexpr std::int32_t kLevel = 7290;             ///< of the log, as far as the member has applied it
 inline constexpr std::int32_t kInMemory = 7298;          ///< MemberHealth::is_in_memory
 inline constexpr std::int32_t kRingMissing = 7299;       ///< MemberHealth::lacks_ring
+inline constexpr std::int32_t kVoters = 7400;            ///< MemberHealth::voters
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.
@@ -81,6 +82,8 @@ class ConsensusLinks;
 class MemberCounters {
   public:
     MemberCounters(const MemberOptions& options, Client& client);
+    /// MemberOptions::members has changed.
+    void on_members(const MemberOptions& options, Client& client);
 
     struct Values {
         raft::Role role = raft::Role::kFollower;

@@ -22,6 +22,7 @@ enum class Standing : std::uint8_t {
     kOtherDisk = 3,    ///< The log knows it by another disk. It needs `fulmar cluster replace`.
     kUnreachable = 4,  ///< It does not answer.
     kRemoved = 5,      ///< It is configured, but not in the membership.
+    kPermanentLearner = 6,  ///< It has the committed log, and gets no vote until an operator promotes it.
 };
 
 [[nodiscard]] constexpr std::string_view to_string(Standing standing) {
@@ -32,6 +33,7 @@ enum class Standing : std::uint8_t {
         case Standing::kOtherDisk: return "lost its disk";
         case Standing::kUnreachable: return "unreachable";
         case Standing::kRemoved: return "removed";
+        case Standing::kPermanentLearner: return "permanent learner";
     }
     return "unknown";
 }
@@ -51,6 +53,7 @@ struct PeerHealth {
     Standing standing = Standing::kUnreachable;
     /// That member's clock minus this member's. It is empty if the member is silent or of an older build.
     std::optional<Duration> clock_difference;
+    bool answers = false;
 };
 
 /// How near a backup's claim on the log is to its limit. The numbers are in counters.
@@ -70,8 +73,9 @@ struct BackupHealth {
 struct MemberHealth {
     Standing standing = Standing::kCatchingUp;
     bool has_leader = false;
-    /// The other members of the configuration.
+    /// The other members whose addresses this one knows.
     std::vector<PeerHealth> peers;
+    int voters = 0;
     /// So many more voters may fail before the cluster stops. It is negative if too few are left already.
     int failures_bearable = -1;
     /// So many disks are lost that no leader can be elected. Only `fulmar cluster recover` helps.
@@ -106,6 +110,16 @@ struct MemberHealth {
     /// Says what is wrong with the most endangered of these claims. It is empty if all are fine.
     std::string backup_trouble;
 
+    /// A member that is not among the peers counts as unreachable.
+    [[nodiscard]] PeerHealth peer(raft::MemberId id) const {
+        for (const PeerHealth& each : peers) {
+            if (each.id == id) {
+                return each;
+            }
+        }
+        return {id, Standing::kUnreachable, std::nullopt, false};
+    }
+
     /// Says why the next member should not be stopped yet. It is empty if this member is ready.
     [[nodiscard]] constexpr std::string_view why_not_ready() const {
         switch (standing) {
@@ -120,9 +134,10 @@ struct MemberHealth {
             case Standing::kRemoved: return "the member is not in the cluster's membership";
             default: break;
         }
-        return !has_leader                    ? "the member knows no leader"
-               : standing != Standing::kVoter ? "the member is catching up with the log"
-                                              : "";
+        const bool has_log = standing == Standing::kVoter || standing == Standing::kPermanentLearner;
+        return !has_leader ? "the member knows no leader"
+               : !has_log  ? "the member is catching up with the log"
+                           : "";
     }
 };
 

@@ -81,10 +81,18 @@ int Member::attend_leadership() {
 }
 
 /// The stream waits for as many followers as the quorum had when it began. With a smaller quorum it could
-/// stand still, so the leader steps down, and the next one begins another stream.
+/// stand still, and with a larger one it could leave a needed voter behind. The next leader begins another
+/// stream.
 void Member::renew_stream() {
-    const bool is_committed = node_.membership_position() <= node_.commit();
-    if (is_committed && streams_.publisher().followers_needed() > node_.membership().majority() - 1) {
+    if (node_.membership_position() > node_.commit()) {
+        return;
+    }
+    const std::size_t awaited = streams_.publisher().followers_needed();
+    const std::size_t needed = node_.membership().majority() - 1;
+    const bool hands_over = !state_.seats().empty() &&
+                            (awaited != needed || membership_.should_hand_over()) &&
+                            hand_over_.to_another(state_.seats(), now_);
+    if (awaited > needed && !hands_over) {
         node_.step_down();
     }
 }

@@ -65,31 +65,6 @@ bool is_peer(const MemberHealth& health, raft::MemberId member, Standing standin
     return peer != health.peers.end() && peer->standing == standing;
 }
 
-/// A removal counts as soon as it is in the log, so the voters that remain must be able to commit it.
-Status check_removal(const raft::Node& leader, const MemberHealth& health, raft::MemberId removed) {
-    const raft::Member* listed = leader.membership().find(removed);
-    if (listed == nullptr || !listed->is_voter) {
-        return Done{};
-    }
-    std::size_t voters = 0;
-    std::size_t missing = 0;
-    std::string names;
-    for (const raft::Member& member : leader.membership().members) {
-        if (member.is_voter && member.id != removed) {
-            ++voters;
-            if (member.id != leader.leader() && !is_peer(health, member.id, Standing::kVoter)) {
-                names += (++missing == 1 ? "member " : " and member ") + std::to_string(member.id);
-            }
-        }
-    }
-    if (missing == 0 || 2 * missing < voters) {
-        return Done{};
-    }
-    return fail(ErrorCode::kResourceTemporarilyUnavailable,
-        "removing member " + std::to_string(removed) + " would stop the cluster, since it cannot count on " +
-            names + ": first start, replace or remove what `fulmar cluster status` shows as missing");
-}
-
 }  // namespace
 
 void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
@@ -168,6 +143,13 @@ std::string Member::why_not_serving() const {
     return "this member does not lead: ask member " + std::to_string(node_.leader());
 }
 
+Status Member::on_add(std::int32_t member, std::string_view address, std::string_view ingress) {
+    if (!is_serving()) {
+        return fulmar::fail(ErrorCode::kGeneric, why_not_serving());
+    }
+    return seats_.add(member, address, ingress, now_);
+}
+
 Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
     if (verb == OperatorVerb::kShutdown) {
         is_shutdown_asked_ = true;
@@ -204,14 +186,11 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         case OperatorVerb::kSuspend: return append_action(ClusterAction::kSuspend);
         case OperatorVerb::kResume: return append_action(ClusterAction::kResume);
         case OperatorVerb::kUpgrade: return levels_.upgrade();
-        case OperatorVerb::kReplace: {
-            FULMAR_TRY_VOID(levels_.check_newcomer(member));
-            return membership_.replace(member);
-        }
-        case OperatorVerb::kRemove: {
-            FULMAR_TRY_VOID(check_removal(node_, health(), member));
-            return membership_.remove(member);
-        }
+        case OperatorVerb::kReplace: return seats_.replace(member);
+        case OperatorVerb::kAdd: return on_add(member, {}, {});  // It is refused, since it has no address.
+        case OperatorVerb::kPromote: return seats_.promote(member);
+        case OperatorVerb::kDemote: return seats_.dismiss(member, SeatPart::kLearner);
+        case OperatorVerb::kRemove: return seats_.dismiss(member, SeatPart::kRemoved);
         default: break;  // Questions change nothing.
     }
     return Done{};

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "base/plant.h"
+#include "cluster/state_machine.h"
 #include "cluster_member/layer.h"
 
 namespace fulmar::cluster {
@@ -19,6 +21,20 @@ raft::Member* find(Membership& membership, raft::MemberId id) {
     const auto found = std::find_if(membership.members.begin(), membership.members.end(),
         [id](const raft::Member& m) { return m.id == id; });
     return found == membership.members.end() ? nullptr : &*found;
+}
+
+Status change_in_progress() {
+    return fail(ErrorCode::kResourceTemporarilyUnavailable, "another change is in progress: try again");
+}
+
+/// The planted bug: a second follower loses its vote in the same entry.
+Membership with_second_step(const raft::Node& node, Membership next) {
+    for (raft::Member& member : next.members) {
+        if (member.id != node.leader() && next.voters() + 1 == node.membership().voters()) {
+            member.is_voter = false;
+        }
+    }
+    return next;
 }
 
 }  // namespace
@@ -39,10 +55,19 @@ void MembershipSteps::on_other_disk(
     replaced_.erase(member);
 }
 
+/// The consensus learns of a change when it is recorded, and would agree to another until then.
+bool MembershipSteps::is_step_on_its_way() const {
+    return proposed_in_ == node_.term() && node_.log_end() < proposed_end_;
+}
+
+/// Those of earlier terms are applied before a leader serves.
+bool MembershipSteps::is_seat_on_its_way() const {
+    return seated_in_ == node_.term() && state_.position() < seated_end_;
+}
+
 bool MembershipSteps::propose(const Membership& next) {
-    // The consensus learns of a change when it is recorded, and would agree to another until then.
-    const bool is_on_its_way = proposed_in_ == node_.term() && node_.log_end() < proposed_end_;
-    if (is_on_its_way || !node_.may_propose(next) || !log_.append_membership(next)) {
+    if (is_step_on_its_way() || !node_.may_propose(next) ||
+        !log_.append_membership(FULMAR_PLANTED(kTwoStepsAtOnce) ? with_second_step(node_, next) : next)) {
         return false;
     }
     proposed_in_ = node_.term();
@@ -72,7 +97,8 @@ bool MembershipSteps::take_in() {
         const raft::Member* known = node_.membership().find(id);
         const bool is_wanted =
             replaced_.contains(id) || (options_.durability == raft::Durability::kMemory && known != nullptr);
-        if (!is_wanted || id == options_.id || (known != nullptr && known->disk == disk)) {
+        if (!is_wanted || id == options_.id || (known != nullptr && known->disk == disk) ||
+            part_in(state_.seats(), id) == SeatPart::kRemoved) {
             continue;
         }
         Membership next = node_.membership();
@@ -88,12 +114,20 @@ bool MembershipSteps::take_in() {
 
 bool MembershipSteps::promote(const Layer* layer) {
     for (const raft::Member& member : node_.membership().members) {
+        if (member.is_voter) {
+            continue;
+        }
+        if (const auto seat = state_.seats().find(member.id);
+            seat != state_.seats().end() && (seat->second.part != SeatPart::kVoter ||
+                                                node_.acknowledged_by(member.id) <= seat->second.position)) {
+            continue;
+        }
         const auto known = disks_.find(member.id);
         // A learner that has acknowledged nothing may be dead, and its vote would raise the quorum.
         const bool is_there =
             known != disks_.end() && known->second == member.disk &&
             node_.acknowledged_by(member.id) >= std::max(node_.log_end() - kCaughtUp, std::int64_t{0});
-        if (member.is_voter || !is_there || (layer != nullptr && !layer->is_complete(member.id))) {
+        if (!is_there || (layer != nullptr && !layer->is_complete(member.id))) {
             continue;
         }
         Membership next = node_.membership();
@@ -107,8 +141,29 @@ bool MembershipSteps::promote(const Layer* layer) {
     return false;
 }
 
+/// A voter that died just before the command still looks sound, but it has not acknowledged the seat.
+bool MembershipSteps::is_dismissal_due(const Seat& seat) const {
+    const raft::Member* listed = seat.part == SeatPart::kVoter ? nullptr : node_.membership().find(seat.id);
+    return listed != nullptr && (listed->is_voter || seat.part == SeatPart::kRemoved) &&
+           check_quorum_without(seat.id, seat.part, seat.position + 1).has_value();
+}
+
+bool MembershipSteps::should_hand_over() const {
+    const auto own = state_.seats().find(options_.id);
+    return own != state_.seats().end() && !is_seat_on_its_way() && is_dismissal_due(own->second);
+}
+
+bool MembershipSteps::follow_seats() {
+    for (const auto& [id, seat] : state_.seats()) {
+        if (id != options_.id && is_dismissal_due(seat)) {
+            return dismiss(id, seat.part).has_value();
+        }
+    }
+    return false;
+}
+
 void MembershipSteps::poll(const Layer* layer) {
-    (void)(name_disks() || take_in() || promote(layer));
+    (void)(name_disks() || take_in() || is_seat_on_its_way() || follow_seats() || promote(layer));
 }
 
 void MembershipSteps::watch(Instant now) {
@@ -178,18 +233,71 @@ Status MembershipSteps::replace(raft::MemberId member) {
     return Done{};
 }
 
-Status MembershipSteps::remove(raft::MemberId member) {
+Status MembershipSteps::add(raft::MemberId member, const raft::DiskId& disk) {
+    on_heard(member, disk);
     Membership next = node_.membership();
-    if (find(next, member) == nullptr) {
-        return fail(
-            ErrorCode::kGeneric, "member " + std::to_string(member) +
-                                     " is not in the membership: `fulmar cluster status` lists the members");
+    next.members.push_back({member, disk, false});
+    return propose(next) ? Status(Done{}) : change_in_progress();
+}
+
+Status MembershipSteps::dismiss(raft::MemberId member, SeatPart part) {
+    Membership next = node_.membership();
+    if (part == SeatPart::kRemoved) {
+        std::erase_if(next.members, [member](const raft::Member& other) { return other.id == member; });
+    } else {
+        find(next, member)->is_voter = false;
     }
-    std::erase_if(next.members, [member](const raft::Member& other) { return other.id == member; });
-    FULMAR_TRY_VOID(node_.may_propose(next));
-    return propose(next) ? Status(Done{})
-                         : Status(fail(ErrorCode::kResourceTemporarilyUnavailable,
-                               "another change is in progress: try again"));
+    return propose(next) ? Status(Done{}) : change_in_progress();
+}
+
+Status MembershipSteps::check_quorum_without(
+    raft::MemberId member, SeatPart part, std::int64_t position) const {
+    const raft::Member* listed = node_.membership().find(member);
+    if (listed == nullptr || !listed->is_voter) {
+        return Done{};
+    }
+    const std::size_t voters = node_.membership().voters() - 1;
+    const auto keeps_vote = [&](const raft::Member& other) {
+        return other.is_voter && other.id != member && part_in(state_.seats(), other.id) == SeatPart::kVoter;
+    };
+    if (std::ranges::none_of(node_.membership().members, keeps_vote)) {
+        return fail(ErrorCode::kGeneric, "no voter would be left: give another member a vote first");
+    }
+    std::size_t missing = 0;
+    std::string names;
+    for (const raft::Member& other : node_.membership().members) {
+        if (other.is_voter && other.id != member && other.id != options_.id &&
+            (health_.peer(other.id).standing != Standing::kVoter ||
+                node_.acknowledged_by(other.id) < position)) {
+            names += (++missing == 1 ? "member " : " and member ") + std::to_string(other.id);
+        }
+    }
+    if (2 * missing < voters) {
+        return Done{};
+    }
+    return fail(ErrorCode::kResourceTemporarilyUnavailable,
+        (part == SeatPart::kRemoved ? "removing member " : "demoting member ") + std::to_string(member) +
+            " would stop the cluster, since it cannot count on " + names +
+            ": first start, replace or remove what `fulmar cluster status` shows as missing");
+}
+
+Status MembershipSteps::log_seat(Seat& seat) {
+    // Under Durability::kAll the last seat may wait for the very voter that this one removes.
+    const bool waits = is_seat_on_its_way() && options_.durability != raft::Durability::kAll;
+    if (waits || is_step_on_its_way() || !node_.membership().names_disks() ||
+        !node_.may_propose(node_.membership())) {
+        return change_in_progress();
+    }
+    seat.term = node_.term();
+    seat.position = log_.end();
+    const std::vector<std::byte> entry = encode_seat(seat);
+    const std::span<const std::byte> bytes = entry;
+    if (!log_.append_event({&bytes, 1})) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable, "the log takes nothing now: try again");
+    }
+    seated_in_ = node_.term();
+    seated_end_ = log_.end();
+    return Done{};
 }
 
 }  // namespace fulmar::cluster

@@ -5,6 +5,7 @@
 ///   not count.
 /// - Such a one, when an operator says so (or by itself where nothing survives a restart anyway), is taken in
 ///   again: as a learner first, as a voter when it has caught up and has all that the layer keeps.
+/// - A member whose seat (cluster/seat.h) says so gets no vote, loses it, or leaves the membership.
 /// threads: the member's.
 #pragma once
 
@@ -13,18 +14,33 @@
 #include <optional>
 #include <set>
 
+#include "cluster/seat.h"
 #include "cluster_member/log_appender.h"
+#include "cluster_member/member_health.h"
 #include "cluster_member/options.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {
 
+class StateMachine;
+
 class MembershipSteps {
   public:
-    MembershipSteps(
-        const MemberOptions& options, const raft::Node& node, LogAppender& log, const raft::DiskId& own_disk)
-        : options_(options), node_(node), log_(log) {
-        disks_[options.id] = own_disk;
+    /// All of these outlive the steps.
+    struct Parts {
+        const MemberOptions& options;
+        const raft::Node& node;
+        const StateMachine& state;
+        const MemberHealth& health;
+        LogAppender& log;
+    };
+    explicit MembershipSteps(const Parts& parts)
+        : options_(parts.options),
+          node_(parts.node),
+          state_(parts.state),
+          health_(parts.health),
+          log_(parts.log) {
+        disks_[options_.id] = node_.disk();
     }
 
     /// A member speaks, and has this disk.
@@ -37,7 +53,19 @@ class MembershipSteps {
 
     // errors: one line saying why not.
     [[nodiscard]] Status replace(raft::MemberId member);
-    [[nodiscard]] Status remove(raft::MemberId member);
+    /// Makes a learner of one that is not in the membership.
+    [[nodiscard]] Status add(raft::MemberId member, const raft::DiskId& disk);
+    /// Demotes or removes one that is in the membership.
+    [[nodiscard]] Status dismiss(raft::MemberId member, SeatPart part);
+    /// A step counts as soon as it is in the log, so the voters that remain must be able to commit it. Only
+    /// those count that have acknowledged `position`.
+    [[nodiscard]] Status check_quorum_without(
+        raft::MemberId member, SeatPart part, std::int64_t position = -1) const;
+    /// Sets the seat's term and position, and appends it.
+    [[nodiscard]] Status log_seat(Seat& seat);
+
+    /// Returns whether this leader's seat takes its vote, and the other voters can go on without it.
+    [[nodiscard]] bool should_hand_over() const;
 
     /// As a leader that serves: takes the next step that is due, if the last one is committed.
     /// `layer` may be null.
@@ -49,6 +77,10 @@ class MembershipSteps {
   private:
     void on_other_disk(raft::MemberId member, const raft::DiskId& known, const raft::DiskId& disk);
     [[nodiscard]] bool propose(const raft::Membership& next);
+    [[nodiscard]] bool is_step_on_its_way() const;
+    [[nodiscard]] bool is_seat_on_its_way() const;
+    [[nodiscard]] bool is_dismissal_due(const Seat& seat) const;
+    [[nodiscard]] bool follow_seats();
     [[nodiscard]] bool name_disks();
     [[nodiscard]] bool take_in();
     [[nodiscard]] bool promote(const Layer* layer);
@@ -57,12 +89,16 @@ class MembershipSteps {
 
     const MemberOptions& options_;
     const raft::Node& node_;
+    const StateMachine& state_;
+    const MemberHealth& health_;
     LogAppender& log_;
     std::map<raft::MemberId, raft::DiskId> disks_;
     std::map<raft::MemberId, raft::DiskId> former_disks_;
     std::set<raft::MemberId> replaced_;  // by an operator's word, until they are voters again
     raft::Term proposed_in_ = -1;        // the last change: its term
     std::int64_t proposed_end_ = -1;     // and where it ends in the log
+    raft::Term seated_in_ = -1;          // the same of the last seat
+    std::int64_t seated_end_ = -1;
     std::int64_t missing_told_ = 0;
     std::optional<Instant> outside_since_;
     bool is_told_ = false;

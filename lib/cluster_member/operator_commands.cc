@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "cluster/relay_schema.h"
+#include "cluster/seat_schema.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -55,7 +56,7 @@ void OperatorCommands::take(
     if (const auto request = sbe::Decoder<OperatorRequest>::decode(command)) {
         const Asker asker{from, request->get<"correlationId">()};
         if (parts_.leadership.is_ours || request->get<"verb">() == OperatorVerb::kShutdown) {
-            obey(asker, *request, handler);
+            obey(asker, *request, command.subspan(request->encoded_length()), handler);
         } else {
             pass_on(asker, command, "run the same command on its machine, with its `driver-dir` as --dir");
         }
@@ -73,14 +74,18 @@ void OperatorCommands::take(
     }
 }
 
-void OperatorCommands::obey(
-    const Asker& asker, const sbe::Decoder<OperatorRequest>& request, OperatorHandler& handler) {
+void OperatorCommands::obey(const Asker& asker, const sbe::Decoder<OperatorRequest>& request,
+    std::span<const std::byte> rest, OperatorHandler& handler) {
     const OperatorVerb verb = request.get<"verb">();
     const bool is_local_only = verb == OperatorVerb::kShutdown || is_question(verb);
     if (!sbe::known<OperatorVerbType>(verb) || (is_local_only && asker.member != parts_.options.id)) {
         return answer(asker, kUnknownCommand);
     }
-    const Status done = handler.on_verb(verb, request.get<"memberId">());
+    const std::int32_t member = request.get<"memberId">();
+    const auto wanted = sbe::Decoder<SeatWanted>::decode(rest);
+    const Status done = verb == OperatorVerb::kAdd && wanted
+                            ? handler.on_add(member, wanted->data<"address">(), wanted->data<"ingress">())
+                            : handler.on_verb(verb, member);
     answer(asker, done ? CommandOutcome{}
                        : CommandOutcome{done.error().message,
                              done.error().code == ErrorCode::kResourceTemporarilyUnavailable});

@@ -56,7 +56,9 @@ class OperatorCommands {
     };
 
     void take(raft::MemberId from, std::span<const std::byte> command, Instant now, OperatorHandler& handler);
-    void obey(const Asker& asker, const sbe::Decoder<OperatorRequest>& request, OperatorHandler& handler);
+    /// `rest` follows the request in its command.
+    void obey(const Asker& asker, const sbe::Decoder<OperatorRequest>& request,
+        std::span<const std::byte> rest, OperatorHandler& handler);
     /// Passes a command on to the leader, or tells the operator why it cannot. if_older: the advice for a
     /// leader whose build takes no such command.
     void pass_on(const Asker& asker, std::span<const std::byte> command, std::string_view if_older);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "cluster/operator_schema.h"
 #include "fulmar/result.h"
@@ -22,6 +23,9 @@ class OperatorHandler {
     virtual void on_status(sbe::Encoder<StatusAnswer>& answer) = 0;
     /// errors: one line saying why not; kResourceTemporarilyUnavailable if it may succeed in a moment.
     [[nodiscard]] virtual Status on_verb(OperatorVerb verb, std::int32_t member) = 0;
+    /// The same for OperatorVerb::kAdd. `ingress` is empty if clients use `address`.
+    [[nodiscard]] virtual Status on_add(
+        std::int32_t member, std::string_view address, std::string_view ingress) = 0;
 
   protected:
     ~OperatorHandler() = default;

@@ -63,6 +63,7 @@ struct MemberOptions {
     std::int32_t cluster_id = 0;
     raft::MemberId id = 0;
     /// As this member reaches them; of itself, where it listens. Who counts is said by the log.
+    /// In a running member's own copy, AddressBook adds and drops the members that the log has named.
     std::vector<MemberAddress> members;
     /// Where this member listens besides: on point-to-point devices each peer has an address of its own.
     std::vector<MemberAddress> further_own;

@@ -167,7 +167,8 @@ void PeerHistories::end_if_outnumbered(const Lineage& lineage, Instant now) {
     const auto against = std::ranges::count_if(strangers_, [&](raft::MemberId member) {
         const Report& report = reports_.at(member);
         // Under `memory` a member that was given up returns with a disk that nobody knows.
-        return report.is_recent && parts_.former.hears(member) && !is_recovered_from(lineage, report.lineage);
+        return report.is_recent && parts_.options.find(member) != nullptr && parts_.former.hears(member) &&
+               !is_recovered_from(lineage, report.lineage);
     });
     if (2 * against <= std::ssize(parts_.options.members)) {
         outnumbered_since_.reset();

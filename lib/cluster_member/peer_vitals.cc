@@ -74,7 +74,7 @@ void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answe
     const Instant now = clock_.now();
     clocks_.on_reading(from, Instant{answer.get<"askedAt">()}, now, answer.get<"clock">());
     const std::uint8_t standing = answer.get<"standing">();
-    const bool is_known = standing <= static_cast<std::uint8_t>(Standing::kRemoved);
+    const bool is_known = standing <= static_cast<std::uint8_t>(Standing::kPermanentLearner);
     peers_[from] = {now, Told{is_known ? static_cast<Standing>(standing) : Standing::kCatchingUp,
                              answer.get<"isSnapshotFailing">() != 0}};
 }

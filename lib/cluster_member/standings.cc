@@ -35,6 +35,10 @@ Standing standing_of(const MemberFacts& facts, const raft::Membership& membershi
     if (facts.disk && !membership.admits(facts.id, *facts.disk)) {
         return Standing::kOtherDisk;
     }
+    const bool has_log = facts.told == Standing::kVoter || facts.told == Standing::kPermanentLearner;
+    if (!member->is_voter && facts.stays_learner) {
+        return has_log ? Standing::kPermanentLearner : Standing::kCatchingUp;
+    }
     if (!member->is_voter) {
         return Standing::kLearner;
     }
@@ -42,7 +46,7 @@ Standing standing_of(const MemberFacts& facts, const raft::Membership& membershi
     if (facts.told == Standing::kOtherDisk && !member->disk.is_set()) {
         return Standing::kOtherDisk;
     }
-    return facts.told == Standing::kVoter ? Standing::kVoter : Standing::kCatchingUp;
+    return has_log ? Standing::kVoter : Standing::kCatchingUp;
 }
 
 void count_failures(MemberHealth& health, raft::MemberId own, const raft::Membership& membership,
@@ -65,6 +69,7 @@ void count_failures(MemberHealth& health, raft::MemberId own, const raft::Member
     // A leader has a quorum, even if some of its members are still catching up.
     const bool goes_on = health.has_leader && durability != raft::Durability::kAll;
     health.failures_bearable = goes_on ? std::max(sound - needed, 0) : sound - needed;
+    health.voters = voters;
     health.is_in_memory = durability == raft::Durability::kMemory;
     health.needs_recovery = !health.has_leader && membership.names_disks() && voters - lost < quorum;
 }

@@ -41,10 +41,11 @@ struct MemberFacts {
     std::optional<raft::DiskId> disk;
     /// The member's own word. Another member may know more, or may know it sooner.
     Standing told = Standing::kVoter;
+    bool stays_learner = false;
 };
 [[nodiscard]] Standing standing_of(const MemberFacts& facts, const raft::Membership& membership);
 
-/// Sets failures_bearable, needs_recovery and is_in_memory from the standings in `health`.
+/// Sets voters, failures_bearable, needs_recovery and is_in_memory from the standings in `health`.
 void count_failures(MemberHealth& health, raft::MemberId own, const raft::Membership& membership,
     raft::Durability durability);
 

@@ -56,6 +56,7 @@ class VisitGuest {
 
     Login login;
     std::int64_t login_request_id = 0;  ///< of the VisitLogin that `login` has challenged
+    std::uint64_t members_told = 0;  ///< The server counts its lists of members, and the guest has this one.
 
   private:
     const House& house_;

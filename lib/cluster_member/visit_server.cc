@@ -99,6 +99,10 @@ void VisitServer::serve(const std::shared_ptr<VisitGuest>& guest, const sbe::Dec
     if (!guest->open(id)) {
         return;
     }
+    if (!members_.empty() && guest->members_told != members_changes_) {
+        guest->members_told = members_changes_;
+        guest->post(id, VisitStep::kMembers, members_);
+    }
     Visit visit(request.data<"request">(),
         {request.get<"visitorId">(), holder->is_logged_in, holder->principal}, VisitReply(guest, id));
     if (sbe::Decoder<VisitHello>::decode(visit.request())) {

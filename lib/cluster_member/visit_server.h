@@ -44,6 +44,13 @@ class VisitServer {
     [[nodiscard]] std::size_t guests() const { return guests_.size(); }
     [[nodiscard]] bool is_open() const { return requests_.is_open(); }
     [[nodiscard]] const std::optional<Error>& error() const { return requests_.error(); }
+    /// Each visitor gets this MembersNow before its next answer, unless it is empty.
+    void set_members(const std::vector<std::byte>& members) {
+        if (members != members_) {
+            members_ = members;
+            ++members_changes_;
+        }
+    }
 
   private:
     struct Taker {
@@ -69,6 +76,8 @@ class VisitServer {
     std::vector<std::shared_ptr<VisitGuest>> guests_;
     Instant now_;
     std::int64_t logins_ = std::int64_t{1} << 62;  // The ids of StatusServer's logins begin at 1.
+    std::vector<std::byte> members_;
+    std::uint64_t members_changes_ = 0;
 };
 
 }  // namespace fulmar::cluster

@@ -20,17 +20,25 @@ void judge_quorum(ClusterRow& row, const MemberReading& member, const Look& look
     const auto configured_peers = std::ranges::count_if(look.counters(), [&](const auto& counter) {
         return counter.type_id == of_cluster::kPeerLink && counter.owner_id == member.client;
     });
+    const auto learners = std::ranges::count_if(member.peers, [](const auto& peer) {
+        return peer.second.template state<cluster::Standing>(of_cluster::kPeerStanding) ==
+               cluster::Standing::kPermanentLearner;
+    });
     if (member.own.is_set(of_cluster::kNeedsRecovery)) {
         add_matter(row, Severity::kCritical,
             "too few members have a vote to elect a leader; if no member leads, `fulmar cluster status` says how to recover");
     } else if (row.failures_bearable && *row.failures_bearable < 0) {
         add_matter(row, Severity::kCritical, "too few members are left to go on");
-    } else if (row.failures_bearable == 0 && configured_peers >= 2) {
-        // A cluster that is configured with one or two members never bears a failure, so that is no news.
+    } else if (row.failures_bearable == 0 && configured_peers - learners >= 2) {
+        // A cluster that is configured with one or two voters never bears a failure, so that is no news.
         add_matter(row, Severity::kWarning, "the next failure of a member stops it");
         if (configured_peers > std::ssize(member.peers)) {
             row.matter += "; take the removed members in with `fulmar cluster replace ID`";
         }
+    }
+    if (const std::int64_t voters = member.own.find(of_cluster::kVoters).value_or(0);
+        voters > 2 && voters % 2 == 0) {
+        add_matter(row, Severity::kWarning, "it has an even number of voters; promote or demote a member");
     }
 }
 

@@ -20,7 +20,8 @@ void judge_standing(MemberRow& row, const MemberReading& member, std::optional<S
     }
     row.standing = to_string(*standing);
     switch (*standing) {
-        case Standing::kVoter: break;
+        case Standing::kVoter:
+        case Standing::kPermanentLearner: break;
         case Standing::kCatchingUp:
             add_matter(row, Severity::kWarning, "it is catching up with the log");
             break;

@@ -14,8 +14,8 @@ namespace of_sequencer = sequencer::counter_type;
 // These follow the numbers of Standing, sequencer::InputState, sequencer::ApplicationState,
 // sequencer::LogClaim, sequencer::GatewayState, sequencer::ClaimState, BackupClaimState and
 // sequencer::SnapshotsState.
-constexpr std::array kStandings{
-    "voter"sv, "catching_up"sv, "learner"sv, "lost_disk"sv, "unreachable"sv, "removed"sv};
+constexpr std::array kStandings{"voter"sv, "catching_up"sv, "learner"sv, "lost_disk"sv, "unreachable"sv,
+    "removed"sv, "permanent_learner"sv};
 constexpr std::array kInputStates{"taken"sv, "held"sv, "refused"sv, "suspended"sv};
 constexpr std::array kApplicationStates{
     "running"sv, "starting"sv, "behind"sv, "away"sv, "held"sv, "halted"sv, "stalled"sv};
@@ -57,6 +57,8 @@ constexpr std::array kServiceFamilies{
     Typed{of_service::kPeerStanding,
         one_of(kStandings, "fulmar_cluster_peer_standing",
             "Whether the cluster can count on another member, as this one sees it.")},
+    Typed{of_service::kVoters,
+        member_gauge("fulmar_cluster_voters", "Members that have a vote, as this member sees it.")},
     Typed{of_service::kFailuresBearable,
         member_gauge("fulmar_cluster_failures_bearable",
             "Voters that may still fail before the cluster stops. It is negative if too few are left.")},

@@ -195,6 +195,8 @@ class Node {
     /// The last of the log.
     [[nodiscard]] const Membership& membership() const { return memberships_.back().membership; }
     [[nodiscard]] std::int64_t membership_position() const { return memberships_.back().position; }
+    /// Returns all that the log has named since this member's start, the oldest first.
+    [[nodiscard]] std::span<const MembershipEntry> memberships() const { return memberships_; }
     /// Its leader had acknowledgements of this disk up to here, for committed bytes that it does not hold: it
     /// was put back to an older state, or its syncs do nothing. The member neither votes nor campaigns until
     /// it has them again. 0: nothing is missing.

@@ -259,6 +259,19 @@ tests:
               description: Take it in again with `fulmar cluster replace 1 --dir DRIVER-DIR`. Under durability memory it has only restarted, and needs a leader.
   - interval: 5s
     input_series:
+      - {series: 'fulmar_cluster_voters{instance="a",cluster="0",member="1"}', values: '4x144 5x144'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: FulmarClusterEvenVoters}
+      - {eval_time: 23m, alertname: FulmarClusterEvenVoters}
+      - eval_time: 11m
+        alertname: FulmarClusterEvenVoters
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0"}
+            exp_annotations:
+              summary: Cluster 0 has an even number of voters.
+              description: It bears no more failures than with one voter fewer. Promote or demote a member.
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_cluster_ring_missing{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarClusterRingMissing}

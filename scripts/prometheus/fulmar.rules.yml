@@ -123,12 +123,20 @@ groups:
       - alert: FulmarClusterCannotBearFailure
         expr: >-
           max without (member) (fulmar_cluster_failures_bearable) <= 0
-          and count without (member) (fulmar_cluster_peer_link) >= 2
+          and count without (member)
+          (fulmar_cluster_peer_link unless ignoring (state) fulmar_cluster_peer_standing{state="permanent_learner"} == 1) >= 2
         for: 5s
         labels: {severity: warning}
         annotations:
           summary: Cluster {{ $labels.cluster }} cannot bear the failure of another member.
           description: Stop no member now. `fulmar cluster status --dir DRIVER-DIR` says which one is missing.
+      - alert: FulmarClusterEvenVoters
+        expr: count without (instance, member) ((fulmar_cluster_voters > 2) % 2 == 0)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Cluster {{ $labels.cluster }} has an even number of voters.
+          description: It bears no more failures than with one voter fewer. Promote or demote a member.
       - alert: FulmarClusterMemberUnreachable
         expr: >-
           count without (instance, state)

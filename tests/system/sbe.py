@@ -274,7 +274,7 @@ class Decode(SystemTest):
                      'using Messages = sbe::Messages<Order, Ping>;'):
             self.assertIn(line + '\n', process.stdout)
         for protocol in ('archive', 'cluster', 'archive-mark', 'cluster-mark', 'cluster-snapshot', 'sequencer',
-                         'sequencer-snapshot', 'cluster-history', 'sequencer-claims', 'example'):
+                         'sequencer-snapshot', 'cluster-history', 'cluster-seats', 'sequencer-claims', 'example'):
             with self.subTest(protocol=protocol):
                 process = run([FULMAR, 'sbe', 'import', self.exported(protocol)])
                 self.assertEqual(process.returncode, 0, process.output())

@@ -103,7 +103,7 @@ using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, Snapshot
 using Records = sbe::Messages<cluster::SnapshotBegin, cluster::SnapshotSession, cluster::SnapshotReply,
     cluster::SnapshotTimer, cluster::SnapshotServiceRecord, cluster::SnapshotEnd, SnapshotOrder,
     SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute, cluster::SnapshotBranch,
-    cluster::SnapshotBackup, SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
-    SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch>;
+    cluster::SnapshotBackup, cluster::SnapshotSeat, SnapshotClaims, SnapshotApplication, SnapshotVersionUse,
+    SnapshotKeptFile, SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch>;
 
 }  // namespace fulmar::sequencer::member_snapshot

@@ -1,5 +1,6 @@
 """The commands of `fulmar cluster` work at any member's directory, and say what they did."""
 import json
+import os
 import shutil
 import tempfile
 
@@ -52,6 +53,15 @@ class MemberCommands(ClusterTest):
                                 'would stop the cluster', f'cannot count on member {dead}')
         self.assert_refused(self.verb(leader, 'transfer', dead, '--timeout', 0.5), 1, 'does not answer')
         self.assert_says(self.verb(leader, 'remove', dead, '--timeout', 30), f'member {dead} is removed')
+
+    def test_stored_seats_are_read_from_the_snapshot_and_the_log(self):
+        shutil.unpack_archive(os.path.join(os.path.dirname(__file__), '../../golden/seats/node0.tar.xz'), self.scratch)
+        self.assert_says(run([FULMAR, 'cluster', 'log', self.directory(0)]), 'member 2 at 127.0.0.1:20020 is to stay a learner')
+        self.start_node(0, members=(0,))
+        self.assertGreater(self.status(self.leader())['snapshot'], 0)
+        for member in (1, 2):
+            await_that(lambda: f'cluster add {member} 127.0.0.1:200{member}0' in self.verb(0, 'replace', member).stderr,
+                       f'the address of member {member}', 30)
 
     def test_a_command_without_a_directory_names_the_members_of_this_machine(self):
         directory = tempfile.mkdtemp(prefix='fulmar-system-', dir='/dev/shm')

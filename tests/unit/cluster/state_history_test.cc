@@ -209,6 +209,23 @@ TEST_CASE("history: a snapshot has new records only from level 2 on, and gives e
     CHECK_FALSE(loaded.machine.is_unused());
 }
 
+TEST_CASE("history: a seat that no leader writes is refused") {
+    const auto refusal = [](const Seat& seat, Level level) {
+        Log log;
+        begin(log, 1, BranchCause::kCreated, 0, level);
+        log.add(encode_seat(seat));
+        return refusal_of(log);
+    };
+    const Seat sound{3, SeatPart::kLearner, "host:20000", "other:20000"};
+    CHECK(refusal(sound, Level::kFast).empty());
+    CHECK(refusal(sound, Level::kHistory).ends_with("seat is invalid"));
+    for (const Seat& seat : {Seat{.id = -1}, Seat{.id = 3, .part = static_cast<SeatPart>(3)},
+             Seat{.id = 3, .address = "host:20000"}, Seat{.id = 3, .address = "a|b:1", .ingress = "a:1"},
+             Seat{.id = 3, .position = 1 << 20}}) {
+        CHECK(refusal(seat, Level::kFast).ends_with("seat is invalid"));
+    }
+}
+
 TEST_CASE("history: a rise from level 2 keeps the history and the backups, and a snapshot has the level") {
     Log log;
     Member member({});

@@ -30,17 +30,18 @@ class ClusterScene {
     /// Makes a member's service. Without one, each member runs `echo`.
     using MakeService = std::function<std::unique_ptr<ClusterService>(int id)>;
 
-    explicit ClusterScene(
-        int members, raft::Durability durability = raft::Durability::kQuorum, MakeService make_service = {})
-        : world_({.port_count = members + 1, .separate_queues = true, .drop_when_full = true}),
-          hosts_(static_cast<std::size_t>(members)),
+    /// The `spare` hosts follow the members. They are not started, and only their own configurations name
+    /// them.
+    explicit ClusterScene(int members, raft::Durability durability = raft::Durability::kQuorum,
+        MakeService make_service = {}, int spare = 0)
+        : world_({.port_count = members + spare + 1, .separate_queues = true, .drop_when_full = true}),
+          hosts_(static_cast<std::size_t>(members + spare)),
           make_service_(std::move(make_service)) {
         options.durability = durability;
         options.log_term_length = 64 * 1024;
         options.segment_length = 256 * 1024;
         for (int id = 0; id < members; ++id) {
-            const std::string at = address(id) + ":2000";
-            options.members.push_back({id, at + "0", at + "1", at + "2", at + "3", ""});
+            options.members.push_back(address_of(id));
         }
         for (int id = 0; id < members; ++id) {
             start(id);
@@ -54,11 +55,19 @@ class ClusterScene {
     bool members_sleep = false;
     int wake_ups = 0;
 
+    static MemberAddress address_of(int id) {
+        const std::string at = address(id) + ":2000";
+        return {id, at + "0", at + "1", at + "2", at + "3", ""};
+    }
+
     void start(int id) {
         auto process = std::make_unique<Process>(host(id).disk, ++lives_);
         make_client(id, process->driver, process->client);
         Member::Init init{.options = options, .services = {}, .draw = {}};
         init.options.id = id;
+        for (auto other = static_cast<int>(options.members.size()); other <= id; ++other) {
+            init.options.members.push_back(address_of(other));
+        }
         init.draw.fill(static_cast<std::byte>(lives_));
         init.services.push_back(
             make_service_ ? make_service_(id) : cluster_services::make_builtin_service("echo").value());

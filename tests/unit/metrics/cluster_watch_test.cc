@@ -31,6 +31,8 @@ TEST_CASE("cluster watch: it warns when the next failure stops a cluster that co
     CHECK(cluster_matter({}).empty());
     CHECK(cluster_matter({{kFailuresBearable, 0}}) == "the next failure of a member stops it");
     CHECK(cluster_matter({{kFailuresBearable, 0}, {kPeerLink, -1}}).ends_with("`fulmar cluster replace ID`"));
+    CHECK(cluster_matter({{kVoters, 4}}).starts_with("it has an even number of voters"));
+    CHECK(cluster_matter({{kVoters, 5}}).empty());
     const std::vector<MadeCounter> one_of_two{
         {kNodeRole, 2}, {kLeaderId, 0}, {kPeerLink, 1, "", {0, 1}}, {kFailuresBearable, 0}};
     CHECK(Looks<ClusterWatch>().next(one_of_two).at(0).matter.empty());

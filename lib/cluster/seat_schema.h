@@ -1,0 +1,38 @@
+/// The messages about members that come and go. They exist from Level::kFast on, and a layer's readers skip
+/// the log entry.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster/member_schema.h"
+#include "fulmar/sbe/value.h"
+
+namespace fulmar::cluster {
+
+struct SeatSchema : sbe::Schema<"fulmar.cluster.seats", 7140, 1,
+                        sbe::Description<"The addresses and parts of a cluster's members.">> {
+    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
+};
+
+/// The log entry. Its fields are those of Seat (seat.h).
+struct MemberSeat : sbe::Message<SeatSchema, "MemberSeat", 1, sbe::Field<"term", 1, std::int64_t>,
+                        sbe::Field<"position", 2, std::int64_t>, sbe::Field<"memberId", 3, std::int32_t>,
+                        sbe::Field<"part", 4, std::uint8_t>, sbe::Data<"address", 5, sbe::VarAscii>,
+                        sbe::Data<"ingress", 6, sbe::VarAscii>> {};
+
+/// Members repeat this for each added member of their membership. seat: a MemberSeat.
+struct SeatKnown : sbe::Message<SeatSchema, "SeatKnown", 2, ClusterIdField, FromField, ToField,
+                       sbe::Data<"seat", 4, sbe::VarBytes>> {};
+
+/// It follows an OperatorRequest whose verb is ADD.
+struct SeatWanted : sbe::Message<SeatSchema, "SeatWanted", 3, sbe::Data<"address", 1, sbe::VarAscii>,
+                        sbe::Data<"ingress", 2, sbe::VarAscii>> {};
+
+/// Tells a visitor the committed membership, whose entry ends at `position`. term: up to which the member has
+/// applied the log. voters and learners: `0=host:port,1=host:port`.
+struct MembersNow : sbe::Message<SeatSchema, "MembersNow", 4, sbe::Field<"term", 1, std::int64_t>,
+                        sbe::Field<"position", 2, std::int64_t>, sbe::Data<"voters", 3, sbe::VarAscii>,
+                        sbe::Data<"learners", 4, sbe::VarAscii>> {};
+
+}  // namespace fulmar::cluster

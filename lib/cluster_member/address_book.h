@@ -1,0 +1,81 @@
+/// Keeps MemberOptions::members current: the configuration's members, and those that were added since.
+///
+/// Addresses come from the stored log, from the replicated state, and from other members. A member that was
+/// away needs the last source, since it cannot get the log from a leader that it does not know. An address is
+/// used only while its member belongs to the cluster, so a restored copy does not call the members of its
+/// original.
+/// threads: the member's.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "cluster/seat.h"
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/member_health.h"
+#include "raft/node.h"
+
+namespace fulmar::cluster {
+
+class StateMachine;
+
+class AddressBook {
+  public:
+    /// All of these outlive the book.
+    struct Parts {
+        MemberOptions& options;
+        const raft::Node& node;
+        ConsensusLinks& links;
+        const StateMachine& state;
+        const MemberHealth& health;
+    };
+    /// `stored` are the seats of the log on disk, which the state has not applied yet.
+    AddressBook(const Parts& parts, const Seats& stored);
+
+    /// Returns whether MemberOptions::members has changed.
+    [[nodiscard]] bool poll(Instant now) { return now >= look_at_ && look(now); }
+    /// Returns false if the message is no SeatKnown.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Instant now);
+    /// Keeps the seat's address, unless a later one is known.
+    void note(const Seat& seat);
+    /// Returns the last seat with an address, or null.
+    [[nodiscard]] const Seat* find(raft::MemberId member) const;
+    [[nodiscard]] MemberAddress address_of(const Seat& seat) const;
+
+    /// Calls a member that is about to be added, for the next moments. Returns since when it is called, or
+    /// nothing while another one is.
+    [[nodiscard]] std::optional<Instant> call(const Seat& seat, Instant now);
+    void hang_up() { called_.reset(); }
+
+    /// Returns a MembersNow for visitors. It is empty if no member has a seat, or this member is not up to
+    /// date.
+    [[nodiscard]] const std::vector<std::byte>& members_now() const { return members_now_; }
+
+  private:
+    struct Entry {
+        Seat seat;
+        Instant vouched_until{};  ///< Another member has it in its membership.
+    };
+    struct Called {
+        Seat seat;
+        Instant since;
+        Instant until;
+    };
+
+    [[nodiscard]] bool look(Instant now);
+    [[nodiscard]] bool is_in_use(const Entry& entry, Instant now) const;
+    [[nodiscard]] bool renew_members(Instant now);
+    void tell_members();
+    void list_for_visitors();
+
+    const Parts parts_;
+    const std::vector<MemberAddress> configured_;
+    std::map<raft::MemberId, Entry> entries_;
+    std::optional<Called> called_;
+    std::vector<std::byte> members_now_;
+    Instant look_at_{};
+};
+
+}  // namespace fulmar::cluster

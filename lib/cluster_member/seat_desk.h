@@ -1,0 +1,50 @@
+/// Checks the operators' commands that change the members, and logs them as seats (cluster/seat.h).
+/// MembershipSteps carries the seats out, also under the next leader.
+/// threads: the member's, while it leads and serves.
+/// errors: one line saying why not; kResourceTemporarilyUnavailable if the same command may succeed in a moment.
+#pragma once
+
+#include "cluster_member/address_book.h"
+#include "cluster_member/former_members.h"
+#include "cluster_member/level_steps.h"
+#include "cluster_member/membership_steps.h"
+#include "cluster_member/peer_histories.h"
+
+namespace fulmar::cluster {
+
+class SeatDesk {
+  public:
+    /// All of these outlive the desk.
+    struct Parts {
+        const MemberOptions& options;
+        const raft::Node& node;
+        const StateMachine& state;
+        const MemberHealth& health;
+        const FormerMembers& former;
+        const PeerHistories& histories;
+        const LevelSteps& levels;
+        AddressBook& book;
+        MembershipSteps& steps;
+    };
+    explicit SeatDesk(const Parts& parts) : parts_(parts) {}
+
+    /// Logs nothing until the member has answered at that address, so the first call only begins to ask it.
+    [[nodiscard]] Status add(
+        raft::MemberId member, std::string_view address, std::string_view ingress, Instant now);
+    [[nodiscard]] Status promote(raft::MemberId member);
+    /// Demotes or removes a member.
+    [[nodiscard]] Status dismiss(raft::MemberId member, SeatPart part);
+    [[nodiscard]] Status replace(raft::MemberId member);
+
+  private:
+    [[nodiscard]] Status check_level() const;
+    [[nodiscard]] Status check_listed(raft::MemberId member) const;
+    [[nodiscard]] Status check_place(const Seat& seat) const;
+    [[nodiscard]] Status check_repetition(const Seat& seat) const;
+    [[nodiscard]] Result<raft::DiskId> hear(const Seat& seat, Instant now);
+    [[nodiscard]] Status log_part(raft::MemberId member, SeatPart part);
+
+    const Parts parts_;
+};
+
+}  // namespace fulmar::cluster

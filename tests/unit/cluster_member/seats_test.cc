@@ -1,0 +1,196 @@
+// Operators add, promote, demote and remove members while the cluster runs.
+#include "tests/unit/cluster_member/cluster_scene.h"
+
+namespace fulmar::cluster::test {
+namespace {
+
+struct ChangingScene : ClusterScene {
+    ChangingScene(int members, int spare, raft::Durability durability = raft::Durability::kQuorum)
+        : ClusterScene(members, durability, {}, spare) {
+        turn_time = milliseconds(1);
+        await([&] { return serving() != raft::kNobody && leading().membership().names_disks(); });
+    }
+
+    const raft::Node& leading() { return member(await_leader()).consensus(); }
+    Status ask(OperatorVerb verb, int id) {
+        OperatorHandler& leader = member(await_leader()).operators();
+        return verb == OperatorVerb::kAdd ? leader.on_add(id, address_of(id).ingress, "")
+                                          : leader.on_verb(verb, id);
+    }
+    /// Repeats a command as the tool does, and waits until its effect is committed.
+    void order(OperatorVerb verb, int id) {
+        await([&] { return ask(verb, id).has_value(); });
+        await([&] {
+            const raft::Node& node = leading();
+            const raft::Member* listed = node.membership().find(id);
+            const bool is_done =
+                verb == OperatorVerb::kRemove
+                    ? listed == nullptr
+                    : listed != nullptr && listed->is_voter == (verb == OperatorVerb::kPromote);
+            return is_done && node.membership_position() <= node.commit();
+        });
+    }
+    void add_voter(int id) {
+        start(id);
+        order(OperatorVerb::kAdd, id);
+        order(OperatorVerb::kPromote, id);
+    }
+    void await_log(int id) {
+        await([this, id, end = leading().commit()] { return member(id).state().position() >= end; });
+    }
+};
+
+bool is_refused_with(const Status& status, std::string_view words) {
+    return !status && status.error().message.find(words) != std::string::npos;
+}
+
+}  // namespace
+
+TEST_CASE("seats: a learner stays one under the next leader, is ready, and takes no live stream") {
+    ChangingScene scene(3, 1);
+    scene.connect();
+    scene.start(3);
+    scene.order(OperatorVerb::kAdd, 3);
+    scene.cut_power(scene.await_leader());
+    scene.await_answer();
+    scene.await_log(3);
+    scene.run(milliseconds(500));
+    CHECK_FALSE(scene.leading().membership().find(3)->is_voter);
+    CHECK(scene.member(3).health().why_not_ready().empty());
+    CHECK(scene.member(scene.serving()).health().peer(3).standing == Standing::kPermanentLearner);
+    CHECK(scene.member(3).follower().is_catching_up());
+
+    scene.order(OperatorVerb::kPromote, 3);
+    scene.await([&] { return !scene.member(3).follower().is_catching_up(); });
+    scene.await_answer();
+}
+
+TEST_CASE("seats: a member that was away follows a leader that was added meanwhile") {
+    ChangingScene scene(3, 1);
+    scene.run(milliseconds(50));
+    scene.cut_power(2);
+    scene.add_voter(3);
+    scene.await([&] {
+        (void)scene.ask(OperatorVerb::kTransfer, 3);
+        scene.run(milliseconds(100));
+        return scene.serving() == 3;
+    });
+    scene.start(2);
+    scene.await_log(2);
+    CHECK(scene.member(2).consensus().leader() == 3);
+}
+
+TEST_CASE("seats: members find each other after a restart by what they have stored") {
+    ChangingScene scene(1, 2);
+    scene.connect();
+    scene.add_voter(1);
+    scene.add_voter(2);
+    scene.order(OperatorVerb::kRemove, 0);
+    scene.cut_power(0);
+    scene.await_answer();
+    SUBCASE("in the log") {}
+    SUBCASE("in a snapshot") {
+        REQUIRE(scene.ask(OperatorVerb::kSnapshot, 0));
+        scene.await([&] {
+            return scene.member(1).snapshots().newest() > 0 && scene.member(2).snapshots().newest() > 0;
+        });
+    }
+    scene.cut_power(1);
+    scene.cut_power(2);
+    scene.start(1);
+    scene.start(2);
+    CHECK(scene.leading().membership().voters() == 2);
+}
+
+TEST_CASE("seats: a leader hands over before it is removed") {
+    ChangingScene scene(3, 0);
+    const int leader = scene.serving();
+    scene.await([&] { return scene.ask(OperatorVerb::kRemove, leader).has_value(); });
+    const raft::Node& node = scene.member(leader).consensus();
+    scene.await([&] { return node.role() != raft::Role::kLeader; });
+    CHECK(node.membership().find(leader) != nullptr);
+    CHECK(scene.await([&] { return scene.leading().membership().find(leader) == nullptr; }) <
+          scene.options.election_timeout);
+    scene.await([&] { return scene.member(leader).health().standing == Standing::kRemoved; });
+}
+
+TEST_CASE("seats: no step is taken that a dead voter would have to commit") {
+    ChangingScene scene(3, 0);
+    scene.connect();
+    const int leader = scene.serving();
+    const int dead = (leader + 1) % 3;
+    const int live = (leader + 2) % 3;
+    scene.await([&] { return scene.member(leader).health().failures_bearable == 1; });
+    scene.cut_power(dead);
+    REQUIRE(scene.ask(OperatorVerb::kDemote, live));  // Nobody has missed the dead one yet.
+    scene.await([&] { return !scene.member(leader).health().peer(dead).answers; });
+    scene.await_answer();
+    CHECK(scene.leading().membership().voters() == 3);
+    CHECK(is_refused_with(scene.ask(OperatorVerb::kDemote, live), "would stop the cluster"));
+    scene.start(dead);
+    scene.await([&] { return scene.leading().membership().voters() == 2; });
+}
+
+TEST_CASE("seats: a dead voter is removed although every voter must acknowledge") {
+    ChangingScene scene(3, 0, raft::Durability::kAll);
+    scene.connect();
+    const int dead = (scene.serving() + 1) % 3;
+    scene.cut_power(dead);
+    scene.order(OperatorVerb::kRemove, dead);
+    scene.await_answer();
+}
+
+TEST_CASE("seats: a wrong command stores nothing, and the right one works afterwards") {
+    ChangingScene scene(1, 2);
+    scene.start(1);
+    OperatorHandler& leader = scene.member(0).operators();
+    for (const char* address : {"", "host", "host:0", "host:65532", "0.0.0.0:20000", "a|mtu=1:20000"}) {
+        CHECK(is_refused_with(leader.on_add(1, address, ""), "is invalid"));
+    }
+    CHECK(is_refused_with(leader.on_add(1024, "10.77.0.2:20000", ""), "between 0 and 1023"));
+    CHECK(is_refused_with(leader.on_add(1, "10.77.0.1:20002", ""), "would share"));
+    CHECK(is_refused_with(scene.ask(OperatorVerb::kAdd, 0), "in the membership already"));
+    CHECK(is_refused_with(scene.ask(OperatorVerb::kPromote, 1), "not in the membership"));
+    CHECK(is_refused_with(scene.ask(OperatorVerb::kDemote, 0), "no voter would be left"));
+    for (int attempt = 0; attempt < 5; ++attempt) {
+        CHECK(is_refused_with(leader.on_add(1, "10.77.0.3:20000", ""), "does not answer at 10.77.0.3:20000"));
+        scene.run(milliseconds(100));
+    }
+    CHECK(scene.member(0).state().seats().empty());
+    scene.order(OperatorVerb::kAdd, 1);
+    CHECK(scene.ask(OperatorVerb::kAdd, 1));
+}
+
+TEST_CASE("seats: a learner that is recovered keeps its vote") {
+    ChangingScene scene(1, 1);
+    scene.start(1);
+    scene.order(OperatorVerb::kAdd, 1);
+    scene.await_log(1);
+    scene.cut_power(0);
+    scene.shut_down(1);
+    scene.recover(1);
+    scene.start(1);
+    REQUIRE(scene.await_leader() == 1);
+    const Seat& seat = scene.member(1).state().seats().at(1);
+    CHECK(seat.part == SeatPart::kVoter);
+    CHECK(seat.address == ClusterScene::address_of(1).ingress);
+}
+
+TEST_CASE("seats: below level 3 only a removal works, and it stores no seat") {
+    ChangingScene scene(2, 0);
+    scene.options.first_level = Level::kHistory;
+    for (const int id : {0, 1}) {
+        scene.cut_power(id);
+        scene.empty_disk(id);
+        scene.start(id);
+    }
+    const int follower = 1 - scene.await_leader();
+    scene.await([&] { return scene.leading().membership().names_disks(); });
+    for (const OperatorVerb verb : {OperatorVerb::kAdd, OperatorVerb::kPromote, OperatorVerb::kDemote}) {
+        CHECK(is_refused_with(scene.ask(verb, follower), "`fulmar cluster upgrade`"));
+    }
+    scene.order(OperatorVerb::kRemove, follower);
+    CHECK(scene.member(scene.await_leader()).state().seats().empty());
+}
+
+}  // namespace fulmar::cluster::test
