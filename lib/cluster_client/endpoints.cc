@@ -21,6 +21,14 @@ bool is_endpoint(std::string_view text) {
 
 }  // namespace
 
+std::string endpoints_text(const std::vector<MemberEndpoint>& members) {
+    std::string text;
+    for (const MemberEndpoint& member : members) {
+        text += (text.empty() ? "" : ",") + std::to_string(member.member_id) + "=" + member.endpoint;
+    }
+    return text;
+}
+
 Result<std::vector<MemberEndpoint>> parse_endpoints(std::string_view text) {
     std::vector<MemberEndpoint> members;
     while (true) {

@@ -18,6 +18,20 @@ struct MemberEndpoint {
     std::string endpoint;
 };
 
+/// The membership as members have last told it to a visitor. Nothing is told until an operator changes the
+/// members.
+struct KnownMembers {
+    std::uint64_t changes = 0;
+    std::int64_t term = 0;
+    std::int64_t position = 0;  ///< the end of the membership's entry in the log
+    /// The voters, and the learners that the program's own list names. An address in that list overrides the
+    /// members'.
+    std::vector<MemberEndpoint> members;
+};
+
+/// The reverse of parse_endpoints().
+[[nodiscard]] std::string endpoints_text(const std::vector<MemberEndpoint>& members);
+
 /// Also of foreign text: what comes back can stand in a channel.
 /// errors: kGeneric with what is wrong.
 [[nodiscard]] Result<std::vector<MemberEndpoint>> parse_endpoints(std::string_view text);

@@ -59,6 +59,7 @@ Result<std::unique_ptr<Ingress>> Ingress::create(Client& client, const ClusterCl
     if (!learnt) {
         return fail(learnt.error().code, "ingress_endpoints: " + learnt.error().message);
     }
+    ingress->configured_ = ingress->members_.size();
     return ingress;
 }
 
@@ -68,12 +69,18 @@ Status Ingress::learn(std::string_view endpoints) {
     }
     FULMAR_TRY(told, parse_endpoints(endpoints));
     for (const MemberEndpoint& each : told) {
-        const bool is_known = std::any_of(members_.begin(), members_.end(),
-            [&](const auto& member) { return member->id == each.member_id; });
-        if (!is_known && members_.size() < kMembersMax) {
-            ChannelUri channel = common_;
-            channel.set("endpoint", each.endpoint);
-            add(each.member_id, channel.text());
+        ChannelUri channel = common_;
+        channel.set("endpoint", each.endpoint);
+        const auto known = std::ranges::find(members_, each.member_id, &IngressMember::id);
+        if (known == members_.end()) {
+            if (members_.size() < kMembersMax) {
+                add(each.member_id, channel.text());
+            }
+        } else if (IngressMember& member = **known;
+                   static_cast<std::size_t>(known - members_.begin()) >= configured_ &&
+                   member.channel != channel.text() && !member.is_connected()) {
+            member.channel = channel.text();  // It was removed, and added again elsewhere.
+            member.publication = {};
         }
     }
     return Done{};

@@ -67,7 +67,7 @@ class Ingress {
     void renew(IngressMember& member, Instant now);
     /// Replaces all streams by ones that take a message of this length.  units: bytes
     void widen(std::size_t message_length);
-    /// Adds the members that are not known. Those that are known keep their endpoint: it may be another one
+    /// Adds the members that are not known. Those of the options keep their endpoint: it may be another one
     /// from here than the cluster says. Nothing to learn where all members share a channel.
     /// errors: a text that is none.
     [[nodiscard]] Status learn(std::string_view endpoints);
@@ -88,6 +88,7 @@ class Ingress {
     config::ChannelUri common_;
     std::int32_t stream_id_;
     bool learns_;
+    std::size_t configured_ = 0;  // So many of members_ are from the options.
     std::vector<std::unique_ptr<IngressMember>> members_;
 };
 

@@ -59,6 +59,7 @@ class VisitLink {
     [[nodiscard]] std::uint64_t tickets() const { return tickets_; }
 
     [[nodiscard]] std::int32_t member_id() const { return member_.member_id; }
+    [[nodiscard]] const std::string& endpoint() const { return member_.endpoint; }
     [[nodiscard]] bool is_connected() const { return is_connected_; }
     /// Whether its stream is so new that it may connect in a moment.
     [[nodiscard]] bool is_connecting(Instant now) const;

@@ -36,10 +36,20 @@ const Visitor::Options& Visitor::options() const {
     return core_->options();
 }
 
+const std::shared_ptr<KnownMembers>& Visitor::known() const {
+    return core_->known();
+}
+
 std::vector<std::int32_t> Visitor::member_ids() const {
+    core_->follow_known();
     std::vector<std::int32_t> ids;
     for (const auto& link : core_->links()) {
-        ids.push_back(link->member_id());
+        if (!core_->has_left(link->member_id())) {
+            ids.push_back(link->member_id());
+        }
+    }
+    if (ids.empty() && !core_->links().empty()) {
+        ids.push_back(core_->links().front()->member_id());  // There was no room for more links.
     }
     return ids;
 }

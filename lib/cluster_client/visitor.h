@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "cluster/visit_schema.h"
+#include "cluster_client/endpoints.h"
 #include "fulmar/credentials.h"
 #include "fulmar/error.h"
 #include "fulmar/time.h"
@@ -75,6 +76,9 @@ class Visitor {
         CredentialsSupplier credentials{};
         /// Requests and answers may have kVisitBulkMessageMax bytes instead of kVisitMessageMax.
         bool is_bulk = false;
+        /// Visitors with the same list may share what they learn of the members. Without this, a visitor
+        /// makes its own.
+        std::shared_ptr<KnownMembers> known{};
     };
 
     /// The client outlives the visitor. Its owner polls it.
@@ -101,7 +105,10 @@ class Visitor {
     [[nodiscard]] std::int32_t chunk_max() const {
         return cluster::kVisitChunkMax / (options().is_bulk ? 1 : 4);
     }
-    /// Returns the ids of the members in the options, and of leaders that members have named.
+    /// It is never null, and changes in poll().
+    [[nodiscard]] const std::shared_ptr<KnownMembers>& known() const;
+    /// Returns the ids of the known members. Until there are any, these are the members in the options, and
+    /// leaders that members have named.
     [[nodiscard]] std::vector<std::int32_t> member_ids() const;
     /// Returns the ticket that this member has given, or nothing. The bytes end with the next poll.
     [[nodiscard]] std::span<const std::byte> ticket(std::int32_t member_id) const;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/seat_schema.h"
 #include "cluster_client/visitor_core.h"
 
 namespace fulmar::cluster_client {
@@ -51,6 +52,7 @@ void Visitor::Core::on_message(std::span<const std::byte> message) {
         case VisitStep::kChallenge: return link.on_challenge(number, answer->data<"bytes">());
         case VisitStep::kTicket: return link.on_ticket(answer->data<"bytes">());
         case VisitStep::kRejected: return on_rejected(index, answer->data<"bytes">());
+        case VisitStep::kMembers: return on_members(answer->data<"bytes">());
         case VisitStep::kAnswer:
         case VisitStep::kLoginNeeded: break;
         default: return;
@@ -119,6 +121,29 @@ void Visitor::Core::on_not_leader(
             links_.push_back(std::make_unique<VisitLink>(sender_, told->front(), links_.size()));
         }
     }
+}
+
+void Visitor::Core::on_members(std::span<const std::byte> bytes) {
+    const auto told = sbe::Decoder<cluster::MembersNow>::decode(bytes);
+    if (!told || std::pair(told->get<"term">(), told->get<"position">()) <=
+                     std::pair(known_->term, known_->position)) {
+        return;
+    }
+    auto members = parse_endpoints(told->data<"voters">());
+    if (!members) {
+        return;
+    }
+    const auto learners = parse_endpoints(told->data<"learners">());
+    for (const auto& link : std::span(links_).first(configured_)) {
+        if (const auto voter = std::ranges::find(*members, link->member_id(), &MemberEndpoint::member_id);
+            voter != members->end()) {
+            voter->endpoint = link->endpoint();
+        } else if (learners &&
+                   std::ranges::count(*learners, link->member_id(), &MemberEndpoint::member_id) > 0) {
+            members->push_back({link->member_id(), link->endpoint()});
+        }
+    }
+    *known_ = {known_->changes + 1, told->get<"term">(), told->get<"position">(), *std::move(members)};
 }
 
 void Visitor::Core::on_rejected(std::size_t link, std::span<const std::byte> reason) {

@@ -27,6 +27,7 @@ constexpr VisitId kOneTooMany = -1;
 
 Visitor::Core::Core(Client& client, Options options)
     : options_(std::move(options)),
+      known_(options_.known != nullptr ? options_.known : std::make_shared<KnownMembers>()),
       sender_{client, options_.credentials, options_.is_bulk},
       assembler_(Taker{this}) {
     if (const Status configured = configure(); !configured) {
@@ -51,7 +52,33 @@ Status Visitor::Core::configure() {
     for (MemberEndpoint& member : members) {
         links_.push_back(std::make_unique<VisitLink>(sender_, std::move(member), links_.size()));
     }
+    configured_ = links_.size();
     return Done{};
+}
+
+void Visitor::Core::follow_known() {
+    if (std::exchange(known_changes_, known_->changes) == known_->changes) {
+        return;
+    }
+    for (const MemberEndpoint& member : known_->members) {
+        std::size_t index = index_of(member.member_id).value_or(links_.size());
+        if (index == kMembersMax) {
+            const auto unused = std::find_if(links_.begin() + static_cast<std::ptrdiff_t>(configured_),
+                links_.end(), [this](const auto& link) { return has_left(link->member_id()); });
+            index = static_cast<std::size_t>(unused - links_.begin());
+        }
+        if (index == links_.size() && index < kMembersMax) {
+            links_.push_back(std::make_unique<VisitLink>(sender_, member, index));
+        } else if (index < links_.size() && (links_[index]->endpoint() != member.endpoint ||
+                                                links_[index]->member_id() != member.member_id)) {
+            links_[index] = std::make_unique<VisitLink>(sender_, member, index);
+        }
+    }
+}
+
+bool Visitor::Core::has_left(std::int32_t member_id) const {
+    return !known_->members.empty() &&
+           std::ranges::count(known_->members, member_id, &MemberEndpoint::member_id) == 0;
 }
 
 std::optional<std::size_t> Visitor::Core::index_of(std::int32_t member_id) const {
@@ -64,6 +91,7 @@ VisitId Visitor::Core::ask(VisitTarget target, std::span<const std::byte> bytes,
     if (requests_.size() == kRequestsMax) {
         return kOneTooMany;
     }
+    follow_known();
     Request& request =
         requests_.emplace_back(Request{++last_id_, target, {bytes.begin(), bytes.end()}, patience});
     const std::size_t max = cluster::visit_streams(options_.is_bulk).message_max;
@@ -107,6 +135,7 @@ int Visitor::Core::poll(Instant now, Instant& due_at) {
     }
     listen();
     int work = answers_ != nullptr ? answers_->poll(assembler_, kAnswerFragmentsMax) : 0;
+    follow_known();
     for (const auto& link : links_) {
         link->poll(now);
     }
@@ -222,7 +251,7 @@ std::optional<std::size_t> Visitor::Core::choose(const Request& request) const {
         // Long transfers spare the leader.
         const bool is_wrong =
             request.target.kind == VisitTarget::Kind::kLeader ? !leads : leads && options_.is_bulk;
-        return std::tuple(links_[index]->is_silent(), is_wrong,
+        return std::tuple(links_[index]->is_silent(), has_left(links_[index]->member_id()), is_wrong,
             (index + links_.size() - preferred_.value_or(0)) % links_.size());
     };
     std::optional<std::size_t> best;

@@ -38,6 +38,11 @@ class Visitor::Core {
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     [[nodiscard]] const std::vector<std::unique_ptr<VisitLink>>& links() const { return links_; }
     [[nodiscard]] std::optional<std::size_t> index_of(std::int32_t member_id) const;
+    [[nodiscard]] const std::shared_ptr<KnownMembers>& known() const { return known_; }
+    /// Makes links to the members that have become known.
+    void follow_known();
+    /// The link to a member that has left stays, as the last one to be asked.
+    [[nodiscard]] bool has_left(std::int32_t member_id) const;
 
   private:
     /// A request goes through rounds. In one round each member is asked at most once.
@@ -88,9 +93,13 @@ class Visitor::Core {
     void on_message(std::span<const std::byte> message);
     void on_answer(Request& request, std::size_t link, const sbe::Decoder<cluster::VisitAnswer>& answer);
     void on_not_leader(Request& request, VisitResult fault, const sbe::Decoder<cluster::VisitAnswer>& answer);
+    void on_members(std::span<const std::byte> bytes);
     void on_rejected(std::size_t link, std::span<const std::byte> reason);
 
     const Options options_;
+    const std::shared_ptr<KnownMembers> known_;
+    std::uint64_t known_changes_ = 0;  // that links_ has followed
+    std::size_t configured_ = 0;       // So many of links_ are from the options.
     VisitLink::Sender sender_;
     std::optional<Error> error_;
     std::optional<config::ChannelUri> own_;

@@ -60,34 +60,60 @@ std::vector<std::string> endpoints_of(const std::vector<FeedLive::Feed>& feeds) 
 FeedLive::FeedLive(
     Client& client, const config::ChannelUri& own, const std::vector<Feed>& feeds, std::size_t first)
     : client_(client),
+      own_(own),
       spy_(client, endpoints_of(feeds)),
       channel_(live_channel(own, true)),
       small_channel_(live_channel(own, false)),
       first_(first % feeds.size()) {
     for (const Feed& feed : feeds) {
-        destinations_.push_back({.member = feed.member,
-            .channel = "aeron:udp?endpoint=" + own_endpoint(own, destinations_.size()) +
-                       "|control=" + feed.endpoint + "|control-mode=dynamic"});
+        add(feed);
     }
     choose_members();
 }
 
+void FeedLive::add(const Feed& feed) {
+    destinations_.push_back({.member = feed.member,
+        .channel = "aeron:udp?endpoint=" + own_endpoint(own_, destinations_.size()) +
+                   "|control=" + feed.endpoint + "|control-mode=dynamic",
+        .feed = feed.endpoint});
+}
+
+void FeedLive::set_feeds(const std::vector<Feed>& feeds) {
+    for (Destination& destination : destinations_) {
+        destination.is_member = false;
+    }
+    for (const Feed& feed : feeds) {
+        if (const auto known = std::ranges::find(destinations_, feed.endpoint, &Destination::feed);
+            known != destinations_.end()) {
+            known->member = feed.member;
+            known->is_member = true;
+        } else {
+            add(feed);
+        }
+    }
+    choose_members();
+    close_unwanted_at_ = {};
+}
+
 /// Marks the feeds of a majority as wanted.
 void FeedLive::choose_members() {
-    const std::size_t members = destinations_.size();
+    const auto members =
+        static_cast<std::size_t>(std::ranges::count(destinations_, true, &Destination::is_member));
     std::size_t wanted = members / 2 + 1;
     const bool can_spare = wanted < members;
-    const auto preferred = std::ranges::find(destinations_, preferred_, &Destination::member);
+    const auto preferred = std::ranges::find_if(destinations_,
+        [this](const Destination& each) { return each.is_member && each.member == preferred_; });
     if (preferred != destinations_.end()) {
         preferred->is_wanted = true;
         --wanted;
     }
-    for (std::size_t i = 0; i < members; ++i) {
-        Destination& destination = destinations_[(first_ + i) % members];
+    for (std::size_t i = 0; i < destinations_.size(); ++i) {
+        Destination& destination = destinations_[(first_ + i) % destinations_.size()];
         if (preferred != destinations_.end() && &destination == &*preferred) {
             continue;
         }
-        destination.is_wanted = wanted > 0 && !(can_spare && destination.member == spared_);
+        destination.is_wanted =
+            destination.is_member && wanted > 0 && !(can_spare && destination.member == spared_);
         wanted -= destination.is_wanted ? 1 : 0;
     }
     FULMAR_ASSERT(wanted == 0, "the feeds of a majority are wanted");

@@ -32,6 +32,8 @@ class FeedLive {
     FeedLive(
         Client& client, const config::ChannelUri& own, const std::vector<Feed>& feeds, std::size_t first);
 
+    /// The members have changed. There is at least one feed.
+    void set_feeds(const std::vector<Feed>& feeds);
     /// Opens any missing subscription or destination. next: the position that the reader has reached.
     void poll(Instant now, std::int64_t next);
     /// Null until a feed has arrived.
@@ -67,6 +69,8 @@ class FeedLive {
     struct Destination {
         std::int32_t member = -1;
         std::string channel;
+        std::string feed;
+        bool is_member = true;
         bool is_wanted = false;
         std::int64_t request = -1;
         bool is_added = false;
@@ -74,6 +78,7 @@ class FeedLive {
     };
 
     [[nodiscard]] Image* image_from_network() const;
+    void add(const Feed& feed);
     void close_network();
     void single_out(std::int32_t spared, std::int32_t preferred);
     void choose_members();
@@ -82,6 +87,7 @@ class FeedLive {
     [[nodiscard]] std::int64_t overruns() const;
 
     Client& client_;
+    const config::ChannelUri own_;
     FeedSpy spy_;
     bool is_spying_ = false;
     std::string channel_;

@@ -129,6 +129,9 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
 
 void FeedReader::poll_visits(Instant now) {
     (void)visitor_.poll(now);
+    if (news_.poll(now)) [[unlikely]] {
+        follow_members();
+    }
     guard_.poll(now, position_);
     if (guard_.error()) {
         error_ = guard_.error();
@@ -137,6 +140,20 @@ void FeedReader::poll_visits(Instant now) {
     } else if (oldest_ && (oldest_->poll(now) || now - purged_at_ > kOldestPatience)) {
         end_as_purged();
     }
+}
+
+void FeedReader::follow_members() {
+    const std::vector<cluster_client::MemberEndpoint>& members = visitor_.known()->members;
+    std::vector<FeedLive::Feed> feeds;
+    for (const cluster_client::MemberEndpoint& member : members) {
+        if (std::string endpoint = feed_endpoint(member.endpoint); !endpoint.empty()) {
+            feeds.push_back({member.member_id, std::move(endpoint)});
+        }
+    }
+    if (!feeds.empty()) {
+        live_->set_feeds(feeds);
+    }
+    replay_->learn(cluster_client::endpoints_text(members));
 }
 
 void FeedReader::end_as_purged() {
@@ -262,6 +279,7 @@ bool FeedReader::hand_out_unusual(
         return false;
     }
     guard_.on_taken(message);
+    news_.on_entry(message, position);
     return true;
 }
 

@@ -29,6 +29,7 @@
 #include "sequencer/client/feed_timing.h"
 #include "sequencer/client/history_guard.h"
 #include "sequencer/client/locator.h"
+#include "sequencer/client/member_news.h"
 #include "sequencer/client/trace.h"
 
 namespace fulmar::sequencer {
@@ -106,6 +107,7 @@ class FeedReader {
         std::span<const std::byte> message, std::int64_t position, const Handler& handler);
     /// Polls what needs the members' answers, and finds the errors that they cause.
     void poll_visits(Instant now);
+    void follow_members();
     void end_as_purged();
     void skip_ahead(Image& live) const;
     void note_leader(std::int64_t mark);
@@ -121,6 +123,7 @@ class FeedReader {
     std::unique_ptr<cluster_client::Visitor> own_visitor_;
     cluster_client::Visitor& visitor_;
     HistoryGuard guard_;
+    MemberNews news_{visitor_};
     std::optional<Locator> oldest_;  // is asked once the position is known to be purged
     Instant purged_at_;
     std::int64_t purged_until_ = 0;

@@ -29,6 +29,8 @@ class FeedReplay {
 
     /// From now on, requests carry this visitor's tickets. It outlives this object, and its owner polls it.
     void log_in_with(cluster_client::Visitor& visitor) { login_.emplace(visitor, *ingress_); }
+    /// Adds members that may be asked.
+    void learn(std::string_view endpoints) { (void)ingress_->learn(endpoints); }
     /// Says why the members refuse this reader, or is empty.
     [[nodiscard]] std::string_view refusal() const { return login_ ? login_->refusal() : std::string_view(); }
 

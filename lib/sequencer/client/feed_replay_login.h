@@ -35,6 +35,9 @@ class ReplayLogin {
     /// is_waiting: a replay is requested and has not started. Returns true if a ticket may have arrived.
     bool poll(Instant now, bool is_waiting) {
         waiting_since_ = is_waiting ? std::optional(waiting_since_.value_or(now)) : std::nullopt;
+        if (is_waiting) {
+            members_.resize(ingress_.members().size());
+        }
         bool is_greeted = false;
         for (std::size_t index = 0; index < members_.size(); ++index) {
             is_greeted = greet(index, now) || is_greeted;

@@ -43,6 +43,7 @@ void Follower::Core::start_writing(Hosted& hosted) {
     hosted.writer = std::make_unique<ReplicaWriter>(client_, options_, *hosted.replica, host_.order());
     hosted.writer->set_max_length(max_length_);
     announce_stored(hosted);
+    hosted.writer->follow_members(visitor_->known());
 }
 
 int Follower::Core::poll(Instant now) {

@@ -41,6 +41,7 @@ void Follower::Core::prepare(Instant now) {
         .credentials = options_.sequencer.credentials};
     visitor_.emplace(client_, visits);
     visits.is_bulk = true;
+    visits.known = visitor_->known();
     bulk_visitor_.emplace(client_, visits);
     progress_at_ = now + kProgressInterval;
     std::string name = options_.replica;
@@ -130,7 +131,8 @@ void Follower::Core::begin(Instant now) {
         if (options_.writes) {
             start_writing(hosted);
         } else if (!options_.replica.empty() && !options_.canary) {
-            hosted.beacon = std::make_unique<sequencer::StandbyBeacon>(client_, options_, *hosted.replica);
+            hosted.beacon = std::make_unique<sequencer::StandbyBeacon>(
+                client_, options_, *hosted.replica, visitor_->known());
         }
     }
     // The jitter keeps replicas that start together from pausing for their snapshots together.

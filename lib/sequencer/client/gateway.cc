@@ -21,7 +21,9 @@ Gateway::Core::Core(Client& client, GatewayOptions options)
           outbox_),
       visitor_(client, {.members = options_.sequencer.members,
                            .channel = options_.sequencer.channel,
-                           .credentials = options_.sequencer.credentials}) {}
+                           .credentials = options_.sequencer.credentials}) {
+    writer_.follow_members(visitor_.known());
+}
 
 bool Gateway::Core::begin(Instant now) {
     (void)writer_.poll(now);

@@ -44,6 +44,10 @@ class ReplicaWriter {
 
     /// Sets the longest message that the log accepts.  units: bytes
     void set_max_length(std::size_t length) { writer_.set_max_length(length); }
+    /// See SourceWriter::follow_members().
+    void follow_members(const std::shared_ptr<cluster_client::KnownMembers>& known) {
+        writer_.follow_members(known);
+    }
 
     /// True once the order knows the replica and accepts its messages.
     [[nodiscard]] bool has_opened() const { return writer_.opening().has_value(); }

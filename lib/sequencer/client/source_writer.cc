@@ -98,7 +98,9 @@ int SourceWriter::poll(Instant now) {
 
 ClusterClientOptions SourceWriter::session_options() const {
     ClusterClientOptions session;
-    session.ingress_endpoints = options_.sequencer.members;
+    session.ingress_endpoints = known_ != nullptr && !known_->members.empty()
+                                    ? cluster_client::endpoints_text(known_->members)
+                                    : options_.sequencer.members;
     session.egress_channel = options_.sequencer.channel;
     session.message_timeout = options_.sequencer.connect_timeout;
     session.credentials = options_.sequencer.credentials;

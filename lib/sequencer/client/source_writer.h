@@ -18,6 +18,7 @@
 #include "base/looks.h"
 #include "cluster/history.h"
 #include "cluster_client/connector.h"
+#include "cluster_client/endpoints.h"
 #include "fulmar/sequencer.h"
 #include "sequencer/application/ending.h"
 #include "sequencer/client/batch_sender.h"
@@ -95,6 +96,10 @@ class SourceWriter final : private cluster_client::Companion {
     [[nodiscard]] std::string_view step() const;
     /// Ends the writer for a reason that its owner has found.
     void end(const Ending& ending);
+    /// From now on the writer connects to these members, as soon as there are any.
+    void follow_members(std::shared_ptr<const cluster_client::KnownMembers> known) {
+        known_ = std::move(known);
+    }
 
   private:
     struct Receiver;
@@ -134,6 +139,7 @@ class SourceWriter final : private cluster_client::Companion {
     Instant now_{};
     std::unique_ptr<cluster_client::Connector> connector_;
     std::unique_ptr<cluster_client::Session> session_;
+    std::shared_ptr<const cluster_client::KnownMembers> known_;
     std::uint64_t open_id_ = 0;
     Instant resend_at_{};
     /// The open requests that this leader has not answered, without confirmations. They are counted because

@@ -15,8 +15,9 @@ constexpr std::size_t kBeaconNamesMax = 512;
 
 }  // namespace
 
-StandbyBeacon::StandbyBeacon(Client& client, const FollowerOptions& options, const Replica& replica)
-    : replica_(replica), name_(options.replica) {
+StandbyBeacon::StandbyBeacon(Client& client, const FollowerOptions& options, const Replica& replica,
+    std::shared_ptr<const cluster_client::KnownMembers> known)
+    : replica_(replica), name_(options.replica), known_(std::move(known)) {
     ClusterClientOptions streams;
     streams.ingress_endpoints = options.sequencer.members;
     streams.term_length = kBeaconTermLength;
@@ -35,6 +36,9 @@ void StandbyBeacon::send(Instant now, std::uint64_t applied) {
     const auto encoded = standby.finish();
     if (ingress_ == nullptr || !encoded) {
         return;
+    }
+    if (std::exchange(known_changes_, known_->changes) != known_->changes) {
+        (void)ingress_->learn(cluster_client::endpoints_text(known_->members));
     }
     ingress_->poll(now);
     const std::span<const std::byte> bytes = *encoded;

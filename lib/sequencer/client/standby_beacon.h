@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "cluster_client/endpoints.h"
 #include "cluster_client/ingress.h"
 #include "fulmar/client.h"
 #include "fulmar/sequencer.h"
@@ -19,7 +20,8 @@ namespace fulmar::sequencer {
 class StandbyBeacon {
   public:
     /// The replica outlives the beacon.
-    StandbyBeacon(Client& client, const FollowerOptions& options, const Replica& replica);
+    StandbyBeacon(Client& client, const FollowerOptions& options, const Replica& replica,
+        std::shared_ptr<const cluster_client::KnownMembers> known);
 
     /// applied: the last index that the standby has handled, or 0 until it has caught up.
     void poll(Instant now, std::uint64_t applied) {
@@ -33,6 +35,8 @@ class StandbyBeacon {
 
     const Replica& replica_;
     const std::string name_;
+    const std::shared_ptr<const cluster_client::KnownMembers> known_;
+    std::uint64_t known_changes_ = 0;
     std::unique_ptr<cluster_client::Ingress> ingress_;  ///< Null if the list of members is malformed.
     Instant send_at_{};
 };

@@ -1,0 +1,35 @@
+#include "sequencer/client/member_news.h"
+
+#include "cluster/membership_message.h"
+#include "cluster/seat_schema.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+constexpr Duration kNewsInterval = milliseconds(100);
+constexpr Duration kNewsPatience = milliseconds(500);
+
+}  // namespace
+
+void MemberNews::on_entry(std::span<const std::byte> message, std::int64_t position) {
+    has_seats_ = has_seats_ || known_.changes > 0 || sbe::Decoder<cluster::MemberSeat>::decode(message);
+    if (has_seats_ && sbe::Decoder<cluster::MembershipMessage>::decode(message)) {
+        changed_at_ = position;
+    }
+}
+
+/// The members are greeted in turn, since any of them may be behind, or removed.
+void MemberNews::greet(Instant now) {
+    if (now < greet_at_ || (hello_ != 0 && !visitor_.take(hello_))) {
+        return;
+    }
+    greet_at_ = now + kNewsInterval;
+    const std::vector<std::int32_t> ids = visitor_.member_ids();
+    hello_ = ids.empty() ? 0
+                         : visitor_.ask(cluster_client::VisitTarget::member(ids[turn_++ % ids.size()]),
+                               cluster::encode_visit<cluster::VisitHello>(
+                                   [](auto&) {}, sbe::header_length<cluster::VisitHello>),
+                               kNewsPatience);
+}
+
+}  // namespace fulmar::sequencer

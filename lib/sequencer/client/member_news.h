@@ -1,0 +1,49 @@
+/// Keeps a reader's knowledge of the members as new as the log that it has read.
+///
+/// Members tell a visitor of changes only with an answer, and a reader may ask nothing for days. So it greets
+/// them when the log shows a change. It takes no address from the log itself, which may be old or restored
+/// elsewhere.
+/// threads: the reader's. The visitor's owner polls it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <utility>
+
+#include "cluster_client/visitor.h"
+
+namespace fulmar::sequencer {
+
+class MemberNews {
+  public:
+    /// The visitor outlives this object.
+    explicit MemberNews(cluster_client::Visitor& visitor) : visitor_(visitor), known_(*visitor.known()) {}
+    ~MemberNews() { visitor_.cancel(hello_); }
+    MemberNews(const MemberNews&) = delete;
+    MemberNews& operator=(const MemberNews&) = delete;
+
+    /// Takes a message of the log that is no event of the order, and the position of its end.
+    void on_entry(std::span<const std::byte> message, std::int64_t position);
+    /// Returns whether the visitor's known members have changed since the last call.
+    [[nodiscard]] bool poll(Instant now) {
+        if (known_.position < changed_at_) [[unlikely]] {
+            greet(now);
+        }
+        return std::exchange(changes_, known_.changes) != known_.changes;
+    }
+
+  private:
+    void greet(Instant now);
+
+    cluster_client::Visitor& visitor_;
+    const cluster_client::KnownMembers& known_;
+    std::uint64_t changes_ = 0;
+    bool has_seats_ = false;  // Members tell nothing before the first seat.
+    std::int64_t changed_at_ = 0;
+    cluster_client::VisitId hello_ = 0;
+    std::size_t turn_ = 0;
+    Instant greet_at_{};
+};
+
+}  // namespace fulmar::sequencer
