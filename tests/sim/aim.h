@@ -23,6 +23,10 @@ namespace fulmar::sim {
 [[nodiscard]] constexpr bool aims_at_snapshot_install(std::uint64_t seed) {
     return seed % 8 == 0;
 }
+/// An operator adds, promotes, demotes and removes a cluster's members.
+[[nodiscard]] constexpr bool aims_at_member_changes(std::uint64_t seed) {
+    return seed % 4 == 2;
+}
 /// A sequencer lives long enough to purge its log, and is recovered or restored (history_world.h).
 [[nodiscard]] constexpr bool aims_at_history(std::uint64_t seed) {
     return seed % 4 == 1;

@@ -76,6 +76,55 @@ void ClusterOracle::check_terms(const ClusterHost& host, const raft::Node& conse
     }
 }
 
+void ClusterOracle::check_memberships(const ClusterHost& host, const raft::Node& consensus) {
+    const std::span<const raft::MembershipEntry> all = consensus.memberships();
+    for (std::size_t i = all.size();
+         i-- > 0 && memberships_.emplace(all[i].position, all[i].membership.members).second;) {
+        // The first membership of a new member is its configuration, which the cluster never had.
+        if (i == 0 || !all[i - 1].membership.names_disks()) {
+            continue;
+        }
+        const raft::Membership& before = all[i - 1].membership;
+        const raft::Membership& after = all[i].membership;
+        const auto new_voters = std::ranges::count_if(after.members, [&](const raft::Member& member) {
+            return member.is_voter && !before.is_voter(member.id, member.disk);
+        });
+        if (before.quorum() + after.quorum() <= before.voters() + static_cast<std::size_t>(new_voters)) {
+            verdict_.fail("member " + std::to_string(host.id()) + " has a membership at " +
+                          std::to_string(all[i].position) +
+                          " whose quorums need not intersect those of the one before");
+        }
+    }
+}
+
+/// The leader may have counted by any membership since the last commit, also by one that this host lacks.
+void ClusterOracle::check_holders(const ClusterHost& host, std::int64_t committed_before) {
+    for (const auto& other : hosts_) {
+        if (other->member() != nullptr) {
+            check_memberships(*other, other->member()->consensus());
+        }
+    }
+    std::int64_t since = 0;
+    for (const raft::MembershipEntry& entry : host.member()->consensus().memberships()) {
+        since = entry.position <= committed_before ? entry.position : since;
+    }
+    const auto holds = [this](const raft::Member& member) {
+        return member.is_voter && std::ranges::any_of(hosts_, [&](const auto& other) {
+            const std::int64_t live = other->member() != nullptr ? other->member()->consensus().durable() : 0;
+            return other->id() == member.id && std::max(live, other->durable()) >= committed_;
+        });
+    };
+    const bool is_held =
+        std::any_of(memberships_.lower_bound({since, {}}), memberships_.end(), [&](const auto& each) {
+            return 2 * std::ranges::count_if(each.second, holds) >
+                   std::ranges::count(each.second, true, &raft::Member::is_voter);
+        });
+    if (!is_held) {
+        verdict_.fail("member " + std::to_string(host.id()) + " calls " + std::to_string(committed_) +
+                      " committed, and no quorum of voters has it on disk");
+    }
+}
+
 void ClusterOracle::look_at(const ClusterHost& host) {
     const cluster::Member* member = host.member();
     if (member == nullptr || verdict_.failed()) {
@@ -89,6 +138,7 @@ void ClusterOracle::look_at(const ClusterHost& host) {
     }
     check_promise(host, consensus);
     check_terms(host, consensus);
+    check_memberships(host, consensus);
     if (consensus.role() == raft::Role::kLeader) {
         const auto [leader, is_new] = leaders_.try_emplace(consensus.term(), host.id());
         if (leader->second != host.id()) {
@@ -113,14 +163,9 @@ void ClusterOracle::look_at(const ClusterHost& host) {
     if (consensus.commit() <= committed_) {
         return;
     }
-    committed_ = consensus.commit();
-    const auto holders = std::count_if(hosts_.begin(), hosts_.end(), [this](const auto& other) {
-        const std::int64_t live = other->member() != nullptr ? other->member()->consensus().durable() : 0;
-        return std::max(live, other->durable()) >= committed_;
-    });
-    if (is_durable_ && static_cast<std::size_t>(holders) < hosts_.size() / 2 + 1) {
-        verdict_.fail(name + " calls " + std::to_string(committed_) + " committed, and " +
-                      std::to_string(holders) + " disks have it");
+    const std::int64_t before = std::exchange(committed_, consensus.commit());
+    if (is_durable_) {
+        check_holders(host, before);
     }
 }
 

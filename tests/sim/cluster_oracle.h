@@ -2,13 +2,16 @@
 ///
 /// At each turn of a member: its term has one leader; it knows of its votes; it has what it called durable;
 /// it has applied nothing beyond its commit; states are equal at equal positions; what it says is committed
-/// is of the terms that all others know, and durable on a quorum's disks.
+/// is of the terms that all others know, and durable on the disks of a quorum of voters; the quorums of
+/// successive memberships intersect.
 /// threads: one.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "tests/sim/cluster_host.h"
@@ -48,6 +51,8 @@ class ClusterOracle {
     void note_votes(const raft::Node& consensus);
     void check_promise(const ClusterHost& host, const raft::Node& consensus);
     void check_terms(const ClusterHost& host, const raft::Node& consensus);
+    void check_memberships(const ClusterHost& host, const raft::Node& consensus);
+    void check_holders(const ClusterHost& host, std::int64_t committed_before);
     void check_own_term(const ClusterHost& host, const raft::Node& consensus);
 
     Verdict& verdict_;
@@ -58,6 +63,8 @@ class ClusterOracle {
     std::map<raft::MemberId, Leading> leading_;
     std::map<raft::MemberId, Promise> promises_;
     std::map<std::int64_t, raft::Term> terms_;  // of what is committed, by where they begin
+    /// All that any log has held, by position.
+    std::set<std::pair<std::int64_t, std::vector<raft::Member>>> memberships_;
     std::int64_t committed_ = 0;
 };
 

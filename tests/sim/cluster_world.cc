@@ -27,7 +27,7 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, bool verbose, std::unique_ptr<Clu
     : draws_(seed, 23),
       verdict_(time_, verbose),
       plan_(base_plan(seed)),
-      members_(draws_.chance(0.75) ? 3 : 5),
+      members_(draws_.chance(guests == nullptr && aims_at_member_changes(seed) ? 0.25 : 0.75) ? 3 : 5),
       net_(
           [&] {
               plan_.net.hosts = machines();
@@ -57,9 +57,14 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, bool verbose, std::unique_ptr<Clu
         starve_at_ = time_.now + milliseconds(draws_.between(0, 200));
     }
     awaits_purge_ = guests_ == nullptr && aims_at_snapshot_install(seed);
+    if (guests_ == nullptr && aims_at_member_changes(seed)) {
+        changes_members_ = true;
+        founders_ = 3;
+        other_services_ = raft::kNobody;
+    }
     add_hosts(members_);
     add_apps();
-    is_calm_ = awaits_purge_ || draws_.chance(0.7);
+    is_calm_ = awaits_purge_ || changes_members_ || draws_.chance(0.7);
     oracle_ = std::make_unique<ClusterOracle>(verdict_, hosts_, true);
     if (guests_ != nullptr) {
         guests_->enter({time_, scheduler_, verdict_, trace_, nodes_, hosts_});
@@ -108,8 +113,11 @@ void ClusterWorld::add_hosts(std::size_t members) {
     options.sync_most = draws_.chance(0.5) ? microseconds(draws_.between(50, 2'000)) : Duration{};
     // Not all operators give all members the same patience: who gives up late leads beside a new leader.
     const bool has_patient = draws_.chance(0.4);
+    const std::vector<cluster::MemberAddress> addresses = options.member.members;
     const bool has_errors = draws_.chance(0.2);
     for (std::size_t i = 0; i < members; ++i) {
+        options.member.members = addresses;
+        options.member.members.resize(i < founders_ ? founders_ : members);
         options.member.id = static_cast<raft::MemberId>(i);
         options.member.election_timeout = milliseconds(has_patient ? draws_.between(20, 90) : 25);
         // They do the same: only their names tell that this member is not to lead.
@@ -125,7 +133,7 @@ void ClusterWorld::add_hosts(std::size_t members) {
 
 void ClusterWorld::add_apps() {
     std::string ingress;
-    for (std::size_t i = 0; i < members_; ++i) {
+    for (std::size_t i = 0; i < founders_; ++i) {
         ingress += (i == 0 ? "" : ",") + std::to_string(i) + "=" + endpoint(i, 9001);
     }
     lab::KvClientOptions options;
@@ -195,7 +203,11 @@ void ClusterWorld::advance(Instant until) {
         } else if (awaits_purge_ && !is_quiet_) {
             lose_disk_after_purge();
         } else if (!is_quiet_) {
-            disturb();
+            change_members();
+            // A change needs a leader that has heard the members' vitals, so these worlds have less trouble.
+            if (!changes_members_ || draws_.chance(0.25)) {
+                disturb();
+            }
         }
     }
 }
@@ -220,7 +232,7 @@ void ClusterWorld::check_end() {
     const std::int64_t end = leading->member()->consensus().log_end();
     for (const auto& host : hosts_) {
         const cluster::Member* member = host->member();
-        if (member == nullptr || member->state().position() != end) {
+        if (belongs(*host, *leading) && (member == nullptr || member->state().position() != end)) {
             return verdict_.fail("member " + std::to_string(host->id()) + " has applied the log up to " +
                                  std::to_string(member == nullptr ? -1 : member->state().position()) +
                                  " of " + std::to_string(end) + " although nothing is wrong");
@@ -229,6 +241,14 @@ void ClusterWorld::check_end() {
     if (end < oracle_->committed()) {
         return verdict_.fail("the log ends at " + std::to_string(end) + ", and " +
                              std::to_string(oracle_->committed()) + " was committed");
+    }
+    for (const auto& [id, seat] : leading->member()->state().seats()) {
+        const raft::Member* listed = leading->member()->consensus().membership().find(id);
+        if (listed != nullptr && (seat.part == cluster::SeatPart::kRemoved ||
+                                     listed->is_voter != (seat.part == cluster::SeatPart::kVoter))) {
+            return verdict_.fail("member " + std::to_string(id) +
+                                 " does not play the part of its seat although nothing is wrong");
+        }
     }
     const history::Judgement judgement = history::judge(history_.operations());
     if (!judgement.pass()) {

@@ -1,6 +1,7 @@
 /// A whole cluster in the virtual world: members with their drivers, disks and services, and clients of its
 /// key-value service. Machines die with and without power cuts and stand still, links lose, delay and part,
-/// disks are slow and fail; then all is well, and everything has to come right.
+/// disks are slow and fail, an operator changes the members; then all is well, and everything has to come
+/// right.
 ///
 /// What must hold: cluster_oracle.h at each turn; the history of all clients is linearizable; in the end all
 /// members have the same state, and clients are answered. threads: one.
@@ -35,13 +36,14 @@ enum class ClusterCount : std::uint8_t {
     kDiskLost,
     kSnapshot,
     kInstalled,
+    kMembersChanged,
     kCount,
 };
 inline constexpr std::size_t kClusterCounts = static_cast<std::size_t>(ClusterCount::kCount);
 inline constexpr std::array<std::string_view, kClusterCounts> kClusterCountNames{"term", "committed_bytes",
     "answered", "unknown_outcome", "session", "kill", "power_cut", "torn_power_cut", "leader_killed",
     "all_killed", "ended_by_itself", "stall", "parted", "parted_one_way", "split", "packets_lost", "catch_up",
-    "left_behind", "disk_lost", "snapshot", "snapshot_installed"};
+    "left_behind", "disk_lost", "snapshot", "snapshot_installed", "members_changed"};
 
 struct ClusterWorldResult {
     std::uint64_t hash = 0;

@@ -56,6 +56,12 @@ class ClusterWorld {
     void lose_disk_after_purge();
     /// An operator takes the member in again whose disk is new.
     void replace_disk();
+    /// An operator adds, promotes, demotes or removes a member, whatever else goes on.
+    void change_members();
+    /// Returns whether a host is in the leader's membership.
+    [[nodiscard]] static bool belongs(const ClusterHost& host, const ClusterHost& leading) {
+        return leading.member()->consensus().membership().find(host.id()) != nullptr;
+    }
     void pause(ClusterHost& host, Duration duration);
     void part();
     /// A leader and half of the clients are on one side, everybody else is on the other; one member may hear
@@ -100,6 +106,10 @@ class ClusterWorld {
     bool awaits_purge_ = false;  // no other trouble comes before it
     Instant starve_at_ = Instant::never();
     std::uint64_t answered_before_ = 0;  // when starve_follower() looked last
+    bool changes_members_ = false;
+    std::size_t founders_ = members_;  // Neither they nor the clients are configured with the other hosts.
+    raft::MemberId adding_ = raft::kNobody;
+    Instant change_at_{};
     ClusterWorldResult result_;
 };
 

@@ -31,7 +31,8 @@ void ClusterWorld::lose_disk(ClusterHost& host) {
     const bool is_last_whole = guests_ != nullptr && std::ranges::none_of(hosts_, [&](const auto& other) {
         return other.get() != &host && other->installed() == 0;
     });
-    if (disk_lost_ != nullptr || is_last_whole) {
+    // A cluster that changes may have two voters, and then needs both disks.
+    if (changes_members_ || disk_lost_ != nullptr || is_last_whole) {
         return;
     }
     disk_lost_ = &host;
