@@ -109,12 +109,23 @@ class Cluster:
         self.members = []
         self.loads = []
         for number in range(members):
-            host = network.host()
-            port = udp_ports(PORTS_OF_MEMBER) if host.netns is None else 20000
-            directory = os.path.join(self.dir, f'node{number}')
-            # Of a run before: its log would be this one's.
-            shutil.rmtree(directory, ignore_errors=True)
-            self.members.append(Member(number, host, port, directory, os.path.join(self.driver_dirs, str(number))))
+            self.new_member(number)
+
+    def new_member(self, number):
+        """Gives a member a host and an empty directory. Configurations that are written from now on name it."""
+        host = self.network.host()
+        port = udp_ports(PORTS_OF_MEMBER) if host.netns is None else 20000
+        directory = os.path.join(self.dir, f'node{number}')
+        # Of a run before: its log would be this one's.
+        shutil.rmtree(directory, ignore_errors=True)
+        self.members.append(Member(number, host, port, directory, os.path.join(self.driver_dirs, str(number))))
+        return self.members[-1]
+
+    def start_unchanged(self, member):
+        """Starts a member with the configuration of its last start."""
+        shutil.rmtree(member.driver_dir, ignore_errors=True)
+        member.start(os.path.join(self.dir, f'node{member.id}.toml'))
+        member.await_ready()
 
     def start(self, member, **settings):
         """A member's process, ready. Settings are those of its configuration, for this time."""

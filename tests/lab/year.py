@@ -33,8 +33,10 @@ class Life:
         self.guests = []
         self.cuts = []
         self.counts = collections.Counter()
-        self.events = [self.lose_replicas, self.replace_members, self.change_guest, self.restart_gateways, self.kill_backup]
+        self.events = [self.lose_replicas, self.replace_members, self.host_member, self.change_guest,
+                       self.restart_gateways, self.kill_backup]
         self._replicas = threading.Lock()  # held while replicas are stopped or started
+        self._members = threading.Lock()  # held while members are changed
 
     def begin(self):
         site = self.site
@@ -79,13 +81,29 @@ class Life:
             auditor.kill()
             shutil.rmtree(auditor.folder, ignore_errors=True)
         site.operate('sequencer', 'halt', 'auditor')
-        for member in draws.sample(site.cluster.members, len(site.cluster.members)):
-            site.lose_disk(member)
-            site.cluster.start(member)
-            site.take_in(member)
+        with self._members:
+            for member in draws.sample(site.cluster.members, len(site.cluster.members)):
+                site.lose_disk(member)
+                site.cluster.start(member)
+                site.take_in(member)
         with self._replicas:
             auditor.start()
         site.await_ready('auditor/a')
+
+    def host_member(self, draws):
+        """A fourth member joins at a new address, votes, leads for a while, and leaves."""
+        site = self.site
+        with self._members:
+            member = site.cluster.new_member(3)
+            site.cluster.start(member)
+            site.change_member(False, 'add', member.id, member.address)
+            site.change_member(True, 'promote', member.id)
+            site.operate('cluster', 'transfer', member.id)
+            site.live_for(draws.uniform(0, 2))
+            site.change_member(False, 'demote', member.id)
+            site.change_member(None, 'remove', member.id)
+            site.cluster.members.remove(member)
+            site.lose_disk(member)
 
     def change_guest(self, draws):
         site, leaving = self.site, self.guests[-1]

@@ -157,6 +157,14 @@ class Site:
             return own['commit'] > 0 and own['standing'] == 'voter' and leaders.get('failures_bearable') == 1
         self.wait(has_vote, f'the vote of member {member.id}')
 
+    def change_member(self, vote, verb, number, *words):
+        """Repeats the command until the member has that vote. None stands for one that is not in the membership."""
+        def is_done():
+            self.ask('cluster', verb, number, *words)
+            status = self.ask('cluster', 'status')
+            return status and status['serving'] and {each['id']: each['voter'] for each in status['members']}.get(number) is vote
+        self.wait(is_done, f'`fulmar cluster {verb} {number}` to take effect')
+
     def await_full_strength(self):
         self.wait(lambda: (self.ask('cluster', 'status') or {}).get('failures_bearable') == 1, 'three voters')
 

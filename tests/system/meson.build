@@ -84,6 +84,10 @@ test('system sequencer canary', system_python,
     args: [files('../lab/canary.py'), '--json', '--short'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
     suite: 'system', timeout: 300, is_parallel: false)
+test('system members move', system_python,
+    args: [files('../lab/members.py'), '--json', '--short'], env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, cluster_load_exe],
+    suite: 'system', timeout: 300, is_parallel: false)
 test('system sequencer powercut', system_python,
     args: [files('../lab/sequencer_powercut.py'), '--json', '--rounds', '3'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
