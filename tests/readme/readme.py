@@ -132,6 +132,10 @@ class Commands(PageTest):
         self.run_page('apps/manual/backup.md', {'restorable ': 1, 'is confirmed up to': 1, '  manifest-0': 1,
                                                 'nothing to remove': 2}, prepare=PROGRAMS)
 
+    def test_changing_the_members(self):
+        self.run_page('apps/manual/members.md', {' is added, ': 2, ' is a voter': 2, 'member 0 is removed': 1,
+                                                 '2 voters bear no more': 1, 'blue\n': 1}, prepare=PROGRAMS)
+
     def test_monitoring(self):
         self.run_page('apps/manual/monitoring.md', {'No problems': 1, 'fulmar_up 1\n': 1}, prepare=PROGRAMS)
 
