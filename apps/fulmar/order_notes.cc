@@ -40,6 +40,12 @@ std::string note_of(const sbe::Decoder<sequencer::Retired>& entry) {
     return fmt::format("{} is retired", entry.data<"name">());
 }
 
+std::string note_of(const sbe::Decoder<sequencer::RuleChanged>& entry) {
+    const std::string_view reason = entry.data<"reason">();
+    return fmt::format("{} {}{}{}", entry.data<"name">(), sequencer::change_of(entry).text(),
+        reason.empty() ? "" : ": ", reason);
+}
+
 std::string note_of(const sbe::Decoder<sequencer::Released>& entry) {
     return fmt::format("the log is released up to index {}", entry.get<"atIndex">());
 }

@@ -17,6 +17,7 @@ Run add_sequencer(CLI::App& app) {
         {"status", add_sequencer_status(*sequencer)}, {"continue", add_sequencer_continue(*sequencer)},
         {"halt", add_sequencer_halt(*sequencer)}, {"promote", add_sequencer_promote(*sequencer)},
         {"retire", add_sequencer_retire(*sequencer)}, {"snapshot", add_sequencer_snapshot(*sequencer)},
+        {"skip", add_sequencer_skip(*sequencer)}, {"switch", add_sequencer_switch(*sequencer)},
         {"tape", add_sequencer_tape(*sequencer)}};
     return [sequencer, verbs] {
         const auto chosen = std::ranges::find_if(

@@ -1,5 +1,5 @@
-// fulmar sequencer continue, halt, promote, retire and snapshot: what operators do to writers by way of the
-// log.
+// fulmar sequencer continue, halt, promote, retire, skip, snapshot and switch: what operators do to writers
+// by way of the log.
 #include <algorithm>
 #include <array>
 #include <fmt/core.h>
@@ -38,7 +38,7 @@ struct ControlOptions {
     Common common;
     MemberLogin login;
     std::string name;
-    std::string replica;  ///< or the index of a snapshot that is dropped, or kGiveUp
+    std::string replica;  ///< or an index, a version, or kGiveUp
     std::uint64_t drop = 0;
 };
 
@@ -176,6 +176,12 @@ std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
         case ControlVerb::kDropSnapshot:
             return "the snapshot of " + name + " at index " + options.replica +
                    " is withdrawn: replicas that start now use another one";
+        case ControlVerb::kSkip:
+            return name + " skips index " + options.replica + ": start its replicas again";
+        case ControlVerb::kCancelSwitch:
+            return "the hand-over of " + name + " is cancelled: its active version goes on";
+        case ControlVerb::kSwitch: return name + " has switched to version " + options.replica;
+        case ControlVerb::kPlanSwitch: return name + " would switch to version " + options.replica;
         case ControlVerb::kSnapshot: break;
     }
     if (!options.replica.empty()) {
@@ -210,6 +216,34 @@ std::shared_ptr<ControlOptions> add_control_options(CLI::App& verb) {
 
 CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const char* help) {
     return verb.add_option(what, name, help)->check(check_name);
+}
+
+/// Asks for the way first, so that the operator knows whether gateways are about to wait.
+Status switch_version(const ControlOptions& options, bool is_dry_run) {
+    namespace ways = sequencer::switch_way;
+    Status plan = give_command(options, ControlVerb::kPlanSwitch);
+    const std::string way = plan ? "" : plan.error().message;
+    if (way != ways::kInPlace && way != ways::kByHandOver && way != ways::kNone) {
+        return plan;
+    }
+    const bool switches = !is_dry_run && way != ways::kNone;
+    if (switches && way == ways::kByHandOver && !options.common.json) {
+        fmt::print(stderr, "handing over to version {}; gateways wait for up to {} s\n", options.replica,
+            options.login.timeout().ns / seconds(1).ns);
+    }
+    if (switches) {
+        FULMAR_TRY_VOID(give_command(options, ControlVerb::kSwitch));
+    }
+    const std::string text =
+        way == ways::kNone
+            ? fmt::format("version {} of '{}' is {}", options.replica, options.name, way)
+            : outcome_text(options, switches ? ControlVerb::kSwitch : ControlVerb::kPlanSwitch) + " " + way;
+    if (options.common.json) {
+        print_json({{"pass", true}, {"finished", true}, {"outcome", text}, {"way", way}});
+    } else {
+        print_outcome(options.common, text);
+    }
+    return Done{};
 }
 
 Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std::string name) {
@@ -298,6 +332,50 @@ Run add_sequencer_snapshot(CLI::App& sequencer) {
         "command ends when the members keep all of them. If a replica takes none, the command asks the others,\n"
         "says what each did, and fails. The leader also asks for snapshots by itself as the log grows.");
     return run_control(std::move(options), ControlVerb::kSnapshot, "snapshot");
+}
+
+Run add_sequencer_skip(CLI::App& sequencer) {
+    auto* verb =
+        sequencer.add_subcommand("skip", "let an application pass a message at which all its replicas throw");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
+    add_name(*verb, "INDEX", options->replica, "the index that the replicas' error names")
+        ->required()
+        ->check(check_index);
+    verb->footer(
+        "The application gets on_skipped in place of on_message, now and in every replay. The message stays in\n"
+        "the order for everybody else. A message that a replica has handled cannot be skipped.");
+    return run_control(std::move(options), ControlVerb::kSkip, "skip");
+}
+
+Run add_sequencer_switch(CLI::App& sequencer) {
+    auto* verb =
+        sequencer.add_subcommand("switch", "make another version of an application active, or go back");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
+    auto* to = verb->add_option_function<std::uint32_t>(
+        "--to", [options](std::uint32_t version) { options->replica = std::to_string(version); },
+        "the version");
+    auto* dry_run =
+        verb->add_flag("--dry-run")->description("say how it would switch, or why it cannot")->needs(to);
+    auto* cancel = verb->add_flag("--cancel")->description("end an open hand-over")->excludes(dry_run);
+    verb->footer(
+        "It switches in place if all running replicas can act as both versions, and nothing pauses. Otherwise\n"
+        "they hand a snapshot over to replicas that were started with --await-switch. Gateways wait meanwhile,\n"
+        "and the leader cancels the hand-over after --timeout.");
+    return [options, to, dry_run, cancel,
+               run_cancel = run_control(options, ControlVerb::kCancelSwitch, "switch")]() -> int {
+        if (cancel->count() > 0) {
+            return run_cancel();
+        }
+        if (to->count() == 0) {
+            return report("sequencer switch",
+                {ErrorCode::kGeneric, "no version is given: add --to VERSION, or --cancel"}, kExitUsage);
+        }
+        watch_signals();
+        const Status done = switch_version(*options, dry_run->count() > 0);
+        return done ? kExitPass : report("sequencer switch", done.error());
+    };
 }
 
 }  // namespace fulmar::cli

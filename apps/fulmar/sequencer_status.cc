@@ -13,6 +13,7 @@
 #include "apps/fulmar/cluster_history.h"
 #include "apps/fulmar/sequencer_retention.h"
 #include "apps/fulmar/sequencer_verbs.h"
+#include "apps/fulmar/sequencer_versions.h"
 #include "apps/fulmar/sequencer_view.h"
 #include "base/printable.h"
 #include "cluster/history.h"
@@ -44,11 +45,12 @@ std::string_view inputs_word(InputVerdict inputs) {
     return inputs == InputVerdict::kTaken ? "taken" : inputs == InputVerdict::kHeld ? "held" : "refused";
 }
 
-std::string command_on(const Advice& advice, std::string_view verb, const SourceStatus& source) {
+std::string command_on(
+    const Advice& advice, std::string_view verb, const SourceStatus& source, std::string_view last = "") {
+    const std::string words = fmt::format("{}{}{}", shell_word(source.name), last.empty() ? "" : " ", last);
     // A name that begins with a dash would be taken for an option.
-    return source.name.starts_with('-')
-               ? advice.command(fmt::format("sequencer {}", verb), "-- " + shell_word(source.name))
-               : advice.command(fmt::format("sequencer {} {}", verb, shell_word(source.name)));
+    return source.name.starts_with('-') ? advice.command(fmt::format("sequencer {}", verb), "-- " + words)
+                                        : advice.command(fmt::format("sequencer {} {}", verb, words));
 }
 
 /// A member words its advice without knowing how the operator reaches it.
@@ -87,6 +89,14 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
     const bool is_awaited =
         status.inputs != InputVerdict::kTaken && source.name == status.awaited && !fills_log(source, status);
     const bool is_refusing = is_awaited && status.inputs == InputVerdict::kRefused;
+    if (source.versions) {
+        advise_on_versions(
+            name, *source.versions,
+            [&](std::string_view verb, std::string_view last) {
+                return command_on(advice, verb, source, last);
+            },
+            lines);
+    }
     if (source.is_group && source.is_halted) {
         lines.push_back(
             fmt::format("{} is halted, so gateways' messages get no answer from it: to go on, {}", name,
@@ -114,7 +124,9 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
     } else if (source.counts && source.counts->state == sequencer::ApplicationState::kAway) {
         // Gateways wait only for an application that has written.
         lines.push_back(fmt::format("{} is away; {}", name,
-            source.sequence == 0 ? "no gateway waits for it" : cure_for_absence(source, advice)));
+            source.sequence == 0 || (source.versions && source.versions->is_optional)
+                ? "no gateway waits for it"
+                : cure_for_absence(source, advice)));
     }
     if (source.counts && source.counts->state == sequencer::ApplicationState::kStalled) {
         lines.push_back(fmt::format(
@@ -207,6 +219,9 @@ nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus
         entry["log_kept_from"] = or_null(source.kept_from);
         entry["log_lost"] = source.log_claim == sequencer::LogClaim::kLost;
     }
+    if (source.versions) {
+        entry.update(versions_json(*source.versions));
+    }
     if (source.counts) {
         entry["state"] = state_word(source.counts->state);
         entry["live"] = source.counts->live;
@@ -283,6 +298,9 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
     }
     for (const ReplicaStatus& standby : source.standbys) {
         print_replica(standby, true, status);
+    }
+    if (source.versions) {
+        print_versions(*source.versions);
     }
     for (const sequencer::CanaryReport& canary : source.canaries) {
         fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}\n", "canary",

@@ -11,6 +11,7 @@
 #include "apps/fulmar/tape_source.h"
 #include "sequencer/application/host_snapshot.h"
 #include "sequencer/application/tape.h"
+#include "sequencer/order/keeping_entries.h"
 
 namespace fulmar::cli {
 
@@ -26,7 +27,10 @@ struct TapeOptions {
 };
 
 /// Returns the starts that serve the options, with the best one first.
-Result<std::vector<TapeStart>> choose_starts(std::vector<TapeStart> starts, const TapeOptions& options) {
+Result<std::vector<TapeStart>> choose_starts(const TapeSource& source, const TapeOptions& options) {
+    std::vector<TapeStart> starts = source.starts;
+    std::erase_if(
+        starts, [&](const TapeStart& each) { return each.snapshot && !source.rules.admits(*each.snapshot); });
     std::uint64_t oldest = UINT64_MAX;
     for (const TapeStart& each : starts) {
         oldest = std::min(oldest, each.place.index + 1);
@@ -39,10 +43,11 @@ Result<std::vector<TapeStart>> choose_starts(std::vector<TapeStart> starts, cons
     }
     std::erase_if(
         starts, [&](const TapeStart& each) { return options.from != 0 && each.place.index >= options.from; });
-    // A build is unlikely to know the layout of a newer version.
+    // A build is unlikely to know the layout of a newer version, or the rules before a hand-over.
     std::ranges::stable_sort(starts, {}, [&](const TapeStart& each) {
         const std::uint32_t version = each.snapshot ? each.snapshot->version : options.version;
         return std::tuple(options.version < version,
+            !source.rules.can_replay({0, UINT32_MAX}, each.place.position),
             options.from == 0 ? each.place.index : UINT64_MAX - each.place.index, version != options.version);
     });
     return starts;
@@ -67,7 +72,11 @@ class TapeRecorder {
 
     Status record() {
         FULMAR_TRY(source, TapeSource::open(options_.dir, options_.application, console_));
-        FULMAR_TRY(starts, choose_starts(source.starts, options_));
+        FULMAR_TRY(starts, choose_starts(source, options_));
+        for (const sequencer::RuleChange& change : source.rules.changes()) {
+            put(FrameKind::kRule,
+                sequencer::rule_entry({}, source.application, options_.application, change));
+        }
         for (const TapeStart& start : starts) {
             const auto from =
                 start.snapshot ? put_snapshot(source, start, *start.snapshot) : put_order(source, start);
@@ -85,7 +94,7 @@ class TapeRecorder {
 
     void put_begin(const TapeSource& source, const TapeStart& start) {
         begin_ = {sequencer::max_length_in_log(source.term_length), start.place.index, start.place.time_ns,
-            start.snapshot ? 0U : 1U};
+            start.snapshot ? 0U : 1U, start.place.position};
         put(FrameKind::kBegin, bytes_of(begin_));
     }
 

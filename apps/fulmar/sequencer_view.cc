@@ -91,6 +91,33 @@ Status take_canaries(MemberLine& line, OrderStatus& status) {
     return Done{};
 }
 
+Status take_versions(MemberLine& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kVersionsInstead));
+    if (sbe::Decoder<sequencer::StandbysAnswer>::decode(bytes)) {
+        return Done{};  // The cluster is below level 3.
+    }
+    FULMAR_TRY(answer, MemberAnswer<sequencer::VersionsAnswer>::read(std::move(bytes)));
+    for (const auto entry : answer->group<"applications">()) {
+        const auto application = std::ranges::find(status.sources, entry.data<"name">(), &SourceStatus::name);
+        if (application == status.sources.end()) {
+            continue;
+        }
+        VersionStatus versions{
+            entry.get<"active">(), entry.get<"isOptional">() != 0, entry.get<"stoppedAt">()};
+        for (const auto change : entry.group<"changes">()) {
+            versions.changes.push_back(sequencer::change_of(change));
+        }
+        for (const auto replica : entry.group<"inactive">()) {
+            (replica.get<"isWaiting">() != 0 ? versions.waiting : versions.inactive)
+                .push_back({.name = std::string(replica.data<"name">()),
+                    .version = replica.get<"version">(),
+                    .differs_at = replica.get<"differsAt">()});
+        }
+        application->versions = std::move(versions);
+    }
+    return Done{};
+}
+
 /// Asks the member for its sources from number `first` on. One answer may hold a part of them.
 Result<MemberAnswer<SequencerAnswer>> ask_for_sources(MemberLine& line, std::int32_t first) {
     FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kSequencer, first));
@@ -140,6 +167,9 @@ Result<OrderStatus> view_order(MemberLine& line) {
     if (status.is_serving && !status.is_older) {
         FULMAR_TRY_VOID(take_standbys(line, status));
         FULMAR_TRY_VOID(take_canaries(line, status));
+    }
+    if (!status.is_older) {
+        FULMAR_TRY_VOID(take_versions(line, status));
     }
     return status;
 }

@@ -31,6 +31,16 @@ struct ReplicaCounts {
     std::uint32_t standbys = 0;  ///< those that have caught up
 };
 
+/// What a member at level 3 says of a registered application (VersionsAnswer).
+struct VersionStatus {
+    std::uint32_t active = 0;
+    bool is_optional = false;
+    std::uint64_t stopped_at = 0;
+    std::vector<sequencer::RuleChange> changes{};
+    std::vector<ReplicaStatus> waiting{};
+    std::vector<ReplicaStatus> inactive{};  ///< They run beside the active version.
+};
+
 struct SourceStatus {
     std::uint16_t id = 0;
     std::string name;
@@ -45,6 +55,7 @@ struct SourceStatus {
     std::vector<ReplicaStatus> replicas{};
     std::vector<ReplicaStatus> standbys{};
     std::vector<sequencer::CanaryReport> canaries{};
+    std::optional<VersionStatus> versions{};
     std::optional<ReplicaCounts> counts{};
     std::optional<Duration> snapshot_age{};
     std::optional<std::int64_t> kept_from{};  ///< Members keep the log from here on for it.

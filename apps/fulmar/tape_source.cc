@@ -62,7 +62,37 @@ void add_empty_starts(
     }
 }
 
-Result<TapeSource> backup_tape_source(const std::string& dir, const std::string& name) {
+/// Reads the newest member's snapshot that is intact, and the log after it.
+void find_rules(const backup::Catalog& catalog, TapeSource& source, ExportConsole& console) {
+    std::int64_t from = catalog.pieces().front().begin.position;
+    const auto& snapshots = catalog.member_snapshots();
+    for (auto each = snapshots.rbegin(); each != snapshots.rend(); ++each) {
+        sequencer::MemberOrder state;
+        if (const auto position = load_member_order(*source.storage, each->file.name, state)) {
+            const sequencer::ClaimedApplication* application = state.claims().find(source.application);
+            source.rules = application == nullptr ? sequencer::Rules{} : application->rules;
+            from = *position;
+            break;
+        }
+    }
+    const auto take = [&source](std::span<const std::byte> message, std::int64_t /*begin*/) {
+        const auto entry = sbe::Decoder<sequencer::RuleChanged>::decode(message);
+        if (entry && entry->get<"application">() == source.application) {
+            source.rules.apply(sequencer::change_of(*entry));
+        }
+    };
+    const auto show = [&](std::int64_t position) {
+        console.show_progress(position - from, source.end - from);
+        return true;
+    };
+    if (catalog.piece_at(from) != nullptr) {
+        // The replay reports damage when it gets there, and may end before.
+        (void)source.read(from, {.take = take, .wants_more = [] { return true; }, .on_progress = show});
+    }
+}
+
+Result<TapeSource> backup_tape_source(
+    const std::string& dir, const std::string& name, ExportConsole& console) {
     FULMAR_TRY(opened, open_sequencer_backup(dir));
     const auto directory = std::make_shared<BackupDirectory>(std::move(opened));
     const backup::Catalog& catalog = directory->catalog();
@@ -75,6 +105,10 @@ Result<TapeSource> backup_tape_source(const std::string& dir, const std::string&
         .read = [directory](std::int64_t from, const LogTaker& taker) {
             return read_to_backups_end(*directory, from, taker);
         }};
+    if (source.is_registered) {
+        source.application = application->id;
+        find_rules(catalog, source, console);
+    }
     add_empty_starts(catalog, source.is_registered ? application->first : sequencer::Place{}, source.starts);
     for (const backup::ApplicationSnapshot& each : catalog.application_snapshots()) {
         const bool is_its =
@@ -130,7 +164,9 @@ Result<TapeSource> directory_tape_source(
         .term_length = log->recording.term_buffer_length,
         .end = log->tail.end(),
         .is_registered = registered != nullptr,
-        .read = [log](std::int64_t from, const LogTaker& taker) { return log->read(from, taker); }};
+        .read = [log](std::int64_t from, const LogTaker& taker) { return log->read(from, taker); },
+        .application = application.id,
+        .rules = application.rules};
     for (const std::int64_t position : log->snapshots) {
         if (position <= application.first.position) {
             source.starts.push_back({.place = application.first, .file = cluster::snapshot_name(position)});
@@ -152,7 +188,7 @@ Result<TapeSource> directory_tape_source(
 Result<TapeSource> TapeSource::open(
     const std::string& dir, const std::string& application, ExportConsole& console) {
     FULMAR_TRY(is_backup, holds_backup(dir));
-    return is_backup ? backup_tape_source(dir, application)
+    return is_backup ? backup_tape_source(dir, application, console)
                      : directory_tape_source(dir, application, console);
 }
 

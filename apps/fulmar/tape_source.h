@@ -12,6 +12,7 @@
 #include "apps/fulmar/sequencer_log.h"
 #include "apps/fulmar/stored_log.h"
 #include "sequencer/order/kept_snapshot.h"
+#include "sequencer/order/rules.h"
 
 namespace fulmar::cli {
 
@@ -36,6 +37,8 @@ struct TapeSource {
     std::vector<TapeStart> starts{};
     /// Reads from a position to the end.  errors: also a gap.
     std::function<Status(std::int64_t from, const LogTaker& taker)> read{};
+    sequencer::ApplicationId application = 0;
+    sequencer::Rules rules{};  ///< at the log's end, since a skip lies later in the log than its message
 };
 
 }  // namespace fulmar::cli

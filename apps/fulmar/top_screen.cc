@@ -85,7 +85,10 @@ Table applications_of(const std::vector<metrics::SourceRow>& rows) {
             table.add({row.name, std::string(row.state), number_cell(row.replicas), number_cell(row.standbys),
                           number_cell(row.diverged),
                           number_cell(row.lowest_version) +
-                              (has_one_version ? "" : "-" + number_cell(row.highest_version)),
+                              (has_one_version ? "" : "-" + number_cell(row.highest_version)) +
+                              (has_one_version || !row.active_version
+                                      ? ""
+                                      : " (" + number_cell(row.active_version) + ")"),
                           number_cell(row.lag), time_cell(row.snapshot_age)},
                 row.severity, row.matter);
         }

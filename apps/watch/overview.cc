@@ -50,7 +50,8 @@ ordered_json fields_of(const metrics::SourceRow& row) {
         {"highest_version", or_null(row.highest_version)}, {"lag", or_null(row.lag)},
         {"snapshot_age_s", or_null(row.snapshot_age)}, {"canaries", or_null(row.canaries)},
         {"canary_outputs", or_null(row.canary_outputs)},
-        {"canary_differences", or_null(row.canary_differences)}};
+        {"canary_differences", or_null(row.canary_differences)},
+        {"active_version", or_null(row.active_version)}};
 }
 
 ordered_json fields_of(const metrics::ArchiveRow& row) {

@@ -107,6 +107,10 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         ->check(CLI::Range(0, 255));
     command.add_flag(
         "--standby", is_standby, "Compute the same, and write nothing before `fulmar sequencer promote`");
+    command.add_flag("--await-switch", options.awaits_switch,
+        "While another version is active, stay empty until `fulmar sequencer switch` hands over to this one");
+    command.add_flag("--optional", options.is_optional,
+        "Gateways neither wait for this application nor are refused because of it; give it to all replicas");
     std::string idle_word = "wake";
     const std::map<std::string, config::IdleStrategy> strategies{{"wake", config::IdleStrategy::kWake},
         {"backoff", config::IdleStrategy::kBackoff}, {"yield", config::IdleStrategy::kYield},

@@ -116,6 +116,16 @@ class RestorePlanner {
                    : piece->begin.position;
     }
 
+    /// No replica can cross a hand-over.
+    [[nodiscard]] static bool reaches_cut(const sequencer::Rules& rules, std::int64_t position) {
+        return rules.can_replay({0, UINT32_MAX}, position);
+    }
+
+    [[nodiscard]] bool is_under_rules(const sequencer::KeptSnapshot& kept) const {
+        const sequencer::Rules& rules = claims_.find(kept.application)->rules;
+        return rules.admits(kept) && reaches_cut(rules, kept.place.position);
+    }
+
     /// Returns those from `position` to the cut. The newest comes first.
     [[nodiscard]] std::vector<const ApplicationSnapshot*> usable_snapshots(
         sequencer::ApplicationId application, std::int64_t position) const {
@@ -123,7 +133,8 @@ class RestorePlanner {
         for (const ApplicationSnapshot& each : catalog_.application_snapshots()) {
             const std::int64_t at = each.kept.place.position;
             if (each.kept.application == application && at >= position && at <= plan_.cut.place.position &&
-                !catalog_.is_withdrawn(each.kept) && !is_named(request_.skipped, each.file.name)) {
+                !catalog_.is_withdrawn(each.kept) && is_under_rules(each.kept) &&
+                !is_named(request_.skipped, each.file.name)) {
                 usable.push_back(&each);
             }
         }
@@ -190,6 +201,13 @@ class RestorePlanner {
         const auto newest = newest_snapshots(application, plan_.begin.position, 2);
         for (auto each = newest.rbegin(); each != newest.rend(); ++each) {
             plan_.application_snapshots.push_back(**each);
+        }
+        if (newest.empty() && !reaches_cut(application.rules, application.first.position) &&
+            !is_named(request_.without, application.name)) {
+            return fail(ErrorCode::kGeneric,
+                "'" + application.name + "' " + application.rules.last(sequencer::ChangeKind::kDone)->text() +
+                    ", and the backup has no snapshot since: restore to an earlier index, or give it up with --without " +
+                    application.name);
         }
         if (!newest.empty() || application.first.position >= plan_.begin.position) {
             return Done{};

@@ -21,6 +21,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <type_traits>
@@ -78,6 +79,8 @@ class Turn {
     [[nodiscard]] virtual std::size_t max_length() const { return kDefaultMaxLength; }
     /// The limit at the default `log-term-length` of 16 MiB.
     static constexpr std::size_t kDefaultMaxLength = (std::size_t{2} << 20) - 64;
+    /// The version whose rules apply to this event. See Application::oldest_version().
+    [[nodiscard]] virtual std::uint32_t version() const { return 0; }
 
   protected:
     ~Turn() = default;
@@ -120,6 +123,27 @@ class Application {
     [[nodiscard]] virtual Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) = 0;
     /// A hash of the whole state. Replicas compare their hashes.
     [[nodiscard]] virtual std::uint64_t state_hash() const = 0;
+
+    // ---- for `fulmar sequencer switch` and `skip`
+
+    /// A build that returns a version can act as each one from there to its own, and so switches in place. It
+    /// must answer, hash its state and write its snapshots exactly as the active version does.
+    [[nodiscard]] virtual std::optional<std::uint32_t> oldest_version() const { return std::nullopt; }
+    /// Such a build acts as this version from now on. The first call precedes load_snapshot() and all events.
+    /// Each later one is a switch in place, forward or back, and may convert the state.
+    virtual void on_version(std::uint32_t version) { (void)version; }
+    /// Does what take_snapshot() does, in the layout of the older version to which this one hands over.
+    /// errors: return why that is impossible. The switch is then cancelled.
+    [[nodiscard]] virtual Result<bool> take_older_snapshot(
+        std::uint32_t /*version*/, SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) {
+        return fail(
+            ErrorCode::kNotSupported, "it cannot write an older layout without take_older_snapshot()");
+    }
+    /// Takes the place of on_message() for a message that an operator has skipped. It may answer the sender.
+    virtual void on_skipped(const Sequenced& message, Turn& turn) {
+        (void)message;
+        (void)turn;
+    }
 };
 
 /// A value's bytes, for messages that are plain structs.

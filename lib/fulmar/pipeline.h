@@ -40,6 +40,13 @@ class Pipeline final : public Application {
     /// new version may add stages in front, which begin empty.
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override;
+    /// A pipeline acts as the versions that all its stages can act as. The other three calls reach every
+    /// stage.
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override;
+    void on_version(std::uint32_t version) override;
+    [[nodiscard]] Result<bool> take_older_snapshot(
+        std::uint32_t version, SnapshotWriter& writer, std::size_t bytes_wanted) override;
+    void on_skipped(const Sequenced& message, Turn& turn) override;
 
   private:
     friend class Stage;

@@ -160,6 +160,12 @@ struct FollowerOptions {
     /// If true, the follower rehearses on the live order (fulmar/rehearsal.h), and tells the leader what it
     /// finds. It never writes, whatever `writes` says. It needs a `replica` name, and can have no folder.
     bool canary = false;
+    /// If true, a replica of an inactive version stays empty until `fulmar sequencer switch` hands over to
+    /// it. After an application's first switch, all its replicas do that.
+    bool awaits_switch = false;
+    /// If true, gateways neither wait for the application nor are refused because of it. The log records this
+    /// when all its running replicas say the same.
+    bool is_optional = false;
 };
 
 /// Runs one or more applications on the thread that polls. They are called in the order in which they were

@@ -30,6 +30,10 @@ class SequencerBench {
         int replicas = 2;
         std::uint32_t version = 1;
     };
+    struct UpgradeOptions {
+        std::uint32_t version = 2;
+        bool goes_back = true;  ///< If false, there is only one switch.
+    };
     struct Outcome {
         bool is_equal = true;
         std::string text;           ///< where and how replicas differ; empty if they agree
@@ -37,6 +41,7 @@ class SequencerBench {
         std::uint64_t outputs = 0;  ///< the number of messages that applications wrote into it
         std::uint64_t crashes = 0;
         std::uint64_t snapshots = 0;
+        std::uint64_t switches = 0;
     };
     using Factory = std::function<std::unique_ptr<Application>()>;
     /// Returns the next input, which may be any bytes. `number` counts 1, 2, 3 ...
@@ -50,6 +55,9 @@ class SequencerBench {
     SequencerBench& operator=(const SequencerBench&) = delete;
 
     void group(std::string_view name, Factory factory, GroupOptions options);
+    /// Gives a group a second build with a higher version, and switches between the two during the runs. The
+    /// switches are in place if that build can act as both versions, and hand-overs otherwise.
+    void upgrade(std::string_view name, Factory factory, UpgradeOptions options);
     void watch(Watch watch);
     /// Sequences `inputs` messages of a gateway, each once, while replicas crash and restart. Then all
     /// replicas catch up. Now and then the gateway disconnects and reopens, which applications see in

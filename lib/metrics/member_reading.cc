@@ -18,8 +18,9 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
         type == kPeerClockDifference) {
         return member.peers[key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey)];
     }
-    if (type >= sequencer::counter_type::kApplicationState &&
-        type <= sequencer::counter_type::kCanaryDifferences) {
+    if ((type >= sequencer::counter_type::kApplicationState &&
+            type <= sequencer::counter_type::kCanaryDifferences) ||
+        (type >= sequencer::counter_type::kActiveVersion && type <= sequencer::counter_type::kIsOptional)) {
         const std::string name(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
         return (type == sequencer::counter_type::kGatewayState ? member.gateways : member.applications)[name];
     }

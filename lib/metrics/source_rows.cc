@@ -72,9 +72,18 @@ SourceRow application_row(std::int32_t cluster, const std::string& name, const C
         .lag = values.known(of_source::kApplicationLag),
         .canaries = values.known(of_source::kCanaries),
         .canary_outputs = values.known(of_source::kCanaryOutputs),
-        .canary_differences = values.known(of_source::kCanaryDifferences)};
+        .canary_differences = values.known(of_source::kCanaryDifferences),
+        .active_version = values.known(of_source::kActiveVersion)};
     if (const auto age = values.known(of_source::kApplicationSnapshotAgeMs)) {
         row.snapshot_age = milliseconds(std::min(*age, INT64_MAX / milliseconds(1).ns));
+    }
+    if (const std::int64_t index = values.known(of_source::kStoppedAt).value_or(0); index > 0) {
+        add_matter(row, values.known(of_source::kIsOptional) > 0 ? Severity::kWarning : Severity::kCritical,
+            "its replicas throw; correct the build, or run `fulmar sequencer skip '" + name + "' " +
+                std::to_string(index) + "`");
+    }
+    if (values.known(of_source::kHandingOver) > 0) {
+        add_matter(row, Severity::kNotice, "it is handing over to another version");
     }
     if (const auto state = values.state<sequencer::ApplicationState>(of_source::kApplicationState)) {
         judge_application(row, *state, values);

@@ -30,6 +30,7 @@ struct SourceRow {
     std::optional<std::int64_t> canaries{};  ///< This and the next two are empty without a canary.
     std::optional<std::int64_t> canary_outputs{};
     std::optional<std::int64_t> canary_differences{};
+    std::optional<std::int64_t> active_version{};
     Severity severity = Severity::kNone;
     std::string matter{};
 };

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstring>
+#include <stdexcept>
 #include <string>
 
 #include "base/digest.h"
@@ -16,10 +17,26 @@ namespace fulmar::sim {
 class SequencerEngine final : public Application {
   public:
     /// differs_from: what it answers from this index on is one byte longer; 0: nothing is.
-    SequencerEngine(std::string who, std::uint64_t differs_from, SequencerOracle& oracle)
-        : who_(std::move(who)), differs_from_(differs_from), oracle_(oracle) {}
+    SequencerEngine(
+        std::string who, std::uint64_t differs_from, std::uint32_t oldest, SequencerOracle& oracle)
+        : who_(std::move(who)), differs_from_(differs_from), oldest_(oldest), oracle_(oracle) {}
 
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { return oldest_; }
+    [[nodiscard]] Result<bool> take_older_snapshot(
+        std::uint32_t /*version*/, SnapshotWriter& writer, std::size_t bytes_wanted) override {
+        return take_snapshot(writer, bytes_wanted);
+    }
+    void on_skipped(const Sequenced& message, Turn& turn) override {
+        state_.skipped = static_cast<std::uint32_t>(message.index);
+        mix(state_.skipped);
+        on_message(message, turn);
+    }
     void on_message(const Sequenced& message, Turn& turn) override {
+        if (const std::uint64_t from = oracle_.options().poison_from;
+            from != 0 && message.index >= from && state_.skipped == 0 && !message.is_refused) {
+            oracle_.versions().on_throw(message.index);
+            throw std::runtime_error("poison");
+        }
         oracle_.on_message(who_, message);
         mix(message.index);
         mix(base::digest(message.bytes));
@@ -27,8 +44,8 @@ class SequencerEngine final : public Application {
             return;
         }
         answer(message.index, turn);
-        if (state_.hash % 8 == 0) {
-            turn.publish(bytes_of(state_));
+        if (state_.hash % 8 < turn.version()) {
+            turn.publish(bytes_of(output(turn, false)));
         }
         if (state_.hash % 16 < 3) {
             constexpr std::uint64_t kLongestNs = 20'000'000;
@@ -43,7 +60,7 @@ class SequencerEngine final : public Application {
         ++state_.timers;
         mix(timer);
         mix(static_cast<std::uint64_t>(turn.time_ns()));
-        turn.publish(bytes_of(state_));
+        turn.publish(bytes_of(output(turn, false)));
     }
     void on_source(const SequencerSource& source, SourceEvent event, Turn& /*turn*/) override {
         mix(source.id);
@@ -68,12 +85,19 @@ class SequencerEngine final : public Application {
   private:
     struct State {
         std::uint64_t hash = 0;
-        std::uint64_t timers = 0;
+        std::uint32_t timers = 0;
+        std::uint32_t skipped = 0;  // its index
     };
+
+    [[nodiscard]] State output(const Turn& turn, bool is_of_skip) const {
+        return {
+            state_.hash << 16 | (is_of_skip ? 0x100U : 0U) | turn.version(), state_.timers, state_.skipped};
+    }
 
     void answer(std::uint64_t index, Turn& turn) const {
         std::array<std::byte, sizeof state_ + 1> bytes{};
-        std::memcpy(bytes.data(), &state_, sizeof state_);
+        const State told = output(turn, index == state_.skipped);
+        std::memcpy(bytes.data(), &told, sizeof told);
         const bool differs = differs_from_ != 0 && index >= differs_from_;
         turn.reply(std::span(bytes).first(sizeof state_ + (differs ? 1 : 0)));
     }
@@ -81,6 +105,7 @@ class SequencerEngine final : public Application {
 
     const std::string who_;
     const std::uint64_t differs_from_;
+    const std::uint32_t oldest_;
     SequencerOracle& oracle_;
     State state_;
 };

@@ -67,11 +67,12 @@ std::string GatewayLife::missing() const {
 }
 
 ReplicaLife::ReplicaLife(Client& client, const std::string& who, FollowerOptions options,
-    SnapshotShelf::Files& files, std::uint64_t differs_from, SequencerOracle& oracle)
+    SnapshotShelf::Files& files, std::uint64_t differs_from, SequencerOracle& oracle,
+    sequencer::VersionRange build)
     : files_(files),
-      engine_(who, differs_from, oracle),
+      engine_(who, differs_from, build.oldest, oracle),
       core_(client, std::move(options), std::make_unique<SnapshotShelf>(files)) {
-    core_.add("engine", 1, engine_);
+    core_.add("engine", build.newest, engine_);
 }
 
 int ReplicaLife::poll(Instant now) {

@@ -59,7 +59,7 @@ class ReplicaLife final : public SimProcess::Life {
   public:
     /// differs_from: of its engine.
     ReplicaLife(Client& client, const std::string& who, FollowerOptions options, SnapshotShelf::Files& files,
-        std::uint64_t differs_from, SequencerOracle& oracle);
+        std::uint64_t differs_from, SequencerOracle& oracle, sequencer::VersionRange build = {1, 1});
 
     int poll(Instant now) override;
     [[nodiscard]] std::string end() const override { return core_.error() ? core_.error()->message : ""; }

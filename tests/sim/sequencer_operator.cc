@@ -64,6 +64,12 @@ void OperatorLife::begin(Instant now) {
     next_ = now + milliseconds(draws_.between(5, 60));
     if (oracle_.is_held() && (is_stopping_ || draws_.chance(0.3))) {
         command_ = {.verb = ControlVerb::kContinue, .replica = ""};
+    } else if (const std::uint64_t poison = oracle_.versions().poison(); poison != 0) {
+        command_ = {.verb = ControlVerb::kSkip, .replica = std::to_string(poison)};
+    } else if (!is_stopping_ && oracle_.options().switches && draws_.chance(0.8)) {
+        const bool cancels = oracle_.versions().is_handing_over() && draws_.chance(0.5);
+        command_ = {.verb = cancels ? ControlVerb::kCancelSwitch : ControlVerb::kSwitch,
+            .replica = oracle_.versions().active() == 1 ? "2" : "1"};
     } else if (!is_stopping_) {
         command_ = {.verb = draws_.chance(0.5) ? ControlVerb::kPromote : ControlVerb::kSnapshot,
             .replica = draws_.chance(0.3) ? "" : replicas_[draws_.below(replicas_.size())]};
@@ -71,7 +77,7 @@ void OperatorLife::begin(Instant now) {
         return;
     }
     command_.committed = oracle_.committed();
-    timeout_ns_ = milliseconds(draws_.between(20, 200)).ns;
+    timeout_ns_ = milliseconds(draws_.between(20, command_.verb == ControlVerb::kSwitch ? 600 : 200)).ns;
     give_up_at_ = now + nanoseconds(timeout_ns_) + kAnswerPatience;
     ++number_;
     oracle_.note("the operator gives command " + std::to_string(static_cast<int>(command_.verb)) + " to '" +

@@ -1,5 +1,5 @@
-/// An operator of a simulated sequencer: promotes standbys, has replicas store snapshots, and lets an
-/// application go on that is held.
+/// An operator of a simulated sequencer: switches versions, skips messages, promotes standbys, has replicas
+/// store snapshots, and lets an application go on that is held.
 /// threads: one.
 #pragma once
 

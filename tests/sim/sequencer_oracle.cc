@@ -70,6 +70,14 @@ void SequencerOracle::judge(std::span<const std::byte> message) {
         kept_index_ = std::max(kept_index_.value_or(0), kept->get<"atIndex">());
         return;
     }
+    if (const auto changed = sbe::Decoder<sequencer::RuleChanged>::decode(message)) {
+        note("the engine " + sequencer::change_of(*changed).text());
+        const std::string wrong = versions_.on_change(sequencer::change_of(*changed), index_);
+        return wrong.empty() ? void() : fail(wrong);
+    }
+    if (const auto registered = sbe::Decoder<sequencer::Registered>::decode(message)) {
+        versions_.on_registered(registered->get<"version">());
+    }
     const auto is_canarys = [](const auto& entry) {
         return entry && entry->template data<"replica">() == kCanary;
     };
@@ -172,6 +180,13 @@ void SequencerOracle::judge_message(const Sequenced& message, const Source& sour
                  " is none that it wrote under that number");
         }
         return;
+    }
+    if (options_.switches) {
+        const std::string wrong = versions_.on_output(
+            message.cause, std::to_integer<std::uint32_t>(message.bytes[0]), message.bytes[1] != std::byte{});
+        if (!wrong.empty()) {
+            return fail(wrong);
+        }
     }
     if (is_held() && message.cause > votes_.held_at()) {
         return fail("index " + std::to_string(message.index) + " answers index " +
@@ -317,10 +332,7 @@ void SequencerOracle::judge_done(const Command& command) {
                               "' has a new snapshot, and the log has none of it");
             }
             break;
-        case sequencer::ControlVerb::kContinue:
-        case sequencer::ControlVerb::kRetire:
-        case sequencer::ControlVerb::kDropSnapshot:
-        case sequencer::ControlVerb::kHalt: break;
+        default: break;
     }
 }
 

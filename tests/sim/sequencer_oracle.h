@@ -20,6 +20,7 @@
 #include "fulmar/application.h"
 #include "fulmar/sbe/decoder.h"
 #include "sequencer/order/schema.h"
+#include "tests/sim/sequencer_versions.h"
 #include "tests/sim/sequencer_votes.h"
 #include "tests/sim/verdict.h"
 
@@ -36,6 +37,10 @@ class SequencerOracle {
         bool holds_even = false;
         /// Returns the true time, if the members' clocks show it.  units: ns since 1970
         std::function<std::int64_t()> true_time_ns;
+        /// The operator switches versions. Each output then begins with its version, and with 1 if it is of a
+        /// skip.
+        bool switches = false;
+        std::uint64_t poison_from = 0;  ///< Replicas throw at the first input from this index on. 0: never.
     };
     /// What an operator wants of the application, of one replica or of any.
     struct Command {
@@ -102,6 +107,7 @@ class SequencerOracle {
 
     [[nodiscard]] const Counts& counts() const { return counts_; }
     [[nodiscard]] const SequencerVotes& votes() const { return votes_; }
+    [[nodiscard]] SequencerVersions& versions() { return versions_; }
     /// The application waits for an operator.
     [[nodiscard]] bool is_held() const { return votes_.held_at() != 0; }
     [[nodiscard]] std::int64_t committed() const { return committed_(); }
@@ -167,6 +173,7 @@ class SequencerOracle {
     const Options options_;
     const std::function<std::int64_t()> committed_;
     SequencerVotes votes_;
+    SequencerVersions versions_;
     std::size_t answer_length_ = 0;                  // behind the first difference; 0: there is none
     std::set<std::string> opened_;                   // the application's replicas that have written
     std::map<std::string, std::int64_t> snapshots_;  // of these, the newest one's position

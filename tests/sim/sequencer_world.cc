@@ -48,6 +48,8 @@ class SequencerGuests final : public ClusterGuests {
           gone_draws_(seed, 61),
           level_draws_(seed, 79),
           has_canary_(seed % 5 == 2),
+          switches_(seed % 5 == 3),
+          hands_over_(switches_ && seed % 3 != 0),
           counts_(counts) {}
 
     void configure(cluster::MemberOptions& member) override;
@@ -66,6 +68,7 @@ class SequencerGuests final : public ClusterGuests {
         std::unique_ptr<SimProcess> process;
         Scheduler::Id id = 0;
         SnapshotShelf::Files files;
+        sequencer::VersionRange build{1, 2};
         bool has_left = false;   ///< it does not come back
         bool lacks_log = false;  ///< no member had the log from where its snapshot ends
     };
@@ -77,6 +80,7 @@ class SequencerGuests final : public ClusterGuests {
     Guest& add(std::string name, Node& node, const std::function<SimProcess::Begin(Guest&)>& begin);
     void add_gateway(const std::string& name);
     void add_replica(const std::string& name, bool is_standby);
+    void add_build(const std::string& name, bool is_standby, sequencer::VersionRange build);
     void add_canary();
     void add_operator();
     void add_observer(const std::string& name);
@@ -98,6 +102,8 @@ class SequencerGuests final : public ClusterGuests {
     base::Prng gone_draws_;
     base::Prng level_draws_;
     const bool has_canary_;
+    const bool switches_;
+    const bool hands_over_;
     std::array<std::uint64_t, kSequencerCounts>& counts_;
     std::string members_;
     const ClusterStage* stage_ = nullptr;
@@ -124,10 +130,14 @@ void SequencerGuests::configure(cluster::MemberOptions& member) {
     // The log stays whole, for who begins with it.
     member.log_term_length = 256 * 1024;
     member.segment_length = 4 * 1024 * 1024;
-    member.first_level = level_draws_.chance(0.35) ? cluster::Level::kFirst : cluster::kNewestLevel;
+    member.first_level =
+        level_draws_.chance(0.35) && !switches_ ? cluster::Level::kFirst : cluster::kNewestLevel;
     member.authenticator = &names_authenticator();
     member.admins = {std::string(OperatorLife::kName)};
-    if (more_draws_.chance(0.4)) {
+    options_.switches = switches_;
+    if (switches_) {
+        options_.poison_from = more_draws_.chance(0.3) ? 1 + more_draws_.below(800) : 0;
+    } else if (more_draws_.chance(0.4)) {
         options_.differs_from = 1 + more_draws_.below(800);
         options_.holds_even = more_draws_.chance(0.5);
         leader.on_divergence =
@@ -166,7 +176,7 @@ void SequencerGuests::enter(const ClusterStage& stage) {
     if (more_draws_.chance(0.5)) {
         add_replica("standby", true);
     }
-    if (more_draws_.chance(0.7) || options_.differs_from != 0) {
+    if (more_draws_.chance(0.7) || options_.differs_from != 0 || switches_) {
         add_operator();
     }
     if (draws_.chance(0.3)) {
@@ -234,19 +244,28 @@ void SequencerGuests::add_gateway(const std::string& name) {
 }
 
 void SequencerGuests::add_replica(const std::string& name, bool is_standby) {
+    add_build(name, is_standby, {1, switches_ && !hands_over_ ? 2U : 1U});
+    if (hands_over_ && !is_standby) {
+        add_build(name + "2", false, {2, 2});
+    }
+}
+
+void SequencerGuests::add_build(const std::string& name, bool is_standby, sequencer::VersionRange build) {
     Node& node = any_node();
     FollowerOptions follower;
     follower.sequencer = options(node, "engine/" + name);
     follower.replica = name;
     follower.writes = !is_standby;
+    follower.awaits_switch = hands_over_;
     replicas_.push_back(name);
     // The first two differ from each other.
     const bool differs = replicas_.size() < 3 ? replicas_.size() == 1 : more_draws_.chance(0.5);
     const std::uint64_t differs_from = differs ? options_.differs_from : 0;
-    (void)add("engine/" + name, node, [this, follower, differs_from](Guest& guest) {
+    (void)add("engine/" + name, node, [this, follower, differs_from, build](Guest& guest) {
+        guest.build = build;
         return [this, follower, differs_from, &guest](Client& client) {
-            return std::make_unique<ReplicaLife>(
-                client, "engine/" + follower.replica, follower, guest.files, differs_from, *oracle_);
+            return std::make_unique<ReplicaLife>(client, "engine/" + follower.replica, follower, guest.files,
+                differs_from, *oracle_, guest.build);
         };
     });
 }
@@ -362,7 +381,7 @@ std::string SequencerGuests::missing(const Guest& guest) const {
     const SimProcess::Life* life = guest.process->life();
     // Members that have lost their disks begin anew with a snapshot, and keep the log for those that write.
     const std::string& name = guest.process->name();
-    if (guest.has_left ||
+    if (guest.has_left || !guest.build.has(oracle_->versions().active()) ||
         (guest.lacks_log && (name == "engine/standby" || name == SequencerOracle::kCanary))) {
         return "";
     }
@@ -455,6 +474,10 @@ void SequencerGuests::check_end() {
     count(SequencerCount::kAskedSnapshot, log.snapshots);
     count(SequencerCount::kTrueTime, log.true_times);
     count(SequencerCount::kDiverged, log.diverged);
+    count(SequencerCount::kSwitchedInPlace, oracle_->versions().count(sequencer::ChangeKind::kInPlace));
+    count(SequencerCount::kHandedOver, oracle_->versions().count(sequencer::ChangeKind::kDone));
+    count(SequencerCount::kHandOverCancelled, oracle_->versions().count(sequencer::ChangeKind::kCancelled));
+    count(SequencerCount::kSkipped, oracle_->versions().count(sequencer::ChangeKind::kSkipped));
     count(SequencerCount::kHeld, oracle_->votes().times_held());
     count(SequencerCount::kContinued, oracle_->votes().times_continued());
 }

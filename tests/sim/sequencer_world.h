@@ -40,6 +40,10 @@ enum class SequencerCount : std::uint8_t {
     kContinued,
     kTrueTime,
     kCanaryOutput,
+    kSwitchedInPlace,
+    kHandedOver,
+    kHandOverCancelled,
+    kSkipped,
     kCount,
 };
 inline constexpr std::size_t kSequencerCounts = static_cast<std::size_t>(SequencerCount::kCount);
@@ -47,7 +51,8 @@ inline constexpr std::array<std::string_view, kSequencerCounts> kSequencerCountN
     "published", "timer_fired", "refused", "source_opened", "source_gone", "tick", "gateway_killed",
     "gateway_doubled", "replica_killed", "replica_closed", "observer_killed", "lagged",
     "replica_snapshot_loaded", "feed_replay", "feed_left_behind", "promoted", "asked_snapshot",
-    "replica_diverged", "application_held", "application_continued", "true_time", "canary_output"};
+    "replica_diverged", "application_held", "application_continued", "true_time", "canary_output",
+    "switched_in_place", "handed_over", "hand_over_cancelled", "skipped"};
 
 struct SequencerWorldResult {
     ClusterWorldResult cluster;

@@ -14,7 +14,8 @@ const count = (title, key) => column(title, key, 'number', countText);
 const ofSequencer = each => ({...each, isShown: rows => rows.some(row => row.index !== null)});
 const ofCanaries = each => ({...each, isShown: rows => rows.some(row => row.canaries)});
 const clockDifference = seconds => seconds ? (seconds < 0 ? '−' : '+') + timeText(Math.abs(seconds)) : '–';
-const versions = (lowest, row) => lowest === null ? '–' : [...new Set([lowest, row.highest_version])].join(' to ');
+const versions = (lowest, row) => lowest === null ? '–' : [...new Set([lowest, row.highest_version])].join(' to ') +
+    (lowest !== row.highest_version && Number.isInteger(row.active_version) ? ` (${row.active_version} active)` : '');
 const channelWithPurpose = (channel, row) => row.purpose ?
     element('span', {title: channel}, element('b', {}, row.purpose), ' ', /(?:endpoint|control)=([^|]*)/.exec(channel)?.[1] ?? '') : channel;
 const sourcesWith = role => overview => overview.sources.filter(row => row.role === role);

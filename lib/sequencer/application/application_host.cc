@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/plant.h"
 #include "sequencer/order/batch.h"
+#include "sequencer/order/keeping_schema.h"
 #include "sequencer/order/refusal.h"
 #include "sequencer/order/sequenced.h"
 
@@ -89,6 +90,8 @@ Status ApplicationHost::apply(std::span<const std::byte> message, std::int64_t p
                     "the log has an event of kind " + std::to_string(header->template_id) +
                         ", which this program does not know: update it to the version of the cluster");
         }
+    } else {
+        on_unindexed(message);
     }
     if (applied) {
         FULMAR_SIM_ASSERT(position > position_, "each message of the log is applied once, in order");
@@ -108,6 +111,14 @@ Status ApplicationHost::apply_as(std::span<const std::byte> message) {
     return on(*event, message.subspan(event->encoded_length()));
 }
 
+void ApplicationHost::on_unindexed(std::span<const std::byte> entry) {
+    if (const auto changed = sbe::Decoder<RuleChanged>::decode(entry)) {
+        for (Replica* replica : running_) {
+            replica->on_change(changed->get<"application">(), change_of(*changed), index());
+        }
+    }
+}
+
 bool ApplicationHost::may_snapshot(const Replica& replica) const {
     return (FULMAR_PLANTED(kDivergedKept) ? !replica.error() : replica.may_write()) && is_running(replica);
 }
@@ -115,6 +126,10 @@ bool ApplicationHost::may_snapshot(const Replica& replica) const {
 void ApplicationHost::on_live() {
     // If wake() fails, the next apply() reports that.
     if (is_live_ || !wake() || !deferred_.empty()) {
+        return;
+    }
+    // A replica that is not live sends nothing, and has no effects outside the order.
+    if (std::ranges::any_of(running_, &Replica::is_taking_over) && !FULMAR_PLANTED(kWritesBeforeDone)) {
         return;
     }
     is_live_ = true;
@@ -219,8 +234,8 @@ Status ApplicationHost::on(const sbe::Decoder<Tick>& event, std::span<const std:
 Status ApplicationHost::on(const sbe::Decoder<StateHash>& event, std::span<const std::byte>) {
     FULMAR_TRY_VOID(order_.apply(event));
     notify([&](Replica& replica) {
-        if (replica.source() == event.get<"source">() && replica.version() == event.get<"version">()) {
-            replica.on_state_hash({event.get<"atIndex">(), event.get<"hash">()});
+        if (replica.source() == event.get<"source">()) {
+            replica.on_state_hash({event.get<"atIndex">(), event.get<"hash">(), event.get<"version">()});
         }
     });
     return Done{};

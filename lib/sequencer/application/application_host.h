@@ -64,6 +64,9 @@ class ApplicationHost {
     /// The host has applied everything that was in the log when it began to read. Only the first call after
     /// every application's first index reaches the applications.
     void on_live();
+    /// Lets the replicas run whose beginning has been reached. apply() does that too, and has the same
+    /// errors.
+    [[gnu::cold]] [[nodiscard]] Status wake();
 
     [[nodiscard]] const OrderState& order() const { return order_; }
     /// The last index that was applied.
@@ -99,8 +102,7 @@ class ApplicationHost {
     };
 
     void defer(const Deferred& deferred);
-    /// Lets the deferred replicas run whose index has been reached.
-    [[gnu::cold]] [[nodiscard]] Status wake();
+    [[gnu::cold, gnu::noinline]] void on_unindexed(std::span<const std::byte> entry);
 
     template <class M>
     [[nodiscard]] Status apply_as(std::span<const std::byte> message);

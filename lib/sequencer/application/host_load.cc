@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/plant.h"
 #include "sequencer/order/batch.h"
 #include "sequencer/order/source_fields.h"
 
@@ -126,7 +127,9 @@ Status HostLoad::on(const sbe::Decoder<SnapshotOutput>& output, std::span<const 
     }
     output_.insert(output_.end(), payload.begin(), payload.end());
     if (output_.size() == length) {
-        replica_->outbox_.add(output_, output.get<"to">(), output.get<"cause">());
+        if (!FULMAR_PLANTED(kPendingDropped) || version_ == replica_->version_) {
+            replica_->outbox_.add(output_, output.get<"to">(), output.get<"cause">());
+        }
         output_.clear();
     } else if (payload.empty()) {
         return refuse("a part of its message is missing");
@@ -141,9 +144,12 @@ Status HostLoad::on(const sbe::Decoder<SnapshotRun>& run, std::span<const std::b
 
 Status HostLoad::on(const sbe::Decoder<SnapshotApplication>&, std::span<const std::byte> payload) {
     replica_->hash_watch_.has_loaded_records = true;
+    // A newer version that hands over has written this one's layout.
+    const std::uint32_t layout =
+        replica_->is_taking_over() ? std::min(version_, replica_->version_) : version_;
     Status loaded = Done{};
     const Status called = Replica::try_call(
-        "load_snapshot", [&] { loaded = replica_->application_.load_snapshot(payload, version_); });
+        "load_snapshot", [&] { loaded = replica_->application_.load_snapshot(payload, layout); });
     loaded = called ? loaded : called;
     return loaded ? loaded : refuse("'" + replica_->group_ + "' rejects it: " + loaded.error().message);
 }

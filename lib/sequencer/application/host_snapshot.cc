@@ -146,11 +146,19 @@ Result<bool> HostSnapshot::prepare() {
 
 Result<bool> HostSnapshot::write_application() {
     ApplicationWriter writer(*this);
-    bool is_complete = false;
     ++empty_calls_;
-    const Status called = Replica::try_call(
-        "take_snapshot", [&] { is_complete = replica().application_.take_snapshot(writer, kStepBytes); });
+    Application& application = replica().application_;
+    const auto older = stage_ == Stage::kApplication ? older_reader() : std::nullopt;
+    Result<bool> taken = false;
+    const Status called = Replica::try_call(older ? "take_older_snapshot" : "take_snapshot", [&] {
+        taken = older ? application.take_older_snapshot(*older, writer, kStepBytes)
+                      : Result<bool>(application.take_snapshot(writer, kStepBytes));
+    });
+    const bool is_complete = taken && *taken;
     replica().has_unfinished_snapshot_ = !is_complete;
+    if (!taken) {
+        return failure(taken.error().message);
+    }
     if (!called) {
         is_stub_ = may_be_stub();
         return failure(called.error().message);
@@ -162,10 +170,18 @@ Result<bool> HostSnapshot::write_application() {
     return is_complete;
 }
 
+std::optional<std::uint32_t> HostSnapshot::older_reader() const {
+    const std::optional<RuleChange>& open = replica().hand_over();
+    return open && open->to < replica().version() ? std::optional(open->to) : std::nullopt;
+}
+
 /// Members purge the log before a snapshot of format version 2, so one that lacks the state must not succeed.
 Status HostSnapshot::end_application() {
     if (problem_) {
         return failure(*problem_);
+    }
+    if (older_reader()) {
+        return Done{};  // The older layout may have no place for what the hash covers.
     }
     const Replica::HashWatch& watch = replica().hash_watch_;
     if (has_head_ && calls_to_write_ == 0 && watch.of_empty && *watch.of_empty != watch.last) {

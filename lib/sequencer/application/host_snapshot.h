@@ -79,6 +79,8 @@ class HostSnapshot {
     void write_output(const Outbox::Message& message);
     [[nodiscard]] Result<bool> write_application();
     [[nodiscard]] Status end_application();
+    /// The older version for which the application writes, if it hands over to one.
+    [[nodiscard]] std::optional<std::uint32_t> older_reader() const;
     [[nodiscard]] bool may_be_stub() const { return may_be_stub_ && !replica().has_real_snapshots_; }
     [[nodiscard]] Replica& replica() const { return *replicas_[group_]; }
     [[nodiscard]] Unexpected<Error> failure(const std::string& why) const;

@@ -51,6 +51,7 @@ class Pipeline::Core::StageTurn final : public Turn {
         }
     }
     [[nodiscard]] std::size_t max_length() const override { return outer_.max_length(); }
+    [[nodiscard]] std::uint32_t version() const override { return outer_.version(); }
 
   private:
     void show(SourceId to, std::span<const std::byte> bytes) const {
@@ -118,6 +119,28 @@ void Pipeline::Core::on_live(std::uint64_t index) {
     }
 }
 
+std::optional<std::uint32_t> Pipeline::Core::oldest_version() const {
+    std::optional<std::uint32_t> oldest = last_->oldest_version();
+    for (const auto& each : stages_) {
+        const std::optional<std::uint32_t> own = each->oldest_version();
+        oldest = oldest && own ? std::max(oldest, own) : std::nullopt;
+    }
+    return oldest;
+}
+
+void Pipeline::Core::on_version(std::uint32_t version) {
+    for (std::size_t rank = size(); rank-- > 0;) {
+        stage(rank).on_version(version);
+    }
+}
+
+void Pipeline::Core::on_skipped(const Sequenced& message, Turn& turn) {
+    for (std::size_t rank = size(); rank-- > 0;) {
+        StageTurn each(*this, turn, rank, message.from);
+        each.stage().on_skipped(message, each);
+    }
+}
+
 void Pipeline::Core::pass(const Stage& from, const Sequenced& message) {
     if (turn_ == nullptr || &turn_->stage() != &from) {
         throw std::logic_error(
@@ -158,6 +181,23 @@ Status Pipeline::load_snapshot(std::span<const std::byte> record, std::uint32_t 
 }
 std::uint64_t Pipeline::state_hash() const {
     return core_->state_hash();
+}
+
+std::optional<std::uint32_t> Pipeline::oldest_version() const {
+    return core_->oldest_version();
+}
+
+void Pipeline::on_version(std::uint32_t version) {
+    core_->on_version(version);
+}
+
+Result<bool> Pipeline::take_older_snapshot(
+    std::uint32_t version, SnapshotWriter& writer, std::size_t bytes_wanted) {
+    return core_->take_older_snapshot(version, writer, bytes_wanted);
+}
+
+void Pipeline::on_skipped(const Sequenced& message, Turn& turn) {
+    core_->on_skipped(message, turn);
 }
 
 }  // namespace fulmar

@@ -26,10 +26,15 @@ class Pipeline::Core {
     void on_timer(std::uint64_t id, Turn& turn);
     void on_source(const SequencerSource& source, SourceEvent event, Turn& turn);
     void on_live(std::uint64_t index);
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const;
+    void on_version(std::uint32_t version);
+    void on_skipped(const Sequenced& message, Turn& turn);
     void pass(const Stage& from, const Sequenced& message);
 
     // ---- pipeline_state.cc
     [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted);
+    [[nodiscard]] Result<bool> take_older_snapshot(
+        std::uint32_t version, SnapshotWriter& writer, std::size_t bytes_wanted);
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version);
     [[nodiscard]] std::uint64_t state_hash() const;
 
@@ -42,6 +47,8 @@ class Pipeline::Core {
     [[nodiscard]] Application& stage(std::size_t rank) const {
         return rank == 0 ? *last_ : *stages_[stages_.size() - rank];
     }
+    /// A stage has written all its records. Returns whether it was the last one.
+    [[nodiscard]] bool finish_stage(SnapshotWriter& writer);
     [[nodiscard]] Status load_alias(std::span<const std::byte> record);
 
     const Stages stages_;

@@ -50,7 +50,18 @@ class Pipeline::Core::StageWriter final : public SnapshotWriter {
 
 bool Pipeline::Core::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
     StageWriter of_stage(*this, writer, saving_);
-    if (!stage(saving_).take_snapshot(of_stage, bytes_wanted) || ++saving_ < size()) {
+    return stage(saving_).take_snapshot(of_stage, bytes_wanted) && finish_stage(writer);
+}
+
+Result<bool> Pipeline::Core::take_older_snapshot(
+    std::uint32_t version, SnapshotWriter& writer, std::size_t bytes_wanted) {
+    StageWriter of_stage(*this, writer, saving_);
+    FULMAR_TRY(is_complete, stage(saving_).take_older_snapshot(version, of_stage, bytes_wanted));
+    return is_complete && finish_stage(writer);
+}
+
+bool Pipeline::Core::finish_stage(SnapshotWriter& writer) {
+    if (++saving_ < size()) {
         return false;
     }
     saving_ = 0;

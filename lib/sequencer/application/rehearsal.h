@@ -68,6 +68,16 @@ class Rehearsal final : private Application {
         return build_.load_snapshot(record, version);
     }
     [[nodiscard]] std::uint64_t state_hash() const override { return build_.state_hash(); }
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override {
+        return build_.oldest_version();
+    }
+    void on_version(std::uint32_t version) override { build_.on_version(version); }
+    void on_skipped(const Sequenced& message, Turn& turn) override {
+        if (admit()) {
+            comparison_.on_input(message);
+            build_.on_skipped(message, turn);
+        }
+    }
 
     Application& build_;
     const std::uint64_t to_;

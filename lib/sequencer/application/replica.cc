@@ -62,6 +62,7 @@ void Replica::report(const std::string& what) const {
 
 void Replica::stop(EndReason reason, std::uint64_t index, const std::string& why) {
     confirms_ = false;
+    guarded_from_ = 0;
     if (!error_) {
         error_.emplace(
             reason, "the application '" + group_ + "' ended at index " + std::to_string(index) + ": " + why);
@@ -70,7 +71,41 @@ void Replica::stop(EndReason reason, std::uint64_t index, const std::string& why
 
 void Replica::deliver(Sequenced& message) {
     message.answers = message.cause == 0 ? 0 : own_messages_.find(message.cause);
-    invoke(message.index, message.from, [&] { application_.on_message(message, *this); });
+    if (message.index >= guarded_from_) [[unlikely]] {
+        return deliver_guarded(message);
+    }
+    cause_ = message.index;
+    sender_ = message.from;
+    try {
+        application_.on_message(message, *this);
+    } catch (...) {
+        on_throw();
+    }
+    if (FULMAR_PLANTED(kSwitchedLate) && late_version_) {
+        act_as(*std::exchange(late_version_, std::nullopt), cause_);
+    }
+}
+
+void Replica::deliver_guarded(Sequenced& message) {
+    if (error_) {
+        return;
+    }
+    guard_next_skip(message.index + 1);
+    if (!std::ranges::binary_search(skipped_, message.index)) {
+        return deliver(message);
+    }
+    invoke(message.index, message.from, [&] { application_.on_skipped(message, *this); });
+}
+
+void Replica::on_throw() {
+    if (confirms_) {
+        std::uint64_t last = outbox_.next() - 1;
+        while (last >= outbox_.first() && outbox_.at(last).cause >= cause_) {
+            --last;
+        }
+        thrown_ = {cause_, last};
+    }
+    stop(EndReason::kApplicationFailed, cause_, "it " + describe_exception());
 }
 
 void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
@@ -243,7 +278,7 @@ void Replica::record_state(std::uint64_t index) {
         return;
     }
     FULMAR_SIM_ASSERT(index > compared_state().index, "the state is recorded once for an index");
-    StateAt state{.index = index};
+    StateAt state{.index = index, .version = version_};
     if (const Status hashed = try_call("state_hash", [&] { state.hash = sample_state(); }); !hashed) {
         return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
                       hashed.error().message);
@@ -255,7 +290,8 @@ void Replica::record_state(std::uint64_t index) {
 void Replica::on_state_hash(const StateAt& state) {
     // The first hash in the log for an index counts as the group's, like the first copy of a message.
     const auto own = std::ranges::find(states_, state.index, &StateAt::index);
-    if (state.index <= last_compared_ || own == states_.end() || divergence_) {
+    if (state.index <= last_compared_ || own == states_.end() || own->version != state.version ||
+        divergence_) {
         return;
     }
     last_compared_ = state.index;

@@ -25,6 +25,7 @@
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/outbox.h"
 #include "sequencer/order/own_messages.h"
+#include "sequencer/order/rules.h"
 
 namespace fulmar::sequencer {
 
@@ -36,10 +37,10 @@ class Replica final : private Turn {
     struct StateAt {
         std::uint64_t index = 0;
         std::uint64_t hash = 0;
+        std::uint32_t version = 0;
     };
 
-    Replica(std::string_view group, std::uint32_t version, Application& application)
-        : group_(group), version_(version), application_(application) {}
+    Replica(std::string_view group, std::uint32_t version, Application& application);
     Replica(const Replica&) = delete;
     Replica& operator=(const Replica&) = delete;
 
@@ -59,7 +60,8 @@ class Replica final : private Turn {
     // ---- for the code that sends this replica's output
 
     [[nodiscard]] const std::string& group() const { return group_; }
-    [[nodiscard]] std::uint32_t version() const { return version_; }
+    /// The version that it acts as.
+    [[nodiscard]] std::uint32_t version() const override { return version_; }
     /// The group's source id. It is 0 until the replica has read the group's opening in the log.
     [[nodiscard]] SourceId source() const { return source_; }
     /// The output that this replica has not yet seen in the order. While the replica lags, some of it is in
@@ -93,6 +95,31 @@ class Replica final : private Turn {
         stop(EndReason::kRetired, index,
             "an operator has retired it; if you start it again, it begins without its state");
     }
+
+    // ---- versions and skips (replica_rules.cc)
+
+    /// A message at which on_message has thrown, and the number of outputs with an earlier cause.
+    struct Throw {
+        std::uint64_t index = 0;
+        std::uint64_t outputs_before = 0;
+    };
+
+    [[nodiscard]] VersionRange versions() const { return versions_; }
+    /// The replica obeys the log's changes for this application.
+    void set_application(ApplicationId id) { application_id_ = id; }
+    /// Call it before the application gets the state of `position`. It acts as `version` if it can, and as
+    /// its own otherwise. If that position is inside a hand-over to this version, it takes over.
+    void begin_under(const Rules& rules, std::uint32_t version, std::int64_t position);
+    /// A rehearsal keeps its version, unless this is called.
+    void rehearse_switches() { rehearses_switches_ = true; }
+    void on_change(ApplicationId application, const RuleChange& change, std::uint64_t index);
+    /// It has followed the rules up to this log position.
+    [[nodiscard]] std::int64_t rules_read() const { return rules_read_; }
+    /// The hand-over whose end it has not read yet.
+    [[nodiscard]] const std::optional<RuleChange>& hand_over() const { return hand_over_; }
+    [[nodiscard]] bool is_taking_over() const { return hand_over_ && hand_over_->to == version_; }
+    /// Its index is 0 unless a skip would help.
+    [[nodiscard]] const Throw& thrown() const { return thrown_; }
 
     // ---- events of the log, from the ApplicationHost. Time advances once for each index, before its event.
 
@@ -167,6 +194,14 @@ class Replica final : private Turn {
     [[nodiscard]] std::uint64_t sample_state();
     [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application) const;
     void deliver(Sequenced& message);
+    /// Delivers a message that may be skipped, or nothing if the replica has ended.
+    [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);
+    /// Call it only in a catch block.
+    [[gnu::cold, gnu::noinline]] void on_throw();
+    void guard_next_skip(std::uint64_t from);
+    void act_as(std::uint32_t version, std::uint64_t index);
+    /// Returns false if the change makes this replica's state useless.
+    [[nodiscard]] bool follow(const RuleChange& change);
     void compare(const Sequenced& logged);
     [[gnu::noinline]] void show_to_comparison(const Sequenced& logged);
     /// Returns this replica's output that the refusal is about, if it has one.
@@ -185,7 +220,7 @@ class Replica final : private Turn {
     [[gnu::cold, gnu::noinline]] void stop(EndReason reason, std::uint64_t index, const std::string& why);
 
     const std::string group_;
-    const std::uint32_t version_;
+    std::uint32_t version_;
     Application& application_;
     SourceId source_ = 0;
     bool confirms_ = true;  // it may write, and does not rehearse
@@ -207,6 +242,16 @@ class Replica final : private Turn {
     HashWatch hash_watch_;
     Comparison* comparison_ = nullptr;
     std::function<void(const Error&)> on_error_;
+
+    std::uint64_t guarded_from_ = UINT64_MAX;  // the next skipped index; 0 once the replica has ended
+    std::vector<std::uint64_t> skipped_;
+    VersionRange versions_;
+    ApplicationId application_id_ = 0;
+    std::int64_t rules_read_ = 0;
+    std::optional<RuleChange> hand_over_;
+    bool rehearses_switches_ = false;
+    std::optional<std::uint32_t> late_version_;  // only for a planted bug
+    Throw thrown_;
 };
 
 }  // namespace fulmar::sequencer

@@ -3,7 +3,7 @@
 ///
 ///     kind:u32  length:u32  bytes  padding to 8
 ///
-/// kBegin comes first, then kSnapshot and kEntry any number of times, and kEnd last.
+/// The order is kRule, kBegin, kSnapshot, kEntry, kEnd. Only kBegin and kEnd come exactly once.
 /// threads: values.
 #pragma once
 
@@ -20,7 +20,8 @@ enum class FrameKind : std::uint32_t {
     kBegin = 0x7061'7401,  ///< a Begin
     kSnapshot,             ///< the next bytes of a snapshot's file (host_snapshot.h)
     kEntry,                ///< the next message of the log
-    kEnd,  ///< It is empty at the log's end. Otherwise it has an error, and may come at any time.
+    kEnd,   ///< It is empty at the log's end. Otherwise it has an error, and may come at any time.
+    kRule,  ///< a RuleChanged of the application, from anywhere in the log
 };
 
 /// Its numbers are little-endian.
@@ -30,6 +31,7 @@ struct Begin {
     std::int64_t time_ns = 0;      ///< of that index
     /// 1: the application begins empty. The snapshot then holds only the order, at or before `index`.
     std::uint64_t is_empty = 0;
+    std::int64_t position = 0;  ///< of the state with which the application begins
 };
 
 inline constexpr std::size_t kFrameHeader = 8;

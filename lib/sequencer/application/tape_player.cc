@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/printable.h"
+#include "sequencer/order/keeping_schema.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -51,6 +52,7 @@ void TapePlayer::take(std::span<const std::byte> bytes) {
 
 Status TapePlayer::play(tape::FrameKind kind, std::span<const std::byte> bytes) {
     switch (kind) {
+        case tape::FrameKind::kRule: return take_rule(bytes);
         case tape::FrameKind::kBegin: return begin(bytes);
         case tape::FrameKind::kSnapshot: return load(bytes);
         case tape::FrameKind::kEntry:
@@ -68,12 +70,37 @@ Status TapePlayer::play(tape::FrameKind kind, std::span<const std::byte> bytes) 
     return unreadable_tape();
 }
 
+Status TapePlayer::take_rule(std::span<const std::byte> bytes) {
+    const auto entry = sbe::Decoder<RuleChanged>::decode(bytes);
+    if (!entry || load_) {
+        return unreadable_tape();
+    }
+    rehearsal_.replica().set_application(entry->get<"application">());
+    rules_.apply(change_of(*entry));
+    return Done{};
+}
+
+/// A build follows the log's switches if its own version has taken part in one. Otherwise that is on trial.
+void TapePlayer::choose_version() {
+    Replica& replica = rehearsal_.replica();
+    std::uint32_t version = replica.version();
+    const auto changes = rules_.changes();
+    if (std::ranges::any_of(changes, [version](const RuleChange& each) {
+            return each.is_switch() && (each.to == version || each.from == version);
+        })) {
+        replica.rehearse_switches();
+        version = rules_.version_at(begin_.position).value_or(version);
+    }
+    replica.begin_under(rules_, version, begin_.position);
+}
+
 Status TapePlayer::begin(std::span<const std::byte> bytes) {
     if (load_ || bytes.size() != sizeof begin_) {
         return unreadable_tape();
     }
     std::memcpy(&begin_, bytes.data(), sizeof begin_);
     from_ = std::max(from_, begin_.index + 1);
+    choose_version();
     rehearsal_.replica().set_max_length(std::min<std::uint64_t>(begin_.max_length, kMessageLengthMax));
     if (begin_.is_empty != 0) {
         load_.emplace(order_only_);

@@ -39,6 +39,8 @@ class TapePlayer {
     [[nodiscard]] Status begin(std::span<const std::byte> bytes);
     [[nodiscard]] Status load(std::span<const std::byte> bytes);
     [[nodiscard]] Status finish_load();
+    [[nodiscard]] Status take_rule(std::span<const std::byte> bytes);
+    void choose_version();
     /// Says why a replay without a fault proves nothing, or less than was asked for.
     [[nodiscard]] std::optional<Error> shortfall() const;
 
@@ -47,6 +49,7 @@ class TapePlayer {
     ApplicationHost host_;
     Rehearsal rehearsal_;
     tape::Begin begin_;
+    Rules rules_;
     ApplicationHost order_only_;  // loads the snapshot if the application begins empty
     std::optional<HostLoad> load_;
     bool is_loaded_ = false;

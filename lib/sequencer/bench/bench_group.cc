@@ -60,8 +60,8 @@ std::optional<Output> copy_of(const Outbox& outbox, std::uint64_t number) {
 }  // namespace
 
 BenchGroup::BenchGroup(std::string_view name, SequencerBench::Factory factory,
-    const SequencerBench::GroupOptions& options, std::uint64_t seed)
-    : name_(name), factory_(std::move(factory)), version_(options.version), random_(seed) {
+    const SequencerBench::GroupOptions& options, std::uint64_t seed, ApplicationId id)
+    : name_(name), id_(id), builds_{{std::move(factory), {options.version, options.version}}}, random_(seed) {
     FULMAR_ASSERT(options.replicas > 0, "a group has replicas");
     processes_.resize(static_cast<std::size_t>(options.replicas));
 }
@@ -76,9 +76,9 @@ void BenchGroup::record_failure(const std::string& what) {
     }
 }
 
-std::unique_ptr<Application> BenchGroup::make_application() {
+std::unique_ptr<Application> BenchGroup::make_application(const Build& build) {
     std::unique_ptr<Application> application;
-    const Status made = Replica::try_call("the factory", [&] { application = factory_(); });
+    const Status made = Replica::try_call("the factory", [&] { application = build.factory(); });
     if (application == nullptr) {
         record_failure("A replica of '" + name_ + "' cannot start: " +
                        (made ? "the factory returned null" : made.error().message) + "\n");
@@ -88,21 +88,38 @@ std::unique_ptr<Application> BenchGroup::make_application() {
 
 void BenchGroup::start(std::size_t replica, const BenchLog& log) {
     FULMAR_ASSERT(!is_up(replica), "only a replica that is down is started");
+    const Build& build = build_for(version_at(INT64_MAX));
+    const Snapshot* snapshot =
+        snapshots_.empty() || random_.chance(0.2) ? nullptr : &snapshots_[random_.below(snapshots_.size())];
+    if (since_switch_ && !rules_.can_replay(build.versions, snapshot == nullptr ? 0 : snapshot->position)) {
+        snapshot = &*since_switch_;
+    }
+    launch(replica, build, version_at(snapshot == nullptr ? 0 : snapshot->position), snapshot, log);
+}
+
+void BenchGroup::launch(std::size_t replica, const Build& build, std::uint32_t version, const Snapshot* from,
+    const BenchLog& log) {
     Process& process = processes_[replica];
-    process.application = make_application();
+    process.host.reset();
+    process.application = make_application(build);
     if (process.application == nullptr) {
         return;
     }
     process.host = std::make_unique<ApplicationHost>();
-    process.host->add(name_, version_, *process.application);
+    Replica& added = process.host->add(name_, build.versions.newest, *process.application);
+    added.set_application(id_);
+    added.begin_under(rules_, version, from == nullptr ? 0 : from->position);
     process.read = 0;
     process.live_at = log.committed().size();
     process.equal_index = 0;
     std::string text = "replica " + std::to_string(replica + 1);
-    if (snapshots_.empty() || random_.chance(0.2)) {
+    if (builds_.size() > 1) {
+        text += " of build " + std::to_string(build.versions.newest);
+    }
+    if (from == nullptr) {
         text += ", which read the order from index 1";
     } else {
-        const Snapshot& snapshot = snapshots_[random_.below(snapshots_.size())];
+        const Snapshot& snapshot = *from;
         text += ", which restarted from the snapshot at index " + std::to_string(snapshot.index);
         HostLoad load(*process.host);
         if (const Status loaded = load.take(snapshot.file); !loaded) {
@@ -137,6 +154,9 @@ void BenchGroup::read(std::size_t replica, const BenchLog& log, std::size_t entr
             process.host->on_live();
         }
         check(process, log);
+        if (process.host->replicas().front()->hand_over()) {
+            continue;  // Two versions have a state here.
+        }
         if (process.read % kCompareEvery == 0 && finding_.empty()) {
             compare_state(process);
         }
@@ -214,17 +234,27 @@ void BenchGroup::compare_state(Process& process) {
     }
 }
 
-void BenchGroup::take_snapshot(Process& process, const BenchLog& log) {
-    Snapshot snapshot{process.read, process.host->index(), {}, process.incarnation};
+std::optional<BenchGroup::Snapshot> BenchGroup::write_snapshot(Process& process) {
+    Snapshot snapshot{process.read, process.host->index(), {}, process.incarnation, process.host->position()};
     HostSnapshot taking(*process.host);
     for (bool is_complete = false; !is_complete;) {
         const auto done = taking.step(snapshot.file);
         if (!done) {
-            return record_finding(done.error().message + "\n");
+            record_finding(done.error().message + "\n");
+            return std::nullopt;
         }
         is_complete = *done;
     }
     ++snapshots_taken_;
+    return snapshot;
+}
+
+void BenchGroup::take_snapshot(Process& process, const BenchLog& log) {
+    std::optional<Snapshot> written = write_snapshot(process);
+    if (!written) {
+        return;
+    }
+    Snapshot& snapshot = *written;
     const auto same = std::ranges::find(snapshots_, snapshot.read, &Snapshot::read);
     if (same == snapshots_.end()) {
         snapshots_.push_back(std::move(snapshot));
@@ -238,13 +268,17 @@ void BenchGroup::take_snapshot(Process& process, const BenchLog& log) {
 
 void BenchGroup::report_snapshots(const Snapshot& one, const Snapshot& other, const BenchLog& log) {
     // Snapshots include the outbox, so the difference may be a message. That makes a better report.
-    const std::unique_ptr<Application> applications[] = {make_application(), make_application()};
+    const std::uint32_t version = version_at(one.position);
+    const Build& build = build_for(version);
+    const std::unique_ptr<Application> applications[] = {make_application(build), make_application(build)};
     if (!finding_.empty()) {
         return;
     }
     ApplicationHost hosts[2];
     for (int i = 0; i < 2; ++i) {
-        hosts[i].add(name_, version_, *applications[i]);
+        hosts[i]
+            .add(name_, build.versions.newest, *applications[i])
+            .begin_under(rules_, version, one.position);
         (void)HostLoad(hosts[i]).take((i == 0 ? one : other).file);
     }
     const Outbox& first = hosts[0].replicas().front()->outbox();

@@ -22,7 +22,12 @@ namespace fulmar::sequencer {
 class BenchGroup {
   public:
     BenchGroup(std::string_view name, SequencerBench::Factory factory,
-        const SequencerBench::GroupOptions& options, std::uint64_t seed);
+        const SequencerBench::GroupOptions& options, std::uint64_t seed, ApplicationId id);
+
+    void upgrade(SequencerBench::Factory factory, const SequencerBench::UpgradeOptions& options);
+    /// Now and then it switches to the other version, if there is one.
+    void draw_switch(BenchLog& log);
+    [[nodiscard]] std::uint64_t switches() const { return switches_; }
 
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] std::size_t size() const { return processes_.size(); }
@@ -51,6 +56,10 @@ class BenchGroup {
     [[nodiscard]] std::uint64_t snapshots() const { return snapshots_taken_; }
 
   private:
+    struct Build {
+        SequencerBench::Factory factory;
+        VersionRange versions;
+    };
     struct Process {
         std::unique_ptr<Application> application;
         std::unique_ptr<ApplicationHost> host;
@@ -64,6 +73,7 @@ class BenchGroup {
         std::uint64_t index = 0;
         std::vector<std::byte> file;
         int incarnation = 0;
+        std::int64_t position = 0;
     };
     struct Computed {
         int incarnation = 0;
@@ -75,7 +85,21 @@ class BenchGroup {
     };
 
     /// Returns null after it has recorded why the factory made nothing.
-    [[nodiscard]] std::unique_ptr<Application> make_application();
+    [[nodiscard]] std::unique_ptr<Application> make_application(const Build& build);
+    /// Starts a process as this version, from the snapshot or else empty. It stays down if the factory fails.
+    void launch(std::size_t replica, const Build& build, std::uint32_t version, const Snapshot* from,
+        const BenchLog& log);
+    /// Draws one of the builds that know this version.
+    [[nodiscard]] const Build& build_for(std::uint32_t version);
+    [[nodiscard]] std::uint32_t version_at(std::int64_t position) const {
+        return rules_.version_at(position).value_or(builds_.front().versions.newest);
+    }
+    void switch_in_place(std::uint32_t to, BenchLog& log);
+    void hand_over(std::uint32_t to, BenchLog& log);
+    /// Lets the first replica read the whole log, and returns its snapshot.
+    [[nodiscard]] std::optional<Snapshot> snapshot_at_end(const BenchLog& log);
+    /// Returns nothing after it has recorded why.
+    [[nodiscard]] std::optional<Snapshot> write_snapshot(Process& process);
     /// Compares the state with that of the first replica that read the same number of entries.
     void compare_state(Process& process);
     void take_snapshot(Process& process, const BenchLog& log);
@@ -93,8 +117,13 @@ class BenchGroup {
     void record_failure(const std::string& what);
 
     const std::string name_;
-    const SequencerBench::Factory factory_;
-    const std::uint32_t version_;
+    const ApplicationId id_;
+    std::vector<Build> builds_;
+    Rules rules_;
+    std::optional<Snapshot> since_switch_;  // Every build of the active version can start from it.
+    bool goes_back_ = false;
+    std::size_t switch_at_ = 0;  // entries of the log
+    std::uint64_t switches_ = 0;
     base::Prng random_;
     std::vector<Process> processes_;
     std::vector<std::string> incarnations_;

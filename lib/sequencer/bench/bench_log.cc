@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "fulmar/sbe/dispatch.h"
 #include "fulmar/sbe/encoder.h"
+#include "sequencer/order/keeping_entries.h"
 #include "sequencer/order/sequenced.h"
 
 namespace fulmar::sequencer {
@@ -101,6 +102,19 @@ void BenchLog::tick() {
     if (clock_ns_ > leader_.time_ns()) {
         append<Tick>([](auto&) {}, 1, {}, 0);
     }
+}
+
+RuleChange BenchLog::change_rules(ApplicationId application, RuleChange change) {
+    commit(SIZE_MAX);
+    change.logged_at = entries_.back().position;
+    if (change.position == 0) {
+        change.position = change.logged_at;
+        change.index = applied_.index();
+    }
+    entries_.push_back(
+        {rule_entry({}, application, "", change), change.logged_at + kFrameHeader, applied_.index(), 0});
+    ++committed_;
+    return change;
 }
 
 void BenchLog::commit(std::size_t entries_max) {

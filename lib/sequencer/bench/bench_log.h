@@ -15,6 +15,7 @@
 #include "sequencer/order/batch.h"
 #include "sequencer/order/leader_order.h"
 #include "sequencer/order/order_state.h"
+#include "sequencer/order/rules.h"
 
 namespace fulmar::sequencer {
 
@@ -48,6 +49,8 @@ class BenchLog {
 
     void pass_time(std::int64_t ns) { clock_ns_ += ns; }
     void tick();
+    /// Appends the change, and commits the whole log. One without a position gets the log's end.
+    RuleChange change_rules(ApplicationId application, RuleChange change);
     /// Commits at most `entries_max` more entries.
     void commit(std::size_t entries_max);
     /// Drops the uncommitted entries. The new leader's clock differs by `clock_step_ns`.

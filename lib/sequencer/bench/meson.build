@@ -1,5 +1,5 @@
 sequencer_bench_sources = files(
-    'bench_group.cc', 'bench_log.cc', 'sequencer_bench.cc')
+    'bench_group.cc', 'bench_log.cc', 'bench_switches.cc', 'sequencer_bench.cc')
 sequencer_bench_deps = [sequencer_application_dep]
 sequencer_bench_lib = static_library('fulmar_sequencer_bench', sequencer_bench_sources,
     include_directories: lib_inc,

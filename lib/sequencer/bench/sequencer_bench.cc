@@ -34,7 +34,13 @@ class SequencerBench::Core {
 
     void add(std::string_view name, Factory factory, const GroupOptions& options) {
         FULMAR_ASSERT(log_.order().index() == 0, "groups are added before the first run");
-        groups_.emplace_back(name, std::move(factory), options, random_.next());
+        groups_.emplace_back(name, std::move(factory), options, random_.next(),
+            static_cast<sequencer::ApplicationId>(groups_.size() + 1));
+    }
+    void upgrade(std::string_view name, Factory factory, const UpgradeOptions& options) {
+        const auto group = std::ranges::find(groups_, name, &BenchGroup::name);
+        FULMAR_ASSERT(group != groups_.end(), "only a group that was added is upgraded");
+        group->upgrade(std::move(factory), options);
     }
     void watch(Watch watch) {
         log_.watch([this, watch = std::move(watch)](const Sequenced& message) {
@@ -213,6 +219,9 @@ void SequencerBench::Core::step() {
     if (random_.chance(0.01)) {
         reopen_gateway();
     }
+    for (BenchGroup& group : groups_) {
+        group.draw_switch(log_);
+    }
     // Crashes become rarer as the log grows, because a restarted replica may have to read all of it.
     if (log_.committed().size() >= crash_at_) {
         crash_at_ += 16 + log_.committed().size() / 8;
@@ -268,6 +277,7 @@ SequencerBench::Outcome SequencerBench::Core::run(const Input& input, std::uint6
     for (const BenchGroup& group : groups_) {
         outcome.crashes += group.crashes();
         outcome.snapshots += group.snapshots();
+        outcome.switches += group.switches();
     }
     if (const std::string* found = finding()) {
         outcome.is_equal = false;
@@ -284,6 +294,10 @@ SequencerBench::~SequencerBench() = default;
 void SequencerBench::group(std::string_view name, Factory factory, GroupOptions options) {
     core_->add(name, std::move(factory), options);
 }
+void SequencerBench::upgrade(std::string_view name, Factory factory, UpgradeOptions options) {
+    core_->upgrade(name, std::move(factory), options);
+}
+
 void SequencerBench::watch(Watch watch) {
     core_->watch(std::move(watch));
 }

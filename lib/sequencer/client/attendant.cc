@@ -4,8 +4,8 @@
 
 namespace fulmar::sequencer {
 
-void Attendant::send(Instant now, std::vector<std::byte> request) {
-    send_at_ = now + kAttendInterval;
+void Attendant::send(Instant now, std::vector<std::byte> request, Duration interval) {
+    send_at_ = now + interval;
     question_.ask(cluster_client::VisitTarget::leader(), std::move(request));
 }
 

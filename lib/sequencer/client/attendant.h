@@ -22,7 +22,7 @@ class Attendant {
 
     [[nodiscard]] bool is_due(Instant now) const { return now >= send_at_ && !question_.is_open(); }
     /// request: an AttendRequest or a CanaryRequest.
-    void send(Instant now, std::vector<std::byte> request);
+    void send(Instant now, std::vector<std::byte> request, Duration interval = kAttendInterval);
     /// The replica has news, so the next request is due at once.
     void hurry() { send_at_ = {}; }
     /// Withdraws the open request.

@@ -42,6 +42,9 @@ void Follower::Core::start_writing(Hosted& hosted) {
     hosted.beacon.reset();
     hosted.writer = std::make_unique<ReplicaWriter>(client_, options_, *hosted.replica, host_.order());
     hosted.writer->set_max_length(max_length_);
+    if (hosted.registration.active) {
+        hosted.writer->on_rules();
+    }
     announce_stored(hosted);
     hosted.writer->follow_members(visitor_->known());
 }
@@ -78,8 +81,9 @@ int Follower::Core::do_chores(Instant now) {
         attend(hosted, now);
     }
     const int work = step_snapshots(now) + bulk_visitor_->poll(now);
-    const bool is_busy = taking_ || std::ranges::any_of(hosted_,
-                                        [](const Hosted& hosted) { return hosted.upload != nullptr; });
+    const bool is_busy = taking_ || std::ranges::any_of(hosted_, [](const Hosted& hosted) {
+        return hosted.upload != nullptr || hosted.switching.upload != nullptr;
+    });
     chores_at_ = is_busy ? Instant{} : now + kChoresInterval;
     return work;
 }
@@ -90,8 +94,8 @@ int Follower::Core::read(Instant now) {
     const int work = feed_->poll(
         now,
         [this, &applied](std::span<const std::byte> message, std::int64_t position) {
-            if (max_length_ == 0) [[unlikely]] {
-                learn_max_length();
+            if (!is_prepared_ && !prepare_message()) [[unlikely]] {
+                return false;
             }
             applied = host_.apply(message, position);
             if (const auto header = sbe::read_header<sequencer::SequencerSchema>(message); !header)
@@ -117,10 +121,19 @@ int Follower::Core::read(Instant now) {
     } else {
         watch_cluster();
     }
-    if (is_at_end_ && max_length_ != 0 && !error_) {
+    if (is_at_end_ && is_prepared_ && !error_) {
         host_.on_live();
     }
     return work;
+}
+
+bool Follower::Core::prepare_message() {
+    if (max_length_ == 0) {
+        learn_max_length();
+    }
+    is_prepared_ =
+        std::ranges::none_of(hosted_, [this](const Hosted& hosted) { return owes_hand_over(hosted); });
+    return is_prepared_;
 }
 
 void Follower::Core::learn_max_length() {
@@ -200,8 +213,16 @@ void Follower::Core::on_instruction(std::span<const std::byte> message) {
 }
 
 void Follower::Core::on_unindexed(std::span<const std::byte> entry) {
+    const auto changed = sbe::Decoder<sequencer::RuleChanged>::decode(entry);
     const auto retired = sbe::Decoder<sequencer::Retired>::decode(entry);
     for (Hosted& hosted : hosted_) {
+        if (changed && changed->get<"application">() == hosted.registration.application) {
+            is_prepared_ = false;
+            chores_at_ = {};
+            if (hosted.writer != nullptr) {
+                hosted.writer->on_rules();
+            }
+        }
         if (retired && hosted.writer != nullptr && hosted.writer->is_halted() &&
             hosted.replica->group() == retired->data<"name">()) {
             hosted.replica->retire(host_.index());
@@ -237,21 +258,32 @@ int Follower::Core::write(Instant now) {
         }
     }
     counters_->set_waiting(waiting);
-    if (!is_any_left) {
-        end(*hosted_.front().replica->error());
+    if (!is_any_left) [[unlikely]] {
+        end_with_applications();
     }
     return work;
 }
 
+void Follower::Core::end_with_applications() {
+    if (std::ranges::none_of(hosted_, [this](const Hosted& hosted) { return has_last_words(hosted); })) {
+        end(ending_of(hosted_.front()));
+    }
+}
+
 void Follower::Core::report_stop(Hosted& hosted) {
     const Replica& replica = *hosted.replica;
-    if (hosted.has_reported || (replica.may_write() && !replica.error())) [[likely]] {
+    if (replica.may_write()) [[likely]] {
         return;
     }
-    hosted.has_reported = true;
+    if (replica.error() && replica.error()->reason == EndReason::kMustRestart) {
+        return end(*replica.error());
+    }
+    if (std::exchange(hosted.has_reported, true)) {
+        return;
+    }
     if (replica.error()) {
         // The failure of a single application is reported by error().
-        return hosted_.size() > 1 ? report(*replica.error()) : void();
+        return hosted_.size() > 1 ? report(ending_of(hosted)) : void();
     }
     std::string text = replica.divergence()->summary();
     if (has_folder()) {
@@ -259,6 +291,12 @@ void Follower::Core::report_stop(Hosted& hosted) {
             replica.group() + "-diverged-" + std::to_string(replica.divergence()->index) + ".txt",
             replica.divergence()->text());
         text += path ? "; both versions are in " + *path : "; " + path.error().message;
+    }
+    if (const std::uint32_t active = hosted.registration.active.value_or(replica.version());
+        active != replica.version()) {
+        text +=
+            "; version " + std::to_string(active) +
+            " is active, so if the change is meant, start this replica with --await-switch and run `fulmar sequencer switch`";
     }
     report({ErrorCode::kGeneric, text});
 }

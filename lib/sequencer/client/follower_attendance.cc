@@ -13,6 +13,9 @@ void Follower::Core::attend(Hosted& hosted, Instant now) {
     if (hosted.attendant == nullptr || error_) {
         return;
     }
+    if (has_last_words(hosted)) {
+        return say_last_words(hosted, now);
+    }
     if (hosted.replica->error()) {
         hosted.attendant.reset();
         return;
@@ -25,8 +28,9 @@ void Follower::Core::attend(Hosted& hosted, Instant now) {
         hosted.attendant->hurry();
     }
     if (hosted.attendant->is_due(now)) {
-        hosted.attendant->send(
-            now, options_.canary ? canary_request(hosted) : encode_attendance(attendance_of(hosted)));
+        hosted.attendant->send(now,
+            options_.canary ? canary_request(hosted) : encode_attendance(attendance_of(hosted)),
+            attend_interval(hosted));
     }
     if (auto answer = hosted.attendant->poll(now)) {
         *answer ? on_answer(hosted, **std::move(answer)) : on_refusal(hosted, answer->error());
@@ -49,7 +53,7 @@ sequencer::Attendance Follower::Core::attendance_of(const Hosted& hosted) const 
             options_.replica.empty() ? "observer-" + std::to_string(seed_ % 1'000'000'000) : options_.replica,
         .instance = seed_,
         .application = hosted.registration.application,
-        .version = replica.version(),
+        .version = number < started_ ? replica.version() : replica.versions().oldest,
         .role = writes                     ? ReplicaRole::kWriter
                 : options_.replica.empty() ? ReplicaRole::kObserver
                                            : ReplicaRole::kStandby,
@@ -63,7 +67,8 @@ sequencer::Attendance Follower::Core::attendance_of(const Hosted& hosted) const 
         .is_taking = hosted.asks.open != 0,
         .finished_ask = hosted.asks.finished,
         .failure = hosted.asks.failure,
-        .is_stub = hosted.asks.is_stub};
+        .is_stub = hosted.asks.is_stub,
+        .build = build_of(hosted)};
 }
 
 std::vector<std::byte> Follower::Core::canary_request(const Hosted& hosted) const {
@@ -87,7 +92,7 @@ void Follower::Core::on_answer(Hosted& hosted, sequencer::AttendAnswer answer) {
     const bool was_answered = std::exchange(hosted.is_answered, true);
     const std::string& group = hosted.replica->group();
     if (answer.standing == sequencer::Standing::kFirstLevel) {
-        return;
+        return check_rules(hosted);
     }
     if (answer.standing == sequencer::Standing::kRetired) {
         hosted.replica->retire(host_.index());
@@ -103,7 +108,13 @@ void Follower::Core::on_answer(Hosted& hosted, sequencer::AttendAnswer answer) {
                 ", and this replica has begun elsewhere; start it again, and it begins like the others"});
     }
     hosted.is_doubted = hosted.is_doubted || (was_answered && answer.withdrawn_at != known.withdrawn_at);
-    known = {answer.application, answer.first, std::move(answer.snapshots), answer.withdrawn_at};
+    if (answer.active && !known.active && hosted.writer != nullptr) {
+        hosted.writer->on_rules();
+    }
+    known = {answer.application, answer.first, std::move(answer.snapshots), answer.withdrawn_at,
+        answer.active, std::move(answer.rules)};
+    hosted.replica->set_application(known.application);
+    check_rules(hosted);
     hosted.is_forbidden = answer.is_forbidden;
     // An ask that is withdrawn before its snapshot has begun is forgotten.
     if (Asks& asks = hosted.asks; !asks.is_begun && uses_members(hosted) && !options_.canary) {

@@ -67,6 +67,10 @@ class Follower::Core {
     static constexpr Duration kProgressInterval = seconds(2);
     /// The order never confirms a standby's output while its application has no writer.
     static constexpr Duration kConfirmTimeout = seconds(2);
+    /// Gateways wait during a hand-over, so its replicas attend more often, and those that await one too.
+    static constexpr Duration kHandOverAttendInterval = milliseconds(5);
+    static constexpr Duration kWaitingAttendInterval = milliseconds(50);
+    static constexpr Duration kLastWordsTimeout = seconds(2);
 
     /// The leader's asks for snapshots (order/attend.h).
     struct Asks {
@@ -76,6 +80,18 @@ class Follower::Core {
         std::uint64_t finished = 0;
         std::string failure{};  ///< of the finished one
         bool is_stub = false;
+    };
+
+    /// A replica's part in switches and skips.
+    struct Switching {
+        std::string awaited{};       ///< what it has last said that it waits for
+        std::int64_t taken_for = 0;  ///< the position of the last hand-over for which it has begun a snapshot
+        std::unique_ptr<sequencer::SnapshotUpload> upload{};  ///< of that snapshot
+        std::int64_t failed_in = 0;  ///< the position of the last hand-over in which it has failed
+        std::string failure{};
+        /// It has ended, and attends until the leader has heard why, or until this time.
+        std::optional<Instant> last_words_until{};
+        bool has_told_level = false;
     };
 
     /// An application that runs in this follower.
@@ -108,6 +124,7 @@ class Follower::Core {
         Instant confirm_by{};
 
         std::unique_ptr<sequencer::Rehearsal> rehearsal{};  ///< only a canary has one
+        Switching switching{};
     };
 
     /// A snapshot that is being written.
@@ -116,6 +133,7 @@ class Follower::Core {
         bool is_asked = false;
         std::shared_ptr<sequencer::SnapshotFile> file;
         sequencer::HostSnapshot snapshot;
+        bool hands_over = false;
     };
     /// A snapshot that is being synced to the folder.
     struct Storing {
@@ -146,10 +164,34 @@ class Follower::Core {
     /// Says whether a restart gets past an error of the feed.
     [[nodiscard]] sequencer::Ending explain(const sequencer::Ending& of_feed) const;
 
+    // ---- follower_switches.cc
+    [[nodiscard]] sequencer::BuildReport build_of(const Hosted& hosted) const;
+    [[nodiscard]] bool is_starting(const Hosted& hosted) const {
+        return start_ && &hosted == &hosted_[started_];
+    }
+    [[nodiscard]] Duration attend_interval(const Hosted& hosted) const;
+    /// Whether the replica has ended for a reason that the leader has yet to hear.
+    [[nodiscard]] bool has_last_words(const Hosted& hosted) const;
+    void say_last_words(Hosted& hosted, Instant now);
+    /// The replica's error, with what helps after a throw.
+    [[nodiscard]] sequencer::Ending ending_of(const Hosted& hosted) const;
+    /// Acts on the rules in the leader's answer.
+    void check_rules(Hosted& hosted);
+    void on_waiting(Hosted& hosted);
+    /// No message may be applied while this holds.
+    [[nodiscard]] bool owes_hand_over(const Hosted& hosted) const;
+    /// Whether the hand-over has ended, or has a snapshot of this replica's version already.
+    [[nodiscard]] static bool is_hand_over_served(const Hosted& hosted, const sequencer::RuleChange& open);
+    void begin_hand_over(Hosted& hosted);
+    static void fail_hand_over(Hosted& hosted, const Error& why);
+    int step_hand_over(Hosted& hosted, Instant now);
+
     // ---- follower.cc
     int read(Instant now);
     /// Reads the log's length limit, which is known once the first message has arrived.
     void learn_max_length();
+    /// Precedes the first message, and the next one after a change of rules. Returns false if that must wait.
+    [[gnu::cold, gnu::noinline]] bool prepare_message();
     /// Handles timeouts and reminders after an idle poll, or while a writer has not opened.
     void watch_cluster();
     /// A writer that the order does not know yet, or null.
@@ -165,6 +207,7 @@ class Follower::Core {
     void on_unindexed(std::span<const std::byte> entry);
     /// Reports once why an application has stopped running or writing.
     void report_stop(Hosted& hosted);
+    [[gnu::cold]] void end_with_applications();
     int do_chores(Instant now);
     void end(const sequencer::Ending& ending);
     void report(const Error& error) const;
@@ -174,6 +217,7 @@ class Follower::Core {
     int step_snapshots(Instant now);
     /// Begins the next snapshot that is due, if there is one.
     void begin_snapshot();
+    [[nodiscard]] sequencer::HostSnapshot snapshot_of(const Hosted& hosted);
     void begin_snapshot(std::span<Hosted> of, bool is_asked, sequencer::HostSnapshot snapshot);
     void step_taking();
     void store(std::span<Hosted> of, std::shared_ptr<sequencer::SnapshotFile> file, sequencer::Place place);
@@ -201,7 +245,8 @@ class Follower::Core {
     std::size_t max_length_ = 0;  ///< 0 until the feed has arrived
     bool has_connected_ = false;  ///< the feed has arrived, and all writers have opened once
     sequencer::ClusterWait wait_;
-    bool is_at_end_ = false;  ///< the last poll read everything that the feed had
+    bool is_prepared_ = false;  ///< see prepare_message()
+    bool is_at_end_ = false;    ///< the last poll read everything that the feed had
     Instant chores_at_{};
 
     std::optional<sequencer::ReplicaStart> start_;  ///< of hosted_[started_]

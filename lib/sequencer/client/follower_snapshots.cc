@@ -30,10 +30,15 @@ int Follower::Core::step_snapshots(Instant now) {
     int work = 0;
     for (Hosted& hosted : hosted_) {
         hosted.is_store_due = hosted.is_store_due || now >= snapshot_at_;
-        work += hosted.upload != nullptr ? step_upload(hosted, now) : 0;
+        work += hosted.upload != nullptr ? step_upload(hosted, now) : step_hand_over(hosted, now);
     }
     if (now >= snapshot_at_) {
         snapshot_at_ = now + options_.snapshot_interval;
+    }
+    for (Hosted& hosted : hosted_) {
+        if (!taking_ && owes_hand_over(hosted)) {
+            begin_hand_over(hosted);
+        }
     }
     if (!taking_ && !storing_) {
         begin_snapshot();
@@ -45,10 +50,20 @@ int Follower::Core::step_snapshots(Instant now) {
     return work;
 }
 
+sequencer::HostSnapshot Follower::Core::snapshot_of(const Hosted& hosted) {
+    const sequencer::Trace trace = feed_->trace();
+    const sequencer::HostSnapshot::Origin origin{.application = hosted.registration.application,
+        .history_high = trace.history.high,
+        .history_low = trace.history.low,
+        .term = trace.term,
+        .may_be_stub = !has_folder()};
+    return {host_, *hosted.replica, origin};
+}
+
 void Follower::Core::begin_snapshot() {
     const sequencer::Trace trace = feed_->trace();
     for (Hosted& hosted : hosted_) {
-        if (hosted.is_forbidden || !host_.may_snapshot(*hosted.replica)) {
+        if (hosted.is_forbidden || hosted.replica->hand_over() || !host_.may_snapshot(*hosted.replica)) {
             continue;
         }
         const Asks& asks = hosted.asks;
@@ -59,12 +74,7 @@ void Follower::Core::begin_snapshot() {
             continue;
         }
         if (hosted.registration.application != 0 || trace.history.is_set()) {
-            const sequencer::HostSnapshot::Origin origin{.application = hosted.registration.application,
-                .history_high = trace.history.high,
-                .history_low = trace.history.low,
-                .term = trace.term,
-                .may_be_stub = !has_folder()};
-            return begin_snapshot({&hosted, 1}, is_asked, {host_, *hosted.replica, origin});
+            return begin_snapshot({&hosted, 1}, is_asked, snapshot_of(hosted));
         }
         if (host_.may_snapshot()) {
             return begin_snapshot(hosted_, false, sequencer::HostSnapshot(host_));
@@ -94,7 +104,13 @@ void Follower::Core::step_taking() {
     }
     const sequencer::KeptSnapshot& described = taking.snapshot.described();
     Hosted& hosted = taking.of.front();
-    if (!is_done) {
+    if (taking.hands_over && !is_done) {
+        report(is_done.error());
+        fail_hand_over(hosted, is_done.error());
+    } else if (taking.hands_over) {
+        hosted.switching.upload = std::make_unique<sequencer::SnapshotUpload>(
+            *bulk_visitor_, taking.file, described, attendance_of(hosted).replica);
+    } else if (!is_done) {
         on_failed_snapshot(taking.of, described.place.position, is_done.error());
     } else if (has_folder()) {
         store(taking.of, taking.file, described.place);
@@ -141,7 +157,9 @@ void Follower::Core::announce_stored(const Hosted& hosted) const {
 int Follower::Core::step_upload(Hosted& hosted, Instant now) {
     const bool has_diverged = hosted.replica->divergence() && !FULMAR_PLANTED(kDivergedKept);
     // The comparison of the snapshot's output may still show that the replica had diverged.
-    if (!has_diverged && hosted.replica->outbox().first() < hosted.unconfirmed && now < hosted.confirm_by) {
+    // The order takes no output during a hand-over.
+    if (!has_diverged && !hosted.replica->hand_over() &&
+        hosted.replica->outbox().first() < hosted.unconfirmed && now < hosted.confirm_by) {
         return 0;
     }
     const int work = has_diverged ? 0 : hosted.upload->poll(now);

@@ -67,6 +67,10 @@ int Follower::Core::start_next(Instant now) {
         wait_.reset();  // The disk is slow, and not the cluster.
         return 0;
     }
+    if (const auto& failure = hosted.replica->error()) {
+        end(*failure);
+        return 0;
+    }
     if (!hosted.is_answered) {
         return 0;
     }
@@ -83,7 +87,14 @@ int Follower::Core::start_next(Instant now) {
         wait_.reset();
     }
     if (const auto& failure = start_->error()) {
-        end(*failure);
+        if (hosted.replica->is_taking_over() && hosted.switching.failed_in == 0) {
+            fail_hand_over(hosted, *failure);
+        }
+        if (!has_last_words(hosted)) {
+            end(*failure);
+        }
+    } else if (start_->is_waiting()) {
+        on_waiting(hosted);
     } else if (start_->is_done()) {
         on_started(hosted, start_->begun());
         start_.reset();
@@ -97,10 +108,12 @@ int Follower::Core::start_next(Instant now) {
 }
 
 void Follower::Core::on_started(Hosted& hosted, sequencer::ReplicaStart::Begun& begun) {
+    hosted.switching.awaited.clear();
     if (started_++ == 0 || begun.trace.position < first_trace_.position) {
         first_trace_ = begun.trace;
     }
     FULMAR_ASSERT(first_trace_.position == host_.position(), "the host begins where the feed does");
+
     hosted.origin = std::move(begun.origin);
     hosted.is_from_zero = begun.is_from_zero;
     if (options_.canary && begun.snapshot.index != 0) {
@@ -109,7 +122,7 @@ void Follower::Core::on_started(Hosted& hosted, sequencer::ReplicaStart::Begun& 
     }
     if (begun.fetched == nullptr) {
         hosted.stored = begun.snapshot;
-    } else if (has_folder()) {
+    } else if (has_folder() && !hosted.replica->hand_over()) {
         store({&hosted, 1}, std::move(begun.fetched), begun.snapshot);
     }
 }

@@ -12,7 +12,12 @@ int ReplicaStart::poll(Instant now) {
     }
     switch (stage_) {
         case Stage::kList: list_folder(); break;
-        case Stage::kChoose: choose(); break;
+        case Stage::kChoose:
+            if (!is_waiting() || now >= choose_at_) {
+                choose_at_ = now + kChooseInterval;
+                choose();
+            }
+            return is_waiting() ? 0 : 1;
         case Stage::kHistory:
             if (!history_->poll(now)) {
                 return 0;
@@ -74,19 +79,79 @@ bool ReplicaStart::refuse_foreign(const std::string& file, const std::string& na
     return true;
 }
 
+bool ReplicaStart::takes_over() const {
+    return !parts_.options.canary && rules_.hands_over_to(parts_.replica.versions());
+}
+
+std::string ReplicaStart::why_inactive() const {
+    const VersionRange build = parts_.replica.versions();
+    const std::uint32_t active = parts_.registration.active.value_or(build.newest);
+    const bool may_run_beside = rules_.last_switch() == nullptr && !parts_.options.awaits_switch;
+    if (build.has(active) || may_run_beside || parts_.options.canary || takes_over()) {
+        return "";
+    }
+    return "`fulmar sequencer switch " + parts_.replica.group() + " --to " + std::to_string(build.newest) +
+           "`, since version " + std::to_string(active) + " is active";
+}
+
+bool ReplicaStart::may_begin_with(std::uint32_t version, const Place& place) const {
+    if (takes_over()) {
+        return rules_.hand_over()->hands_over_at(place);
+    }
+    const RuleChange* last = rules_.last_switch();
+    return rules_.admits(version, place) &&
+           (parts_.options.canary ? last == nullptr || place.position > last->position
+                                  : rules_.can_replay(parts_.replica.versions(), place.position));
+}
+
+std::uint32_t ReplicaStart::version_at(std::int64_t position) const {
+    const VersionRange build = parts_.replica.versions();
+    if (parts_.options.canary) {
+        return build.newest;
+    }
+    return takes_over()
+               ? rules_.hand_over()->to
+               : rules_.version_at(position).value_or(parts_.registration.active.value_or(build.oldest));
+}
+
+void ReplicaStart::begin_load() {
+    parts_.replica.begin_under(rules_, version_at(begun_.snapshot.position), begun_.snapshot.position);
+    offset_ = 0;
+    load_.emplace(parts_.host, parts_.replica);
+    stage_ = Stage::kLoad;
+}
+
 void ReplicaStart::choose() {
+    rules_ = parts_.registration.rules;
+    if (awaited_ = why_inactive(); is_waiting()) {
+        return;
+    }
     std::vector<SnapshotCandidate> candidates = files_;
     if (uses_members()) {
         for (const KeptSnapshot& kept : parts_.registration.kept) {
             candidates.push_back({.snapshot = kept});
         }
     }
-    std::erase_if(candidates,
-        [this](const auto& each) { return std::ranges::find(rejected_, each) != rejected_.end(); });
+    std::erase_if(candidates, [this](const auto& each) {
+        return std::ranges::find(rejected_, each) != rejected_.end() ||
+               !may_begin_with(each.snapshot.version, each.snapshot.place);
+    });
     if (candidates.empty()) {
-        return begin_empty();
+        if (may_begin_with(0, parts_.registration.first) || (parts_.options.canary && !uses_members())) {
+            return begin_empty();
+        }
+        if (!uses_members()) {
+            error_.emplace(EndReason::kRefused,
+                "'" + parts_.replica.group() +
+                    "' has had rules that this build cannot replay; leave out --from-start");
+        }
+        awaited_ =
+            takes_over()
+                ? "the snapshot of the version that hands over"
+                : "a snapshot from after the last switch, which `fulmar sequencer snapshot` has a running replica take";
+        return;
     }
-    sort_candidates(candidates, parts_.replica.version());
+    sort_candidates(candidates, version_at(INT64_MAX));
     candidate_ = std::move(candidates.front());
     if (const std::string why = candidate_.file.empty() ? "" : why_outdated(candidate_, parts_.registration);
         !why.empty()) {
@@ -140,9 +205,7 @@ int ReplicaStart::fetch(Instant now) {
             begun_.fetched = file_ = download_->file();
             begun_.origin = "the snapshot at index " + std::to_string(begun_.snapshot.index) +
                             " from member " + std::to_string(download_->member());
-            offset_ = 0;
-            load_.emplace(parts_.host, parts_.replica);
-            stage_ = Stage::kLoad;
+            begin_load();
             break;
     }
     download_.reset();
@@ -178,9 +241,7 @@ void ReplicaStart::check() {
         return;
     }
     begun_.origin = "the snapshot at index " + std::to_string(begun_.snapshot.index) + " in its folder";
-    offset_ = 0;
-    load_.emplace(parts_.host, parts_.replica);
-    stage_ = Stage::kLoad;
+    begin_load();
 }
 
 /// The application has seen a part of the snapshot by now, so no other one can be tried.
@@ -195,6 +256,7 @@ void ReplicaStart::load() {
     }
     const std::string advice =
         parts_.options.canary ? "correct the program, or run the canary with --from-start"
+        : takes_over()        ? "correct its load_snapshot"
         : candidate_.file.empty()
             ? "correct the program, or withdraw the snapshot with `fulmar sequencer snapshot " +
                   parts_.replica.group() + " --drop " + std::to_string(begun_.snapshot.index) +
@@ -259,6 +321,7 @@ void ReplicaStart::on_located() {
 }
 
 void ReplicaStart::finish_empty(const Place& first, Located located) {
+    parts_.replica.begin_under(rules_, version_at(first.position), first.position);
     // A replica at level 1 may be asked for a snapshot after an upgrade.
     if (attends(parts_.options) && !parts_.options.from_start) {
         parts_.replica.note_empty_state();

@@ -53,6 +53,10 @@ class ReplicaStart {
     int poll(Instant now);
 
     [[nodiscard]] bool is_done() const { return stage_ == Stage::kDone; }
+    /// Its version is not active, or has no snapshot yet. The application is still empty.
+    [[nodiscard]] bool is_waiting() const { return !awaited_.empty(); }
+    /// Says what it waits for then.
+    [[nodiscard]] const std::string& awaited() const { return awaited_; }
     /// It is valid once is_done().
     [[nodiscard]] Begun& begun() { return begun_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
@@ -73,10 +77,19 @@ class ReplicaStart {
     enum class Stage : std::uint8_t { kList, kChoose, kHistory, kFetch, kCheck, kLoad, kLocate, kDone };
 
     static constexpr std::size_t kPieceLength = std::size_t{1} << 20;
+    static constexpr Duration kChooseInterval = milliseconds(1);
 
     void list_folder();
     [[nodiscard]] Result<SnapshotCheck::Head> read_head(const std::string& file);
     void choose();
+    /// Whether a state of this version at this place leads to the present rules.
+    [[nodiscard]] bool may_begin_with(std::uint32_t version, const Place& place) const;
+    [[nodiscard]] bool takes_over() const;
+    /// Says why the replica's version may not run now, or is empty.
+    [[nodiscard]] std::string why_inactive() const;
+    /// The version that the replica acts as at this position.
+    [[nodiscard]] std::uint32_t version_at(std::int64_t position) const;
+    void begin_load();
     void on_history();
     int fetch(Instant now);
     void check();
@@ -101,6 +114,9 @@ class ReplicaStart {
     std::vector<SnapshotCandidate> files_;
     std::vector<SnapshotCandidate> rejected_;
     SnapshotCandidate candidate_;
+    Rules rules_;  // as they were when the candidate was chosen
+    std::string awaited_;
+    Instant choose_at_{};
     std::optional<HistoryCheck> history_;
     std::optional<SnapshotDownload> download_;
     std::optional<SnapshotCheck> check_;

@@ -12,6 +12,10 @@ int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, b
     has_been_live_ = has_been_live_ || is_live;
     if (!has_been_live_ || !writer_.is_open() ||
         std::abs(writer_.leader_term() - term) >= cluster::kRecoveryTermStep) {
+        declared_term_ = -1;
+        return work;
+    }
+    if (declared_term_ != writer_.leader_term() && !declare(now)) [[unlikely]] {
         return work;
     }
     report_progress(now, replica_.may_write() ? applied : 0);
@@ -50,7 +54,22 @@ void ReplicaWriter::report_progress(Instant now, std::uint64_t applied) {
     }
 }
 
+bool ReplicaWriter::declare(Instant now) {
+    const auto fill = [this](auto& message) {
+        message.template set<"position">(replica_.rules_read()).template set<"version">(replica_.version());
+    };
+    if (declares_ && !writer_.send_control<ActsAs>(fill)) {
+        return false;
+    }
+    declared_term_ = writer_.leader_term();
+    declare_at_ = now + kRepeatInterval;
+    return true;
+}
+
 void ReplicaWriter::report_version(Instant now) {
+    if (now >= declare_at_) {
+        declare(now);  // A leader that did not serve yet has dropped the first one.
+    }
     const auto fill = [this](auto& message) { message.template set<"version">(replica_.version()); };
     if (now >= report_version_at_ && writer_.send_control<ReplicaVersion>(fill)) {
         report_version_at_ = now + kVersionInterval;
@@ -90,7 +109,7 @@ void ReplicaWriter::report_state(Instant now) {
         const bool was_sent = writer_.send_control<StateHash>([&](auto& hash) {
             hash.template set<"atIndex">(state.index)
                 .template set<"hash">(state.hash)
-                .template set<"version">(replica_.version());
+                .template set<"version">(state.version);
             hash.template data<"replica">(name_);
         });
         reported_hash_index_ = was_sent ? state.index : reported_hash_index_;

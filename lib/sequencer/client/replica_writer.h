@@ -49,6 +49,13 @@ class ReplicaWriter {
         writer_.follow_members(known);
     }
 
+    /// The cluster knows rules, and the replica has read a change of them, if any. The leader must hear that.
+    void on_rules() {
+        declares_ = true;
+        report_version_at_ = {};
+        declared_term_ = -1;
+    }
+
     /// True once the order knows the replica and accepts its messages.
     [[nodiscard]] bool has_opened() const { return writer_.opening().has_value(); }
     /// True if an operator has halted the group since this replica opened.
@@ -77,12 +84,17 @@ class ReplicaWriter {
     void report_snapshot();
     void report_failed_snapshot();
     void report_version(Instant now);
+    /// Tells the leader as which version the replica acts. Returns false if that cannot be sent now.
+    [[gnu::cold]] bool declare(Instant now);
 
     const Replica& replica_;
     const OrderState& order_;
     const std::string name_;
     SourceWriter writer_;
     bool has_been_live_ = false;
+    bool declares_ = false;
+    std::int64_t declared_term_ = -1;  ///< of the leader that has heard ActsAs on this session
+    Instant declare_at_{};
     Instant report_at_{};
     std::uint64_t reported_applied_ = 0;
     std::int64_t reported_deadline_ = 0;

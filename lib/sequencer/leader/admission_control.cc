@@ -57,6 +57,10 @@ AdmissionControl::Verdict AdmissionControl::evaluate(const SourceState& applicat
     FULMAR_ASSERT(state != ApplicationState::kHalted, "no gateway waits for a halted application");
     Instant& present_at = last_present(application.id);
     FULMAR_SIM_ASSERT(present_at <= now, "the member's time does not go back");
+    if (versions_.rules_of(application).hand_over() != nullptr) {
+        present_at = now;
+        return Verdict::kHold;
+    }
     if (state == ApplicationState::kHeld || state == ApplicationState::kAway) {
         return now - present_at < options_.away_max ? Verdict::kHold : Verdict::kRefuse;
     }
@@ -76,7 +80,7 @@ void AdmissionControl::update_verdict(Instant now) {
     verdict_ = Verdict::kTake;
     const SourceState* awaited = nullptr;
     for (const SourceState& source : applied_.sources()) {
-        if (!source.answers()) {
+        if (!is_required(source)) {
             continue;
         }
         if (const Verdict verdict = evaluate(source, now); verdict > verdict_) {
@@ -122,7 +126,7 @@ void AdmissionControl::update_progress(Instant now) {
         }
         if (source.kind == SourceKind::kGateway) {
             gateways += source.is_connected() ? 1 : 0;
-        } else if (source.answers()) {
+        } else if (is_required(source)) {
             if (applications == progress_.size() || progress_[applications].id != source.id) {
                 progress_.insert(progress_.begin() + static_cast<std::ptrdiff_t>(applications), {source.id});
             }

@@ -3,7 +3,8 @@
 ///
 /// 1. All gateways wait while an application that answers them is far behind or away. Their batches are
 ///    refused once it has been away for `away_max`. An application answers if it has ever written into the
-///    order and no operator has halted it. Its fastest replica counts.
+///    order and no operator has halted it. Its fastest replica counts. They also wait during its
+///    hand-over, but never for an optional application.
 /// 2. An application is held if more of its replicas differ from the order than agree with it. Its batches
 ///    wait, and it counts as away, until an operator decides.
 /// 3. If there are several gateways, each one waits when it has used up its share of the applications'
@@ -26,6 +27,7 @@
 #include "sequencer/leader/gateway_shares.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/replica_reports.h"
+#include "sequencer/leader/version_gate.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/retention/log_pressure.h"
 
@@ -43,6 +45,12 @@ class AdmissionControl {
     /// All three outlive it.
     AdmissionControl(const LeaderOptions& options, const OrderState& applied, const ReplicaReports& reports)
         : options_(options), applied_(applied), reports_(reports) {}
+
+    [[nodiscard]] VersionGate& versions() { return versions_; }
+    /// Whether gateways depend on this source.
+    [[nodiscard]] bool is_required(const SourceState& source) const {
+        return source.answers() && !versions_.rules_of(source).is_optional();
+    }
 
     // ---- questions about a batch
 
@@ -140,6 +148,7 @@ class AdmissionControl {
     const LeaderOptions& options_;
     const OrderState& applied_;
     const ReplicaReports& reports_;
+    VersionGate versions_;
 
     // Rule 1
     Verdict verdict_ = Verdict::kTake;

@@ -56,6 +56,13 @@ inline constexpr std::int32_t kCanaries = 7281;
 inline constexpr std::int32_t kCanaryOutputs = 7282;  ///< the log's outputs that it has compared
 inline constexpr std::int32_t kCanaryDifferences = 7283;
 
+// At level 3 the leader has these counters for each registered application.
+inline constexpr std::int32_t kActiveVersion = 7410;
+inline constexpr std::int32_t kHandingOver = 7411;  ///< 1 while a hand-over is open
+inline constexpr std::int32_t kStoppedAt = 7412;    ///< the message at which its replicas throw, or 0
+inline constexpr std::int32_t kMessagesSkipped = 7413;
+inline constexpr std::int32_t kIsOptional = 7414;
+
 // Every member has these counters at level 2.
 inline constexpr std::int32_t kOldestIndex = 7300;  ///< the first index that this member can find
 inline constexpr std::int32_t kTimeKeptMs = 7301;   ///< from that index to the last one

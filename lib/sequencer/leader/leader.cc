@@ -29,6 +29,7 @@ cluster::SessionId sender_of(std::span<const std::byte> message) {
     switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
         case BatchRequest::kId: at = kBlockAt + sbe::offset_of<BatchRequest, "clusterSessionId">; break;
         case Report::kId:
+        case ActsAs::kId:
         case SnapshotFailed::kId:
         case ReplicaVersion::kId: at = kBlockAt; break;
         case Standby::kId: return -1;
@@ -89,6 +90,7 @@ ControlledAction Leader::dispatch(std::span<const std::byte> message, Instant no
         case Report::kId: return on_report(message);
         case ReplicaVersion::kId: return on_version(message);
         case SnapshotFailed::kId: return on_failed_snapshot(message);
+        case ActsAs::kId: return on_acts_as(message);
         case Standby::kId: return on_standby(message, now);
         default: return refuse();
     }
@@ -165,6 +167,10 @@ ControlledAction Leader::on_replica_event(std::span<const std::byte> message) {
         event->template data<"replica">().size() > kNameMax || !is_from_writer(*event)) {
         return refuse();
     }
+    if (!is_witness(event->template get<"source">(), event->template get<"clusterSessionId">(),
+            std::is_same_v<M, Diverged>)) {
+        return ControlledAction::kContinue;
+    }
     std::array<std::byte, kStampEnd> head;
     std::copy_n(message.begin(), head.size(), head.begin());
     return append(head, message.subspan(kStampEnd, event->encoded_length() - kStampEnd), 1)
@@ -179,7 +185,11 @@ ControlledAction Leader::on_report(std::span<const std::byte> message) {
         return refuse();
     }
     if (is_from_writer(*report)) {
-        reports_.take({session->id, report->get<"applied">(), report->get<"deadline">()});
+        const SourceState& source = *applied_.find(report->get<"source">());
+        const ReplicaReport told{session->id, report->get<"applied">(), report->get<"deadline">()};
+        versions().judge(source, session->id) == VersionGate::Verdict::kDrop
+            ? on_inactive_report(source, told)
+            : reports_.take(told);
         return ControlledAction::kContinue;
     }
     // The replica has missed that another one took its name. It will open again, and one of the two is
@@ -303,6 +313,9 @@ void Leader::begin_leading(Instant now) {
     is_scheduled_.clear();
     reports_.clear();
     admission_.on_elected(now);
+    if (claims_ != nullptr) {
+        versions().on_elected(*claims_);
+    }
     dispute_warnings_.on_elected();
     stalls_.on_elected();
     // Writers resend from the point that the applied order has reached.
@@ -354,6 +367,7 @@ void Leader::remove_disconnected() {
     }
     const auto is_open = [this](cluster::SessionId session) { return sessions_.find(session) != nullptr; };
     reports_.keep(is_open);
+    versions().keep(is_open);
     roster_.keep(now_, is_open);
 }
 

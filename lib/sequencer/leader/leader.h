@@ -74,6 +74,12 @@ class Leader {
     /// Gateways are told this history when they open.
     void set_history(const cluster::History& history) { history_ = &history; }
 
+    /// The applications' rules decide whose outputs are taken.
+    void set_claims(const Claims& claims) { claims_ = &claims; }
+    [[nodiscard]] VersionGate& versions() { return admission_.versions(); }
+    /// The last index in the log, committed or not.
+    [[nodiscard]] std::uint64_t last_index() const { return order_ ? order_->index() : applied_.index(); }
+
     // ---- retention
 
     /// Whether this member leads, and has begun to assign indexes.
@@ -181,6 +187,13 @@ class Leader {
     [[nodiscard]] ControlledAction refuse_in_log(
         const Request& batch, const SourceState& source, RefusalReason reason);
 
+    // ---- leader_versions.cc
+    [[nodiscard]] ControlledAction on_acts_as(std::span<const std::byte> message);
+    /// Whether what this replica says of its state may go into the log.
+    [[nodiscard]] bool is_witness(SourceId source, cluster::SessionId session, bool has_diverged);
+    /// Takes the report of a replica whose outputs are dropped.
+    void on_inactive_report(const SourceState& source, const ReplicaReport& report);
+
     // ---- leader_replies.cc
 
     void answer_opening(
@@ -197,6 +210,7 @@ class Leader {
     cluster::LogAppender& log_;
     const OrderState& applied_;
     const cluster::History* history_ = nullptr;
+    const Claims* claims_ = nullptr;
     bool owes_tick_ = false;                  ///< An entry without an index waits for its Tick.
     bool has_left_ = false;                   ///< A message has stayed in its stream since the last poll.
     std::optional<LeaderOrder> order_;        ///< only while this member leads

@@ -88,6 +88,13 @@ inline ControlledAction Leader::append_batch(const Request& batch, std::span<con
     const std::uint16_t count = batch.get<"count">();
     FULMAR_SIM_ASSERT(known < count, "a batch that is taken has a new message");
 
+    if (is_replica) {
+        const VersionGate::Verdict verdict = versions().judge(source, batch.get<"clusterSessionId">());
+        if (verdict != VersionGate::Verdict::kTake) [[unlikely]] {
+            return verdict == VersionGate::Verdict::kHold ? ControlledAction::kAbort
+                                                          : ask_to_resend(source.id);
+        }
+    }
     const auto messages = message.subspan(kBatchHeader);
     const std::optional<std::uint16_t> last_offset = last_cause(messages, count);
     const std::uint64_t answered = batch.get<"cause">() + last_offset.value_or(0);

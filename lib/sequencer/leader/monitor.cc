@@ -57,6 +57,7 @@ void Monitor::update(Instant now, const Facts& facts) {
     update_due_ = now + kUpdateInterval;
     leads_ = facts.leads;
     claims_ = facts.claims;
+    switches_ = facts.switches;
     std::int64_t from = facts.log.end;
     for (const SourceState& source : applied_.sources()) {
         from = std::min(from, needed_from(source, facts.log).value_or(from));
@@ -168,7 +169,10 @@ void Monitor::update_as_follower() {
         if (state == ApplicationState::kStarting) {
             set_state(subject_of(source), kNotKnownHere, kNotKnownHere);
         } else {
-            set_state(subject_of(source), static_cast<std::int64_t>(state), source.answers() ? 1 : 0);
+            const ClaimedApplication* claimed = claims_ == nullptr ? nullptr : claims_->find(source.name);
+            const bool is_optional = claimed != nullptr && claimed->rules.is_optional();
+            set_state(subject_of(source), static_cast<std::int64_t>(state),
+                source.answers() && !is_optional ? 1 : 0);
         }
     }
 }
@@ -215,6 +219,16 @@ void Monitor::update_application(Subject& subject, const SourceState& applicatio
         health.snapshot_age ? in_milliseconds(*health.snapshot_age) : kNotKnownHere);
     show(counter_type::kApplicationLog, "log claim", log_claim(application, log));
     show(counter_type::kApplicationLag, "application lag", counter_value(health.lag));
+    if (const ClaimedApplication* claimed =
+            switches_ == nullptr ? nullptr : claims_->find(application.name)) {
+        const Rules& rules = claimed->rules;
+        show(counter_type::kActiveVersion, "active version", claimed->active_version());
+        show(counter_type::kHandingOver, "handing over", rules.hand_over() != nullptr);
+        show(counter_type::kStoppedAt, "stopped at", switches_->stopped_at(*claimed));
+        show(counter_type::kMessagesSkipped, "messages skipped",
+            std::ranges::count(rules.changes(), ChangeKind::kSkipped, &RuleChange::kind));
+        show(counter_type::kIsOptional, "optional", rules.is_optional());
+    }
 }
 
 }  // namespace fulmar::sequencer

@@ -12,6 +12,7 @@
 #include "sequencer/leader/application_health.h"
 #include "sequencer/leader/canary_roster.h"
 #include "sequencer/leader/service_warnings.h"
+#include "sequencer/leader/switch_desk.h"
 #include "sequencer/order/claims.h"
 
 namespace fulmar::sequencer {
@@ -28,6 +29,7 @@ class Monitor {
         LogExtent log;
         const Claims* claims = nullptr;  ///< It says which names are retired.
         std::span<const CanaryRoster::Entry> canaries{};
+        const SwitchDesk* switches = nullptr;  ///< It is null below Level::kFast.
     };
 
     /// All four outlive it.
@@ -72,6 +74,7 @@ class Monitor {
     const Leader& leader_;
     ServiceWarnings warnings_;
     const Claims* claims_ = nullptr;
+    const SwitchDesk* switches_ = nullptr;
     Subject totals_;
     std::map<SourceId, Subject> sources_;
     std::map<std::string, Subject> holders_;

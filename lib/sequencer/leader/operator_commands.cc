@@ -14,6 +14,15 @@ namespace fulmar::sequencer {
 namespace {
 
 constexpr Duration kLoggingTimeoutMax = seconds(3600);
+/// A hand-over is cancelled at its deadline, and the answer waits for that entry.
+constexpr Duration kCancelPatience = seconds(1);
+
+std::optional<std::uint64_t> decimal_in(const std::string& text) {
+    std::uint64_t number = 0;
+    const char* const end = text.data() + text.size();
+    const auto parsed = std::from_chars(text.data(), end, number);
+    return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(number) : std::nullopt;
+}
 
 }  // namespace
 
@@ -38,15 +47,22 @@ void OperatorCommands::obey(
 
 void OperatorCommands::log(const ReplicaInstructions::Step& wanted, Duration timeout, Instant now,
     cluster::Layer::CommandDone done) {
-    if (wanted.verb != ControlVerb::kHalt && !retention_.is_active()) {
+    const bool changes_rules = wanted.verb >= ControlVerb::kSwitch;
+    const auto number = wanted.verb == ControlVerb::kCancelSwitch ? 0 : decimal_in(wanted.replica);
+    const Instant deadline = now + std::clamp(timeout, Duration{}, kLoggingTimeoutMax);
+    if (wanted.verb != ControlVerb::kHalt && !changes_rules && !retention_.is_active()) {
         done(
             {"the cluster is at level 1, where members keep neither claims nor applications' snapshots: raise it "
              "with `fulmar cluster upgrade`"});
     } else if (pending_.size() >= kPendingMax) {
         done({"too many commands wait for the leader: try again", true});
+    } else if (!changes_rules) {
+        pending_.push_back({std::move(done), wanted, member_.leadership.term, deadline});
+    } else if (!number || (wanted.verb != ControlVerb::kSkip && *number > UINT32_MAX)) {
+        done({"a version or an index must be a number: `fulmar sequencer status` shows them"});
     } else {
-        pending_.push_back({std::move(done), wanted, member_.leadership.term,
-            now + std::clamp(timeout, Duration{}, kLoggingTimeoutMax)});
+        pending_.push_back({std::move(done), wanted, member_.leadership.term, deadline + kCancelPatience,
+            std::nullopt, SwitchDesk::Command{wanted.verb, wanted.application, *number, now, deadline}});
     }
 }
 
@@ -55,13 +71,14 @@ bool OperatorCommands::advance(Pending& command, Instant now) {
         command.done({"the leader has changed: run the command again", true});
         return true;
     }
-    if (const auto logged =
-            command.logged_until || !leader_.is_leading() ? std::nullopt : append(command.wanted)) {
+    if (const auto logged = command.logged_until || !leader_.is_leading() ? std::nullopt
+                            : command.change                              ? switches_.advance(*command.change)
+                                                                          : append(command.wanted)) {
         if (!*logged) {
             command.done({logged->error().message});
             return true;
         }
-        command.logged_until = member_.appender.position();
+        command.logged_until = command.change ? 0 : member_.appender.position();
     }
     const bool is_done = command.logged_until && member_.state.position() >= *command.logged_until;
     if (!is_done && now < command.deadline) {
@@ -101,18 +118,20 @@ std::optional<Status> OperatorCommands::retire(const std::string& name, bool giv
             return halted;
         }
     }
-    return retention_.log_retired(name) ? std::optional<Status>(Done{}) : std::nullopt;
+    if (!retention_.log_retired(name)) {
+        return std::nullopt;
+    }
+    leader_.versions().on_retired(name);
+    return Done{};
 }
 
 std::optional<Status> OperatorCommands::drop_snapshot(const std::string& name, const std::string& index) {
-    std::uint64_t number = 0;
-    const char* const end = index.data() + index.size();
-    if (const auto parsed = std::from_chars(index.data(), end, number);
-        parsed.ec != std::errc() || parsed.ptr != end) {
+    const auto number = decimal_in(index);
+    if (!number) {
         return fail(ErrorCode::kGeneric,
             quote(index) + " is no index: `fulmar sequencer status` lists the snapshots");
     }
-    Status done = retention_.withdraw(name, number);
+    Status done = retention_.withdraw(name, *number);
     if (!done && done.error().code == ErrorCode::kResourceTemporarilyUnavailable) {
         return std::nullopt;
     }

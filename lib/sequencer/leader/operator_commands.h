@@ -12,6 +12,7 @@
 #include "cluster_member/layer.h"
 #include "raft/types.h"
 #include "sequencer/leader/replica_instructions.h"
+#include "sequencer/leader/switch_desk.h"
 
 namespace fulmar::sequencer {
 
@@ -20,13 +21,14 @@ class Retention;
 
 class OperatorCommands {
   public:
-    /// All three outlive this object.
-    OperatorCommands(const cluster::LayerPorts& member, Leader& leader, Retention& retention)
-        : member_(member), leader_(leader), retention_(retention) {}
+    /// All four outlive this object.
+    OperatorCommands(
+        const cluster::LayerPorts& member, Leader& leader, Retention& retention, SwitchDesk& switches)
+        : member_(member), leader_(leader), retention_(retention), switches_(switches) {}
 
     /// Only on the leader. `done` is called when the log shows the result, or with a refusal.
     void obey(std::span<const std::byte> command, Instant now, cluster::Layer::CommandDone done);
-    /// Does the same for a command that needs no replica: kHalt, kRetire or kDropSnapshot.
+    /// Does the same for a command that is no instruction to a replica.
     void log(const ReplicaInstructions::Step& wanted, Duration timeout, Instant now,
         cluster::Layer::CommandDone done);
     void poll(Instant now) {
@@ -42,6 +44,7 @@ class OperatorCommands {
         raft::Term term = 0;
         Instant deadline;
         std::optional<std::int64_t> logged_until{};  ///< The command is complete when this much is applied.
+        std::optional<SwitchDesk::Command> change{};
     };
 
     /// Returns whether the operator has been answered.
@@ -54,6 +57,7 @@ class OperatorCommands {
     const cluster::LayerPorts& member_;
     Leader& leader_;
     Retention& retention_;
+    SwitchDesk& switches_;
     std::vector<Pending> pending_;
 };
 

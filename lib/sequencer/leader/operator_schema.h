@@ -100,6 +100,24 @@ struct CanariesAnswer
     : sbe::Message<cluster::OperatorSchema, "CanariesAnswer", 13,
           sbe::Field<"correlationId", 1, std::int64_t>, WithCanaryFields<CanaryGroupWith>, sbe::Since<6>> {};
 
+/// The same for a VersionsAnswer, from Level::kFast on.
+inline constexpr std::int32_t kVersionsInstead = -3;
+
+template <class... Fields>
+using ChangeGroupWith = sbe::Group<"changes", 6, Fields...>;
+/// The replicas that do not act as the active version. differsAt is 0 unless they have diverged.
+using InactiveGroup = sbe::Group<"inactive", 7, sbe::Field<"differsAt", 8, std::uint64_t>,
+    sbe::Field<"version", 9, std::uint32_t>, sbe::Field<"isWaiting", 10, std::uint8_t>,
+    sbe::Data<"name", 11, sbe::VarAscii>>;
+/// stoppedAt: the message at which its replicas throw, or 0.  changes: the last ones.
+using VersionedGroup = sbe::Group<"applications", 2, sbe::Field<"stoppedAt", 3, std::uint64_t>,
+    sbe::Field<"active", 4, std::uint32_t>, sbe::Field<"isOptional", 5, std::uint8_t>,
+    WithRuleFields<ChangeGroupWith>, InactiveGroup, sbe::Data<"name", 12, sbe::VarAscii>>;
+
+/// Lists as many applications as fit.
+struct VersionsAnswer : sbe::Message<cluster::OperatorSchema, "VersionsAnswer", 25,
+                            sbe::Field<"correlationId", 1, std::int64_t>, VersionedGroup, sbe::Since<6>> {};
+
 template <class... Fields>
 using KeptSnapshotGroupWith = sbe::Group<"snapshots", 30, Fields...>;
 using KeptApplicationGroup = sbe::Group<"applications", 25, sbe::Field<"firstIndex", 26, std::uint64_t>,

@@ -29,6 +29,7 @@ RetentionDesk::RetentionDesk(const LeaderOptions& options, const cluster::LayerP
 
 int RetentionDesk::poll(Instant now) {
     now_ = now;
+    switches_.poll(now);
     // Registrations come first. Otherwise a busy leader would always have another entry on its way.
     std::erase_if(waiting_, [this](Waiting& request) { return answer(request); });
     retention_.poll(now);
@@ -84,7 +85,7 @@ bool RetentionDesk::answer(Waiting& request) {
         refer_to_leader(std::move(request.reply));
         return true;
     }
-    const Result<AttendAnswer> answer = retention_.attend(request.attendance, request.principal);
+    const Result<AttendAnswer> answer = switches_.attend(request.attendance, request.principal);
     if (answer) {
         request.reply.answer(encode_attend_answer(*answer));
     } else if (answer.error().code != ErrorCode::kResourceTemporarilyUnavailable) {

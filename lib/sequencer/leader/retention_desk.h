@@ -11,6 +11,7 @@
 #include "cluster_member/visit.h"
 #include "sequencer/leader/canary_roster.h"
 #include "sequencer/leader/options.h"
+#include "sequencer/leader/switch_desk.h"
 #include "sequencer/places/places.h"
 #include "sequencer/retention/retention.h"
 #include "sequencer/snapshots/application_snapshots.h"
@@ -38,6 +39,7 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     [[nodiscard]] ApplicationSnapshots& snapshots() { return snapshots_; }
     [[nodiscard]] const ApplicationSnapshots& snapshots() const { return snapshots_; }
     [[nodiscard]] CanaryRoster& canaries() { return canaries_; }
+    [[nodiscard]] SwitchDesk& switches() { return switches_; }
 
   private:
     static constexpr std::size_t kWaitingMax = 256;
@@ -97,6 +99,7 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     std::vector<Waiting> waiting_;
     Instant now_;
     CanaryRoster canaries_;
+    SwitchDesk switches_{member_, leader_, retention_};
 };
 
 }  // namespace fulmar::sequencer

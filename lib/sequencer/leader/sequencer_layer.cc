@@ -21,6 +21,7 @@
 #include "sequencer/leader/retention_desk.h"
 #include "sequencer/leader/retention_status.h"
 #include "sequencer/leader/status.h"
+#include "sequencer/leader/switch_status.h"
 #include "sequencer/order/place_schema.h"
 #include "sequencer/order/transfer_schema.h"
 
@@ -40,9 +41,10 @@ class SequencerLayer final : public OrderLayer {
           replays_(member.options, member.client, member.storage, member.log, member.tickets),
           places_(member_, applied(), claims()),
           desk_(options_, member_, state(), leader_, places_),
-          commands_(member_, leader_, desk_.retention()),
+          commands_(member_, leader_, desk_.retention(), desk_.switches()),
           monitor_(member.options, member.client, applied(), leader_) {
         leader_.set_history(member.state.history());
+        leader_.set_claims(claims());
         leader_.instructions().set_retention(desk_.retention());
     }
 
@@ -107,8 +109,8 @@ class SequencerLayer final : public OrderLayer {
     void update_counters(Instant now) override {
         if (monitor_.is_due(now, leads())) {
             desk_.canaries().forget_silent(now);
-            monitor_.update(now,
-                {leads(), member_.state.is_suspended(), log_extent(), &claims(), desk_.canaries().all()});
+            monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent(), &claims(),
+                                     desk_.canaries().all(), has_rules() ? &desk_.switches() : nullptr});
         }
     }
 
@@ -119,6 +121,10 @@ class SequencerLayer final : public OrderLayer {
         }
         if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kCanariesInstead) {
             return encode_canaries(desk_.canaries(), question, buffer);
+        }
+        if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kVersionsInstead &&
+            has_rules()) {
+            return encode_versions(claims(), desk_.switches(), question, buffer);
         }
         const StatusView view{.applied = applied(),
             .leader = leader_,
@@ -161,6 +167,7 @@ class SequencerLayer final : public OrderLayer {
     }
 
     [[nodiscard]] bool leads() const { return member_.leadership.is_ours; }
+    [[nodiscard]] bool has_rules() const { return member_.state.history().level >= cluster::Level::kFast; }
     /// Readers get the log as far as this member knows it to be committed.
     [[nodiscard]] std::int64_t feed_limit() const {
         return FULMAR_PLANTED(kFeedBeyondCommit) ? member_.log.end() : member_.consensus.commit();

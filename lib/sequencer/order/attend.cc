@@ -8,12 +8,60 @@
 
 namespace fulmar::sequencer {
 
+namespace {
+
+void append_build(const BuildReport& build, std::vector<std::byte>& message) {
+    const auto failure = std::string_view(build.failure).substr(0, kSnapshotReasonMax);
+    const auto tail = encoded<AttendBuild>(failure.size(), [&](sbe::Encoder<AttendBuild>& to) {
+        to.set<"threwAt">(build.threw_at)
+            .set<"outputsBefore">(build.outputs_before)
+            .set<"failedHandOver">(build.failed_hand_over)
+            .set<"oldest">(build.versions.oldest)
+            .set<"newest">(build.versions.newest)
+            .set<"awaitsSwitch">(build.awaits_switch ? 1 : 0)
+            .set<"lacksSnapshot">(build.lacks_snapshot ? 1 : 0)
+            .set<"isOptional">(build.is_optional ? 1 : 0)
+            .data<"failure">(failure);
+    });
+    message.insert(message.end(), tail.begin(), tail.end());
+}
+
+BuildReport build_in(std::span<const std::byte> tail) {
+    const auto from = sbe::Decoder<AttendBuild>::decode(tail);
+    if (!from) {
+        return {};
+    }
+    return {.is_told = true,
+        .versions = {from->get<"oldest">(), from->get<"newest">()},
+        .awaits_switch = from->get<"awaitsSwitch">() != 0,
+        .lacks_snapshot = from->get<"lacksSnapshot">() != 0,
+        .is_optional = from->get<"isOptional">() != 0,
+        .threw_at = from->get<"threwAt">(),
+        .outputs_before = from->get<"outputsBefore">(),
+        .failed_hand_over = from->get<"failedHandOver">(),
+        .failure = std::string(from->data<"failure">().substr(0, kSnapshotReasonMax))};
+}
+
+void append_rules(std::uint32_t active, const Rules& rules, std::vector<std::byte>& message) {
+    const std::size_t length = rules.changes().size() * sbe::element_length<AttendRules, "changes">;
+    const auto tail = encoded<AttendRules>(length, [&](sbe::Encoder<AttendRules>& to) {
+        to.set<"version">(active);
+        auto changes = to.group<"changes">();
+        for (const RuleChange& change : rules.changes()) {
+            put_change(changes.add(), change);
+        }
+    });
+    message.insert(message.end(), tail.begin(), tail.end());
+}
+
+}  // namespace
+
 std::vector<std::byte> encode_attendance(const Attendance& attendance) {
     const auto name = std::string_view(attendance.name).substr(0, kAttendNameMax + 1);
     const auto replica = std::string_view(attendance.replica).substr(0, kAttendNameMax + 1);
     const auto failure = std::string_view(attendance.failure).substr(0, kSnapshotReasonMax);
     const std::size_t length = name.size() + replica.size() + failure.size();
-    return encoded<AttendRequest>(length, [&](sbe::Encoder<AttendRequest>& to) {
+    auto message = encoded<AttendRequest>(length, [&](sbe::Encoder<AttendRequest>& to) {
         to.set<"instance">(attendance.instance)
             .set<"applied">(attendance.applied)
             .set<"needsFrom">(attendance.needs_from)
@@ -32,6 +80,10 @@ std::vector<std::byte> encode_attendance(const Attendance& attendance) {
             .data<"replica">(replica)
             .data<"failure">(failure);
     });
+    if (attendance.build.is_told) {
+        append_build(attendance.build, message);
+    }
+    return message;
 }
 
 std::optional<Attendance> decode_attendance(std::span<const std::byte> message) {
@@ -55,14 +107,15 @@ std::optional<Attendance> decode_attendance(std::span<const std::byte> message) 
         .is_taking = from->get<"isTaking">() != 0,
         .finished_ask = from->get<"finishedAsk">(),
         .failure = std::string(from->data<"failure">().substr(0, kSnapshotReasonMax)),
-        .is_stub = from->get<"isStub">() != 0};
+        .is_stub = from->get<"isStub">() != 0,
+        .build = build_in(message.subspan(from->encoded_length()))};
 }
 
 std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
     const auto listed =
         std::span(answer.snapshots).first(std::min(answer.snapshots.size(), AttendAnswer::kSnapshotsMax));
     const std::size_t length = listed.size() * sbe::element_length<AttendResponse, "snapshots">;
-    return encoded<AttendResponse>(length, [&](sbe::Encoder<AttendResponse>& to) {
+    auto message = encoded<AttendResponse>(length, [&](sbe::Encoder<AttendResponse>& to) {
         to.set<"firstPosition">(answer.first.position)
             .set<"firstIndex">(answer.first.index)
             .set<"firstTime">(answer.first.time_ns)
@@ -80,6 +133,10 @@ std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
             put_snapshot(snapshots.add(), snapshot);
         }
     });
+    if (answer.active) {
+        append_rules(*answer.active, answer.rules, message);
+    }
+    return message;
 }
 
 std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> message) {
@@ -99,6 +156,12 @@ std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> mess
         .is_forbidden = from->get<"isForbidden">() != 0};
     for (const auto snapshot : from->group<"snapshots">()) {
         answer.snapshots.push_back(snapshot_of(snapshot));
+    }
+    if (const auto tail = sbe::Decoder<AttendRules>::decode(message.subspan(from->encoded_length()))) {
+        answer.active = tail->get<"version">();
+        for (const auto change : tail->group<"changes">()) {
+            answer.rules.apply(change_of(change));
+        }
     }
     return answer;
 }

@@ -22,6 +22,21 @@ inline constexpr Duration kAttendInterval = milliseconds(250);
 /// The longest name of an application or a replica.
 inline constexpr std::size_t kAttendNameMax = 255;
 
+/// What a replica adds for switches and skips.
+struct BuildReport {
+    bool is_told = false;  ///< It is false for a program that was linked before there were switches.
+    VersionRange versions{};
+    bool awaits_switch = false;
+    bool lacks_snapshot = false;  ///< It can begin only from a snapshot after the last switch.
+    bool is_optional = false;
+    std::uint64_t threw_at = 0;         ///< the index at which on_message has thrown, or 0
+    std::uint64_t outputs_before = 0;   ///< how many outputs have an earlier cause than that
+    std::int64_t failed_hand_over = 0;  ///< the position of a hand-over in which it has failed, or 0
+    std::string failure{};              ///< why it has; cut to kSnapshotReasonMax
+
+    bool operator==(const BuildReport&) const = default;
+};
+
 /// What a replica says about one of its applications.
 struct Attendance {
     std::string name;
@@ -47,6 +62,7 @@ struct Attendance {
     std::uint64_t finished_ask = 0;  ///< the number of the last ask that it has finished
     std::string failure{};           ///< why that ask has failed; cut to kSnapshotReasonMax
     bool is_stub = false;            ///< The failure suggests that `take_snapshot` is a stub.
+    BuildReport build{};
 
     bool operator==(const Attendance&) const = default;
 };
@@ -70,6 +86,8 @@ struct AttendAnswer {
     std::uint64_t ask = 0;
     std::uint64_t ask_index = 0;
     bool is_forbidden = false;  ///< The application's replicas differ, so none may take a snapshot.
+    std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
+    Rules rules{};
 
     bool operator==(const AttendAnswer&) const = default;
 };

@@ -44,6 +44,20 @@ struct AttendResponse
           sbe::Field<"applicationId", 4, std::uint32_t>, sbe::Field<"standing", 11, StandingType>,
           sbe::Field<"isForbidden", 12, std::uint8_t>, WithSnapshotFields<AttendSnapshotsWith>> {};
 
-using AttendMessages = sbe::Messages<AttendRequest, AttendResponse>;
+/// It follows an AttendRequest, where older members do not look.
+struct AttendBuild
+    : sbe::Message<AttendSchema, "AttendBuild", 4, sbe::Field<"threwAt", 1, std::uint64_t>,
+          sbe::Field<"outputsBefore", 2, std::uint64_t>, sbe::Field<"failedHandOver", 3, std::int64_t>,
+          sbe::Field<"oldest", 4, std::uint32_t>, sbe::Field<"newest", 5, std::uint32_t>,
+          sbe::Field<"awaitsSwitch", 6, std::uint8_t>, sbe::Field<"lacksSnapshot", 7, std::uint8_t>,
+          sbe::Field<"isOptional", 8, std::uint8_t>, sbe::Data<"failure", 9, sbe::VarUtf8>> {};
+
+template <class... Fields>
+using AttendChangesWith = sbe::Group<"changes", 6, Fields...>;
+/// It follows an AttendResponse from Level::kFast on, and has the active version.
+struct AttendRules
+    : sbe::Message<AttendSchema, "AttendRules", 5, VersionField, WithRuleFields<AttendChangesWith>> {};
+
+using AttendMessages = sbe::Messages<AttendRequest, AttendResponse, AttendBuild, AttendRules>;
 
 }  // namespace fulmar::sequencer

@@ -54,6 +54,13 @@ const KeptSnapshot* ClaimedApplication::find_snapshot(std::uint32_t version, std
     return find_sorted(snapshots, std::pair(index, version), rank_of);
 }
 
+std::uint32_t ClaimedApplication::active_version() const {
+    const auto last = std::ranges::max_element(versions, {}, [](const VersionUse& use) {
+        return std::pair(use.writer_ns, std::max(use.seen_ns, use.from_start_ns));
+    });
+    return rules.active().value_or(last == versions.end() ? 0 : last->version);
+}
+
 const GatewayAtBranch* OrderAtBranch::find(SourceId gateway) const {
     return find_sorted(gateways, gateway, &GatewayAtBranch::source);
 }
@@ -130,7 +137,7 @@ void Claims::take(
     const sbe::Decoder<SnapshotKept>& entry, const Place& /*here*/, const OrderState& /*order*/) {
     const KeptSnapshot snapshot = snapshot_of(entry);
     ClaimedApplication* application = find_to_change(snapshot.application);
-    if (application == nullptr ||
+    if (application == nullptr || !application->rules.keeps(snapshot) ||
         application->find_snapshot(snapshot.version, snapshot.place.index) != nullptr) {
         return;
     }
@@ -178,6 +185,22 @@ void Claims::take(const sbe::Decoder<Released>& entry, const Place& here, const 
     }
 }
 
+void Claims::take(
+    const sbe::Decoder<RuleChanged>& entry, const Place& /*here*/, const OrderState& /*order*/) {
+    ClaimedApplication* application = find_to_change(entry.get<"application">());
+    if (application == nullptr) {
+        return;
+    }
+    const RuleChange change = change_of(entry);
+    application->rules.apply(change);
+    std::erase_if(application->snapshots,
+        [application](const KeptSnapshot& each) { return !application->rules.keeps(each); });
+    if (change.is_switch() && use_of(*application, change.from).writer_ns != 0) {
+        VersionUse& use = use_of(*application, change.to);
+        use.seen_ns = use.writer_ns = entry.get<"time">();
+    }
+}
+
 void Claims::on_opened(std::string_view name) {
     if (const auto found = retirements_.find(name); found != retirements_.end()) {
         found->second.is_reopened = true;
@@ -221,6 +244,15 @@ bool Claims::restore(ClaimedApplication application) {
     }
     ++changes_;
     applications_.push_back(std::move(application));
+    return true;
+}
+
+bool Claims::restore(const RuleChange& change) {
+    if (applications_.empty() || !sbe::known<ChangeKindType>(change.kind)) {
+        return false;
+    }
+    ++changes_;
+    applications_.back().rules.apply(change);
     return true;
 }
 

@@ -40,6 +40,11 @@ struct ClaimedApplication {
     std::vector<std::byte> principal{};     ///< Only this one may run it. If it is empty, anybody may.
     std::vector<VersionUse> versions{};     ///< sorted by version
     std::vector<KeptSnapshot> snapshots{};  ///< of all versions, sorted by index and then by version
+    Rules rules{};
+
+    /// Until the rules name one, it is the version that the log has recorded last, and a writer's if
+    /// possible.
+    [[nodiscard]] std::uint32_t active_version() const;
 
     /// These two return null if there is none.
     [[nodiscard]] const VersionUse* find_version(std::uint32_t version) const;
@@ -132,7 +137,8 @@ class Claims {
 
     void restore(ApplicationId last_id, const Place& released);
     [[nodiscard]] bool restore(ClaimedApplication application);
-    /// These two add to the application that was restored last.
+    /// These three add to the application that was restored last.
+    [[nodiscard]] bool restore(const RuleChange& change);
     [[nodiscard]] bool restore(VersionUse use);
     [[nodiscard]] bool restore(const KeptSnapshot& snapshot);
     [[nodiscard]] bool restore(std::string_view name, const Retirement& retirement);
@@ -149,6 +155,7 @@ class Claims {
     void take(const sbe::Decoder<SnapshotDropped>& entry, const Place& here, const OrderState& order);
     void take(const sbe::Decoder<SnapshotsUnusable>& entry, const Place& here, const OrderState& order);
     void take(const sbe::Decoder<Retired>& entry, const Place& here, const OrderState& order);
+    void take(const sbe::Decoder<RuleChanged>& entry, const Place& here, const OrderState& order);
     void take(const sbe::Decoder<Released>& entry, const Place& here, const OrderState& order);
 
     std::vector<ClaimedApplication> applications_;

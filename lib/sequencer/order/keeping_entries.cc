@@ -63,4 +63,12 @@ std::vector<std::byte> released_entry(EntryStamp stamp, const Place& place) {
     });
 }
 
+std::vector<std::byte> rule_entry(EntryStamp stamp, ApplicationId application, std::string_view name,
+    const RuleChange& change, std::string_view reason) {
+    return stamped<RuleChanged>(stamp, name.size() + reason.size(), [&](sbe::Encoder<RuleChanged>& to) {
+        put_change(to, change);
+        to.set<"application">(application).data<"name">(name).data<"reason">(reason);
+    });
+}
+
 }  // namespace fulmar::sequencer

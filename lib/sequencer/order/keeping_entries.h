@@ -37,5 +37,7 @@ struct Registration {
     EntryStamp stamp, ApplicationId application, std::uint32_t version, std::string_view reason);
 [[nodiscard]] std::vector<std::byte> retired_entry(EntryStamp stamp, std::string_view name);
 [[nodiscard]] std::vector<std::byte> released_entry(EntryStamp stamp, const Place& place);
+[[nodiscard]] std::vector<std::byte> rule_entry(EntryStamp stamp, ApplicationId application,
+    std::string_view name, const RuleChange& change, std::string_view reason = "");
 
 }  // namespace fulmar::sequencer

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "sequencer/order/kept_snapshot_fields.h"
+#include "sequencer/order/rule_fields.h"
 #include "sequencer/order/schema.h"
 
 namespace fulmar::sequencer {
@@ -70,8 +71,15 @@ struct Released : sbe::Message<KeepingSchema, "Released", 6, TermField, TimeFiel
                       sbe::Field<"position", 4, std::int64_t>, sbe::Field<"atIndex", 5, std::uint64_t>,
                       sbe::Field<"atTime", 6, std::int64_t>> {};
 
+template <class... Fields>
+using RuleChangedWith = sbe::Message<KeepingSchema, "RuleChanged", 7, TermField, TimeField, ApplicationField,
+    Fields..., sbe::Data<"name", 6, sbe::VarAscii>, sbe::Data<"reason", 7, sbe::VarUtf8>>;
+/// An application's rules change (rules.h). It appears only from Level::kFast on.
+/// reason: why a hand-over is cancelled.
+struct RuleChanged : WithRuleFields<RuleChangedWith> {};
+
 /// In the order of their template ids.
-using KeepingEntries =
-    sbe::Messages<Registered, SnapshotKept, SnapshotDropped, SnapshotsUnusable, Retired, Released>;
+using KeepingEntries = sbe::Messages<Registered, SnapshotKept, SnapshotDropped, SnapshotsUnusable, Retired,
+    Released, RuleChanged>;
 
 }  // namespace fulmar::sequencer

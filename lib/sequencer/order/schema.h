@@ -123,8 +123,18 @@ enum class ControlVerb : std::uint8_t {
     kContinue = 3,  ///< Releases an application that is held because its replicas differ.
     kRetire = 4,    ///< Halts a name, and ends its claims.
     kDropSnapshot =
-        5,  ///< Withdraws a snapshot. In place of a replica, the request has its index in decimal.
+        5,            ///< Withdraws a snapshot. In place of a replica, the request has its index in decimal.
+    kSwitch = 6,      ///< Makes a version active. The request has that in place of a replica.
+    kPlanSwitch = 7,  ///< Changes nothing. If kSwitch is possible, the refusal is one of `switch_way`.
+    kCancelSwitch = 8,  ///< Ends an open hand-over.
+    kSkip = 9,          ///< Skips a message. The request has its index in place of a replica.
 };
+namespace switch_way {
+inline constexpr std::string_view kInPlace = "in place";
+inline constexpr std::string_view kByHandOver = "by hand-over";
+inline constexpr std::string_view kNone = "already active";
+}  // namespace switch_way
+
 /// The other verbs never appear in an Instruction.
 [[nodiscard]] constexpr bool is_instruction(ControlVerb verb) {
     return verb == ControlVerb::kPromote || verb == ControlVerb::kSnapshot || verb == ControlVerb::kContinue;
@@ -133,7 +143,9 @@ struct ControlVerbType
     : sbe::Enum<"ControlVerb", ControlVerb, sbe::Value<"HALT", ControlVerb::kHalt>,
           sbe::Value<"PROMOTE", ControlVerb::kPromote>, sbe::Value<"SNAPSHOT", ControlVerb::kSnapshot>,
           sbe::Value<"CONTINUE", ControlVerb::kContinue>, sbe::Value<"RETIRE", ControlVerb::kRetire>,
-          sbe::Value<"DROP_SNAPSHOT", ControlVerb::kDropSnapshot>> {};
+          sbe::Value<"DROP_SNAPSHOT", ControlVerb::kDropSnapshot>, sbe::Value<"SWITCH", ControlVerb::kSwitch>,
+          sbe::Value<"PLAN_SWITCH", ControlVerb::kPlanSwitch>,
+          sbe::Value<"CANCEL_SWITCH", ControlVerb::kCancelSwitch>, sbe::Value<"SKIP", ControlVerb::kSkip>> {};
 
 /// An operator promotes a standby, orders a snapshot, or releases an application. A replica obeys only if it
 /// reads this at the end of the log.
@@ -208,6 +220,11 @@ struct SnapshotFailed : sbe::Message<SequencerSchema, "SnapshotFailed", 26, Sess
                             sbe::Field<"position", 7, std::int64_t>, sbe::Data<"reason", 8, sbe::VarUtf8>> {};
 /// A reason is cut to this length.  units: bytes
 inline constexpr std::size_t kSnapshotReasonMax = 240;
+
+/// A replica acts as this version, and has followed its application's rules up to this log position. It tells
+/// each leader before its first batch, from Level::kFast on.
+struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, SourceField,
+                    sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>> {};
 
 // ---- from the leader to a writer
 

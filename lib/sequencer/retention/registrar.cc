@@ -111,7 +111,14 @@ Status check_snapshot(const Situation& at, const cluster::History& history, cons
     if (at.is_disputed(*application)) {
         return deny(why_disputed(*application));
     }
-    if (has_diverged(at, *application, replica)) {
+    if (!application->rules.keeps(snapshot)) {
+        return deny("a switch or a skip has made it useless: take another one");
+    }
+    // A replica that takes over has compared nothing yet, whatever an earlier one of its name has said.
+    const RuleChange* open = application->rules.hand_over();
+    const bool takes_over =
+        open != nullptr && open->to == snapshot.version && open->hands_over_at(snapshot.place);
+    if (!takes_over && has_diverged(at, *application, replica)) {
         return deny("the replica has diverged: start it again");
     }
     if (snapshot.place.position < std::max(at.safe_from(), application->first.position)) {
@@ -179,7 +186,8 @@ Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name
     if (const auto required = required_version(at, *application)) {
         ClaimedApplication without = *application;
         std::erase(without.snapshots, *found);
-        if (start_of(at, without, *required) < at.safe_from()) {
+        if (const std::int64_t start = start_of(at, without, *required);
+            start < at.safe_from() || !without.rules.can_replay({0, UINT32_MAX}, start)) {
             return deny(
                 quote(name) +
                 " could not start again without that snapshot: first take another with `fulmar sequencer snapshot " +

@@ -116,7 +116,10 @@ void Retention::plan() {
         printer_.print_new(view_.alarms, now_, [this](const std::string& line) { host_.warn(line); });
     }
     ask_members(at);
-    if (is_settled() && !release(at)) {
+    // One of a hand-over's snapshots is always discarded, so neither may replace an earlier one.
+    const bool is_handing_over = std::ranges::any_of(claims_.applications(),
+        [](const ClaimedApplication& each) { return each.rules.hand_over() != nullptr; });
+    if (is_settled() && !is_handing_over && !release(at)) {
         drop_one(at);
     }
 }
@@ -300,6 +303,10 @@ AttendAnswer Retention::answer_about(const ClaimedApplication& application) cons
         .log_begin = at.begin,
         .withdrawn_at = application.withdrawn_at,
         .is_forbidden = at.is_disputed(application)};
+    if (host_.history().level >= cluster::Level::kFast) {
+        answer.active = application.active_version();
+        answer.rules = application.rules;
+    }
     std::copy_if(application.snapshots.rbegin(), application.snapshots.rend(),
         std::back_inserter(answer.snapshots),
         [&](const KeptSnapshot& each) { return each.place.position >= at.begin && !is_suspect(each); });
@@ -337,6 +344,26 @@ bool Retention::log_kept(const KeptSnapshot& snapshot) {
 bool Retention::log_retired(std::string_view name) {
     follow_leadership();
     return append(retired_entry(host_.stamp(), name));
+}
+
+bool Retention::log_change(
+    const ClaimedApplication& application, const RuleChange& change, std::string_view reason) {
+    follow_leadership();
+    return append(rule_entry(host_.stamp(), application.id, application.name, change, reason));
+}
+
+void Retention::want_snapshot(const ClaimedApplication& application) {
+    const RuleChange* last = application.rules.last_switch();
+    const bool is_needed =
+        last != nullptr &&
+        (application.snapshots.empty() || application.snapshots.back().place.position <= last->position);
+    const std::span<Attendee> replicas = attendees_.of(application.id);
+    const auto able = std::ranges::find_if(
+        replicas, [this](const Attendee& each) { return each.is_sound(now_) && now_ >= each.spared_until; });
+    if (is_needed && asks_.ask_of(application.id) == nullptr && able != replicas.end()) {
+        able->is_wanted = true;
+        asks_.update(situation(), application);
+    }
 }
 
 Status Retention::withdraw(std::string_view name, std::uint64_t index) {

@@ -101,6 +101,11 @@ class Retention {
     }
     /// Logs that a name is retired. Its writers must be halted. Returns false if the log has no room now.
     [[nodiscard]] bool log_retired(std::string_view name);
+    /// Returns false if the log has no room now.
+    [[nodiscard]] bool log_change(
+        const ClaimedApplication& application, const RuleChange& change, std::string_view reason);
+    /// A replica waits for a snapshot from after the last switch, so another one is asked for that.
+    void want_snapshot(const ClaimedApplication& application);
     [[nodiscard]] Status withdraw(std::string_view name, std::uint64_t index);
 
     /// Whether every running replica has had the time to attend this leader.

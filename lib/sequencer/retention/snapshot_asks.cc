@@ -45,6 +45,12 @@ std::int64_t backlog_of(const Situation& at, const ClaimedApplication& applicati
     return start < at.safe_from() || has_lost_newer ? INT64_MAX : at.end - start;
 }
 
+/// A replica that a switch or a throw has ended still seems present for a while.
+bool is_current(const ClaimedApplication& application, const Attendee& replica) {
+    return replica.said.build.threw_at == 0 &&
+           (application.rules.last_switch() == nullptr || application.rules.active() == replica.said.version);
+}
+
 /// Whether the replica may still finish the snapshot that it takes or was asked for.
 bool is_awaited(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
     const bool is_urgent = backlog_of(at, application, replica.said.version) >= at.limits.claims / 2;
@@ -71,7 +77,8 @@ bool has_diverged(const Situation& at, const ClaimedApplication& application, st
 
 void SnapshotAsks::update(const Situation& at, const ClaimedApplication& application) {
     State& state = states_[application.id];
-    if ((state.ask && !settle(at, application, state)) || at.is_disputed(application)) {
+    if ((state.ask && !settle(at, application, state)) || at.is_disputed(application) ||
+        application.rules.hand_over() != nullptr) {
         return;
     }
     if (Attendee* replica = choose(at, application)) {
@@ -132,8 +139,9 @@ Attendee* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& ap
         if (replica.said.is_taking && is_awaited(at, application, replica)) {
             return nullptr;
         }
-        const bool is_able = at.now - replica.heard <= kFreshMax && !replica.said.from_start &&
-                             !replica.said.is_taking && !has_diverged(at, application, replica.said.replica);
+        const bool is_able = is_current(application, replica) && at.now - replica.heard <= kFreshMax &&
+                             !replica.said.from_start && !replica.said.is_taking &&
+                             !has_diverged(at, application, replica.said.replica);
         const bool is_due =
             replica.said.is_live && at.now >= replica.spared_until &&
             backlog_of(at, application, replica.said.version) >= at.limits.applications_interval();

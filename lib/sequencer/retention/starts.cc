@@ -48,8 +48,12 @@ std::int64_t start_of(const Situation& at, const ClaimedApplication& application
 }
 
 std::optional<std::uint32_t> required_version(const Situation& at, const ClaimedApplication& application) {
-    if (!has_written(at, application)) {
+    if (!has_written(at, application) || application.rules.is_optional()) {
         return std::nullopt;
+    }
+    if (const RuleChange* last = application.rules.last_switch();
+        last != nullptr && !application.snapshots.empty()) {
+        return last->to;
     }
     std::optional<std::uint32_t> lowest;
     for (const Attendee& replica : at.attendees.of(application.id)) {

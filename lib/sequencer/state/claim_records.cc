@@ -51,6 +51,9 @@ void write_application(const ClaimedApplication& application, SnapshotWriter& ou
                 .data<"unusable">(use.unusable);
         }));
     }
+    for (const RuleChange& change : application.rules.changes()) {
+        out.write(encoded<SnapshotRule>(0, [&](sbe::Encoder<SnapshotRule>& to) { put_change(to, change); }));
+    }
     for (const KeptSnapshot& snapshot : application.snapshots) {
         out.write(encoded<SnapshotKeptFile>(
             0, [&](sbe::Encoder<SnapshotKeptFile>& to) { put_snapshot(to, snapshot); }));
@@ -111,6 +114,10 @@ bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotKeptFile>& record)
     return claims.restore(snapshot_of(record));
 }
 
+bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotRule>& record) {
+    return claims.restore(change_of(record));
+}
+
 bool restore_claim(Claims& claims, const sbe::Decoder<SnapshotRetirement>& record) {
     return claims.restore(
         record.data<"name">(), {place_in(record), record.get<"isReopened">() == cluster::YesNo::kYes});
@@ -150,7 +157,7 @@ bool write_claim_records(const Claims& claims, std::size_t part, SnapshotWriter&
 
 bool ClaimsLoader::takes(std::uint16_t template_id) {
     return template_id >= member_snapshot::SnapshotClaims::kId &&
-           template_id <= member_snapshot::SnapshotGatewayAtBranch::kId;
+           template_id <= member_snapshot::SnapshotRule::kId;
 }
 
 Status ClaimsLoader::load(std::uint16_t template_id, std::span<const std::byte> record) {

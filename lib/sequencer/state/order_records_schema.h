@@ -96,14 +96,19 @@ struct SnapshotGatewayAtBranch
           sbe::Field<"previous", 2, std::uint64_t>, sbe::Field<"epoch", 3, std::uint32_t>,
           sbe::Field<"source", 4, std::uint16_t>, sbe::Field<"isOnTrial", 5, YesNoType>> {};
 
+template <class... Fields>
+using SnapshotRuleWith = sbe::Message<SnapshotSchema, "SnapshotRule", 23, Fields...>;
+/// It follows its application, once for each RuleChange.
+struct SnapshotRule : WithRuleFields<SnapshotRuleWith> {};
+
 using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
-    SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch>;
+    SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule>;
 
 /// All records of a member's snapshot, in the order of their template ids.
 using Records = sbe::Messages<cluster::SnapshotBegin, cluster::SnapshotSession, cluster::SnapshotReply,
     cluster::SnapshotTimer, cluster::SnapshotServiceRecord, cluster::SnapshotEnd, SnapshotOrder,
     SnapshotSource, SnapshotSourceWriter, SnapshotReplica, SnapshotDispute, cluster::SnapshotBranch,
     cluster::SnapshotBackup, cluster::SnapshotSeat, SnapshotClaims, SnapshotApplication, SnapshotVersionUse,
-    SnapshotKeptFile, SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch>;
+    SnapshotKeptFile, SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule>;
 
 }  // namespace fulmar::sequencer::member_snapshot

@@ -1,0 +1,46 @@
+/// Decides whether an application can switch or skip, and when a hand-over ends.
+/// threads: pure functions.
+/// errors: one line for the operator. kResourceTemporarilyUnavailable means that it may pass when all replicas
+/// have attended, or when those that have ended are forgotten.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "fulmar/result.h"
+#include "sequencer/order/attend.h"
+#include "sequencer/order/claims.h"
+
+namespace fulmar::sequencer {
+
+/// One application as the leader sees it. It refers to the member's state, so it lasts for one call.
+struct SwitchFacts {
+    const ClaimedApplication& application;
+    const SourceState* source = nullptr;       ///< null if it has never had a writer
+    std::vector<const Attendance*> running{};  ///< the replicas that are present and have a state, or get one
+    std::vector<const Attendance*> waiting{};  ///< those that stay empty until a hand-over
+    std::string unheard{};                     ///< a writer that reports but does not attend, if there is one
+    std::int64_t log_begin = 0;
+};
+
+/// What replicas have told this leader of a message at which they throw.
+struct ThrowFacts {
+    std::uint64_t index = 0;
+    std::uint64_t outputs_before = 0;
+    std::uint64_t passed = 0;  ///< the highest index that a replica has handled
+};
+
+/// Whether a replica of this build has no part in the application until a hand-over.
+[[nodiscard]] bool waits_for_switch(const ClaimedApplication& application, const BuildReport& build);
+/// Returns ChangeKind::kInPlace or ChangeKind::kBegun. `to` is not the active version.
+[[nodiscard]] Result<ChangeKind> choose_way(const SwitchFacts& facts, std::uint32_t to);
+/// outputs: how many the log has, committed or not.
+[[nodiscard]] Status check_skip(
+    const SwitchFacts& facts, const ThrowFacts& thrown, std::uint64_t index, std::uint64_t outputs);
+/// Whether the members keep this version's snapshot for the open hand-over.
+[[nodiscard]] bool has_handed_in(const ClaimedApplication& application, std::uint32_t version);
+/// Returns the version that takes over without a switch, if one does now.
+[[nodiscard]] std::optional<std::uint32_t> successor_of(const SwitchFacts& facts);
+
+}  // namespace fulmar::sequencer

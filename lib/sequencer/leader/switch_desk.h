@@ -1,0 +1,88 @@
+/// Logs the changes of applications' rules (order/rules.h): those that operators ask for, and those that
+/// follow from what replicas say. It decides only when its last entry is applied, and does nothing below
+/// Level::kFast.
+/// threads: the member's.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "cluster_member/layer.h"
+#include "sequencer/leader/switch_checks.h"
+#include "sequencer/retention/attendees.h"
+
+namespace fulmar::sequencer {
+
+class Leader;
+class Retention;
+
+class SwitchDesk {
+  public:
+    /// An operator's command, from ControlVerb::kSwitch on.
+    struct Command {
+        ControlVerb verb = ControlVerb::kSwitch;
+        std::string application;
+        std::uint64_t number = 0;  ///< a version or an index
+        Instant given;
+        Instant deadline;
+        std::int64_t hand_over = 0;  ///< the position of the one that it has begun
+    };
+
+    /// All three outlive it.
+    SwitchDesk(const cluster::LayerPorts& member, Leader& leader, Retention& retention)
+        : member_(member), leader_(leader), retention_(retention) {}
+
+    void poll(Instant now);
+    /// Takes the place of Retention::attend(), which hears only of the replicas that do not wait.
+    [[nodiscard]] Result<AttendAnswer> attend(Attendance attendance, std::span<const std::byte> principal);
+    /// Call it until it returns a result, which then is committed.
+    [[nodiscard]] std::optional<Status> advance(Command& command);
+
+    [[nodiscard]] SwitchFacts facts_of(const ClaimedApplication& application) const;
+    /// The message that stops the application because its replicas throw, or 0.
+    [[nodiscard]] std::uint64_t stopped_at(const ClaimedApplication& application) const;
+
+  private:
+    static constexpr Duration kWatchInterval = milliseconds(2);
+    /// After this time the leader knows which replicas run.
+    static constexpr Duration kReplicasPatience = milliseconds(2'500);
+
+    /// What this leader knows of an application beyond the log.
+    struct Memory {
+        ThrowFacts thrown;
+        std::optional<Instant> deadline;  ///< of the hand-over that it has begun last
+        std::string failure;              ///< why that one is cancelled
+    };
+
+    /// Returns whether this member leads at a level that has rules.
+    bool follow_leadership();
+    [[nodiscard]] bool is_settled() const;
+    void remember(const ClaimedApplication& application, const Attendance& attendance);
+    void watch(const ClaimedApplication& application);
+    void watch_hand_over(const ClaimedApplication& application, RuleChange open);
+    [[nodiscard]] std::optional<Status> advance_switch(
+        const ClaimedApplication& application, Command& command);
+    [[nodiscard]] std::optional<Status> advance_skip(
+        const ClaimedApplication& application, const Command& command);
+    [[nodiscard]] std::optional<Status> advance_cancel(
+        const ClaimedApplication& application, Command& command);
+    /// Returns nothing while the obstacle may still pass.
+    [[nodiscard]] std::optional<Status> refuse(const Command& command, const Error& why) const;
+    /// A change at the log's end.
+    [[nodiscard]] RuleChange change_now(ChangeKind kind, std::uint32_t from = 0, std::uint32_t to = 0) const;
+    /// Returns false if the log has no room now.
+    bool log(const ClaimedApplication& application, const RuleChange& change, const std::string& reason = "");
+
+    const cluster::LayerPorts& member_;
+    Leader& leader_;
+    Retention& retention_;
+    Instant now_;
+    Instant watch_at_;
+    std::optional<std::int64_t> term_;
+    std::int64_t appended_until_ = 0;
+    Attendees replicas_;
+    std::map<ApplicationId, Memory> memories_;
+};
+
+}  // namespace fulmar::sequencer

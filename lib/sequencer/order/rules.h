@@ -1,0 +1,105 @@
+/// The rules under which an application handles each stretch of the log: the active version, and the skipped
+/// messages (lib/decisions/0069). Members, replicas and tools all ask this class.
+/// threads: values.  bounds: Rules::kChangesMax.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sequencer/order/kept_snapshot.h"
+
+namespace fulmar::sequencer {
+
+/// The versions that a build can act as.
+struct VersionRange {
+    std::uint32_t oldest = 0;
+    std::uint32_t newest = 0;
+
+    [[nodiscard]] bool has(std::uint32_t version) const { return oldest <= version && version <= newest; }
+    bool operator==(const VersionRange&) const = default;
+};
+
+enum class ChangeKind : std::uint8_t {
+    kAdopted = 0,  ///< `to` is the version that writes. It occurs only before the first switch.
+    kInPlace = 1,
+    kBegun = 2,  ///< A hand-over begins. The next two end it, and repeat all its fields but `logged_at`.
+    kDone = 3,
+    kCancelled = 4,
+    kSkipped = 5,
+    kOptional = 6,
+    kRequired = 7,
+};
+
+struct RuleChange {
+    ChangeKind kind = ChangeKind::kAdopted;
+    std::uint32_t from = 0;
+    std::uint32_t to = 0;
+    std::uint64_t index = 0;     ///< the last index of version `from`, or the one that is skipped
+    std::int64_t position = 0;   ///< A state beyond this position is one of version `to`.
+    std::int64_t logged_at = 0;  ///< the log's end before this entry
+
+    [[nodiscard]] bool is_switch() const { return kind == ChangeKind::kInPlace || kind == ChangeKind::kDone; }
+    /// Whether this is the place of a hand-over's two snapshots.
+    [[nodiscard]] bool hands_over_at(const Place& place) const {
+        return place.index == index && place.position > position;
+    }
+    /// A sentence for people, without its subject, which is the application.
+    [[nodiscard]] std::string text() const;
+    bool operator==(const RuleChange&) const = default;
+};
+
+class Rules {
+  public:
+    static constexpr std::size_t kChangesMax = 256;
+
+    /// Applying changes() to empty rules gives equal rules.
+    void apply(const RuleChange& change);
+    /// The oldest comes first.
+    [[nodiscard]] std::span<const RuleChange> changes() const { return changes_; }
+    /// Returns the change that a further one would displace, or null if there is room.
+    [[nodiscard]] const RuleChange* next_forgotten() const;
+
+    /// These three return null if there is none.
+    [[nodiscard]] const RuleChange* last(ChangeKind kind) const;
+    [[nodiscard]] const RuleChange* last_switch() const;
+    [[nodiscard]] const RuleChange* hand_over() const { return last(ChangeKind::kBegun); }
+
+    /// These two are empty while the log has not named a version.
+    [[nodiscard]] std::optional<std::uint32_t> version_at(std::int64_t position) const;
+    [[nodiscard]] std::optional<std::uint32_t> active() const { return version_at(INT64_MAX); }
+    [[nodiscard]] bool is_optional() const { return last(ChangeKind::kOptional) != nullptr; }
+    /// The skipped indexes, sorted.
+    [[nodiscard]] std::vector<std::uint64_t> skipped() const;
+    /// Whether a replica that knows nothing of rules would compute something else.
+    [[nodiscard]] bool binds() const {
+        return last_switch() != nullptr || last(ChangeKind::kSkipped) != nullptr;
+    }
+
+    /// Whether a state of this version at this place has followed the rules.
+    [[nodiscard]] bool admits(std::uint32_t version, const Place& place) const;
+    [[nodiscard]] bool admits(const KeptSnapshot& snapshot) const {
+        return admits(snapshot.version, snapshot.place);
+    }
+    /// The members also keep the snapshots of an open hand-over.
+    [[nodiscard]] bool keeps(const KeptSnapshot& snapshot) const;
+    /// Whether a build knows the rules of all the log after this position.
+    [[nodiscard]] bool can_replay(VersionRange build, std::int64_t position) const;
+    /// Whether a replica of this build loads the snapshot of the open hand-over.
+    [[nodiscard]] bool hands_over_to(VersionRange build) const {
+        const RuleChange* open = hand_over();
+        return open != nullptr && build.has(open->to) && !build.has(open->from);
+    }
+    /// Whether a replica's outputs count if it acted as this version when it had read up to this position.
+    /// It follows later switches in place by itself, or ends.
+    [[nodiscard]] bool lets_write(std::uint32_t version, std::int64_t position) const;
+
+    bool operator==(const Rules&) const = default;
+
+  private:
+    std::vector<RuleChange> changes_;
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,126 @@
+// The rules of switches and skips, and the bench that draws switches.
+#include <cstring>
+
+#include <doctest/doctest.h>
+
+#include "fulmar/pipeline.h"
+#include "fulmar/sequencer_bench.h"
+#include "sequencer/order/attend.h"
+
+namespace fulmar::sequencer {
+
+namespace {
+
+/// It adds its version to its total, and answers that many times.
+class Stepper final : public Stage {
+  public:
+    enum class Flaw : std::uint8_t { kNone, kAlwaysNew, kNoWayBack };
+
+    explicit Stepper(std::uint32_t oldest, Flaw flaw = Flaw::kNone) : oldest_(oldest), flaw_(flaw) {}
+
+    void on_message(const Sequenced& message, Turn& turn) override {
+        const std::uint32_t version = flaw_ == Flaw::kAlwaysNew ? 2 : turn.version();
+        for (std::uint32_t i = 0; i < version; ++i) {
+            turn.reply(bytes_of(++total_));
+        }
+        pass(message);
+    }
+    bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
+        writer.write(bytes_of(total_));
+        return true;
+    }
+    Result<bool> take_older_snapshot(
+        std::uint32_t version, SnapshotWriter& writer, std::size_t wanted) override {
+        return flaw_ == Flaw::kNoWayBack ? Stage::take_older_snapshot(version, writer, wanted)
+                                         : Result<bool>(take_snapshot(writer, wanted));
+    }
+    Status load_snapshot(std::span<const std::byte> record, std::uint32_t) override {
+        std::memcpy(&total_, record.data(), sizeof total_);
+        return Done{};
+    }
+    [[nodiscard]] std::uint64_t state_hash() const override { return total_; }
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { return oldest_; }
+
+  private:
+    const std::uint32_t oldest_;
+    const Flaw flaw_;
+    std::uint64_t total_ = 0;
+};
+
+/// Runs 3,000 inputs through a pipeline of two steppers.
+SequencerBench::Outcome run_upgrade(
+    std::uint64_t seed, std::uint32_t oldest, Stepper::Flaw flaw, bool goes_back = true) {
+    const auto build = [](std::uint32_t from, Stepper::Flaw with) {
+        return [=] {
+            return std::make_unique<Pipeline>(
+                Pipeline::Stages{std::make_shared<Stepper>(from)}, std::make_shared<Stepper>(from, with));
+        };
+    };
+    SequencerBench bench(seed);
+    bench.group("stepper", build(1, Stepper::Flaw::kNone), {.replicas = 3});
+    bench.upgrade("stepper", build(oldest, flaw), {.version = 2, .goes_back = goes_back});
+    return bench.run([](std::uint64_t) { return std::vector<std::byte>(1); }, 3'000);
+}
+
+}  // namespace
+
+TEST_CASE("switch: the bench goes forward and back in both ways") {
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+        const auto outcome = run_upgrade(seed, seed % 2 == 0 ? 1 : 2, Stepper::Flaw::kNone);
+        CHECK_MESSAGE(outcome.is_equal, outcome.text);
+        CHECK(outcome.switches >= 2);
+        CHECK(outcome.outputs > 6'000);
+        CHECK(outcome.outputs < 12'000);
+    }
+}
+
+TEST_CASE("switch: the bench finds a build that does not act as the former version, or cannot go back") {
+    CHECK(run_upgrade(1, 1, Stepper::Flaw::kAlwaysNew).text.find("of build 2") != std::string::npos);
+    CHECK(run_upgrade(1, 2, Stepper::Flaw::kNoWayBack).text.find("older layout") != std::string::npos);
+    const auto one_way = run_upgrade(1, 2, Stepper::Flaw::kNoWayBack, false);
+    CHECK_MESSAGE(one_way.is_equal, one_way.text);
+    CHECK(one_way.switches == 1);
+}
+
+TEST_CASE("switch: a hand-over's end decides which of its snapshots and writers count") {
+    Rules rules;
+    RuleChange change{ChangeKind::kBegun, 1, 2, 10, 1000, 1000};
+    const Place at_begin{1064, 10, 0};
+    rules.apply(change);
+    CHECK(rules.admits(1, {1000, 10, 0}));
+    CHECK_FALSE(rules.admits(2, at_begin));
+    change.logged_at = 2000;
+    SUBCASE("done") {
+        change.kind = ChangeKind::kDone;
+        rules.apply(change);
+        CHECK(rules.admits(2, at_begin));
+        CHECK_FALSE(rules.can_replay({1, 2}, 1000));
+        CHECK_FALSE(rules.lets_write(2, 2000));
+        CHECK(rules.lets_write(2, 2001));
+        CHECK_FALSE(rules.lets_write(1, 0));
+    }
+    SUBCASE("cancelled") {
+        change.kind = ChangeKind::kCancelled;
+        rules.apply(change);
+        CHECK_FALSE(rules.admits(2, at_begin));
+        CHECK(rules.can_replay({1, 1}, 0));
+        CHECK(rules.lets_write(1, 0));
+        CHECK_FALSE(rules.lets_write(2, 1064));
+    }
+    CHECK_FALSE(rules.admits(1, at_begin));
+}
+
+TEST_CASE("switch: rules are bounded, keep the active version, and reach a replica whole") {
+    AttendAnswer answer{.active = 2};
+    answer.rules.apply({ChangeKind::kInPlace, 1, 2, 1, 64, 64});
+    answer.rules.apply({ChangeKind::kOptional});
+    for (std::uint64_t index = 2; index < 400; ++index) {
+        answer.rules.apply({.kind = ChangeKind::kSkipped, .index = index});
+    }
+    CHECK(answer.rules.skipped().size() == Rules::kChangesMax - 1);
+    CHECK(answer.rules.active() == 2);
+    CHECK(answer.rules.is_optional());
+    CHECK(decode_attend_answer(encode_attend_answer(answer)) == answer);
+}
+
+}  // namespace fulmar::sequencer
