@@ -6,7 +6,8 @@ exchange_lib = static_library('exchange',
 exchange_dep = declare_dependency(link_with: exchange_lib, include_directories: root_inc, dependencies: [fulmar_dep, fmt_dep, base_dep])
 exchange_exes = []
 foreach name, source : {
-    'engine': 'engine_main.cc', 'engine_v2': 'engine_v2_main.cc',
+    'engine': 'engine_main.cc',
+    'engine_both': 'engine_both_main.cc', 'engine_v2': 'engine_v2_main.cc',
     'gateway': 'gateway.cc', 'load': 'load_main.cc', 'market_data': 'market_data_main.cc', 'risk': 'risk_main.cc',
 }
     exchange_exes += executable('exchange_' + name, source, dependencies: [exchange_dep, example_deps, sequencer_runtime_dep, json_dep])

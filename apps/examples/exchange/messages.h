@@ -119,7 +119,7 @@ struct OpenOrder : sbe::Message<Schema, "OpenOrder", 20,
     sbe::Field<"side", 6, SideType>,
     sbe::Field<"expires", 14, std::uint8_t>> {};
 
-/// A record of risk's snapshots
+/// A record of risk's snapshots. The engine's second version also publishes it.
 struct Position : sbe::Message<Schema, "Position", 21,
     sbe::Field<"position", 16, std::int64_t>,
     sbe::Field<"account", 3, std::uint32_t>,

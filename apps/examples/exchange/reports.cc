@@ -67,4 +67,12 @@ void publish_change(fulmar::Turn& turn, const Order& order, std::uint64_t quanti
     turn.publish(*change.finish());
 }
 
+void publish_position(
+    fulmar::Turn& turn, std::uint32_t account, std::uint16_t instrument, std::int64_t position) {
+    Buffer<Position> buffer;
+    sbe::Encoder<Position> message(buffer);
+    message.set<"position">(position).set<"account">(account).set<"instrument">(instrument);
+    turn.publish(*message.finish());
+}
+
 }  // namespace exchange

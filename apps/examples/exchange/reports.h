@@ -21,5 +21,7 @@ void report_cancelled(fulmar::Turn& turn, const Order& order, CancelReason reaso
 /// To everybody. quantity: what stands at the order's price now.
 void publish_trade(fulmar::Turn& turn, const Order& taker, const Order& maker, const Fill& fill);
 void publish_change(fulmar::Turn& turn, const Order& order, std::uint64_t quantity, std::uint32_t traded = 0);
+void publish_position(
+    fulmar::Turn& turn, std::uint32_t account, std::uint16_t instrument, std::int64_t position);
 
 }  // namespace exchange

@@ -13,7 +13,8 @@ namespace exchange {
 class RiskCheck final : public fulmar::Stage {
   public:
     /// limit: how much an account may own or owe of an instrument. It must be the same for all replicas.
-    explicit RiskCheck(std::int64_t limit) : limit_(limit) {}
+    /// publishes: whether it publishes the position against which it checks an order, unless that is 0.
+    explicit RiskCheck(std::int64_t limit, bool publishes = false) : limit_(limit), publishes_(publishes) {}
 
     void on_message(const fulmar::Sequenced& message, fulmar::Turn& turn) override;
     void on_written(fulmar::SourceId, std::span<const std::byte> bytes) override { positions_.book(bytes); }
@@ -29,6 +30,7 @@ class RiskCheck final : public fulmar::Stage {
 
   private:
     const std::int64_t limit_;
+    const bool publishes_;
     Risk positions_{limit_, {}};  // It never becomes live, so it warns nobody.
 };
 
