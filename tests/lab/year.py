@@ -34,7 +34,7 @@ class Life:
         self.cuts = []
         self.counts = collections.Counter()
         self.events = [self.lose_replicas, self.replace_members, self.host_member, self.change_guest,
-                       self.restart_gateways, self.kill_backup]
+                       self.restart_gateways, self.kill_backup, self.switch_version]
         self._replicas = threading.Lock()  # held while replicas are stopped or started
         self._members = threading.Lock()  # held while members are changed
 
@@ -124,6 +124,12 @@ class Life:
             self.site.live_for(draws.uniform(0, 1))
             self.site.services[name].start()
         self.site.await_ready(*self.site.gateways())
+
+    def switch_version(self, _draws):
+        version = 2 - self.counts['switch_version'] % 2
+        with self._replicas:
+            self.site.await_ready('ledger/a', 'ledger/b', 'ledger/standby')
+            self.site.operate('sequencer', 'switch', 'ledger', '--to', str(version))
 
     def kill_backup(self, draws):
         self.site.services['backup'].kill()

@@ -39,6 +39,8 @@ class Tally final : public fulmar::Application {
         return fulmar::Done{};
     }
     [[nodiscard]] std::uint64_t state_hash() const override { return state_.hash ^ state_.count; }
+    /// Its two versions answer alike.
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { return 1; }
 
   private:
     struct State {
@@ -60,5 +62,5 @@ int main(int argc, char** argv) {
         return 2;
     }
     Tally tally(every);
-    return fulmar::follow(argv[1], 1, tally, argc - 2, argv + 2);
+    return fulmar::follow(argv[1], 2, tally, argc - 2, argv + 2);
 }

@@ -12,7 +12,8 @@ system_env = environment({
 system_python = isolated
 # The tests that do not run alone.
 sharing = {}
-foreach name : ['archive', 'archive_client', 'clock_steps', 'names', 'restarts', 'sequencer_operators', 'sequencer_rehearsal']
+foreach name : ['archive', 'archive_client', 'clock_steps', 'names', 'restarts', 'sequencer_operators', 'sequencer_rehearsal',
+    'sequencer_switches']
     sharing += {name: patient}
 endforeach
 # The longest starts first.
@@ -69,7 +70,8 @@ endforeach
 # Gateways and applications of a sequencer.
 sequencer_peer = executable('sequencer_peer', 'sequencer_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 system_env.set('SEQUENCER_PEER', sequencer_peer.full_path())
-foreach name : ['sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_operators', 'sequencer_rehearsal', 'sequencer_stored']
+foreach name : ['sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_operators', 'sequencer_rehearsal', 'sequencer_stored',
+    'sequencer_switches']
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
         timeout: 600, kwargs: sharing.get(name, alone))
@@ -87,6 +89,11 @@ test('system sequencer canary', system_python,
 test('system members move', system_python,
     args: [files('../lab/members.py'), '--json', '--short'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, cluster_load_exe],
+    suite: 'system', timeout: 300, is_parallel: false)
+system_env.set('EXCHANGE_PROGRAMS', meson.project_build_root() / 'apps/examples/exchange')
+test('system sequencer upgrade', system_python,
+    args: [files('../lab/upgrade.py'), '--json', '--short', '--rate', '100'], env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, exchange_exes],
     suite: 'system', timeout: 300, is_parallel: false)
 test('system sequencer powercut', system_python,
     args: [files('../lab/sequencer_powercut.py'), '--json', '--rounds', '3'], env: system_env,

@@ -7,6 +7,7 @@
 // has before its other flags: index, time and text, a line each.
 // `miscount FLAGS` is a replica of the counter that counts one too many from the tenth message on.
 // `slip COUNT FLAGS` counts one too many in that one answer.
+// `build OLDEST,NEWEST[,MEGABYTES[,POISON]] FLAGS` is a replica of versioned_counter.h.
 #include <array>
 #include <cerrno>
 #include <charconv>
@@ -23,6 +24,7 @@
 #include "fulmar/idle.h"
 #include "fulmar/sequencer.h"
 #include "sequencer/client/source_writer.h"
+#include "tests/system/versioned_counter.h"
 
 using namespace fulmar;
 using namespace fulmar::examples;
@@ -271,6 +273,12 @@ int main(int argc, char** argv) {
     if (role == "witness") {
         return witness(argc - 1, argv + 1);
     }
+    if (role == "build" && argc > 2) {
+        const auto [oldest, newest, megabytes, poison] = numbers<4>(as_bytes(argv[2]));
+        const auto version = static_cast<std::uint32_t>(newest);
+        VersionedCounter counter({static_cast<std::uint32_t>(oldest), version, megabytes, poison});
+        return follow("counter", version, counter, argc - 2, argv + 2);
+    }
     if (role == "slip" && argc > 2) {
         Told told;
         const std::uint64_t wrong = numbers<1>(as_bytes(argv[2]))[0];
@@ -288,6 +296,6 @@ int main(int argc, char** argv) {
         return follow("counter", 1, counter, argc - skipped, argv + skipped);
     }
     std::fprintf(stderr,
-        "usage: sequencer_peer ask --help | count [--told FILE] --help | miscount --help | slip COUNT --help | witness --help\n");
+        "usage: sequencer_peer ask --help | count [--told FILE] --help | miscount --help | slip COUNT --help | build 1,2 --help | witness --help\n");
     return 2;
 }

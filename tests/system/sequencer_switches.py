@@ -1,0 +1,218 @@
+"""Switches of versions, skips and optional applications, with an operator's mistakes and the faults of replicas."""
+import json
+import os
+import pathlib
+import signal
+import tarfile
+
+from harness import FULMAR, await_that, main, run
+from sequencer_rig import PEER, SequencerTest
+
+RESTART = 75
+SAMPLE = pathlib.Path(__file__).parent.parent / 'golden/rules/member.tar.xz'
+SMALL = {'log-term-length': '256k', 'segment-length': '256k'}
+
+
+class Switches(SequencerTest):
+    def live(self, build, name, *args):
+        replica = self.begin(build, name, *args)
+        replica.await_line('live at index', 30)
+        return replica
+
+    def begin(self, build, name, *args):
+        return self.start([PEER, 'build', build, '--dir', self.clients.dir, '--members', self.cluster.ingress(),
+                           '--replica', name, *args])
+
+    def waiting(self, build, name):
+        replica = self.begin(build, name, '--await-switch')
+        await_that(lambda: 'waits for `fulmar sequencer switch' in replica.stderr, 'it waits', 30, replica)
+        return replica
+
+    def words(self, *words):
+        return [FULMAR, *words, '--dir', self.leader.driver_dir]
+
+    def do(self, *words):
+        done = run(self.words(*words))
+        self.assertEqual(done.returncode, 0, done.output())
+        return done.stdout
+
+    def switch(self, version, *args):
+        return json.loads(self.do('sequencer', 'switch', 'counter', '--to', version, '--json', '--timeout', 60, *args))['way']
+
+    def refused(self, why, verb, *args):
+        self.assert_refused(run(self.words('sequencer', verb, 'counter', '--timeout', 1, *args)), 1, why)
+
+    def ask(self):
+        """Returns the count and the version in the answer to one message."""
+        told = pathlib.Path(self.scratch, 'told')
+        gateway = self.peer('ask', '--count', 1, '--told', told)
+        self.assertEqual(gateway.wait(60), 0, gateway.output())
+        return ' '.join(told.read_text().split()[-2:])
+
+    def back_up(self):
+        backup = f'{self.scratch}/backup'
+        self.do('backup', 'run', backup, '--once', '--members', self.cluster.ingress())
+        return backup
+
+    def replay(self, build, directory):
+        outcome = json.loads(run([PEER, 'build', build, '--replay', directory, '--tool', FULMAR]).stdout)
+        return outcome['verdict'], outcome['outputs']
+
+    def skip(self, build, count):
+        """The last of these messages kills both replicas."""
+        replicas = [self.live(build, name) for name in 'ab']
+        gateway = self.peer('ask', '--count', count, '--window', 1)
+        self.assertEqual([replica.wait() for replica in replicas], [1, 1])
+        index = self.source('counter')['stopped_at']
+        self.assertIn(f'`fulmar sequencer skip counter {index}`', replicas[0].stderr)
+        self.assertIn(f'skip counter {index}', self.status())
+        await_that(lambda: f'name="counter"}} {index}' in ''.join(
+            line for line in self.do('metrics').splitlines() if 'stopped_at_index{' in line), 'the metric')
+        self.refused('has handled', 'skip', index - 2)
+        self.refused('has told this leader', 'skip', index + 100)
+        for _ in range(2):
+            self.do('sequencer', 'skip', 'counter', index)
+        replica = self.live(build, 'later')
+        self.assertEqual((gateway.wait(), json.loads(gateway.stdout.split()[-1])['wrong']), (0, 0))
+        return replica
+
+    def test_a_skip_holds_for_later_replicas_and_for_replays(self):
+        self.members()
+        self.skip('1,1,0,3', 3).stop()
+        self.live('1,1', 'corrected')
+        self.assertEqual(self.ask(), '4 v1')
+        for directory in (self.leader.dir, self.back_up()):
+            for build in ('1,1,0,3', '1,1'):
+                self.assertEqual(self.replay(build, directory), ('equal', 4))
+
+    def test_a_message_that_was_answered_is_not_skipped_even_by_a_new_leader(self):
+        self.members()
+        right = self.live('1,1', 'right')
+        self.ask()
+        right.stop()
+        self.leader.kill()
+        self.cluster.start(self.leader)
+        self.cluster.leader()
+        wrong = self.begin('1,1,0,1', 'wrong')
+        self.assertEqual(wrong.wait(), 1)
+        self.refused('has handled', 'skip', wrong.stderr.split()[-1].strip('`'))
+
+    def test_in_place_and_back(self):
+        self.members()
+        old = self.live('1,1', 'old')
+        self.refused('no replica', 'switch', '--to', 2)
+        both = self.live('1,2', 'both')
+        self.assertEqual(self.ask(), '1 v1')
+        self.refused("'old' cannot act as version 2", 'switch', '--to', 2)
+        old.stop()
+        self.assertEqual((self.switch(2, '--dry-run'), self.ask()), ('in place', '2 v1'))
+        self.assertEqual((self.switch(2), self.ask(), self.switch(2)), ('in place', '3 v2', 'already active'))
+        # It cannot replay version 1, so the leader has a snapshot taken for it.
+        self.live('2,2', 'new').stop()
+        self.assertEqual((self.switch(1), self.ask(), both.poll()), ('in place', '4 v1', None))
+        for directory in (self.leader.dir, self.back_up()):
+            self.assertEqual(self.replay('1,2', directory), ('equal', 4))
+        self.assertEqual(self.replay('1,1', self.leader.dir)[0], 'different')
+
+    def test_an_inactive_version_neither_writes_nor_holds(self):
+        self.members()
+        old = self.live('1,1', 'old')
+        others = [self.live('2,2', name) for name in 'ab']
+        self.assertEqual(self.ask(), '1 v1')
+        await_that(lambda: self.status().count('differs from the active version') == 2, 'both are named')
+        self.assertEqual((self.ask(), self.source('counter')['state']), ('2 v1', 'running'))
+        switch = self.start(self.words('sequencer', 'switch', 'counter', '--to', 2, '--timeout', 60))
+        self.assertEqual([other.wait() for other in others], [RESTART] * 2)
+        self.live('2,2', 'a')
+        self.assertEqual((switch.wait(), old.wait(), self.ask()), (0, RESTART, '3 v2'))
+
+    def test_a_version_that_has_not_differed_takes_over_without_a_switch(self):
+        self.members()
+        old = self.live('1,1', 'old')
+        self.live('2,2', 'new')
+        old.stop()
+        self.assertEqual((self.ask(), self.source('counter')['active_version']), ('1 v2', 2))
+
+    def test_hand_overs_that_fail_leave_the_service_running_and_a_restore_keeps_the_version(self):
+        self.members()
+        old = self.live('1,1', 'old')
+        self.ask()
+        self.refused('no open hand-over', 'switch', '--cancel')
+        unable = self.waiting('3,3', 'unable')
+        self.assert_refused(run(self.words('sequencer', 'switch', 'counter', '--to', 3, '--json')), 1, 'the layout is unknown')
+        self.assertEqual((unable.wait(), self.ask()), (1, '2 v1'))
+
+        self.waiting('2,2', 'dead').kill()
+        self.refused('version 2 was not ready in time', 'switch', '--to', 2, '--json')
+        new = self.waiting('4,4', 'new')
+        os.kill(new.pid, signal.SIGSTOP)
+        first = self.start(self.words('sequencer', 'switch', 'counter', '--to', 4, '--timeout', 60))
+        await_that(lambda: self.source('counter')['handing_over_to'] == 4, 'the hand-over', 30, first)
+        self.refused('is handing over', 'switch', '--to', 2)
+        self.do('sequencer', 'switch', 'counter', '--cancel')
+        self.assertEqual((first.wait(), self.ask()), (1, '3 v1'))
+        os.kill(new.pid, signal.SIGCONT)
+
+        self.assertEqual((self.switch(4), old.wait(), self.ask()), ('by hand-over', RESTART, '4 v4'))
+        old = self.waiting('1,1', 'old')
+        self.assert_refused(run(self.words('sequencer', 'switch', 'counter', '--to', 1, '--json')), 1, 'an older layout')
+        self.assertEqual(self.ask(), '5 v4')
+        backup = self.back_up()
+        self.assertEqual(self.replay('4,4', backup), ('equal', 2))
+
+        for process in (old, new, self.leader):
+            process.kill()
+        name = os.path.basename(self.leader.dir)
+        self.members(fill=lambda into: run([FULMAR, 'backup', 'restore', backup, '--to', 'end', '--member', f'0={into}/{name}']))
+        self.waiting('1,1', 'old')
+        self.live('4,4', 'new')
+        self.assertEqual(self.ask(), '6 v4')
+
+    def test_nobody_waits_for_an_optional_application(self):
+        self.members(sequencer={'enabled': True, 'away-max': '100ms'})
+        replica = self.live('1,1', 'a', '--optional')
+        self.ask()
+        replica.stop()
+        await_that(lambda: self.source('counter')['state'] == 'away', 'it is away')
+        gateway = self.peer('ask', '--count', 5)
+        gateway.await_line('"sequenced":5,"answered":0,"wrong":0')
+        self.live('1,1', 'a')
+        self.assertEqual(gateway.wait(), 0)
+        await_that(lambda: not self.source('counter')['optional'], 'it is required again')
+
+    def test_a_lower_level_has_neither(self):
+        self.members(level=2)
+        self.live('1,2', 'a')
+        self.refused('fulmar cluster upgrade', 'switch', '--to', 2)
+        self.refused('fulmar cluster upgrade', 'skip', 5)
+        self.assertEqual(self.ask(), '1 v1')
+        self.do('cluster', 'upgrade')
+        self.assertEqual((self.switch(2), self.ask()), ('in place', '2 v2'))
+
+    def write_sample(self):
+        """Is run by name, as tests/golden/README.md says."""
+        self.members(**SMALL)
+        self.skip('1,2,0,2', 2)
+        self.switch(2)
+        self.ask()
+        self.do('cluster', 'snapshot')
+        await_that(lambda: self.leader.status()['snapshot'] > 0, "the member's snapshot", 30)
+        self.waiting('5,5', 'new')
+        self.switch(5)
+        self.ask()
+        self.leader.kill()
+        SAMPLE.parent.mkdir(exist_ok=True)
+        with tarfile.open(SAMPLE, 'w:xz') as sample:
+            sample.add(self.leader.dir, os.path.basename(self.leader.dir))
+
+    def test_the_stored_sample(self):
+        with tarfile.open(SAMPLE) as sample:
+            self.members(fill=sample.extractall, **SMALL)
+        changes = self.source('counter')['changes']
+        self.assertEqual([change['text'].split()[0] for change in changes], ['skips', 'switches', 'has'])
+        self.live('5,5', 'new')
+        self.assertEqual(self.ask(), '5 v5')
+
+
+if __name__ == '__main__':
+    main()
