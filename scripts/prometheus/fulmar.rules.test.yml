@@ -454,6 +454,30 @@ tests:
               description: See whether its replicas hang or have died, and start another one.
   - interval: 5s
     input_series:
+      - {series: 'fulmar_sequencer_handing_over{instance="a",cluster="0",member="1",name="engine"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarHandOverSlow}
+      - eval_time: 3m
+        alertname: FulmarHandOverSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", name: engine}
+            exp_annotations:
+              summary: Application engine takes long to hand over to another version.
+              description: See whether replicas of both versions run, or end it with `fulmar sequencer switch APPLICATION --cancel --dir DRIVER-DIR`.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_sequencer_stopped_at_index{instance="a",cluster="0",member="1",name="engine"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarApplicationThrows}
+      - eval_time: 3m
+        alertname: FulmarApplicationThrows
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: "0", name: engine}
+            exp_annotations:
+              summary: Application engine throws at a message.
+              description: Correct the build, or skip the message. `fulmar sequencer status --dir DRIVER-DIR` has the command.
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="held"}', values: '0x12 1x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarApplicationHeld}

@@ -250,6 +250,20 @@ groups:
         annotations:
           summary: Application {{ $labels.name }} has no live replica.
           description: Start a replica or promote a standby. If the application is gone for good, `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` gives up its state.
+      - alert: FulmarApplicationThrows
+        expr: count without (instance, member) (fulmar_sequencer_stopped_at_index > 0)
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: Application {{ $labels.name }} throws at a message.
+          description: Correct the build, or skip the message. `fulmar sequencer status --dir DRIVER-DIR` has the command.
+      - alert: FulmarHandOverSlow
+        expr: count without (instance, member) (fulmar_sequencer_handing_over > 0)
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: Application {{ $labels.name }} takes long to hand over to another version.
+          description: See whether replicas of both versions run, or end it with `fulmar sequencer switch APPLICATION --cancel --dir DRIVER-DIR`.
       - alert: FulmarApplicationStalled
         expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="stalled"} == 1)
         labels: {severity: critical}

@@ -153,7 +153,8 @@ class Commands(PageTest):
     def test_rehearsing_a_new_build(self):
         self.link_checkout()
         self.run_page('apps/manual/rehearsal.md', {'"verdict":"equal"': 1, 'exit status 1\n': 1, '"message": "Rejected"': 1,
-                                                   '"quantity": 5000': 1, 'first at index': 1, 'outputs compared': 1},
+                                                   '"quantity": 5000': 1, 'first at index': 1, 'outputs compared': 1,
+                                                   'version 2 by hand-over': 1, 'has ended with 75': 1, 'version 1 in place': 1},
                       prepare=PROGRAMS)
 
     def test_an_exchange(self):

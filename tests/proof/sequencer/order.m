@@ -4,7 +4,7 @@
 -- There are two sources: the name of a gateway, which several processes open in turn, and an application, whose replicas answer
 -- each message of that name with one output. An entry holds one message, so its place in the log is its index.
 --
--- The switch of versions follows a design, and no code. README.md states that design.
+-- README.md states the rules of the switch of versions, and where the code differs.
 
 type
   Plant: enum {
