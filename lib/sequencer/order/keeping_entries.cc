@@ -15,7 +15,7 @@ std::vector<std::byte> stamped(EntryStamp stamp, std::size_t variable_length, Fi
 
 }  // namespace
 
-std::vector<std::byte> registered_entry(EntryStamp stamp, const Registration& registration) {
+std::vector<std::byte> registered_entry(EntryStamp stamp, const NewApplication& registration) {
     const std::size_t length =
         registration.name.size() + registration.replica.size() + registration.principal.size();
     return stamped<Registered>(stamp, length, [&](sbe::Encoder<Registered>& to) {

@@ -18,7 +18,7 @@ struct EntryStamp {
 };
 
 /// The fields of Registered.
-struct Registration {
+struct NewApplication {
     ApplicationId application = 0;
     std::string_view name;
     std::string_view replica{};
@@ -29,7 +29,7 @@ struct Registration {
     std::span<const std::byte> principal{};
 };
 
-[[nodiscard]] std::vector<std::byte> registered_entry(EntryStamp stamp, const Registration& registration);
+[[nodiscard]] std::vector<std::byte> registered_entry(EntryStamp stamp, const NewApplication& registration);
 [[nodiscard]] std::vector<std::byte> kept_entry(EntryStamp stamp, const KeptSnapshot& snapshot);
 [[nodiscard]] std::vector<std::byte> dropped_entry(
     EntryStamp stamp, const KeptSnapshot& snapshot, DropCause cause);
