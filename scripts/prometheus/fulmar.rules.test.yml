@@ -431,7 +431,17 @@ tests:
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="away"}', values: '0x12 1x24'}
+      - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="audit",state="away"}', values: '0x12 1x24'}
+      - {series: 'fulmar_sequencer_application_optional{instance="a",cluster="0",member="1",name="audit"}', values: '1x37'}
     alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarOptionalApplicationAway}
+      - eval_time: 3m
+        alertname: FulmarOptionalApplicationAway
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0", name: audit}
+            exp_annotations:
+              summary: The optional application audit has no live replica.
+              description: Gateways go on without it. Start a replica before the log that it needs is purged.
       - {eval_time: 1m, alertname: FulmarApplicationAway}
       - eval_time: 3m
         alertname: FulmarApplicationAway

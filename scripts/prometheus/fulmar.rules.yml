@@ -243,8 +243,19 @@ groups:
         annotations:
           summary: Sequencer {{ $labels.cluster }} has made the gateways' messages wait for more than a second.
           description: "`fulmar sequencer status --dir DRIVER-DIR` says what they wait for."
+      - alert: FulmarOptionalApplicationAway
+        expr: >-
+          count without (instance, member, state)
+          (fulmar_sequencer_application_state{state="away"} == 1 and ignoring (state) fulmar_sequencer_application_optional == 1)
+        for: 5s
+        labels: {severity: warning}
+        annotations:
+          summary: The optional application {{ $labels.name }} has no live replica.
+          description: Gateways go on without it. Start a replica before the log that it needs is purged.
       - alert: FulmarApplicationAway
-        expr: count without (instance, member, state) (fulmar_sequencer_application_state{state="away"} == 1)
+        expr: >-
+          count without (instance, member, state)
+          (fulmar_sequencer_application_state{state="away"} == 1 unless ignoring (state) fulmar_sequencer_application_optional == 1)
         for: 5s
         labels: {severity: critical}
         annotations:
