@@ -4,5 +4,5 @@ unit_groups += {
             'risk_check_test.cc', 'snapshot_test.cc'),
         'deps': [exchange_dep, sequencer_bench_dep],
     },
-    'exchange steady': {'files': files('steady_test.cc'), 'deps': exchange_dep},
+    'exchange steady': {'files': files('steady_test.cc'), 'deps': [exchange_dep, sequencer_application_dep]},
 }
