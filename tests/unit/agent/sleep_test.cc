@@ -286,7 +286,8 @@ TEST_CASE("sleep: a thread stops yielding to one that keeps the core, and tries 
     };
     const auto send = [&](int count) {
         for (yields = 0; count > 0; --count) {
-            (void)stream.send_one();
+            REQUIRE(stream.publication->offer(std::span(kKilobyte).first(32)));
+            (void)stream.until_next_message();
             stream.site.run_for(microseconds(200));
         }
     };
