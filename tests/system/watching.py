@@ -136,7 +136,9 @@ class Watching(SequencerTest):
         self.browser.click('#login button')
         self.await_text('#recordings tbody tr', '0\taeron:ipc\t42')
         [recording] = top(self.clients.dir, 'recording')
-        self.assertEqual((recording['recording_id'], recording['stream_id'], recording['bytes_per_s'] > 0), (0, 42, True))
+        self.assertEqual((recording['recording_id'], recording['stream_id']), (0, 42))
+        # One sync of a busy disk can take longer than a look.
+        await_that(lambda: top(self.clients.dir, 'recording')[0]['bytes_per_s'] > 0, 'the recording grows', 30)
         self.browser.screenshot('recording')
         self.clients.stop()
         self.await_text('#state.critical', f'driver in {self.clients.dir}')
