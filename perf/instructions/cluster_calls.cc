@@ -39,6 +39,11 @@ std::int64_t command_cluster() {
     options.egress_channel = "aeron:udp?endpoint=10.77.0.4:20010";
     options.on_reply = [&answered](const ClusterReply&) { ++answered; };
     auto session = value_of(cluster_client::connect(*client, std::move(options)));
+    // The first sync of the disk in memory copies a whole segment, so it has to come before the count.
+    for (const Instant end = machine.clock.now() + milliseconds(5); machine.clock.now() < end;) {
+        machine.poll();
+        members.poll();
+    }
 
     const std::array<std::byte, 32> command{};
     for (std::uint64_t sent = 0; answered < kCommands;) {
