@@ -1,5 +1,6 @@
 """The second half of `scripts/lab rolling`: the release's matching engine and gateway keep working while a sequencer's members
-move to this build, back to the release, to this build again, and to the newest level."""
+move to this build, back to the release, to this build again, and to the newest level. They also read the entries
+of a new member, and the gateway lives through a switch of versions."""
 import json
 import os
 import tempfile
@@ -8,6 +9,7 @@ from cluster import NODE, Cluster
 from harness import FULMAR, FULMARD, SLOW, Process, await_that, limit, run
 from network import Loopback
 
+ENGINE = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange') + '/exchange_engine_both'
 SETTINGS = {'services': [], 'sequencer': {'enabled': True}, 'log-term-length': '256k', 'segment-length': '256k',
             'snapshot-interval': '256k'}
 
@@ -16,7 +18,7 @@ class OldPrograms:
     """The release's engines and gateways, on a media driver of their own."""
 
     def __init__(self, programs: dict[str, str], cluster: Cluster, directory: str) -> None:
-        self.programs = programs
+        self.programs = {**programs, 'new_engine': ENGINE}
         self.cluster = cluster
         self.directory = directory
         self.processes = [Process([FULMARD, '--dir', f'{directory}/driver'])]
@@ -62,6 +64,40 @@ def raise_level(cluster: Cluster) -> None:
     await_that(lambda: all(member.status()['level'] == 3 for member in cluster.members), 'level 3', 30)
 
 
+def order(cluster: Cluster, *words: object) -> Process:
+    return run([FULMAR, *words, '--dir', cluster.leader().driver_dir], 60)
+
+
+def change_members(cluster: Cluster, old: OldPrograms) -> None:
+    """A fourth member comes, votes and leaves."""
+    member = cluster.new_member(3)
+    cluster.start(member)
+    for words in (('add', 3, member.address), ('promote', 3), ('remove', 3)):
+        done = order(cluster, 'cluster', *words, '--timeout', 30)
+        assert done.returncode == 0, done.output()
+        old.check_orders()
+    assert member.process.stop(30) == 0, member.output()
+    cluster.members.remove(member)
+
+
+def check_switch(cluster: Cluster, old: OldPrograms) -> None:
+    """An engine of the release prevents a switch, and is refused after one."""
+    words = ('sequencer', 'switch', 'engine', '--to', 2)
+    former = old.start_engine('a')
+    gateway = old.start('exchange_load', '--name', 'across', '--rate', 200, '--count', 10**9, '--patience', round(limit(60)))
+    old.start('new_engine', '--replica', 'b', '--snapshots', f'{old.directory}/b').await_line('live at index', 60)
+    refused = order(cluster, *words)
+    assert refused.returncode == 1 and "replica 'a'" in refused.stderr, refused.output()
+    assert former.stop(30) == 0, former.output()
+    switched = order(cluster, *words)
+    assert switched.returncode == 0, switched.output()
+    old.check_orders()
+    late = old.start('exchange_engine', '--replica', 'a', '--snapshots', f'{old.directory}/a')
+    assert late.wait(60) != 0 and "replica 'a'" in late.stderr, late.output()
+    old.check_orders()
+    assert gateway.stop(60) == 0, f'a gateway of the release: {gateway.output()}'
+
+
 def check_logins(cluster: Cluster, old: OldPrograms) -> None:
     """A replica of the release logs in, but sends no credentials with its replays."""
     path = os.path.join(old.directory, 'credentials')
@@ -70,7 +106,8 @@ def check_logins(cluster: Cluster, old: OldPrograms) -> None:
     os.chmod(path, 0o600)
     roll(cluster, NODE, **{'credentials-file': path})
     cluster.members[0].process.await_line('notice: readers may replay the log without a login')
-    old.start_engine('a', '--credentials-file', path)
+    old.start_engine('a', '--credentials-file', path).stop(30)
+    roll(cluster, NODE)
 
 
 def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms) -> dict[str, int]:
@@ -91,10 +128,14 @@ def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms
     assert engines[0].stop(30) == 0, engines[0].output()
     old.check_orders()
     say("the release's engines and gateways work at level 3")
+    change_members(cluster, old)
+    say('they work while a member comes and goes')
     assert steady.poll() is None, f'a gateway of the release has ended: {steady.output()}'
     steady.stop(60)
     assert engines[1].stop(30) == 0, engines[1].output()
     check_logins(cluster, old)
+    check_switch(cluster, old)
+    say("the release's gateways work across a switch, and its engines are refused")
     result = json.loads(steady.stdout[steady.stdout.index('{'):])
     return {key: result[key] for key in ('duplicated', 'contradictions')}
 

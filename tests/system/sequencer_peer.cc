@@ -8,6 +8,7 @@
 // `miscount FLAGS` is a replica of the counter that counts one too many from the tenth message on.
 // `slip COUNT FLAGS` counts one too many in that one answer.
 // `build OLDEST,NEWEST[,MEGABYTES[,POISON]] FLAGS` is a replica of versioned_counter.h.
+// `empty FLAGS` is a build of the counter that does nothing.
 #include <array>
 #include <cerrno>
 #include <charconv>
@@ -116,6 +117,14 @@ class CountingApplication final : public Application {
     const std::uint64_t wrong_from_;
     const std::uint64_t wrong_to_;
     std::uint64_t count_ = 0;
+};
+
+class EmptyApplication final : public Application {
+  public:
+    void on_message(const Sequenced&, Turn&) override {}
+    bool take_snapshot(SnapshotWriter&, std::size_t) override { return true; }
+    Status load_snapshot(std::span<const std::byte>, std::uint32_t) override { return Done{}; }
+    [[nodiscard]] std::uint64_t state_hash() const override { return 0; }
 };
 
 /// What a gateway was told, against what it must be told.
@@ -279,6 +288,10 @@ int main(int argc, char** argv) {
         VersionedCounter counter({static_cast<std::uint32_t>(oldest), version, megabytes, poison});
         return follow("counter", version, counter, argc - 2, argv + 2);
     }
+    if (role == "empty") {
+        EmptyApplication empty;
+        return follow("counter", 1, empty, argc - 1, argv + 1);
+    }
     if (role == "slip" && argc > 2) {
         Told told;
         const std::uint64_t wrong = numbers<1>(as_bytes(argv[2]))[0];
@@ -296,6 +309,6 @@ int main(int argc, char** argv) {
         return follow("counter", 1, counter, argc - skipped, argv + skipped);
     }
     std::fprintf(stderr,
-        "usage: sequencer_peer ask --help | count [--told FILE] --help | miscount --help | slip COUNT --help | build 1,2 --help | witness --help\n");
+        "usage: sequencer_peer ask --help | count [--told FILE] --help | miscount --help | slip COUNT --help | build 1,2 --help | empty --help | witness --help\n");
     return 2;
 }
