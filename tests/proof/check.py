@@ -6,6 +6,7 @@ import argparse
 import concurrent.futures
 import dataclasses
 import hashlib
+import json
 import pathlib
 import re
 import resource
@@ -54,6 +55,7 @@ class Part:
         self.report = []
         self.fired = set()
         self.holds = True
+        self.states = None
 
     def check(self, search):
         begin = processor_seconds()
@@ -63,7 +65,7 @@ class Part:
             self.report += str(failure).splitlines()
             self.holds = False
         verdict = f'{self.name}: {"holds" if self.holds else "FAILS"} ({processor_seconds() - begin:.0f} s)'
-        print('\n  '.join([verdict, *self.report]), flush=True)
+        print('\n  '.join([verdict, *self.report]), flush=True, file=sys.stderr if self.options.json else sys.stdout)
         return self
 
     def built(self, name, inputs, build):
@@ -99,7 +101,7 @@ class Part:
             broken = after('broken', run(program, plant, statuses=(1,)))[0]
             if broken == 'the sequence is written rightly':
                 raise Failed(f'the sequence for {plant} does not reach its goal')
-            self.report.append(f'{plant} breaks "{broken}"')
+            self.report.append(f'the planted bug {plant} breaks "{broken}"')
 
     def search(self, search):
         self.report.append(search.describe())
@@ -109,14 +111,16 @@ class Part:
         if after('broken', lines):
             trace = run(program, 'NoPlant', statuses=(1,))
             raise Failed('\n'.join(line for line in trace if line.startswith(('rule', 'broken'))))
-        states = int(after('states', lines)[0])
+        self.states = states = int(after('states', lines)[0])
         self.report.append(f'{states:,} states in {processor_seconds() - begin:.0f} s')
         if missing := set(search.reaches) - set(after('covered', lines)):
-            raise Failed(f'it never happens that {", or that ".join(sorted(missing))}')
+            self.report.append(f'it never happens that {", or that ".join(sorted(missing))}')
+            self.holds = bool(self.options.set)  # Other bounds may leave a goal out on purpose.
         self.fired = set(after('fired', lines))
         for plant in search.finds:
             lines = run(program, plant, statuses=(1,))
-            self.report.append(f'{plant} breaks "{after("broken", lines)[0]}" in {len(after("rule", lines))} steps')
+            broken, steps = after('broken', lines)[0], len(after('rule', lines))
+            self.report.append(f'the planted bug {plant} breaks "{broken}" in {steps} steps')
         if search.by_rumur_too and self.options.size == 'full':
             self.search_by_rumur(search.text(), states)
 
@@ -149,7 +153,7 @@ class Part:
         self.report += run(PYTHON_WITH_Z3, '-B', translate.HERE / 'raft_proof.py')
 
 
-def is_nothing_idle(searches, parts):
+def is_nothing_idle(searches, parts, out):
     """Each rule fires in some search, and a search finds each planted bug of the sequencer. `sequences` has the consensus's."""
     holds = True
     for model in (configurations.RAFT, configurations.SEQUENCER):
@@ -159,7 +163,8 @@ def is_nothing_idle(searches, parts):
         idle = rules.difference(*(part.fired for part in own))
         if model == configurations.SEQUENCER:
             idle |= set(translate.enum_values(text, 'Plant')[1:]).difference(*(searches[part.name].finds for part in own))
-        print(f'{model.files[-1]}: ' + (f'FAILS, no search reaches {sorted(idle)}' if idle else f'all {len(rules)} rules fire'))
+        print(f'{model.files[-1]}: ' + (f'FAILS, no search reaches {sorted(idle)}' if idle else f'all {len(rules)} rules fire'),
+              file=out)
         holds = holds and not idle
     return holds
 
@@ -177,6 +182,7 @@ def main():
     arguments.add_argument('--size', choices=('quick', 'full'), default='full', help='scripts/test runs quick (default: full)')
     arguments.add_argument('--set', action='append', default=[], metavar='BOUND=VALUE',
                            help='change a bound of the named searches; tests/proof/configurations.py lists the bounds')
+    arguments.add_argument('--json', action='store_true', help='print the result as JSON, and the rest on standard error')
     arguments.add_argument('--jobs', type=int, default=2, help='parts that run at once (default: 2)')
     arguments.add_argument('--seed', type=int, default=1, help='the first seed of the lockstep')
     arguments.add_argument('--seeds', type=int, help='how many seeds the lockstep runs')
@@ -194,7 +200,7 @@ def main():
             bounds = searches[name].bounds | dict(searches[name].model.parse(word) for word in options.set)
         except ValueError as error:
             arguments.error(str(error))
-        searches[name] = dataclasses.replace(searches[name], bounds=bounds, size='full', reaches=(), finds=(), by_rumur_too=False)
+        searches[name] = dataclasses.replace(searches[name], bounds=bounds, size='full', finds=(), by_rumur_too=False)
     if not has_tools():
         print('rumur or python3-z3 is missing; run scripts/setup --proof')
         return 1
@@ -204,7 +210,11 @@ def main():
         running = [pool.submit(Part(name, options).check, searches.get(name)) for name in dict.fromkeys(names)]
         parts = [part.result() for part in running]
     is_whole = not options.parts and options.size == 'full'
-    return 0 if (not is_whole or is_nothing_idle(searches, parts)) and all(part.holds for part in parts) else 1
+    out = sys.stderr if options.json else sys.stdout
+    holds = (not is_whole or is_nothing_idle(searches, parts, out)) and all(part.holds for part in parts)
+    results = {part.name: {'holds': part.holds, 'states': part.states, 'report': part.report} for part in parts}
+    print(json.dumps({'pass': holds, 'parts': results}) if options.json else f'proof: {"passed" if holds else "failed"}')
+    return 0 if holds else 1
 
 
 if __name__ == '__main__':

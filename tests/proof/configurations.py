@@ -21,12 +21,12 @@ class Model:
         if name not in self.defaults:
             raise ValueError(f'this search has no bound {name}; choose one of {", ".join(self.defaults)}')
         if isinstance(self.defaults[name], bool):
-            values = {'true': True, 'false': False}
+            values = {'': True, 'true': True, 'false': False}
         else:
             least = 1 if self.defaults[name] and name != 'REPLICAS' else 0
             values = {str(each): each for each in CHOICES.get(name, range(least, (2 if name == 'REPLICAS' else BOUND_MAX) + 1))}
         if value not in values:
-            raise ValueError(f'{name} cannot be "{value}"; choose one of {", ".join(values)}')
+            raise ValueError(f'{name} cannot be "{value}"; choose one of {", ".join(filter(None, values))}')
         return name, values[value]
 
 
