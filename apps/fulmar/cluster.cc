@@ -87,7 +87,8 @@ constexpr std::array kVerbs{
     Verb{"shutdown", "shut this member down cleanly", OperatorVerb::kShutdown, false, nullptr, "",
         "member {0} is shutting down"},
     Verb{"replace", "take a member back in after its disk was replaced", OperatorVerb::kReplace, true,
-        nullptr, "", "the leader is taking member {0} in: it gets a vote when it has caught up; see {1}"},
+        nullptr, "",
+        "the leader is taking member {0} in: it gets a vote when it has caught up, unless it is a permanent learner; see {1}"},
     Verb{"add", "add a running member as a learner, which has the log but no vote", OperatorVerb::kAdd, true,
         [](const MemberStatus& status, std::int32_t member) { return has_vote(status, member).has_value(); },
         "member {0} is added, and stays a learner until it is promoted",
@@ -166,7 +167,7 @@ std::string warnings_after(OperatorLine& line, OperatorVerb verb, bool is_finish
     std::string text;
     if (is_finished && changes_members(verb)) {
         const auto status = line.status();
-        const std::string warning = status ? even_voters_warning(*status) : "";
+        const std::string warning = status ? even_voters_warning(*status, true) : "";
         text = warning.empty() ? "" : "; " + warning;
     }
     if (verb == OperatorVerb::kRemove) {

@@ -141,7 +141,7 @@ std::vector<std::string> troubles_of(const MemberStatus& status, const Advice& a
     if (is_first_start(status)) {
         lines.push_back(fmt::format(
             "this member's directory is new: if the cluster has run before, {} says whether `replace` or `recover` "
-            "helps",
+            "helps, and a member that it does not list needs `fulmar cluster add`",
             look_elsewhere(status)));
         lines.emplace_back(
             "at a cluster's first start, a leader is elected when all voters are there; later a quorum is enough");
@@ -327,14 +327,15 @@ Result<MemberStatus> fetch_status(const StatusOptions& options) {
 
 }  // namespace
 
-std::string even_voters_warning(const MemberStatus& status) {
+std::string even_voters_warning(const MemberStatus& status, bool is_after_change) {
     int voters = 0;
     for (const auto member : status->group<"members">()) {
         voters += member.get<"isVoter">() != 0 ? 1 : 0;
     }
     // A learner that is being taken in changes the number by itself.
-    if (voters % 2 != 0 || status->get<"leaderId">() < 0 ||
-        !members_that_are(status, Standing::kLearner).empty()) {
+    const bool is_settled =
+        status->get<"leaderId">() >= 0 && members_that_are(status, Standing::kLearner).empty();
+    if (voters % 2 != 0 || !(is_settled || is_after_change)) {
         return {};
     }
     return fmt::format(

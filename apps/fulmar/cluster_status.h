@@ -18,6 +18,6 @@ namespace fulmar::cli {
 Run add_cluster_status(CLI::App& cluster, const std::string& name);
 
 /// Returns a warning if the number of voters is even, and otherwise nothing.
-[[nodiscard]] std::string even_voters_warning(const MemberStatus& status);
+[[nodiscard]] std::string even_voters_warning(const MemberStatus& status, bool is_after_change = false);
 
 }  // namespace fulmar::cli

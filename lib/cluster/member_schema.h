@@ -22,9 +22,10 @@ enum class ProtocolVersion : std::uint16_t {
     kVitals = 3,      ///< and their clocks and standing (vitals_schema.h)
     kHistory = 4,     ///< and their levels and histories (level_schema.h), and a layer's messages
     kFast = 5,        ///< and a leader's successor, heartbeats that pledge, and no MAC without a key
+    kSettings = 6,    ///< and the settings that must agree (settings_schema.h)
 };
 /// Of this build.
-inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kFast;
+inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kSettings;
 
 struct MemberSchema : sbe::Schema<"fulmar.cluster.members", 7100, 1,
                           sbe::Description<"What members of a cluster say to each other.">> {

@@ -115,6 +115,9 @@ Status LogStore::fits(const Image& image) const {
     if (image.term_length() != shape_.term_length) {
         return differs("term length", image.term_length(), shape_.term_length);
     }
+    if (image.mtu() != shape_.mtu) {
+        return differs("log-mtu", image.mtu(), shape_.mtu);
+    }
     if (image.initial_term_id() != shape_.initial_term_id) {
         return differs("first term id", image.initial_term_id(), shape_.initial_term_id);
     }

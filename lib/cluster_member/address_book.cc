@@ -13,7 +13,7 @@ namespace fulmar::cluster {
 namespace {
 
 constexpr Duration kBookInterval = milliseconds(50);
-constexpr Duration kVouchedFor = seconds(2);
+constexpr Duration kAnnouncedFor = seconds(2);
 /// The operator's tool repeats its command far more often.
 constexpr Duration kCalledFor = seconds(1);
 
@@ -59,11 +59,11 @@ bool AddressBook::on_message(const Direction& way, std::span<const std::byte> me
     if (!seat || seat->address.empty()) {
         return false;
     }
-    // A leader knows better, and a member that was removed goes on vouching for its last membership.
+    // A leader knows better, and a member that was removed goes on announcing its last membership.
     const raft::Node& node = parts_.node;
     if (!node.hears_leader() || way.from == node.leader()) {
         note(*seat);
-        entries_.at(seat->id).vouched_until = now + kVouchedFor;
+        entries_.at(seat->id).announced_until = now + kAnnouncedFor;
     }
     return true;
 }
@@ -102,16 +102,21 @@ bool AddressBook::look(Instant now) {
 bool AddressBook::is_in_use(const Entry& entry, Instant now) const {
     const raft::Node& node = parts_.node;
     const bool follows = node.role() != raft::Role::kLeader && node.hears_leader();
-    return now < entry.vouched_until || (node.membership().find(entry.seat.id) != nullptr &&
-                                            (!follows || parts_.options.find(entry.seat.id) != nullptr));
+    return now < entry.announced_until || (node.membership().find(entry.seat.id) != nullptr &&
+                                              (!follows || parts_.options.find(entry.seat.id) != nullptr));
 }
 
 bool AddressBook::renew_members(Instant now) {
     std::vector<MemberAddress> members = configured_;
     for (MemberAddress& member : members) {
-        // A member that listens on all addresses of its host must still tell clients one of them.
-        if (const Seat* seat = find(member.id); seat != nullptr && !is_seat_address(member.ingress)) {
+        const Seat* seat = find(member.id);
+        if (seat != nullptr && !is_seat_address(member.ingress)) {
+            // A member that listens on all addresses of its host must still tell clients one of them.
             member.ingress = seat->ingress;
+        } else if (seat != nullptr && member.id != parts_.options.id && member.ingress == seat->address) {
+            // An entry in [members] alone does not override the member's ingress address.
+            member.ingress = seat->ingress;
+            member.feed = address_of(*seat).feed;
         }
     }
     const auto add = [&](const Seat& seat) {

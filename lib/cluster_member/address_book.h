@@ -56,7 +56,7 @@ class AddressBook {
   private:
     struct Entry {
         Seat seat;
-        Instant vouched_until{};  ///< Another member has it in its membership.
+        Instant announced_until{};  ///< Another member has it in its membership.
     };
     struct Called {
         Seat seat;

@@ -113,6 +113,13 @@ bool ConsensusLinks::probe_unreachable(raft::MemberId member, Instant now) {
     return false;
 }
 
+void ConsensusLinks::drop_unsent(raft::MemberId member) {
+    if (Link* link = find(member); link != nullptr && link->publication != nullptr &&
+                                   !link->publication->is_connected() && link->publication->position() > 0) {
+        link->publication = {};
+    }
+}
+
 void ConsensusLinks::take(std::span<const std::byte> datagram, Instant now, ConsensusHandler& handler) {
     const auto claimed = MemberAuth::claimed_sender(datagram);
     Link* link = claimed ? find(*claimed) : nullptr;

@@ -66,6 +66,9 @@ class ConsensusLinks {
     /// report, so this sends padding now and then.
     [[nodiscard]] bool probe_unreachable(raft::MemberId member, Instant now);
 
+    /// Gives up what still waits for a member that has disconnected. It would look like a delayed stream.
+    void drop_unsent(raft::MemberId member);
+
     void send(const raft::Message& message);
     /// Any other message between members; `fill(encoder)` sets what comes behind the direction. A member that
     /// could not read it, since its build is older, is not sent it.

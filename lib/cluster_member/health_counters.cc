@@ -122,6 +122,7 @@ void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
     own(type::kInMemory, "Cluster in memory", health.is_in_memory ? 1 : 0);
     own(type::kRingMissing, "Cluster ring missing", health.lacks_ring ? 1 : 0);
     own(type::kVoters, "Cluster voters", health.voters);
+    own(type::kLeavingVoter, "Cluster leaving voter", health.leaving);
     set_backups(health.backups);
     set_peers(health.peers);
     set_histogram(type::kCommitTimeBucket, type::kCommitTimeSum, "Cluster commit times", commit_times_);

@@ -81,6 +81,7 @@ void HealthWatch::look(Instant now) {
     look_at_ = now + (time_.is_known() ? kHealthInterval : parts_.options.heartbeat_interval / 4);
     vitals_.poll(now, !time_.is_known());
     look_at_members(now);
+    look_at_seats();
     look_at_clocks(now);
     look_at_disk(now);
     look_at_backups(now);
@@ -122,7 +123,7 @@ void HealthWatch::look_at_members(Instant now) {
                                        .stays_learner = own_part == SeatPart::kLearner},
         membership);
     // The leader may stop sending before the membership without this member has arrived.
-    if (own_part == SeatPart::kRemoved && !health_.has_leader) {
+    if ((own_part == SeatPart::kRemoved || was_removed_) && !health_.has_leader) {
         health_.standing = Standing::kRemoved;
     }
 
@@ -164,6 +165,16 @@ void HealthWatch::look_at_members(Instant now) {
             "if not, stop all members and run `fulmar cluster recover DIR` on the directory that has the "
             "longest log");
     }
+}
+
+void HealthWatch::look_at_seats() {
+    const std::vector<raft::Member>& members = parts_.node.membership().members;
+    const auto leaving = std::ranges::find_if(members, [this](const raft::Member& each) {
+        return each.is_voter && part_in(parts_.state.seats(), each.id) != SeatPart::kVoter;
+    });
+    // A member that is behind has the seats of an earlier time.
+    health_.leaving =
+        leaving != members.end() && health_.why_not_ready().empty() ? leaving->id : raft::kNobody;
 }
 
 void HealthWatch::look_at_clocks(Instant now) {

@@ -47,6 +47,8 @@ class HealthWatch {
     void set_lacks_ring(bool lacks) { health_.lacks_ring = lacks; }
     /// See PeerHistories::is_left_behind().
     void set_left_behind(bool is_left_behind) { is_left_behind_ = is_left_behind; }
+    /// See PeerSettings::was_removed().
+    void set_removed(bool was_removed) { was_removed_ = was_removed; }
 
     [[nodiscard]] const MemberHealth& health() const { return health_; }
     [[nodiscard]] LeaderTime& time() { return time_; }
@@ -69,6 +71,7 @@ class HealthWatch {
     void look(Instant now);
     void look_at_clocks(Instant now);
     void look_at_members(Instant now);
+    void look_at_seats();
     void look_at_disk(Instant now);
     void look_at_backups(Instant now);
     [[nodiscard]] std::string describe_clocks() const;
@@ -81,6 +84,7 @@ class HealthWatch {
     DiskRoom disk_;
     MemberHealth health_;
     bool is_left_behind_ = false;
+    bool was_removed_ = false;
     Instant look_at_{};
     Lasting wrong_clock_;
     Lasting time_ahead_;

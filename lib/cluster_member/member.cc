@@ -115,7 +115,8 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
                        visits_.tickets(), seed_of(derive(init.draw, "layer"))})
                  : nullptr),
       membership_({options_, node_, state_, health_.health(), appender_}),
-      seats_({options_, node_, state_, health_.health(), former_, histories_, levels_, book_, membership_}),
+      seats_({options_, node_, state_, health_.health(), former_, histories_, levels_, comparison_, book_,
+          membership_}),
       desk_(client_, {options_, links_, clients_.leadership(), layer_.get()}),
       counters_(options_, client_),
       health_counters_(options_, client_) {
@@ -241,6 +242,7 @@ void Member::watch_health() {
     if (health_.poll(now_)) {
         watch_members();
         health_.set_left_behind(histories_.is_left_behind());
+        health_.set_removed(comparison_.settings().was_removed());
         health_.set_lacks_ring(log_->lacks_ring());
         health_.set_lost_clients(sessions().has_lost_clients());
         health_counters_.set(health(), health_.time().at(now_));
@@ -254,6 +256,11 @@ void Member::watch_members() {
         comparison_.on_members();
         health_.on_members();
         counters_.on_members(options_, client_);
+    }
+    for (const PeerHealth& peer : health().peers) {
+        if (peer.standing == Standing::kRemoved) {
+            links_.drop_unsent(peer.id);
+        }
     }
     streams_.publisher().set_seats(state_.seats());
     visits_.set_members(book_.members_now());

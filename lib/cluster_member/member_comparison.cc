@@ -36,7 +36,12 @@ std::string name(raft::MemberId member) {
 
 MemberComparison::MemberComparison(
     const MemberOptions& options, const raft::Node& node, ConsensusLinks& links)
-    : options_(options), node_(node), links_(links), addresses_(options), hashes_(options.id) {
+    : options_(options),
+      node_(node),
+      links_(links),
+      addresses_(options),
+      settings_(options, node, links),
+      hashes_(options.id) {
     if (!options.services.empty()) {
         services_[options.id] = printable(options.services);
     }
@@ -53,12 +58,14 @@ void MemberComparison::tell_all(Fill&& fill) {
 
 void MemberComparison::on_session(raft::MemberId member) {
     addresses_.set_reached(member);
+    settings_.forget(member);
     introduce(member);
 }
 
 void MemberComparison::on_members() {
     addresses_.on_members(options_);
     std::erase_if(services_, [this](const auto& each) { return options_.find(each.first) == nullptr; });
+    settings_.on_members();
 }
 
 /// Configurations may differ about members that have left, or have yet to be added.
@@ -70,6 +77,7 @@ void MemberComparison::introduce(raft::MemberId to) {
     if (const auto own = services_.find(options_.id); own != services_.end()) {
         links_.send<RunningServices>(to, [&](auto& running) { running.template data<"names">(own->second); });
     }
+    settings_.tell(to);
     for (const auto& own : addresses_.own()) {
         const raft::MemberId member = own.first;
         const MemberAddresses::Entry& entry = own.second;
@@ -90,7 +98,7 @@ bool MemberComparison::on_message(const Direction& way, std::span<const std::byt
             on(way.from, told);
         }
     });
-    return is_taken;
+    return is_taken || settings_.on_message(way, message);
 }
 
 void MemberComparison::on(raft::MemberId from, const sbe::Decoder<ListedMember>& listed) {
@@ -173,6 +181,27 @@ bool MemberComparison::is_with_quorum(raft::MemberId member) const {
     return !is_apart(member) && (services == Agreement::kShared || state == Agreement::kShared);
 }
 
+Status MemberComparison::check_alike(raft::MemberId member) const {
+    const auto own = services_.find(options_.id);
+    const auto theirs = services_.find(member);
+    if (settings_.is_awaited(member)) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable,
+            name(member) + " has not told its settings yet: try again");
+    }
+    const PeerSettings::Told* told = settings_.find(member);
+    std::string difference = told == nullptr ? "" : told->difference;
+    if (own != services_.end() && theirs != services_.end() && own->second != theirs->second) {
+        difference =
+            name(member) + " runs " + theirs->second + ", and " + name(options_.id) + " runs " + own->second;
+    }
+    if (difference.empty()) {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        difference + ": start " + name(member) +
+            " with the settings of the others, and with an empty directory if it is new");
+}
+
 void MemberComparison::poll(Instant now) {
     if (now >= introduce_at_) {
         introduce_at_ = now + kIntroduceInterval;
@@ -206,6 +235,7 @@ void MemberComparison::find_differences(Instant now) {
         }
     }
     describe_services(differences_);
+    describe_settings(differences_);
     describe_states(differences_);
     if (options_.on_error) {
         for (const std::string& line : differences_) {
@@ -228,6 +258,8 @@ void MemberComparison::describe_links(std::vector<std::string>& lines, Instant n
                             ", and the same key and cluster-id?");
             if (!node_.membership().names_disks()) {
                 lines.back() += " A new member of a running cluster waits for `fulmar cluster add`.";
+            } else if (node_.leader() == raft::kNobody) {
+                lines.back() += " Its status says whether this member was removed.";
             }
         } else if (asked && now < *asked + kStillAsks) {
             lines.push_back(name(member.id) + " is heard, but nobody listens at " + address_text(member) +
@@ -242,7 +274,7 @@ void MemberComparison::describe_services(std::vector<std::string>& lines) const 
         return;
     }
     for (const auto& [member, names] : services_) {
-        if (names != own->second) {
+        if (names != own->second && !is_outside(member)) {
             lines.push_back(
                 name(member) + " runs other services: " + names + " there, " + own->second + " here");
         }
@@ -260,6 +292,15 @@ void MemberComparison::describe_services(std::vector<std::string>& lines) const 
             break;
         case Agreement::kShared:
         case Agreement::kUnknown: break;
+    }
+}
+
+void MemberComparison::describe_settings(std::vector<std::string>& lines) const {
+    for (const MemberAddress& member : options_.members) {
+        const PeerSettings::Told* told = settings_.find(member.id);
+        if (told != nullptr && !told->difference.empty() && !is_outside(member.id)) {
+            lines.push_back(told->difference + ": give all members the same");
+        }
     }
 }
 

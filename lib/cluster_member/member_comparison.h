@@ -1,7 +1,7 @@
 /// Finds out where members differ and should not, names each difference, and says whether this member may
 /// lead.
 ///
-/// Compared are the addresses in their configurations, the services that they run, and the hashes of their
+/// Compared are their addresses and shared settings, the services that they run, and the hashes of their
 /// states at equal positions of the log. For these the leader names the end of its log several times a
 /// second. Each member stops there once, tells its hash and goes on. A follower that commits by itself may
 /// have passed the position already, and then looks the hash up.
@@ -23,6 +23,7 @@
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/member_addresses.h"
 #include "cluster_member/options.h"
+#include "cluster_member/peer_settings.h"
 #include "cluster_member/state_hashes.h"
 #include "raft/node.h"
 
@@ -62,6 +63,9 @@ class MemberComparison {
     [[nodiscard]] bool is_with_quorum(raft::MemberId member) const;
     /// What differs now, a line each.
     [[nodiscard]] const std::vector<std::string>& differences() const { return differences_; }
+    [[nodiscard]] const PeerSettings& settings() const { return settings_; }
+    /// errors: the member's settings or services differ from this one's, or are not known yet.
+    [[nodiscard]] Status check_alike(raft::MemberId member) const;
 
   private:
     struct Request {
@@ -84,6 +88,7 @@ class MemberComparison {
     void find_differences(Instant now);
     void describe_links(std::vector<std::string>& lines, Instant now) const;
     void describe_services(std::vector<std::string>& lines) const;
+    void describe_settings(std::vector<std::string>& lines) const;
     void describe_states(std::vector<std::string>& lines) const;
 
     const MemberOptions& options_;
@@ -91,6 +96,7 @@ class MemberComparison {
     ConsensusLinks& links_;
 
     MemberAddresses addresses_;
+    PeerSettings settings_;
     std::map<raft::MemberId, std::string> services_;  // by whoever has told
     StateHashes hashes_;
     PassedHashes passed_;

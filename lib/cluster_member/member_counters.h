@@ -64,6 +64,7 @@ inline constexpr std::int32_t kLevel = 7290;             ///< of the log, as far
 inline constexpr std::int32_t kInMemory = 7298;          ///< MemberHealth::is_in_memory
 inline constexpr std::int32_t kRingMissing = 7299;       ///< MemberHealth::lacks_ring
 inline constexpr std::int32_t kVoters = 7400;            ///< MemberHealth::voters
+inline constexpr std::int32_t kLeavingVoter = 7401;      ///< MemberHealth::leaving
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.

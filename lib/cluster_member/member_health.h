@@ -76,6 +76,8 @@ struct MemberHealth {
     /// The other members whose addresses this one knows.
     std::vector<PeerHealth> peers;
     int voters = 0;
+    /// A voter whose demotion or removal waits until the others can do without it.
+    raft::MemberId leaving = raft::kNobody;
     /// So many more voters may fail before the cluster stops. It is negative if too few are left already.
     int failures_bearable = -1;
     /// So many disks are lost that no leader can be elected. Only `fulmar cluster recover` helps.

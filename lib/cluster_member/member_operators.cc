@@ -52,12 +52,18 @@ void tell_health(
     answer.data<"snapshotFailure">(std::string_view(health.snapshot_failure).substr(0, kSnapshotFailureMax));
 }
 
-std::string_view worst_trouble(std::string_view of_layer, const MemberHealth& health) {
+std::string worst_trouble(std::string_view of_layer, const MemberHealth& health) {
     const std::string_view trouble = of_layer.empty() ? health.backup_trouble : of_layer;
+    if (trouble.empty() && health.leaving != raft::kNobody) {
+        const std::string id = std::to_string(health.leaving);
+        return "member " + id +
+               " loses its vote as soon as the other voters answer: start them, or withdraw that with `fulmar cluster promote " +
+               id + "`";
+    }
     if (trouble.empty() && health.lacks_ring) {
         return "the member cannot make its member.ring, so commands take longer: check its disk and free space";
     }
-    return trouble;
+    return std::string(trouble);
 }
 
 bool is_peer(const MemberHealth& health, raft::MemberId member, Standing standing) {
@@ -175,6 +181,12 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
                 return fulmar::fail(ErrorCode::kGeneric,
                     "member " + std::to_string(member) +
                         " has lost its disk and cannot lead: see `fulmar cluster status`");
+            }
+            if (is_peer(health(), member, Standing::kPermanentLearner)) {
+                return fulmar::fail(ErrorCode::kGeneric,
+                    "member " + std::to_string(member) +
+                        " is a learner and cannot lead: first run `fulmar cluster promote " +
+                        std::to_string(member) + "`");
             }
             // The log would take nothing while the leader waits for it.
             if (is_peer(health(), member, Standing::kUnreachable)) {

@@ -8,7 +8,7 @@ cluster_member_sources = files(
     'log_streams.cc', 'member.cc', 'member_addresses.cc', 'member_comparison.cc', 'member_counters.cc', 'member_leading.cc',
     'member_opening.cc', 'member_operators.cc', 'member_rest.cc', 'member_snapshots.cc', 'membership_steps.cc', 'operator_answers.cc',
     'operator_commands.cc', 'operator_desk.cc', 'peer_histories.cc',
-    'peer_vitals.cc', 'pending_reads.cc', 'quorum_clock.cc', 'seat_desk.cc', 'snapshot_fetch.cc',
+    'peer_settings.cc', 'peer_vitals.cc', 'pending_reads.cc', 'quorum_clock.cc', 'seat_desk.cc', 'snapshot_fetch.cc',
     'snapshot_keeper.cc', 'snapshot_keeper_fetch.cc', 'snapshot_keeper_purge.cc',
     'standings.cc', 'state_hashes.cc', 'status_server.cc',
     'subscription_group.cc', 'succession.cc', 'visit.cc', 'visit_chunks.cc', 'visit_guest.cc', 'visit_log.cc', 'visit_login.cc',

@@ -18,6 +18,14 @@ std::string seated_name(raft::MemberId member) {
 
 }  // namespace
 
+/// The book reads the state only now and then, and a new leader may get a command before that.
+const Seat* SeatDesk::seat_of(raft::MemberId member) const {
+    if (const auto applied = parts_.state.seats().find(member); applied != parts_.state.seats().end()) {
+        parts_.book.note(applied->second);
+    }
+    return parts_.book.find(member);
+}
+
 Status SeatDesk::check_level() const {
     if (const Level level = parts_.state.history().level; level < Level::kFast) {
         return fail(
@@ -60,7 +68,7 @@ Status SeatDesk::check_place(const Seat& seat) const {
 
 /// An operator may repeat a command whose answer was lost.
 Status SeatDesk::check_repetition(const Seat& seat) const {
-    const Seat* known = parts_.book.find(seat.id);
+    const Seat* known = seat_of(seat.id);
     if (known != nullptr && known->address == seat.address && known->ingress == seat.ingress &&
         !parts_.node.membership().find(seat.id)->is_voter &&
         parts_.health.peer(seat.id).standing != Standing::kOtherDisk) {
@@ -72,6 +80,47 @@ Status SeatDesk::check_repetition(const Seat& seat) const {
             std::to_string(seat.id) + "` if this one has lost its disk");
 }
 
+/// A program keeps the address that its own list has for an id, so an id never moves.
+Status SeatDesk::check_reuse(const Seat& seat) const {
+    const Seat* known = seat_of(seat.id);
+    const MemberAddress* listed = parts_.options.find(seat.id);
+    const bool stays = known != nullptr ? known->ingress == seat.ingress
+                                        : listed != nullptr && listed->ingress == seat.ingress;
+    if (stays || part_in(parts_.state.seats(), seat.id) != SeatPart::kRemoved) {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        "a " + seated_name(seat.id) +
+            " was removed, and running programs may know that id at another address: give the new member an id that was never used");
+}
+
+/// Nothing can be compared for a member that listens on several addresses.
+Status SeatDesk::check_ingress(const Seat& seat) const {
+    const PeerSettings::Told* told = parts_.comparison.settings().find(seat.id);
+    if (told == nullptr) {
+        return Done{};
+    }
+    if (told->ingress.empty() && seat.ingress != seat.address) {
+        return fail(ErrorCode::kGeneric, seated_name(seat.id) + " does not serve clients at " + seat.ingress +
+                                             ": leave out --ingress, or put that address into its [ingress]");
+    }
+    if (is_seat_address(told->ingress) && told->ingress != seat.ingress) {
+        return fail(ErrorCode::kGeneric, seated_name(seat.id) + " does not serve clients at " + seat.ingress +
+                                             ": give --ingress " + told->ingress);
+    }
+    return Done{};
+}
+
+Status SeatDesk::check_fit(const Seat& seat) const {
+    FULMAR_TRY_VOID(parts_.levels.check_newcomer(seat.id));
+    if (!parts_.former.hears(seat.id)) {
+        return fail(ErrorCode::kGeneric,
+            seated_name(seat.id) + " has a disk that was given up: start it with an empty directory first");
+    }
+    FULMAR_TRY_VOID(parts_.comparison.check_alike(seat.id));
+    return check_ingress(seat);
+}
+
 Result<raft::DiskId> SeatDesk::hear(const Seat& seat, Instant now) {
     const std::optional<Instant> since = parts_.book.call(seat, now);
     if (!since) {
@@ -81,18 +130,17 @@ Result<raft::DiskId> SeatDesk::hear(const Seat& seat, Instant now) {
     const std::optional<raft::DiskId> disk = parts_.former.disk_of(seat.id);
     if (report == nullptr || report->heard <= *since || !disk || !parts_.health.peer(seat.id).answers) {
         const MemberAddress* used = parts_.options.find(seat.id);
+        const bool is_overridden = used != nullptr && used->consensus != ports_after(seat.address, 1);
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
             seated_name(seat.id) + " does not answer at " +
-                (used != nullptr ? address_text(*used) : seat.address) +
+                (is_overridden ? address_text(*used) + ", where the leader's [members] has it"
+                               : seat.address) +
                 ": start this version there first, with this cluster's key and cluster-id, and with itself and all present members in [members]");
     }
-    Status fits = parts_.levels.check_newcomer(seat.id);
-    if (fits && !parts_.former.hears(seat.id)) {
-        fits = fail(ErrorCode::kGeneric,
-            seated_name(seat.id) + " has a disk that was given up: start it with an empty directory first");
-    }
-    if (!fits) {
-        parts_.book.hang_up();
+    if (const Status fits = check_fit(seat); !fits) {
+        if (fits.error().code != ErrorCode::kResourceTemporarilyUnavailable) {
+            parts_.book.hang_up();
+        }
         return Unexpected{fits.error()};
     }
     return *disk;
@@ -106,6 +154,7 @@ Status SeatDesk::add(raft::MemberId member, std::string_view address, std::strin
     if (parts_.node.membership().find(member) != nullptr) {
         return check_repetition(seat);
     }
+    FULMAR_TRY_VOID(check_reuse(seat));
     FULMAR_TRY(disk, hear(seat, now));
     FULMAR_TRY_VOID(parts_.steps.log_seat(seat));
     parts_.book.note(seat);
@@ -113,7 +162,7 @@ Status SeatDesk::add(raft::MemberId member, std::string_view address, std::strin
 }
 
 Status SeatDesk::log_part(raft::MemberId member, SeatPart part) {
-    const Seat* known = parts_.book.find(member);
+    const Seat* known = seat_of(member);
     Seat seat = known != nullptr ? *known : Seat{.id = member};
     seat.part = part;
     return parts_.steps.log_seat(seat);
@@ -134,6 +183,7 @@ Status SeatDesk::promote(raft::MemberId member) {
                                                  " has lost its disk: first run `fulmar cluster replace " +
                                                  std::to_string(member) + "`");
         }
+        FULMAR_TRY_VOID(parts_.comparison.check_alike(member));
     }
     return log_part(member, SeatPart::kVoter);
 }
@@ -141,6 +191,8 @@ Status SeatDesk::promote(raft::MemberId member) {
 Status SeatDesk::dismiss(raft::MemberId member, SeatPart part) {
     if (part != SeatPart::kRemoved) {
         FULMAR_TRY_VOID(check_level());
+    } else if (!check_listed(member) && part_in(parts_.state.seats(), member) == part) {
+        return Done{};  // An operator may repeat a command whose answer was lost.
     }
     FULMAR_TRY_VOID(check_listed(member));
     FULMAR_TRY_VOID(parts_.steps.check_quorum_without(member, part));
@@ -155,7 +207,7 @@ Status SeatDesk::dismiss(raft::MemberId member, SeatPart part) {
 
 Status SeatDesk::replace(raft::MemberId member) {
     if (parts_.options.find(member) == nullptr && parts_.state.history().level >= Level::kFast) {
-        const Seat* known = parts_.book.find(member);
+        const Seat* known = seat_of(member);
         return fail(ErrorCode::kGeneric,
             seated_name(member) +
                 " has no address in the leader's configuration: start it, and run `fulmar cluster add " +

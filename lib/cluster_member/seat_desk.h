@@ -7,6 +7,7 @@
 #include "cluster_member/address_book.h"
 #include "cluster_member/former_members.h"
 #include "cluster_member/level_steps.h"
+#include "cluster_member/member_comparison.h"
 #include "cluster_member/membership_steps.h"
 #include "cluster_member/peer_histories.h"
 
@@ -23,6 +24,7 @@ class SeatDesk {
         const FormerMembers& former;
         const PeerHistories& histories;
         const LevelSteps& levels;
+        const MemberComparison& comparison;
         AddressBook& book;
         MembershipSteps& steps;
     };
@@ -41,6 +43,11 @@ class SeatDesk {
     [[nodiscard]] Status check_listed(raft::MemberId member) const;
     [[nodiscard]] Status check_place(const Seat& seat) const;
     [[nodiscard]] Status check_repetition(const Seat& seat) const;
+    [[nodiscard]] Status check_reuse(const Seat& seat) const;
+    [[nodiscard]] Status check_ingress(const Seat& seat) const;
+    [[nodiscard]] Status check_fit(const Seat& seat) const;
+    /// Returns the member's last seat with an address, or null.
+    [[nodiscard]] const Seat* seat_of(raft::MemberId member) const;
     [[nodiscard]] Result<raft::DiskId> hear(const Seat& seat, Instant now);
     [[nodiscard]] Status log_part(raft::MemberId member, SeatPart part);
 

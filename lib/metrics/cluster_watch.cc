@@ -17,6 +17,11 @@ namespace {
 namespace of_cluster = cluster::counter_type;
 
 void judge_quorum(ClusterRow& row, const MemberReading& member, const Look& look) {
+    if (member.own.state<cluster::Standing>(of_cluster::kStanding) == cluster::Standing::kRemoved) {
+        row.failures_bearable.reset();  // It knows nothing of the others any more.
+        return;
+    }
+    const std::int64_t voters = member.own.find(of_cluster::kVoters).value_or(0);
     const auto configured_peers = std::ranges::count_if(look.counters(), [&](const auto& counter) {
         return counter.type_id == of_cluster::kPeerLink && counter.owner_id == member.client;
     });
@@ -32,12 +37,15 @@ void judge_quorum(ClusterRow& row, const MemberReading& member, const Look& look
     } else if (row.failures_bearable == 0 && configured_peers - learners >= 2) {
         // A cluster that is configured with one or two voters never bears a failure, so that is no news.
         add_matter(row, Severity::kWarning, "the next failure of a member stops it");
-        if (configured_peers > std::ssize(member.peers)) {
+        if (voters < 3 && configured_peers > std::ssize(member.peers)) {
             row.matter += "; take the removed members in with `fulmar cluster replace ID`";
         }
     }
-    if (const std::int64_t voters = member.own.find(of_cluster::kVoters).value_or(0);
-        voters > 2 && voters % 2 == 0) {
+    if (const auto leaving = member.own.known(of_cluster::kLeavingVoter)) {
+        add_matter(row, Severity::kWarning,
+            "member " + std::to_string(*leaving) + " loses its vote as soon as the other voters answer");
+    }
+    if (voters > 2 && voters % 2 == 0) {
         add_matter(row, Severity::kWarning, "it has an even number of voters; promote or demote a member");
     }
 }

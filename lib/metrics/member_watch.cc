@@ -49,6 +49,10 @@ void judge_standing(MemberRow& row, const MemberReading& member, std::optional<S
     }
 }
 
+bool is_removed(const MemberReading& member) {
+    return member.own.state<Standing>(of_member::kStanding) == Standing::kRemoved;
+}
+
 MemberRow local_row(const MemberReading& member) {
     const CounterValues& own = member.own;
     const bool campaigns = own.find(of_member::kNodeRole) == 1;
@@ -68,6 +72,11 @@ MemberRow local_row(const MemberReading& member) {
     row.disk_free = own.known(of_member::kDiskFree);
     if (const auto age = own.known(of_member::kSnapshotAge)) {
         row.snapshot_age = nanoseconds(*age);
+    }
+    if (is_removed(member)) {
+        row.role = "unknown";
+        judge_standing(row, member, Standing::kRemoved);
+        return row;
     }
     if (own.find(of_member::kLeaderId) == raft::kNobody) {
         add_matter(row, Severity::kCritical, "it knows no leader");
@@ -156,8 +165,8 @@ std::vector<MemberRow> MemberWatch::rows(const Look& look) {
     std::vector<MemberRow> rows;
     for (const MemberReading& member : read_members(look)) {
         std::vector<MemberRow> members{local_row(member)};
-        // A member that has stopped knows nothing about the others any more.
-        if (member.silence.empty()) {
+        // A member that has stopped or was removed knows nothing about the others any more.
+        if (member.silence.empty() && !is_removed(member)) {
             for (const auto& [id, peer] : member.peers) {
                 members.push_back(peer_row(member, id, peer));
             }

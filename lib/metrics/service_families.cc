@@ -83,6 +83,8 @@ constexpr std::array kServiceFamilies{
     Typed{
         of_service::kDiskLow, member_gauge("fulmar_cluster_disk_low",
                                   "1 if a member's disk has room for fewer than eight segments of the log.")},
+    Typed{of_service::kLeavingVoter,
+        member_gauge("fulmar_cluster_leaving_voter", "The voter whose demotion or removal waits, or -1.")},
     Typed{of_service::kRingMissing,
         member_gauge("fulmar_cluster_ring_missing", "1 while a member cannot make its write-ahead ring.")},
     Typed{of_service::kInMemory,
@@ -161,7 +163,7 @@ constexpr std::array kServiceFamilies{
     Typed{of_sequencer::kHandingOver, source_gauge("fulmar_sequencer_handing_over",
                                           "1 while an application hands over to another version.")},
     Typed{of_sequencer::kStoppedAt, source_gauge("fulmar_sequencer_stopped_at_index",
-                                        "The message at which an application's replicas throw, or 0.")},
+                                        "The index at which an application's replicas throw, or 0.")},
     Typed{of_sequencer::kMessagesSkipped,
         source_gauge("fulmar_sequencer_skipped_messages", "Messages that an application skips.")},
     Typed{of_sequencer::kIsOptional,

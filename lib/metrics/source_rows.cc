@@ -79,8 +79,8 @@ SourceRow application_row(std::int32_t cluster, const std::string& name, const C
     }
     if (const std::int64_t index = values.known(of_source::kStoppedAt).value_or(0); index > 0) {
         add_matter(row, values.known(of_source::kIsOptional) > 0 ? Severity::kWarning : Severity::kCritical,
-            "its replicas throw; correct the build, or run `fulmar sequencer skip '" + name + "' " +
-                std::to_string(index) + "`");
+            "its replicas throw at index " + std::to_string(index) +
+                "; `fulmar sequencer status` says what helps");
     }
     if (values.known(of_source::kHandingOver) > 0) {
         add_matter(row, Severity::kNotice, "it is handing over to another version");

@@ -272,6 +272,34 @@ tests:
               description: It bears no more failures than with one voter fewer. Promote or demote a member.
   - interval: 5s
     input_series:
+      - {series: 'fulmar_cluster_leaving_voter{instance="a",cluster="0",member="1"}', values: '-1x12 0x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterVoterLeaving}
+      - eval_time: 3m
+        alertname: FulmarClusterVoterLeaving
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: "0"}
+            exp_annotations:
+              summary: Member 0 of cluster 0 waits to lose its vote.
+              description: Start the other voters, or withdraw the step with `fulmar cluster promote 0 --dir DRIVER-DIR`.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_standing{instance="a",cluster="0",member="1",state="removed"}', values: '0x12 1x24'}
+      - {series: 'fulmar_cluster_leader{instance="a",cluster="0",member="1"}', values: '2x12 -1x24'}
+      - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="2"}', values: '1x12 0x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterMemberRemoved}
+      - {eval_time: 3m, alertname: FulmarClusterWithoutLeader}
+      - {eval_time: 3m, alertname: FulmarClusterMemberUnreachable}
+      - eval_time: 3m
+        alertname: FulmarClusterMemberRemoved
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Member 1 runs, but is not in the membership of cluster 0.
+              description: Stop it, or take it in as `fulmar cluster status --dir DRIVER-DIR` says.
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_cluster_ring_missing{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarClusterRingMissing}

@@ -105,8 +105,9 @@ groups:
       # for a leader within their job.
       - alert: FulmarClusterWithoutLeader
         expr: >-
-          max without (member) (fulmar_cluster_leader) == -1 or fulmar_cluster_role == 1
-          or max without (instance) (fulmar_cluster_role unless ignoring (member) fulmar_cluster_leader) < 2
+          (max without (member) (fulmar_cluster_leader) == -1 or fulmar_cluster_role == 1
+          or max without (instance) (fulmar_cluster_role unless ignoring (member) fulmar_cluster_leader) < 2)
+          unless on (instance, cluster) fulmar_cluster_standing{state="removed"} == 1
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -125,22 +126,40 @@ groups:
           max without (member) (fulmar_cluster_failures_bearable) <= 0
           and count without (member)
           (fulmar_cluster_peer_link unless ignoring (state) fulmar_cluster_peer_standing{state="permanent_learner"} == 1) >= 2
+          unless on (instance, cluster) fulmar_cluster_standing{state="removed"} == 1
         for: 5s
         labels: {severity: warning}
         annotations:
           summary: Cluster {{ $labels.cluster }} cannot bear the failure of another member.
           description: Stop no member now. `fulmar cluster status --dir DRIVER-DIR` says which one is missing.
       - alert: FulmarClusterEvenVoters
-        expr: count without (instance, member) ((fulmar_cluster_voters > 2) % 2 == 0)
+        expr: >-
+          count without (instance, member)
+          ((fulmar_cluster_voters > 2) % 2 == 0 unless on (instance, cluster) fulmar_cluster_standing{state="removed"} == 1)
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: Cluster {{ $labels.cluster }} has an even number of voters.
           description: It bears no more failures than with one voter fewer. Promote or demote a member.
+      - alert: FulmarClusterVoterLeaving
+        expr: max without (instance, member) (fulmar_cluster_leaving_voter) >= 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $value }} of cluster {{ $labels.cluster }} waits to lose its vote.
+          description: Start the other voters, or withdraw the step with `fulmar cluster promote {{ $value }} --dir DRIVER-DIR`.
+      - alert: FulmarClusterMemberRemoved
+        expr: max without (state) (fulmar_cluster_standing{state="removed"}) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.member }} runs, but is not in the membership of cluster {{ $labels.cluster }}.
+          description: Stop it, or take it in as `fulmar cluster status --dir DRIVER-DIR` says.
       - alert: FulmarClusterMemberUnreachable
         expr: >-
           count without (instance, state)
-          (fulmar_cluster_peer_link == 0 or ignoring (state) fulmar_cluster_peer_standing{state="unreachable"} == 1)
+          ((fulmar_cluster_peer_link == 0 or ignoring (state) fulmar_cluster_peer_standing{state="unreachable"} == 1)
+          unless on (instance, cluster) fulmar_cluster_standing{state="removed"} == 1)
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -163,7 +182,7 @@ groups:
           summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} is behind the committed log.
           description: "`fulmar top` on the leader shows by how much. Look at the member's disk and network."
       - alert: FulmarClusterMembersDiffer
-        expr: fulmar_cluster_differences > 0
+        expr: fulmar_cluster_differences > 0 unless on (instance, cluster) fulmar_cluster_standing{state="removed"} == 1
         labels: {severity: critical}
         annotations:
           summary: Members of cluster {{ $labels.cluster }} have different states.

@@ -205,12 +205,18 @@ TEST_CASE("log store: what does not belong together is refused") {
     LogRig other;
     REQUIRE(other.start());
     LogOptions wrong = other.options;
-    wrong.stream_id = 7;
+    SUBCASE("another stream") {
+        wrong.stream_id = 7;
+    }
+    SUBCASE("longer frames than the files may have") {
+        wrong.mtu = 8192;
+    }
     LogSource source(wrong, 0, 1);
     other.store->begin();
     CHECK(other.store->take(source.image()) == 0);
     REQUIRE(other.store->error());
-    CHECK(other.store->error()->message.find("stream id") != std::string::npos);
+    CHECK(other.store->error()->message.find(wrong.stream_id == 7 ? "stream id" : "log-mtu") !=
+          std::string::npos);
 }
 
 TEST_CASE("log store: nobody is told to go back to a stored mtu that cannot work") {

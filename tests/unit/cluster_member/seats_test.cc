@@ -127,6 +127,7 @@ TEST_CASE("seats: no step is taken that a dead voter would have to commit") {
     scene.await_answer();
     CHECK(scene.leading().membership().voters() == 3);
     CHECK(is_refused_with(scene.ask(OperatorVerb::kDemote, live), "would stop the cluster"));
+    CHECK(scene.member(leader).health().leaving == live);
     scene.start(dead);
     scene.await([&] { return scene.leading().membership().voters() == 2; });
 }
@@ -159,6 +160,72 @@ TEST_CASE("seats: a wrong command stores nothing, and the right one works afterw
     CHECK(scene.member(0).state().seats().empty());
     scene.order(OperatorVerb::kAdd, 1);
     CHECK(scene.ask(OperatorVerb::kAdd, 1));
+}
+
+TEST_CASE("seats: a member with other settings or another ingress is not added") {
+    ChangingScene scene(1, 1);
+    std::string ingress;
+    std::string words;
+    SUBCASE("log-mtu") {
+        scene.options.log_mtu = 1024;
+        words = "has log-mtu = 1024, and member 0 has 1408";
+    }
+    SUBCASE("durability") {
+        scene.options.durability = raft::Durability::kMemory;
+        words = "has durability = memory, and member 0 has quorum";
+    }
+    SUBCASE("ingress") {
+        ingress = "10.77.0.2:30000";
+        words = "does not serve clients at " + ingress;
+    }
+    scene.start(1);
+    scene.await([&] {
+        return is_refused_with(
+            scene.member(0).operators().on_add(1, ClusterScene::address_of(1).ingress, ingress), words);
+    });
+    CHECK(scene.member(0).state().seats().empty());
+}
+
+TEST_CASE("seats: a voter that comes back with other settings is named") {
+    std::string said;
+    ChangingScene scene(3, 0);
+    const int leader = scene.serving();
+    const int other = (leader + 1) % 3;
+    scene.cut_power(other);
+    scene.options.durability = raft::Durability::kAll;
+    scene.options.on_error = [&said](const Error& error) { said += error.message; };
+    scene.start(other);
+    scene.await([&] { return said.find("has durability = quorum") != std::string::npos; });
+    CHECK(said.find("has all: give all members the same") != std::string::npos);
+}
+
+TEST_CASE("seats: a member that was removed while away learns that, and its id keeps its address") {
+    ChangingScene scene(3, 0);
+    const int away = (scene.serving() + 1) % 3;
+    scene.await_log(away);
+    scene.run(milliseconds(50));
+    scene.cut_power(away);
+    scene.order(OperatorVerb::kRemove, away);
+    CHECK(scene.ask(OperatorVerb::kRemove, away));
+    scene.start(away);
+    scene.await([&] { return scene.member(away).health().standing == Standing::kRemoved; });
+    CHECK(is_refused_with(
+        scene.member(scene.serving()).operators().on_add(away, "10.77.0.9:20000", ""), "never used"));
+    scene.order(OperatorVerb::kAdd, away);
+    scene.await([&] { return scene.member(away).health().standing == Standing::kPermanentLearner; });
+}
+
+TEST_CASE("seats: a leader keeps the address of a member that the last one has only just added") {
+    ChangingScene scene(3, 1);
+    scene.start(3);
+    scene.turn_time = microseconds(20);
+    scene.order(OperatorVerb::kAdd, 3);
+    const int next = (scene.serving() + 1) % 3;
+    REQUIRE(scene.ask(OperatorVerb::kTransfer, next));
+    scene.await([&] { return scene.serving() == next; });
+    scene.order(OperatorVerb::kDemote, 3);
+    scene.run(milliseconds(10));
+    CHECK(scene.member(next).state().seats().at(3).address == ClusterScene::address_of(3).ingress);
 }
 
 TEST_CASE("seats: a learner that is recovered keeps its vote") {

@@ -31,6 +31,11 @@ TEST_CASE("cluster watch: it warns when the next failure stops a cluster that co
     CHECK(cluster_matter({}).empty());
     CHECK(cluster_matter({{kFailuresBearable, 0}}) == "the next failure of a member stops it");
     CHECK(cluster_matter({{kFailuresBearable, 0}, {kPeerLink, -1}}).ends_with("`fulmar cluster replace ID`"));
+    CHECK(cluster_matter({{kFailuresBearable, 0}, {kPeerLink, -1}, {kVoters, 3}}).ends_with("stops it"));
+    CHECK(cluster_matter({{kLeavingVoter, 0}}).starts_with("member 0 loses its vote"));
+    CHECK(
+        cluster_matter({{kFailuresBearable, -2}, {kStanding, static_cast<int>(cluster::Standing::kRemoved)}})
+            .empty());
     CHECK(cluster_matter({{kVoters, 4}}).starts_with("it has an even number of voters"));
     CHECK(cluster_matter({{kVoters, 5}}).empty());
     const std::vector<MadeCounter> one_of_two{

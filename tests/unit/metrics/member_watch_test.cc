@@ -72,6 +72,9 @@ TEST_CASE("member watch: it names a lost disk, a full disk, a failed snapshot an
     CHECK(restarted.standing == "restarted");
     CHECK(restarted.matter == "it has restarted, and has no vote until a leader takes it in");
     CHECK(with({{kRingMissing, 1}})[1].matter.starts_with("it cannot make its ring"));
+    const auto removed = with({{kStanding, static_cast<int>(cluster::Standing::kRemoved)}});
+    REQUIRE(removed.size() == 1);
+    CHECK(removed[0].matter == "it was removed from the cluster");
     const auto lost = with({{kPeerStanding, static_cast<int>(cluster::Standing::kOtherDisk), "", {0, 2}}})[2];
     CHECK(lost.severity == Severity::kCritical);
     CHECK(lost.matter == "it has lost its disk and has no vote; run `fulmar cluster replace 2`");

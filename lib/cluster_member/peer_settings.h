@@ -1,0 +1,50 @@
+/// Compares the settings that must be the same on all members. It is a part of MemberComparison.
+/// threads: the member's.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/options.h"
+#include "raft/node.h"
+
+namespace fulmar::cluster {
+
+class PeerSettings {
+  public:
+    /// What a member has said in its present session.
+    struct Told {
+        std::string difference;  ///< It names a setting and both values, and is empty if all agree.
+        std::string ingress;     ///< It is empty if the member has no [ingress] address.
+        bool lacks_us = false;   ///< The member leads a membership without this one.
+    };
+
+    PeerSettings(const MemberOptions& options, const raft::Node& node, ConsensusLinks& links)
+        : options_(options), node_(node), links_(links) {}
+
+    void tell(raft::MemberId to);
+    /// Returns false if the message is no OwnSettings.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
+    void forget(raft::MemberId member) { told_.erase(member); }
+    /// MemberOptions::members has changed.
+    void on_members() {
+        std::erase_if(told_, [this](const auto& each) { return options_.find(each.first) == nullptr; });
+    }
+
+    /// Returns null if the member is not connected, or has said nothing yet.
+    [[nodiscard]] const Told* find(raft::MemberId member) const;
+    /// Whether the member's build tells its settings, and they have not arrived.
+    [[nodiscard]] bool is_awaited(raft::MemberId member) const;
+    /// Whether this member was removed while it was away. Its own log still lists it then.
+    [[nodiscard]] bool was_removed() const;
+
+  private:
+    const MemberOptions& options_;
+    const raft::Node& node_;
+    ConsensusLinks& links_;
+    std::map<raft::MemberId, Told> told_;
+};
+
+}  // namespace fulmar::cluster
