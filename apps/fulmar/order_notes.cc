@@ -43,7 +43,7 @@ std::string note_of(const sbe::Decoder<sequencer::Retired>& entry) {
 std::string note_of(const sbe::Decoder<sequencer::RuleChanged>& entry) {
     const std::string_view reason = entry.data<"reason">();
     return fmt::format("{} {}{}{}", entry.data<"name">(), sequencer::change_of(entry).text(),
-        reason.empty() ? "" : ": ", reason);
+        reason.empty() ? "" : ", because ", reason);
 }
 
 std::string note_of(const sbe::Decoder<sequencer::Released>& entry) {

@@ -228,8 +228,9 @@ Status switch_version(const ControlOptions& options, bool is_dry_run) {
     }
     const bool switches = !is_dry_run && way != ways::kNone;
     if (switches && way == ways::kByHandOver && !options.common.json) {
-        fmt::print(stderr, "handing over to version {}; gateways wait for up to {} s\n", options.replica,
-            options.login.timeout().ns / seconds(1).ns);
+        fmt::print(stderr,
+            "handing over to version {}, for up to {} s; gateways wait unless the application is optional\n",
+            options.replica, options.login.timeout().ns / seconds(1).ns);
     }
     if (switches) {
         FULMAR_TRY_VOID(give_command(options, ControlVerb::kSwitch));

@@ -254,13 +254,19 @@ nlohmann::ordered_json json_of(const OrderStatus& status, const Advice& advice) 
     return object;
 }
 
-void print_replica(const ReplicaStatus& replica, bool is_standby, const OrderStatus& status) {
+void print_replica(
+    const ReplicaStatus& replica, bool is_standby, const SourceStatus& source, const OrderStatus& status) {
+    const auto is_it_differing = [&](const ReplicaStatus& each) {
+        return each.name == replica.name && each.differs_at != 0;
+    };
     std::string text;
     if (replica.differs_at != 0) {
         text = fmt::format("differs: {:016x} at index {}, where the order has {:016x}", replica.own,
             replica.differs_at, replica.logged);
     } else if (replica.applied != 0) {
         text = fmt::format("at index {}, {} behind", replica.applied, status.behind(replica.applied));
+    } else if (source.versions && std::ranges::any_of(source.versions->inactive, is_it_differing)) {
+        text = "differs from the active version";
     } else if (status.is_serving) {
         text = is_standby ? "is catching up, or has diverged" : "is catching up";
     }
@@ -294,10 +300,10 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
         fmt::print("    {}\n", summary_of(source));
     }
     for (const ReplicaStatus& replica : source.replicas) {
-        print_replica(replica, false, status);
+        print_replica(replica, false, source, status);
     }
     for (const ReplicaStatus& standby : source.standbys) {
-        print_replica(standby, true, status);
+        print_replica(standby, true, source, status);
     }
     if (source.versions) {
         print_versions(*source.versions);

@@ -60,7 +60,11 @@ void print_versions(const VersionStatus& versions) {
 void advise_on_versions(const std::string& name, const VersionStatus& versions,
     const std::function<std::string(std::string_view verb, std::string_view last)>& command,
     std::vector<std::string>& lines) {
-    if (versions.stopped_at != 0) {
+    if (versions.stopped_at != 0 && !versions.is_skippable) {
+        lines.push_back(
+            fmt::format("{} throws outside on_message at index {}: start a corrected build of version {}",
+                name, versions.stopped_at, versions.active));
+    } else if (versions.stopped_at != 0) {
         lines.push_back(fmt::format("{} throws at index {}: correct the build, or pass that message with {}",
             name, versions.stopped_at, command("skip", std::to_string(versions.stopped_at))));
     }

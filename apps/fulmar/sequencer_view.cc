@@ -102,8 +102,8 @@ Status take_versions(MemberLine& line, OrderStatus& status) {
         if (application == status.sources.end()) {
             continue;
         }
-        VersionStatus versions{
-            entry.get<"active">(), entry.get<"isOptional">() != 0, entry.get<"stoppedAt">()};
+        VersionStatus versions{entry.get<"active">(), entry.get<"isOptional">() != 0,
+            entry.get<"stoppedAt">(), entry.get<"isSkippable">() != 0};
         for (const auto change : entry.group<"changes">()) {
             versions.changes.push_back(sequencer::change_of(change));
         }

@@ -36,6 +36,7 @@ struct VersionStatus {
     std::uint32_t active = 0;
     bool is_optional = false;
     std::uint64_t stopped_at = 0;
+    bool is_skippable = false;
     std::vector<sequencer::RuleChange> changes{};
     std::vector<ReplicaStatus> waiting{};
     std::vector<ReplicaStatus> inactive{};  ///< They run beside the active version.

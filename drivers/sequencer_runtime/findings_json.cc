@@ -136,6 +136,10 @@ std::string outcome_json(const ReplayOutcome& outcome, const Decoding& decoding)
                        kVerdicts.at(static_cast<std::size_t>(outcome.verdict)) + R"(","from":)" +
                        std::to_string(outcome.from) + R"(,"to":)" + std::to_string(outcome.to) +
                        counts_json(outcome.findings) + R"(,"cut_off":)" + std::to_string(outcome.cut_off);
+    std::vector<std::string> versions(outcome.versions.size());
+    std::ranges::transform(
+        outcome.versions, versions.begin(), [](std::uint32_t each) { return std::to_string(each); });
+    json += R"(,"versions":)" + json_list(versions);
     if (outcome.error) {
         json += R"(,"error":)";
         append_json_string(outcome.error->message, json);

@@ -22,6 +22,12 @@ RehearsalFlags::RehearsalFlags(CLI::App& command) {
     add_index("--to", replay_.to, "The last index to handle (default: the log's end)");
     add_index("--break", replay_.break_at, "Stop the process for a debugger before it handles this index");
     command
+        .add_option_function<std::uint32_t>(
+            "--as", [this](std::uint32_t version) { replay_.act_as = version; },
+            "Act as this version throughout, whatever the log's switches say")
+        ->type_name("VERSION")
+        ->needs(replay_flag_);
+    command
         .add_flag("--canary", is_canary_,
             "Follow the live order, print the differences, and show their number in `fulmar sequencer status`")
         ->excludes("--replay", "--standby", "--snapshots", "--start");

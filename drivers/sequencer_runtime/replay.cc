@@ -26,8 +26,9 @@ ReplayOutcome replay(
     if (options.break_at != 0) {
         player.rehearsal().break_at(options.break_at, stop_for_debugger);
     }
-    const auto tool = drivers::ToolProcess::start({options.tool, "sequencer", "tape", "--from",
-        std::to_string(options.from), "--", options.dir, std::string(group), std::to_string(version)});
+    const auto tool = drivers::ToolProcess::start(
+        {options.tool, "sequencer", "tape", "--from", std::to_string(options.from), "--", options.dir,
+            std::string(group), std::to_string(options.act_as.value_or(version))});
     if (!tool) {
         return {.error = tool.error()};
     }

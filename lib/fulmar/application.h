@@ -133,6 +133,7 @@ class Application {
     /// Each later one is a switch in place, forward or back, and may convert the state.
     virtual void on_version(std::uint32_t version) { (void)version; }
     /// Does what take_snapshot() does, in the layout of the older version to which this one hands over.
+    /// It must write something. Only here may a record be empty, and nobody loads such a record.
     /// errors: return why that is impossible. The switch is then cancelled.
     [[nodiscard]] virtual Result<bool> take_older_snapshot(
         std::uint32_t /*version*/, SnapshotWriter& /*writer*/, std::size_t /*bytes_wanted*/) {

@@ -58,6 +58,9 @@ struct ReplayOptions {
     std::uint64_t break_at = 0;
     /// This program reads the files, and shows its progress on standard error. It is searched in PATH.
     std::string tool = "fulmar";
+    /// A build with several versions acts as this one throughout. By default it follows the log's switches if
+    /// its own version has taken part in one, and acts as its own otherwise.
+    std::optional<std::uint32_t> act_as{};
 };
 
 struct ReplayOutcome {
@@ -73,6 +76,7 @@ struct ReplayOutcome {
     std::uint64_t to = 0;
     std::uint64_t cut_off = 0;     ///< the build's outputs after the log's last one; they are no differences
     std::optional<Error> error{};  ///< why the replay has ended early, or has compared nothing
+    std::vector<std::uint32_t> versions{};  ///< those as which the build has handled anything, sorted
 };
 
 /// Rehearses on a stored log, with no driver and no cluster. `application` must be new. Afterwards it has the

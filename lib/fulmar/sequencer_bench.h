@@ -55,7 +55,7 @@ class SequencerBench {
     SequencerBench& operator=(const SequencerBench&) = delete;
 
     void group(std::string_view name, Factory factory, GroupOptions options);
-    /// Gives a group a second build with a higher version, and switches between the two during the runs. The
+    /// Gives a group a second build with a higher version, and switches forward and back in each run. The
     /// switches are in place if that build can act as both versions, and hand-overs otherwise.
     void upgrade(std::string_view name, Factory factory, UpgradeOptions options);
     void watch(Watch watch);

@@ -44,7 +44,7 @@ class VersionJudge(Judge):
         self.counts['refused'] += event['event'] == 'refused'
         if event['event'] != 'message':
             text = json.dumps(event)
-            self.counts['cancelled'] += text.count('does not hand over')
+            self.counts['cancelled'] += text.count('has cancelled the hand-over')
             for version, index in re.findall(r'(?:in place|has handed over) from version \d to (\d) after index (\d+)', text):
                 self.switches.append((int(index), int(version)))
                 self.counts['switches'] += 1

@@ -113,18 +113,66 @@ class Switches(SequencerTest):
         for directory in (self.leader.dir, self.back_up()):
             self.assertEqual(self.replay('1,2', directory), ('equal', 4))
         self.assertEqual(self.replay('1,1', self.leader.dir)[0], 'different')
+        for flags, expected in (((), ('equal', [1, 2])), (('--as', 2), ('different', [2])), (('--as', 3), ('unknown', []))):
+            outcome = json.loads(run([PEER, 'build', '1,2', '--replay', self.leader.dir, '--tool', FULMAR, *flags]).stdout)
+            self.assertEqual((outcome['verdict'], outcome['versions']), expected)
+        # A canary gets a snapshot from after the last switch, too.
+        self.live('1,2', 'canary', '--canary')
 
     def test_an_inactive_version_neither_writes_nor_holds(self):
         self.members()
         old = self.live('1,1', 'old')
         others = [self.live('2,2', name) for name in 'ab']
         self.assertEqual(self.ask(), '1 v1')
-        await_that(lambda: self.status().count('differs from the active version') == 2, 'both are named')
+        await_that(lambda: self.status().count('differs from the active version at') == 2, 'both are named')
         self.assertEqual((self.ask(), self.source('counter')['state']), ('2 v1', 'running'))
-        switch = self.start(self.words('sequencer', 'switch', 'counter', '--to', 2, '--timeout', 60))
-        self.assertEqual([other.wait() for other in others], [RESTART] * 2)
-        self.live('2,2', 'a')
-        self.assertEqual((switch.wait(), old.wait(), self.ask()), (0, RESTART, '3 v2'))
+        self.refused('--await-switch', 'switch', '--to', 2)
+        self.waiting('2,2', 'c')
+        self.assertEqual((self.switch(2), self.ask()), ('by hand-over', '3 v2'))
+        self.assertEqual([each.wait() for each in (old, *others)], [RESTART] * 3)
+
+    def hold_hand_over(self, seconds=60):
+        """Returns the command, and an incoming replica that stands still in its load_snapshot."""
+        new = self.waiting('7,7', 'slow')
+        command = self.start(self.words('sequencer', 'switch', 'counter', '--to', 7, '--timeout', seconds))
+        await_that(lambda: ') T ' in pathlib.Path(f'/proc/{new.pid}/stat').read_text(), 'it stops', 30, new)
+        return command, new
+
+    def test_a_halt_cancels_a_hand_over_and_holds(self):
+        self.members()
+        self.live('1,1', 'old')
+        self.ask()
+        command, new = self.hold_hand_over()
+        self.do('sequencer', 'halt', 'counter')
+        self.assertEqual(command.wait(), 1)
+        self.assertIn('has halted', command.stderr)
+        os.kill(new.pid, signal.SIGCONT)
+        self.assertEqual((new.wait(), self.source('counter')['state']), (RESTART, 'halted'))
+
+    def test_incoming_replicas_with_different_states_cancel_a_hand_over(self):
+        self.members()
+        self.live('1,1', 'old')
+        self.ask()
+        for name in 'ab':
+            self.waiting('8,8,100', name)  # The second one is ready long before the first has sent so much.
+        self.assert_refused(run(self.words('sequencer', 'switch', 'counter', '--to', 8, '--json', '--timeout', 60), 60),
+                            1, 'different states')
+        self.assertEqual(self.ask(), '2 v1')
+
+    def test_an_exception_in_on_version_fails_the_command(self):
+        self.members()
+        old = self.live('1,1', 'old')
+        self.ask()
+        self.waiting('5,6', 'incoming')
+        words = self.words('sequencer', 'switch', 'counter', '--to', 6, '--json')
+        self.assert_refused(run(words), 1, 'cannot be converted')
+        both = self.live('1,6', 'both')
+        old.stop()
+        self.assert_refused(run(words), 1, 'the switch is logged, but version 6')
+        self.assertEqual(both.wait(), 1)
+        self.assertIn('start a corrected build of version 6', self.status())
+        self.refused('outside on_message', 'skip', self.source('counter')['stopped_at'])
+        self.refused('throws at index', 'switch', '--to', 1)
 
     def test_a_version_that_has_not_differed_takes_over_without_a_switch(self):
         self.members()
@@ -143,16 +191,19 @@ class Switches(SequencerTest):
         self.assertEqual((unable.wait(), self.ask()), (1, '2 v1'))
 
         self.waiting('2,2', 'dead').kill()
-        self.refused('version 2 was not ready in time', 'switch', '--to', 2, '--json')
-        new = self.waiting('4,4', 'new')
-        os.kill(new.pid, signal.SIGSTOP)
-        first = self.start(self.words('sequencer', 'switch', 'counter', '--to', 4, '--timeout', 60))
-        await_that(lambda: self.source('counter')['handing_over_to'] == 4, 'the hand-over', 30, first)
+        self.refused('no replica', 'switch', '--to', 2, '--json')
+        late, slow = self.hold_hand_over(3)
+        slow.kill()
+        self.assertEqual(late.wait(), 1)
+        self.assertIn('version 7 was not ready in time', late.stderr)
+        first, slow = self.hold_hand_over()
+        self.assertEqual(self.source('counter')['handing_over_to'], 7)
         self.refused('is handing over', 'switch', '--to', 2)
         self.do('sequencer', 'switch', 'counter', '--cancel')
         self.assertEqual((first.wait(), self.ask()), (1, '3 v1'))
-        os.kill(new.pid, signal.SIGCONT)
+        slow.kill()
 
+        new = self.waiting('4,4', 'new')
         self.assertEqual((self.switch(4), old.wait(), self.ask()), ('by hand-over', RESTART, '4 v4'))
         old = self.waiting('1,1', 'old')
         self.assert_refused(run(self.words('sequencer', 'switch', 'counter', '--to', 1, '--json')), 1, 'an older layout')

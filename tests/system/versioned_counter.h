@@ -1,10 +1,13 @@
 /// A counter for tests of switches and skips. It answers with the message, its count and the active version.
-/// Version 3 cannot load an older snapshot, and version 4 cannot write one.
+/// Version 3 cannot load an older snapshot, and version 4 cannot write one. Version 6 throws in on_version.
+/// Version 7 stops its process while it loads, and version 8 adds its process id to the count that it loads.
 #pragma once
 
+#include <csignal>
 #include <cstring>
 #include <stdexcept>
 #include <string>
+#include <unistd.h>
 #include <vector>
 
 #include "fulmar/application.h"
@@ -31,6 +34,11 @@ class VersionedCounter final : public Application {
     }
     void on_skipped(const Sequenced& message, Turn& turn) override { answer(message, "skipped", turn); }
     [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { return options_.oldest; }
+    void on_version(std::uint32_t version) override {
+        if (version == 6) {
+            throw std::runtime_error("the state cannot be converted");
+        }
+    }
 
     bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
         if (saved_ < ballast_.size()) {
@@ -53,6 +61,10 @@ class VersionedCounter final : public Application {
         }
         if (record.size() == sizeof count_) {
             std::memcpy(&count_, record.data(), sizeof count_);
+            count_ += options_.newest == 8 ? static_cast<std::uint64_t>(::getpid()) : 0;
+            if (options_.newest == 7) {
+                (void)std::raise(SIGSTOP);
+            }
         } else if (loaded_ + record.size() <= ballast_.size()) {
             std::memcpy(ballast_.data() + loaded_, record.data(), record.size());
             loaded_ += record.size();

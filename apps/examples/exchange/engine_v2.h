@@ -31,6 +31,7 @@ class EngineV2 final : public fulmar::Application {
     /// Version 1 knows only the orders.
     [[nodiscard]] fulmar::Result<bool> take_older_snapshot(
         std::uint32_t, fulmar::SnapshotWriter& writer, std::size_t bytes_wanted) override {
+        writer.write({});  // There may be none.
         return engine_->take_snapshot(writer, bytes_wanted);
     }
 

@@ -29,6 +29,9 @@ class HostSnapshot::ApplicationWriter final : public SnapshotWriter {
             return;
         }
         ++snapshot_.calls_to_write_;
+        if (record.empty() && snapshot_.older_reader()) {
+            return;  // It only shows that take_older_snapshot is no stub.
+        }
         if (record.empty() || record.size() > kRecordMax) {
             snapshot_.problem_ = "it wrote a record of " + std::to_string(record.size()) +
                                  " bytes, and a record has 1 to " + std::to_string(kRecordMax);
@@ -181,7 +184,11 @@ Status HostSnapshot::end_application() {
         return failure(*problem_);
     }
     if (older_reader()) {
-        return Done{};  // The older layout may have no place for what the hash covers.
+        // The hash is no help here, since the older layout may have no place for what it covers.
+        return calls_to_write_ > 0
+                   ? Status(Done{})
+                   : failure(
+                         "take_older_snapshot wrote nothing, which would erase the state; if it may be empty, write an empty record");
     }
     const Replica::HashWatch& watch = replica().hash_watch_;
     if (has_head_ && calls_to_write_ == 0 && watch.of_empty && *watch.of_empty != watch.last) {

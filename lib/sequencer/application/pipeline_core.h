@@ -47,8 +47,7 @@ class Pipeline::Core {
     [[nodiscard]] Application& stage(std::size_t rank) const {
         return rank == 0 ? *last_ : *stages_[stages_.size() - rank];
     }
-    /// A stage has written all its records. Returns whether it was the last one.
-    [[nodiscard]] bool finish_stage(SnapshotWriter& writer);
+    void finish_snapshot(SnapshotWriter& writer);
     [[nodiscard]] Status load_alias(std::span<const std::byte> record);
 
     const Stages stages_;
@@ -57,6 +56,7 @@ class Pipeline::Core {
     StageTurn* turn_ = nullptr;  // of the innermost handler that is running
 
     std::size_t saving_ = 0;  // the rank of the stage whose snapshot is being taken
+    bool is_saving_older_ = false;
     bool has_saved_mark_ = false;
     std::vector<std::byte> record_;
     Layout loading_ = Layout::kUnknown;

@@ -28,6 +28,9 @@ class Pipeline::Core::StageWriter final : public SnapshotWriter {
         : core_(core), outer_(outer), tag_(static_cast<std::byte>(rank)) {}
 
     void write(std::span<const std::byte> record) override {
+        if (record.empty() && core_.is_saving_older_) {
+            return outer_.write(record);
+        }
         // The mark waits for a record, so that the replica still recognises stages that are all stubs.
         if (!std::exchange(core_.has_saved_mark_, true)) {
             outer_.write(std::as_bytes(std::span(kPipelineMark)));
@@ -50,27 +53,38 @@ class Pipeline::Core::StageWriter final : public SnapshotWriter {
 
 bool Pipeline::Core::take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) {
     StageWriter of_stage(*this, writer, saving_);
-    return stage(saving_).take_snapshot(of_stage, bytes_wanted) && finish_stage(writer);
-}
-
-Result<bool> Pipeline::Core::take_older_snapshot(
-    std::uint32_t version, SnapshotWriter& writer, std::size_t bytes_wanted) {
-    StageWriter of_stage(*this, writer, saving_);
-    FULMAR_TRY(is_complete, stage(saving_).take_older_snapshot(version, of_stage, bytes_wanted));
-    return is_complete && finish_stage(writer);
-}
-
-bool Pipeline::Core::finish_stage(SnapshotWriter& writer) {
-    if (++saving_ < size()) {
+    if (!stage(saving_).take_snapshot(of_stage, bytes_wanted) || ++saving_ < size()) {
         return false;
     }
+    finish_snapshot(writer);
+    return true;
+}
+
+/// The last stage writes last. If nothing precedes it, its records get no tags, so a plain application can
+/// load them.
+Result<bool> Pipeline::Core::take_older_snapshot(
+    std::uint32_t version, SnapshotWriter& writer, std::size_t bytes_wanted) {
+    saving_ = std::exchange(is_saving_older_, true) ? saving_ : size() - 1;
+    StageWriter of_stage(*this, writer, saving_);
+    const bool is_plain = saving_ == 0 && !has_saved_mark_ && timers_.by_alias().empty();
+    FULMAR_TRY(
+        is_complete, stage(saving_).take_older_snapshot(version, is_plain ? writer : of_stage, bytes_wanted));
+    if (is_complete && saving_ == 0) {
+        finish_snapshot(writer);
+        return true;
+    }
+    saving_ -= is_complete ? 1 : 0;
+    return false;
+}
+
+void Pipeline::Core::finish_snapshot(SnapshotWriter& writer) {
+    is_saving_older_ = false;
     saving_ = 0;
     StageWriter of_aliases(*this, writer, sequencer::StageTimers::kAliasRank);
     for (const auto& [alias, timer] : timers_.by_alias()) {
         of_aliases.write(bytes_of(AliasRecord{alias, timer.rank, timer.id}));
     }
     has_saved_mark_ = false;
-    return true;
 }
 
 Status Pipeline::Core::load_snapshot(std::span<const std::byte> record, std::uint32_t version) {

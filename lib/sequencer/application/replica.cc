@@ -41,6 +41,7 @@ void Replica::invoke(std::uint64_t index, SourceId sender, Call&& call) {
     try {
         call();
     } catch (...) {
+        note_unskippable(index);
         stop(EndReason::kApplicationFailed, index, "it " + describe_exception());
     }
 }

@@ -98,7 +98,8 @@ class Replica final : private Turn {
 
     // ---- versions and skips (replica_rules.cc)
 
-    /// A message at which on_message has thrown, and the number of outputs with an earlier cause.
+    /// The index that an exception has kept it from passing. The outputs are those with an earlier cause, or
+    /// kUnskippable.
     struct Throw {
         std::uint64_t index = 0;
         std::uint64_t outputs_before = 0;
@@ -118,7 +119,7 @@ class Replica final : private Turn {
     /// The hand-over whose end it has not read yet.
     [[nodiscard]] const std::optional<RuleChange>& hand_over() const { return hand_over_; }
     [[nodiscard]] bool is_taking_over() const { return hand_over_ && hand_over_->to == version_; }
-    /// Its index is 0 unless a skip would help.
+    /// Its index is 0 unless the application has thrown.
     [[nodiscard]] const Throw& thrown() const { return thrown_; }
 
     // ---- events of the log, from the ApplicationHost. Time advances once for each index, before its event.
@@ -198,6 +199,7 @@ class Replica final : private Turn {
     [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);
     /// Call it only in a catch block.
     [[gnu::cold, gnu::noinline]] void on_throw();
+    void note_unskippable(std::uint64_t index) { thrown_ = confirms_ ? Throw{index, kUnskippable} : thrown_; }
     void guard_next_skip(std::uint64_t from);
     void act_as(std::uint32_t version, std::uint64_t index);
     /// Returns false if the change makes this replica's state useless.

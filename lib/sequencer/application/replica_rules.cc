@@ -40,6 +40,7 @@ void Replica::act_as(std::uint32_t version, std::uint64_t index) {
         return;
     }
     if (const Status told = try_call("on_version", [&] { application_.on_version(version); }); !told) {
+        note_unskippable(index == 0 ? 0 : index + 1);
         stop(EndReason::kApplicationFailed, index, told.error().message);
     }
 }

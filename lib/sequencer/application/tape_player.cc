@@ -22,11 +22,17 @@ TapePlayer::TapePlayer(std::string_view group, std::uint32_t version, Applicatio
     const ReplayOptions& options, const ApplicationHost::Options& of_host)
     : from_(options.from),
       to_(options.to == 0 ? UINT64_MAX : options.to),
+      act_as_(options.act_as),
       host_(of_host),
       rehearsal_(host_, group, version, build, to_) {
     rehearsal_.comparison().begin_at(from_);
     if (from_ > to_) {
         abort({ErrorCode::kGeneric, "the replay would begin after its end: give a later --to"});
+    }
+    if (const VersionRange known = rehearsal_.replica().versions(); act_as_ && !known.has(*act_as_)) {
+        abort({ErrorCode::kGeneric, "this build cannot act as version " + std::to_string(*act_as_) +
+                                        ": give --as one from " + std::to_string(known.oldest) + " to " +
+                                        std::to_string(known.newest)});
     }
 }
 
@@ -55,10 +61,7 @@ Status TapePlayer::play(tape::FrameKind kind, std::span<const std::byte> bytes) 
         case tape::FrameKind::kRule: return take_rule(bytes);
         case tape::FrameKind::kBegin: return begin(bytes);
         case tape::FrameKind::kSnapshot: return load(bytes);
-        case tape::FrameKind::kEntry:
-            FULMAR_TRY_VOID(finish_load());
-            // A rehearsal takes no snapshot, so its positions only have to grow.
-            return host_.apply(bytes, host_.position() + 1);
+        case tape::FrameKind::kEntry: return apply(bytes);
         case tape::FrameKind::kEnd:
             has_ended_ = true;
             if (bytes.empty()) {
@@ -68,6 +71,18 @@ Status TapePlayer::play(tape::FrameKind kind, std::span<const std::byte> bytes) 
                 base::printable({reinterpret_cast<const char*>(bytes.data()), bytes.size()}));
     }
     return unreadable_tape();
+}
+
+Status TapePlayer::apply(std::span<const std::byte> entry) {
+    FULMAR_TRY_VOID(finish_load());
+    const Replica& replica = rehearsal_.replica();
+    const std::uint64_t handled = replica.cause();
+    // A rehearsal takes no snapshot, so its positions only have to grow.
+    FULMAR_TRY_VOID(host_.apply(entry, host_.position() + 1));
+    if (replica.cause() != handled) {
+        acted_as_.insert(replica.version());
+    }
+    return Done{};
 }
 
 Status TapePlayer::take_rule(std::span<const std::byte> bytes) {
@@ -83,9 +98,9 @@ Status TapePlayer::take_rule(std::span<const std::byte> bytes) {
 /// A build follows the log's switches if its own version has taken part in one. Otherwise that is on trial.
 void TapePlayer::choose_version() {
     Replica& replica = rehearsal_.replica();
-    std::uint32_t version = replica.version();
+    std::uint32_t version = act_as_.value_or(replica.version());
     const auto changes = rules_.changes();
-    if (std::ranges::any_of(changes, [version](const RuleChange& each) {
+    if (!act_as_ && std::ranges::any_of(changes, [version](const RuleChange& each) {
             return each.is_switch() && (each.to == version || each.from == version);
         })) {
         replica.rehearse_switches();
@@ -100,6 +115,11 @@ Status TapePlayer::begin(std::span<const std::byte> bytes) {
     }
     std::memcpy(&begin_, bytes.data(), sizeof begin_);
     from_ = std::max(from_, begin_.index + 1);
+    if (from_ > to_) {
+        return fail(
+            ErrorCode::kGeneric, "the replay would begin at index " + std::to_string(from_) +
+                                     ", after its end: give a later --to, or an earlier start with --from");
+    }
     choose_version();
     rehearsal_.replica().set_max_length(std::min<std::uint64_t>(begin_.max_length, kMessageLengthMax));
     if (begin_.is_empty != 0) {
@@ -162,7 +182,8 @@ ReplayOutcome TapePlayer::outcome() const {
     ReplayOutcome outcome{.findings = rehearsal_.comparison().findings(),
         .from = from_,
         .to = std::min(host_.index(), to_),
-        .cut_off = rehearsal_.comparison().cut_off()};
+        .cut_off = rehearsal_.comparison().cut_off(),
+        .versions = {acted_as_.begin(), acted_as_.end()}};
     if (const auto& ending = replica.error()) {
         outcome.verdict =
             ending->reason == EndReason::kApplicationFailed ? Verdict::kDifferent : Verdict::kUnknown;

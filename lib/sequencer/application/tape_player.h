@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -17,7 +18,7 @@ namespace fulmar::sequencer {
 
 class TapePlayer {
   public:
-    /// Only `from` and `to` of the options count here.
+    /// Only `from`, `to` and `act_as` of the options count here.
     TapePlayer(std::string_view group, std::uint32_t version, Application& build,
         const ReplayOptions& options, const ApplicationHost::Options& of_host = {});
 
@@ -40,12 +41,15 @@ class TapePlayer {
     [[nodiscard]] Status load(std::span<const std::byte> bytes);
     [[nodiscard]] Status finish_load();
     [[nodiscard]] Status take_rule(std::span<const std::byte> bytes);
+    [[nodiscard]] Status apply(std::span<const std::byte> entry);
     void choose_version();
     /// Says why a replay without a fault proves nothing, or less than was asked for.
     [[nodiscard]] std::optional<Error> shortfall() const;
 
     std::uint64_t from_;
     const std::uint64_t to_;
+    const std::optional<std::uint32_t> act_as_;
+    std::set<std::uint32_t> acted_as_;
     ApplicationHost host_;
     Rehearsal rehearsal_;
     tape::Begin begin_;

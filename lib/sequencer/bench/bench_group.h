@@ -27,6 +27,11 @@ class BenchGroup {
     void upgrade(SequencerBench::Factory factory, const SequencerBench::UpgradeOptions& options);
     /// Now and then it switches to the other version, if there is one.
     void draw_switch(BenchLog& log);
+    [[nodiscard]] bool can_switch() const {
+        return builds_.size() > 1 && finding_.empty() && (switches_ == 0 || goes_back_);
+    }
+    /// The next draw switches, if a replica is up.
+    void hurry_switch() { switch_at_ = 0; }
     [[nodiscard]] std::uint64_t switches() const { return switches_; }
 
     [[nodiscard]] const std::string& name() const { return name_; }

@@ -1,12 +1,14 @@
 // How a group of a SequencerBench switches between two builds.
-#include "base/assert.h"
 #include "sequencer/bench/bench_group.h"
 
 namespace fulmar::sequencer {
 
 void BenchGroup::upgrade(SequencerBench::Factory factory, const SequencerBench::UpgradeOptions& options) {
-    FULMAR_ASSERT(builds_.size() == 1 && options.version > builds_.front().versions.newest,
-        "a group has one upgrade, to a higher version");
+    if (builds_.size() > 1 || options.version <= builds_.front().versions.newest) {
+        return record_failure(
+            "'" + name_ +
+            "' cannot be upgraded: call upgrade() once, with a higher version than the group's.\n");
+    }
     builds_.push_back({std::move(factory), {options.version, options.version}});
     goes_back_ = options.goes_back;
     switch_at_ = 32 + random_.below(128);
@@ -23,8 +25,7 @@ const BenchGroup::Build& BenchGroup::build_for(std::uint32_t version) {
 
 void BenchGroup::draw_switch(BenchLog& log) {
     const std::size_t entries = log.committed().size();
-    if (builds_.size() == 1 || entries < switch_at_ || !is_up(0) || !finding_.empty() ||
-        (switches_ > 0 && !goes_back_)) {
+    if (!can_switch() || entries < switch_at_ || !is_up(0)) {
         return;
     }
     switch_at_ = entries + entries / 4 + random_.below(128);

@@ -39,7 +39,10 @@ class SequencerBench::Core {
     }
     void upgrade(std::string_view name, Factory factory, const UpgradeOptions& options) {
         const auto group = std::ranges::find(groups_, name, &BenchGroup::name);
-        FULMAR_ASSERT(group != groups_.end(), "only a group that was added is upgraded");
+        if (group == groups_.end()) {
+            mistake_ = "'" + std::string(name) + "' cannot be upgraded: add a group of that name first.\n";
+            return;
+        }
         group->upgrade(std::move(factory), options);
     }
     void watch(Watch watch) {
@@ -75,6 +78,8 @@ class SequencerBench::Core {
     void make_inputs(const Input& input, std::uint64_t last);
     void step();
     void settle();
+    void run_until(const Input& input, std::uint64_t last);
+    void switch_all();
     void act(const Member& member);
     void start(const Member& member);
     void write(const Outbox& outbox, SourceId source, int author, bool all);
@@ -97,6 +102,7 @@ class SequencerBench::Core {
     std::uint64_t outputs_ = 0;
     std::size_t crash_at_ = 32;  // entries of the log
     Heap heap_;
+    std::string mistake_;  // in the calls before the run
 };
 
 template <class Each>
@@ -109,6 +115,9 @@ void SequencerBench::Core::each_member(Each&& each) {
 }
 
 const std::string* SequencerBench::Core::finding() const {
+    if (!mistake_.empty()) {
+        return &mistake_;
+    }
     const auto found =
         std::ranges::find_if(groups_, [](const BenchGroup& each) { return !each.finding().empty(); });
     return found == groups_.end() ? nullptr : &found->finding();
@@ -259,17 +268,37 @@ void SequencerBench::Core::settle() {
     each_member([this](const Member& each) { each.group->finish(each.replica, log_); });
 }
 
+void SequencerBench::Core::run_until(const Input& input, std::uint64_t last) {
+    while (inputs_made_ < last && finding() == nullptr) {
+        make_inputs(input, last);
+        write_inputs(false);
+        step();
+    }
+}
+
+void SequencerBench::Core::switch_all() {
+    write_inputs(true);
+    for (BenchGroup& group : groups_) {
+        const std::uint64_t before = group.switches();
+        while (group.switches() == before && group.can_switch() && finding() == nullptr) {
+            group.hurry_switch();
+            step();
+        }
+    }
+}
+
 SequencerBench::Outcome SequencerBench::Core::run(const Input& input, std::uint64_t inputs) {
     FULMAR_ASSERT(!groups_.empty(), "there is a group to run");
     if (log_.order().index() == 0) {
         open_all();
     }
     const std::uint64_t last = inputs_made_ + inputs;
-    while (inputs_made_ < last && finding() == nullptr) {
-        make_inputs(input, last);
-        write_inputs(false);
-        step();
+    // A short run draws no switch by chance, so there is one after each of the first two thirds.
+    for (int third = 0; third < 2 && std::ranges::any_of(groups_, &BenchGroup::can_switch); ++third) {
+        run_until(input, inputs_made_ + inputs / 3);
+        switch_all();
     }
+    run_until(input, last);
     if (finding() == nullptr) {
         settle();
     }

@@ -79,6 +79,8 @@ Instant Follower::Core::next_due(Instant now) const {
 int Follower::Core::do_chores(Instant now) {
     for (Hosted& hosted : hosted_) {
         attend(hosted, now);
+        hosted.is_promoted =
+            hosted.is_promoted || (hosted.switching.opens_late && is_at_end_ && is_prepared_);
     }
     const int work = step_snapshots(now) + bulk_visitor_->poll(now);
     const bool is_busy = taking_ || std::ranges::any_of(hosted_, [](const Hosted& hosted) {
@@ -221,6 +223,9 @@ void Follower::Core::on_unindexed(std::span<const std::byte> entry) {
             chores_at_ = {};
             if (hosted.writer != nullptr) {
                 hosted.writer->on_rules();
+            }
+            if (hosted.attendant != nullptr) {
+                hosted.attendant->hurry();
             }
         }
         if (retired && hosted.writer != nullptr && hosted.writer->is_halted() &&

@@ -17,8 +17,7 @@ void Follower::Core::attend(Hosted& hosted, Instant now) {
         return say_last_words(hosted, now);
     }
     if (hosted.replica->error()) {
-        hosted.attendant.reset();
-        return;
+        return feed_ ? hosted.attendant.reset() : void();  // A failed start may still have last words.
     }
     // A replica of a history that is lost must not register in the new one.
     if (feed_ && feed_->is_held() && !taking_) {

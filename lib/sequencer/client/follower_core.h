@@ -92,6 +92,8 @@ class Follower::Core {
         /// It has ended, and attends until the leader has heard why, or until this time.
         std::optional<Instant> last_words_until{};
         bool has_told_level = false;
+        /// It takes over, and opens its name only at the log's end. An earlier opening could undo a halt.
+        bool opens_late = false;
     };
 
     /// An application that runs in this follower.
@@ -147,6 +149,7 @@ class Follower::Core {
     void prepare(Instant now);
     /// Gives the next application its state.
     int start_next(Instant now);
+    void fail_start(Hosted& hosted, const sequencer::Ending& why);
     void on_started(Hosted& hosted, sequencer::ReplicaStart::Begun& begun);
     void begin(Instant now);
     [[nodiscard]] std::string describe_start() const;

@@ -68,7 +68,7 @@ int Follower::Core::start_next(Instant now) {
         return 0;
     }
     if (const auto& failure = hosted.replica->error()) {
-        end(*failure);
+        fail_start(hosted, *failure);
         return 0;
     }
     if (!hosted.is_answered) {
@@ -87,12 +87,7 @@ int Follower::Core::start_next(Instant now) {
         wait_.reset();
     }
     if (const auto& failure = start_->error()) {
-        if (hosted.replica->is_taking_over() && hosted.switching.failed_in == 0) {
-            fail_hand_over(hosted, *failure);
-        }
-        if (!has_last_words(hosted)) {
-            end(*failure);
-        }
+        fail_start(hosted, *failure);
     } else if (start_->is_waiting()) {
         on_waiting(hosted);
     } else if (start_->is_done()) {
@@ -105,6 +100,15 @@ int Follower::Core::start_next(Instant now) {
         }
     }
     return work;
+}
+
+void Follower::Core::fail_start(Hosted& hosted, const sequencer::Ending& why) {
+    if (hosted.replica->is_taking_over() && hosted.switching.failed_in == 0) {
+        fail_hand_over(hosted, why);
+    }
+    if (!has_last_words(hosted)) {
+        end(why);
+    }
 }
 
 void Follower::Core::on_started(Hosted& hosted, sequencer::ReplicaStart::Begun& begun) {
@@ -141,7 +145,9 @@ void Follower::Core::begin(Instant now) {
             .visitor = &*visitor_},
         seed_);
     for (Hosted& hosted : hosted_) {
-        if (options_.writes) {
+        if (options_.writes && hosted.replica->is_taking_over()) {
+            hosted.switching.opens_late = true;
+        } else if (options_.writes) {
             start_writing(hosted);
         } else if (!options_.replica.empty() && !options_.canary) {
             hosted.beacon = std::make_unique<sequencer::StandbyBeacon>(

@@ -79,11 +79,12 @@ void Follower::Core::say_last_words(Hosted& hosted, Instant now) {
 sequencer::Ending Follower::Core::ending_of(const Hosted& hosted) const {
     sequencer::Ending ending = *hosted.replica->error();
     if (ending.reason == EndReason::kApplicationFailed && hosted.registration.active && !options_.canary) {
-        const std::uint64_t index = hosted.replica->thrown().index;
+        const auto [index, outputs_before] = hosted.replica->thrown();
         ending.message +=
-            index == 0 ? "; this cannot be skipped, and needs a corrected build"
-                       : "; if all replicas do that, correct the build, or run `fulmar sequencer skip " +
-                             hosted.replica->group() + " " + std::to_string(index) + "`";
+            index == 0 || outputs_before == sequencer::kUnskippable
+                ? "; this cannot be skipped, and needs a corrected build"
+                : "; if all replicas do that, correct the build, or run `fulmar sequencer skip " +
+                      hosted.replica->group() + " " + std::to_string(index) + "`";
     }
     return ending;
 }

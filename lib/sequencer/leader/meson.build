@@ -3,7 +3,7 @@ sequencer_leader_sources = files(
     'feed_publisher.cc', 'feed_replays.cc', 'gateway_shares.cc', 'leader.cc', 'leader_batches.cc', 'leader_replies.cc',
     'monitor.cc', 'monitor_retention.cc', 'openings.cc', 'operator_commands.cc', 'order_layer.cc', 'replica_instructions.cc',
     'retention_desk.cc', 'retention_status.cc', 'sequencer_layer.cc', 'service_warnings.cc', 'status.cc',
-    'leader_versions.cc', 'switch_checks.cc', 'switch_desk.cc', 'switch_status.cc', 'version_gate.cc')
+    'leader_versions.cc', 'switch_checks.cc', 'switch_commands.cc', 'switch_desk.cc', 'switch_status.cc', 'version_gate.cc')
 sequencer_leader_deps = [sequencer_order_dep, sequencer_state_dep, sequencer_retention_dep, sequencer_snapshots_dep,
     sequencer_places_dep, cluster_member_dep]
 sequencer_leader_lib = static_library('fulmar_sequencer_leader', sequencer_leader_sources,

@@ -109,10 +109,11 @@ using ChangeGroupWith = sbe::Group<"changes", 6, Fields...>;
 using InactiveGroup = sbe::Group<"inactive", 7, sbe::Field<"differsAt", 8, std::uint64_t>,
     sbe::Field<"version", 9, std::uint32_t>, sbe::Field<"isWaiting", 10, std::uint8_t>,
     sbe::Data<"name", 11, sbe::VarAscii>>;
-/// stoppedAt: the message at which its replicas throw, or 0.  changes: the last ones.
+/// stoppedAt: the index at which its replicas throw, or 0.  changes: the last ones.
 using VersionedGroup = sbe::Group<"applications", 2, sbe::Field<"stoppedAt", 3, std::uint64_t>,
     sbe::Field<"active", 4, std::uint32_t>, sbe::Field<"isOptional", 5, std::uint8_t>,
-    WithRuleFields<ChangeGroupWith>, InactiveGroup, sbe::Data<"name", 12, sbe::VarAscii>>;
+    sbe::Field<"isSkippable", 13, std::uint8_t>, WithRuleFields<ChangeGroupWith>, InactiveGroup,
+    sbe::Data<"name", 12, sbe::VarAscii>>;
 
 /// Lists as many applications as fit.
 struct VersionsAnswer : sbe::Message<cluster::OperatorSchema, "VersionsAnswer", 25,

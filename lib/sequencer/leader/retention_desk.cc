@@ -71,6 +71,11 @@ void RetentionDesk::answer_canary(const CanaryReport& report, cluster::Visit& vi
     if (told->standing != Standing::kRetired) {
         canaries_.take(report, now_);
     }
+    // A canary begins only after the last switch.
+    if (const ClaimedApplication* application = claims_.find(report.name);
+        application != nullptr && report.applied == 0) {
+        retention_.want_snapshot(*application);
+    }
     visit.answer(encode_attend_answer(*told));
 }
 

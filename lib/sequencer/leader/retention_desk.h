@@ -84,7 +84,9 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     [[nodiscard]] std::int64_t claimed_from() const override { return retention_.claimed_from(); }
     [[nodiscard]] Status may_keep(const KeptSnapshot& snapshot, std::string_view replica,
         std::span<const std::byte> principal) override {
-        return retention_.may_keep(snapshot, replica, principal);
+        FULMAR_TRY_VOID(retention_.may_keep(snapshot, replica, principal));
+        switches_.on_offered(snapshot);
+        return Done{};
     }
     [[nodiscard]] bool log_kept(const KeptSnapshot& snapshot) override {
         return retention_.log_kept(snapshot);

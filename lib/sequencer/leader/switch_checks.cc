@@ -89,13 +89,13 @@ Result<ChangeKind> choose_way(const SwitchFacts& facts, std::uint32_t to) {
                              " has no snapshot of its active version: run `fulmar sequencer snapshot` first");
     }
     const bool needs_writer = any([](const Attendance* each) { return each->role == ReplicaRole::kWriter; });
-    if (!any([&](const Attendance* each) {
-            return each->build.versions.has(to) && !each->build.versions.has(from) && !each->from_start &&
+    if (std::ranges::none_of(facts.waiting, [&](const Attendance* each) {
+            return each->build.versions.has(to) && !each->from_start &&
                    (each->role == ReplicaRole::kWriter || !needs_writer);
         })) {
         return not_yet(
-            "replica " + quote((*unable)->replica) + " cannot act as " + target +
-            ": replace it, or start a replica of only that version, without --standby and --from-start");
+            "no replica can take over, and " + quote((*unable)->replica) + " cannot act as " + target +
+            ": start a build of only that version with --await-switch, and without --standby and --from-start; or replace that replica");
     }
     if (!any([&](const Attendance* each) { return serves(each) && !each->from_start; })) {
         return not_yet("no replica of " + name +
@@ -121,6 +121,10 @@ Status check_skip(
     if (thrown.index != index) {
         return not_yet("no replica of " + name + " has told this leader that on_message throws at " +
                        message + ": start one, and give the index that its error names");
+    }
+    if (!thrown.is_skippable()) {
+        return fail(ErrorCode::kGeneric, name + " throws outside on_message at " + message +
+                                             ", which cannot be skipped: start a corrected build");
     }
     return Done{};
 }

@@ -24,11 +24,13 @@ struct SwitchFacts {
     std::int64_t log_begin = 0;
 };
 
-/// What replicas have told this leader of a message at which they throw.
+/// What replicas have told this leader of an index at which they throw.
 struct ThrowFacts {
     std::uint64_t index = 0;
     std::uint64_t outputs_before = 0;
     std::uint64_t passed = 0;  ///< the highest index that a replica has handled
+
+    [[nodiscard]] bool is_skippable() const { return outputs_before != kUnskippable; }
 };
 
 /// Whether a replica of this build has no part in the application until a hand-over.

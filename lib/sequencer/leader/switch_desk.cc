@@ -70,6 +70,9 @@ Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const s
         return fail(ErrorCode::kGeneric, why_outdated_replica(attendance.replica));
     }
     const std::uint32_t active = application->active_version();
+    if (attendance.version == active && attendance.is_live && build.threw_at == 0 && is_settled()) {
+        memories_[application->id].has_switched = true;
+    }
     if (build.is_told && build.versions.has(active)) {
         attendance.version = active;
     }
@@ -138,13 +141,32 @@ SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
     return facts;
 }
 
-std::uint64_t SwitchDesk::stopped_at(const ClaimedApplication& application) const {
+ThrowFacts SwitchDesk::thrown_by(const ClaimedApplication& application) const {
     const auto memory = memories_.find(application.id);
-    const ThrowFacts thrown = memory == memories_.end() ? ThrowFacts{} : memory->second.thrown;
-    return thrown.passed >= thrown.index ||
-                   std::ranges::binary_search(application.rules.skipped(), thrown.index)
-               ? 0
-               : thrown.index;
+    return memory == memories_.end() ? ThrowFacts{} : memory->second.thrown;
+}
+
+std::uint64_t SwitchDesk::stopped_at(const ClaimedApplication& application) const {
+    const ThrowFacts thrown = thrown_by(application);
+    const bool is_past =
+        thrown.passed >= thrown.index ||
+        (thrown.is_skippable() && std::ranges::binary_search(application.rules.skipped(), thrown.index));
+    return is_past ? 0 : thrown.index;
+}
+
+void SwitchDesk::on_offered(const KeptSnapshot& snapshot) {
+    const ClaimedApplication* application = retention_.claims().find(snapshot.application);
+    const RuleChange* open = application == nullptr ? nullptr : application->rules.hand_over();
+    if (open == nullptr || snapshot.version != open->to || !open->hands_over_at(snapshot.place)) {
+        return;
+    }
+    Memory& memory = memories_[application->id];
+    if (std::exchange(memory.incoming_hash, snapshot.state_hash).value_or(snapshot.state_hash) !=
+        snapshot.state_hash) {
+        memory.failure =
+            "the replicas of version " + std::to_string(open->to) +
+            " have different states after loading; check that they are one build, and its load_snapshot";
+    }
 }
 
 // ---- what the leader decides by itself
@@ -193,8 +215,11 @@ void SwitchDesk::watch(const ClaimedApplication& application) {
 
 void SwitchDesk::watch_hand_over(const ClaimedApplication& application, RuleChange open) {
     Memory& memory = memories_[application.id];
+    const SourceState* source = leader_.applied().find(application.name);
     if (!memory.deadline) {
-        memory.failure = "the leader has changed";
+        memory.failure = kLeaderChanged;
+    } else if (source != nullptr && source->is_halted) {
+        memory.failure = "an operator has halted the application";
     } else if (memory.failure.empty() && now_ >= *memory.deadline) {
         memory.failure = "version " +
                          std::to_string(has_handed_in(application, open.from) ? open.to : open.from) +
@@ -205,105 +230,6 @@ void SwitchDesk::watch_hand_over(const ClaimedApplication& application, RuleChan
         open.logged_at = member_.appender.position();
         log(application, open, memory.failure);
     }
-}
-
-// ---- operators
-
-std::optional<Status> SwitchDesk::advance(Command& command) {
-    if (member_.state.history().level < cluster::Level::kFast) {
-        return fail(ErrorCode::kGeneric,
-            "the cluster is below level 3, so its log can record neither switches nor skips: raise it with `fulmar cluster upgrade`");
-    }
-    if (!follow_leadership() || !is_settled()) {
-        return std::nullopt;
-    }
-    const ClaimedApplication* application = retention_.claims().find(command.application);
-    if (application == nullptr) {
-        return fail(ErrorCode::kGeneric,
-            "no application is registered as " + quote(command.application) +
-                ": see `fulmar sequencer status` for the names, and link an older program again");
-    }
-    if (command.verb == ControlVerb::kCancelSwitch) {
-        return advance_cancel(*application, command);
-    }
-    if (application->rules.hand_over() != nullptr && !memories_[application->id].deadline) {
-        return std::nullopt;  // A former leader's hand-over is about to be cancelled.
-    }
-    return command.verb == ControlVerb::kSkip ? advance_skip(*application, command)
-                                              : advance_switch(*application, command);
-}
-
-std::optional<Status> SwitchDesk::refuse(const Command& command, const Error& why) const {
-    const bool may_pass = why.code == ErrorCode::kResourceTemporarilyUnavailable &&
-                          now_ < earlier(command.given + kReplicasPatience, command.deadline);
-    return may_pass ? std::nullopt : std::optional<Status>(Unexpected{why});
-}
-
-std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& application, Command& command) {
-    const bool is_plan = command.verb == ControlVerb::kPlanSwitch;
-    const auto planned = [](std::string_view way) {
-        return Status(fail(ErrorCode::kGeneric, std::string(way)));
-    };
-    const RuleChange* open = application.rules.hand_over();
-    const std::uint32_t from = application.active_version();
-    const auto to = static_cast<std::uint32_t>(command.number);
-    Memory& memory = memories_[application.id];
-    if (open != nullptr && open->position == command.hand_over) {
-        return std::nullopt;
-    }
-    if (from == to && (open == nullptr || command.hand_over != 0)) {
-        return is_plan ? planned(switch_way::kNone) : Status(Done{});
-    }
-    if (command.hand_over != 0) {
-        return fail(ErrorCode::kGeneric, "the hand-over is cancelled, and version " + std::to_string(from) +
-                                             " goes on: " + memory.failure);
-    }
-    const Result<ChangeKind> way = choose_way(facts_of(application), to);
-    if (!way) {
-        return refuse(command, way.error());
-    }
-    if (is_plan) {
-        return planned(*way == ChangeKind::kInPlace ? switch_way::kInPlace : switch_way::kByHandOver);
-    }
-    if (const RuleChange change = change_now(*way, from, to);
-        log(application, change) && *way == ChangeKind::kBegun) {
-        command.hand_over = change.position;
-        memory.deadline = command.deadline;
-        memory.failure.clear();
-    }
-    return std::nullopt;
-}
-
-std::optional<Status> SwitchDesk::advance_cancel(const ClaimedApplication& application, Command& command) {
-    const RuleChange* open = application.rules.hand_over();
-    if (command.hand_over != 0 && (open == nullptr || open->position != command.hand_over)) {
-        return Done{};
-    }
-    if (open == nullptr) {
-        return fail(ErrorCode::kGeneric, quote(application.name) + " has no open hand-over, and version " +
-                                             std::to_string(application.active_version()) +
-                                             " is active: use --to for another one");
-    }
-    command.hand_over = open->position;
-    memories_[application.id].failure = "an operator has ended it";
-    return std::nullopt;
-}
-
-std::optional<Status> SwitchDesk::advance_skip(
-    const ClaimedApplication& application, const Command& command) {
-    if (std::ranges::binary_search(application.rules.skipped(), command.number)) {
-        return Done{};
-    }
-    const SwitchFacts facts = facts_of(application);
-    const std::uint64_t outputs = facts.source == nullptr ? 0 : leader_.last_taken(*facts.source);
-    if (const Status allowed = check_skip(facts, memories_[application.id].thrown, command.number, outputs);
-        !allowed) {
-        return refuse(command, allowed.error());
-    }
-    RuleChange change = change_now(ChangeKind::kSkipped);
-    change.index = command.number;
-    log(application, change);
-    return std::nullopt;
 }
 
 }  // namespace fulmar::sequencer

@@ -26,7 +26,8 @@ class SwitchDesk {
         std::uint64_t number = 0;  ///< a version or an index
         Instant given;
         Instant deadline;
-        std::int64_t hand_over = 0;  ///< the position of the one that it has begun
+        std::int64_t hand_over = 0;         ///< the position of the one that it has begun
+        std::optional<Instant> switched{};  ///< when it has logged a switch in place
     };
 
     /// All three outlive it.
@@ -40,19 +41,26 @@ class SwitchDesk {
     [[nodiscard]] std::optional<Status> advance(Command& command);
 
     [[nodiscard]] SwitchFacts facts_of(const ClaimedApplication& application) const;
-    /// The message that stops the application because its replicas throw, or 0.
+    /// The index that stops the application because its replicas throw, or 0.
     [[nodiscard]] std::uint64_t stopped_at(const ClaimedApplication& application) const;
+    [[nodiscard]] ThrowFacts thrown_by(const ClaimedApplication& application) const;
+    /// A replica offers this snapshot. Incoming replicas with different states cancel their hand-over.
+    void on_offered(const KeptSnapshot& snapshot);
 
   private:
     static constexpr Duration kWatchInterval = milliseconds(2);
     /// After this time the leader knows which replicas run.
     static constexpr Duration kReplicasPatience = milliseconds(2'500);
 
+    static constexpr std::string_view kLeaderChanged = "the leader has changed";
+
     /// What this leader knows of an application beyond the log.
     struct Memory {
         ThrowFacts thrown;
-        std::optional<Instant> deadline;  ///< of the hand-over that it has begun last
-        std::string failure;              ///< why that one is cancelled
+        std::optional<Instant> deadline;             ///< of the hand-over that it has begun last
+        std::string failure;                         ///< why that one is cancelled
+        std::optional<std::uint64_t> incoming_hash;  ///< of the first state that it has brought
+        bool has_switched = false;  ///< A live replica has survived the last switch in place.
     };
 
     /// Returns whether this member leads at a level that has rules.
@@ -63,6 +71,9 @@ class SwitchDesk {
     void watch_hand_over(const ClaimedApplication& application, RuleChange open);
     [[nodiscard]] std::optional<Status> advance_switch(
         const ClaimedApplication& application, Command& command);
+    [[nodiscard]] Result<ChangeKind> find_way(const ClaimedApplication& application, const Command& command);
+    [[nodiscard]] std::optional<Status> confirm_switch(
+        const ClaimedApplication& application, const Command& command);
     [[nodiscard]] std::optional<Status> advance_skip(
         const ClaimedApplication& application, const Command& command);
     [[nodiscard]] std::optional<Status> advance_cancel(

@@ -32,6 +32,7 @@ Result<std::span<const std::byte>> encode_versions(const Claims& claims, const S
 
         auto entry = applications.add();
         entry.set<"stoppedAt">(desk.stopped_at(application))
+            .set<"isSkippable">(desk.thrown_by(application).is_skippable() ? 1 : 0)
             .set<"active">(application.active_version())
             .set<"isOptional">(application.rules.is_optional() ? 1 : 0);
         auto changes = entry.group<"changes">();

@@ -29,8 +29,8 @@ struct BuildReport {
     bool awaits_switch = false;
     bool lacks_snapshot = false;  ///< It can begin only from a snapshot after the last switch.
     bool is_optional = false;
-    std::uint64_t threw_at = 0;         ///< the index at which on_message has thrown, or 0
-    std::uint64_t outputs_before = 0;   ///< how many outputs have an earlier cause than that
+    std::uint64_t threw_at = 0;         ///< the index at which it has thrown, or 0
+    std::uint64_t outputs_before = 0;   ///< how many outputs have an earlier cause, or kUnskippable
     std::int64_t failed_hand_over = 0;  ///< the position of a hand-over in which it has failed, or 0
     std::string failure{};              ///< why it has; cut to kSnapshotReasonMax
 

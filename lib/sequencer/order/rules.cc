@@ -12,7 +12,7 @@ std::string RuleChange::text() const {
         case ChangeKind::kInPlace: return "switches in place " + versions;
         case ChangeKind::kBegun: return "begins to hand over " + versions;
         case ChangeKind::kDone: return "has handed over " + versions;
-        case ChangeKind::kCancelled: return "does not hand over " + versions;
+        case ChangeKind::kCancelled: return "has cancelled the hand-over " + versions;
         case ChangeKind::kSkipped: return "skips index " + std::to_string(index);
         case ChangeKind::kOptional: return "is optional";
         case ChangeKind::kRequired: return "is required";

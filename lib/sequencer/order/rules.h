@@ -33,6 +33,9 @@ enum class ChangeKind : std::uint8_t {
     kRequired = 7,
 };
 
+/// A replica reports this as its number of outputs if it has thrown anywhere but in on_message.
+inline constexpr std::uint64_t kUnskippable = UINT64_MAX;
+
 struct RuleChange {
     ChangeKind kind = ChangeKind::kAdopted;
     std::uint32_t from = 0;

@@ -69,7 +69,8 @@ class ClaimFinder {
         for (const VersionUse& use : application.versions) {
             const auto uses_snapshots = [](const Attendee& replica) { return !replica.said.from_start; };
             const auto is_from_start = [](const Attendee& replica) { return replica.said.from_start; };
-            const bool is_in_use = &use == present || attends(application, use.version, uses_snapshots);
+            const bool is_in_use = &use == present || use.version == application.rules.active() ||
+                                   attends(application, use.version, uses_snapshots);
             if (is_in_use || at_.is_recent(use.seen_ns)) {
                 add_version(application, use, use.version == required, !is_in_use);
             }

@@ -14,7 +14,7 @@ namespace {
 /// It adds its version to its total, and answers that many times.
 class Stepper final : public Stage {
   public:
-    enum class Flaw : std::uint8_t { kNone, kAlwaysNew, kNoWayBack };
+    enum class Flaw : std::uint8_t { kNone, kAlwaysNew, kNoWayBack, kWritesNothing, kWritesEmpty };
 
     explicit Stepper(std::uint32_t oldest, Flaw flaw = Flaw::kNone) : oldest_(oldest), flaw_(flaw) {}
 
@@ -31,10 +31,19 @@ class Stepper final : public Stage {
     }
     Result<bool> take_older_snapshot(
         std::uint32_t version, SnapshotWriter& writer, std::size_t wanted) override {
+        if (flaw_ == Flaw::kWritesEmpty) {
+            writer.write({});
+        }
+        if (flaw_ == Flaw::kWritesNothing || flaw_ == Flaw::kWritesEmpty) {
+            return true;
+        }
         return flaw_ == Flaw::kNoWayBack ? Stage::take_older_snapshot(version, writer, wanted)
                                          : Result<bool>(take_snapshot(writer, wanted));
     }
     Status load_snapshot(std::span<const std::byte> record, std::uint32_t) override {
+        if (record.size() != sizeof total_) {
+            return fail(ErrorCode::kGeneric, "the record is no total");
+        }
         std::memcpy(&total_, record.data(), sizeof total_);
         return Done{};
     }
@@ -62,7 +71,35 @@ SequencerBench::Outcome run_upgrade(
     return bench.run([](std::uint64_t) { return std::vector<std::byte>(1); }, 3'000);
 }
 
+/// Runs 20 inputs, and hands over between a plain stepper and this build.
+SequencerBench::Outcome run_short_upgrade(SequencerBench::Factory build, std::string_view name = "stepper") {
+    SequencerBench bench(1);
+    bench.group("stepper", [] { return std::make_unique<Stepper>(1); }, {});
+    bench.upgrade(name, std::move(build), {});
+    return bench.run([](std::uint64_t) { return std::vector<std::byte>(1); }, 20);
+}
+
 }  // namespace
+
+TEST_CASE(
+    "switch: a pipeline hands back to the plain application that it has replaced, in the shortest run") {
+    const auto outcome = run_short_upgrade([] {
+        return std::make_unique<Pipeline>(
+            Pipeline::Stages{std::make_shared<Stepper>(2, Stepper::Flaw::kWritesNothing)},
+            std::make_shared<Stepper>(2));
+    });
+    CHECK_MESSAGE(outcome.is_equal, outcome.text);
+    CHECK(outcome.switches >= 2);
+}
+
+TEST_CASE("switch: an older snapshot may be empty only if the application says so") {
+    const auto build = [](Stepper::Flaw flaw) { return [=] { return std::make_unique<Stepper>(2, flaw); }; };
+    CHECK(run_short_upgrade(build(Stepper::Flaw::kWritesNothing)).text.find("would erase") !=
+          std::string::npos);
+    CHECK(run_short_upgrade(build(Stepper::Flaw::kWritesEmpty)).text.empty());
+    CHECK(run_short_upgrade(build(Stepper::Flaw::kNone), "steper")
+              .text.starts_with("'steper' cannot be upgraded"));
+}
 
 TEST_CASE("switch: the bench goes forward and back in both ways") {
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {

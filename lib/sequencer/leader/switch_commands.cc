@@ -1,0 +1,154 @@
+// How a SwitchDesk carries out the operators' commands.
+#include <algorithm>
+
+#include "cluster/state_machine.h"
+#include "sequencer/leader/leader.h"
+#include "sequencer/leader/switch_desk.h"
+#include "sequencer/retention/retention.h"
+#include "sequencer/retention/wording.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+std::string why_stuck(const ClaimedApplication& application, std::uint64_t index) {
+    return "version " + std::to_string(application.active_version()) + " of " + quote(application.name) +
+           " throws at index " + std::to_string(index) +
+           ", and no other version can take over before it has passed that: `fulmar sequencer status` says what helps";
+}
+
+}  // namespace
+
+std::optional<Status> SwitchDesk::advance(Command& command) {
+    if (member_.state.history().level < cluster::Level::kFast) {
+        return fail(ErrorCode::kGeneric,
+            "the cluster is below level 3, so its log can record neither switches nor skips: raise it with `fulmar cluster upgrade`");
+    }
+    if (!follow_leadership() || !is_settled()) {
+        return std::nullopt;
+    }
+    const ClaimedApplication* application = retention_.claims().find(command.application);
+    if (application == nullptr) {
+        return fail(ErrorCode::kGeneric,
+            "no application is registered as " + quote(command.application) +
+                ": see `fulmar sequencer status` for the names, and link an older program again");
+    }
+    if (command.verb == ControlVerb::kCancelSwitch) {
+        return advance_cancel(*application, command);
+    }
+    if (application->rules.hand_over() != nullptr && !memories_[application->id].deadline) {
+        return std::nullopt;  // A former leader's hand-over is about to be cancelled.
+    }
+    return command.verb == ControlVerb::kSkip ? advance_skip(*application, command)
+                                              : advance_switch(*application, command);
+}
+
+std::optional<Status> SwitchDesk::refuse(const Command& command, const Error& why) const {
+    const bool may_pass = why.code == ErrorCode::kResourceTemporarilyUnavailable &&
+                          now_ < earlier(command.given + kReplicasPatience, command.deadline);
+    return may_pass ? std::nullopt : std::optional<Status>(Unexpected{why});
+}
+
+std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& application, Command& command) {
+    const bool is_plan = command.verb == ControlVerb::kPlanSwitch;
+    const auto planned = [](std::string_view way) {
+        return Status(fail(ErrorCode::kGeneric, std::string(way)));
+    };
+    const RuleChange* open = application.rules.hand_over();
+    const std::uint32_t from = application.active_version();
+    const auto to = static_cast<std::uint32_t>(command.number);
+    Memory& memory = memories_[application.id];
+    if (open != nullptr && open->position == command.hand_over) {
+        return std::nullopt;
+    }
+    if (command.switched) {
+        return confirm_switch(application, command);
+    }
+    if (from == to && (open == nullptr || command.hand_over != 0)) {
+        return is_plan ? planned(switch_way::kNone) : Status(Done{});
+    }
+    if (command.hand_over != 0) {
+        return fail(ErrorCode::kGeneric, "the hand-over is cancelled, and version " + std::to_string(from) +
+                                             " stays active: " + memory.failure);
+    }
+    const Result<ChangeKind> way = find_way(application, command);
+    if (!way) {
+        return refuse(command, way.error());
+    }
+    if (is_plan) {
+        return planned(*way == ChangeKind::kInPlace ? switch_way::kInPlace : switch_way::kByHandOver);
+    }
+    if (const RuleChange change = change_now(*way, from, to); log(application, change)) {
+        memory = {memory.thrown, command.deadline};
+        if (*way == ChangeKind::kBegun) {
+            command.hand_over = change.position;
+        } else {
+            command.switched = now_;
+        }
+    }
+    return std::nullopt;
+}
+
+Result<ChangeKind> SwitchDesk::find_way(const ClaimedApplication& application, const Command& command) {
+    SwitchFacts facts = facts_of(application);
+    // A waiting replica has no session whose end would show its death, so it must be heard again.
+    std::erase_if(facts.waiting, [&](const Attendance* each) {
+        return replicas_.find(application.id, each->instance)->heard < command.given;
+    });
+    Result<ChangeKind> way = choose_way(facts, static_cast<std::uint32_t>(command.number));
+    if (const std::uint64_t index = stopped_at(application); !way && index != 0) {
+        return fail(way.error().code, why_stuck(application, index));
+    }
+    if (!way && memories_[application.id].failure == kLeaderChanged) {
+        return fail(way.error().code,
+            "a change of leader has cancelled the last hand-over, and " + way.error().message);
+    }
+    return way;
+}
+
+/// The switch is committed. The operator also wants to know whether on_version has ended the replicas.
+std::optional<Status> SwitchDesk::confirm_switch(
+    const ClaimedApplication& application, const Command& command) {
+    if (memories_[application.id].has_switched) {
+        return Done{};
+    }
+    if (const std::uint64_t index = stopped_at(application); index != 0) {
+        return fail(ErrorCode::kGeneric, "the switch is logged, but " + why_stuck(application, index));
+    }
+    const bool is_late =
+        now_ >= earlier(command.switched.value_or(now_) + kReplicasPatience, command.deadline);
+    return is_late ? std::optional<Status>(Done{}) : std::nullopt;
+}
+
+std::optional<Status> SwitchDesk::advance_cancel(const ClaimedApplication& application, Command& command) {
+    const RuleChange* open = application.rules.hand_over();
+    if (command.hand_over != 0 && (open == nullptr || open->position != command.hand_over)) {
+        return Done{};
+    }
+    if (open == nullptr) {
+        return fail(ErrorCode::kGeneric, quote(application.name) + " has no open hand-over, and version " +
+                                             std::to_string(application.active_version()) +
+                                             " is active: use --to for another one");
+    }
+    command.hand_over = open->position;
+    memories_[application.id].failure = "an operator has ended it";
+    return std::nullopt;
+}
+
+std::optional<Status> SwitchDesk::advance_skip(
+    const ClaimedApplication& application, const Command& command) {
+    if (std::ranges::binary_search(application.rules.skipped(), command.number)) {
+        return Done{};
+    }
+    const SwitchFacts facts = facts_of(application);
+    const std::uint64_t outputs = facts.source == nullptr ? 0 : leader_.last_taken(*facts.source);
+    if (const Status allowed = check_skip(facts, memories_[application.id].thrown, command.number, outputs);
+        !allowed) {
+        return refuse(command, allowed.error());
+    }
+    RuleChange change = change_now(ChangeKind::kSkipped);
+    change.index = command.number;
+    log(application, change);
+    return std::nullopt;
+}
+
+}  // namespace fulmar::sequencer
