@@ -14,7 +14,7 @@ namespace fulmar::cluster {
 
 class PeerSettings {
   public:
-    /// What a member has said in its present session.
+    /// A member has reported these values in its present session.
     struct Told {
         std::string difference;  ///< It names a setting and both values, and is empty if all agree.
         std::string ingress;     ///< It is empty if the member has no [ingress] address.

@@ -24,7 +24,7 @@ struct SwitchFacts {
     std::int64_t log_begin = 0;
 };
 
-/// What replicas have told this leader of an index at which they throw.
+/// Replicas have reported this exception to this leader.
 struct ThrowFacts {
     std::uint64_t index = 0;
     std::uint64_t outputs_before = 0;
