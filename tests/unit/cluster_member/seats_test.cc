@@ -228,6 +228,20 @@ TEST_CASE("seats: a leader keeps the address of a member that the last one has o
     CHECK(scene.member(next).state().seats().at(3).address == ClusterScene::address_of(3).ingress);
 }
 
+TEST_CASE("seats: every voter sees that a learner has lost its disk") {
+    ChangingScene scene(3, 1);
+    scene.start(3);
+    scene.order(OperatorVerb::kAdd, 3);
+    scene.await_log(3);
+    scene.cut_power(3);
+    scene.empty_disk(3);
+    scene.start(3);
+    for (int id = 0; id < 3; ++id) {
+        scene.await([&] { return scene.member(id).health().peer(3).standing == Standing::kOtherDisk; });
+        CHECK(scene.member(id).health().failures_bearable == 1);
+    }
+}
+
 TEST_CASE("seats: a learner that is recovered keeps its vote") {
     ChangingScene scene(1, 1);
     scene.start(1);
