@@ -196,7 +196,8 @@ nlohmann::ordered_json canaries_json(const SourceStatus& application, const Orde
             {"behind", status.behind(canary.applied)}, {"version", canary.version}, {"live", canary.is_live},
             {"outputs", canary.outputs}, {"states", canary.states}, {"differences", canary.differences},
             {"first_difference",
-                canary.differences > 0 ? nlohmann::ordered_json(canary.first_difference) : nullptr}});
+                canary.differences > 0 ? nlohmann::ordered_json(canary.first_difference) : nullptr},
+            {"threw_at", canary.threw_at != 0 ? nlohmann::ordered_json(canary.threw_at) : nullptr}});
     }
     return list;
 }
@@ -309,11 +310,12 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
         print_versions(*source.versions);
     }
     for (const sequencer::CanaryReport& canary : source.canaries) {
-        fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}\n", "canary",
+        fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}{}\n", "canary",
             base::printable(canary.replica), canary.applied, status.behind(canary.applied), canary.version,
             metrics::count_text(canary.differences, "difference"),
             metrics::count_text(canary.outputs, "output"),
-            canary.differences > 0 ? fmt::format(", first at index {}", canary.first_difference) : "");
+            canary.differences > 0 ? fmt::format(", first at index {}", canary.first_difference) : "",
+            canary.threw_at != 0 ? fmt::format("; it threw at index {} and has ended", canary.threw_at) : "");
     }
 }
 

@@ -99,7 +99,7 @@ Table applications_of(const std::vector<metrics::SourceRow>& rows) {
 Table canaries_of(const std::vector<metrics::SourceRow>& rows) {
     Table table("~>>>", {"rehearsed", "canaries", "compared", "differences"});
     for (const auto& row : rows) {
-        if (row.canaries > 0) {
+        if (row.canaries > 0 || row.canary_differences > 0) {
             table.add({row.name, number_cell(row.canaries), number_cell(row.canary_outputs),
                           number_cell(row.canary_differences)},
                 metrics::Severity::kNone, "");

@@ -74,8 +74,8 @@ void mark_stopped_readers(
             if (index != counters.end() && row.name == label_field(index->label, ": ", "\n") &&
                 row.messages_per_s == 0 && row.severity != Severity::kCritical) {
                 row.lag = std::max(row.lag, stream.delay);
-                add_matter(
-                    row, Severity::kCritical, "it has stopped reading the order; a handler may be blocked");
+                add_matter(row, Severity::kCritical,
+                    "it has stopped reading the order; a handler may be blocked, or a snapshot takes long");
             }
         }
     }

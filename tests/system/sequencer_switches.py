@@ -97,6 +97,21 @@ class Switches(SequencerTest):
         self.assertEqual(wrong.wait(), 1)
         self.refused('has handled', 'skip', wrong.stderr.split()[-1].strip('`'))
 
+    def test_a_canary_that_throws_is_shown_and_allows_no_skip(self):
+        self.members()
+        self.live('1,1', 'right')
+        canary = self.live('1,1,0,1', 'wrong', '--canary')
+        self.assertEqual((self.ask(), canary.wait()), ('1 v1', 1))
+        counter = self.source('counter')
+        index = counter['canaries'][0]['threw_at']
+        self.assertIn(f'index {index}', canary.stderr)
+        self.assertIn(f'it threw at index {index} and has ended', self.status())
+        self.assertEqual((counter['state'], counter['standbys'], bool(counter['stopped_at'])), ('running', [], False))
+        await_that(lambda: 'name="counter"} 1' in ''.join(
+            line for line in self.do('metrics').splitlines() if 'canary_differences{' in line), 'the metric')
+        self.live('1,1', 'corrected', '--canary')
+        self.assertEqual([each['name'] for each in self.source('counter')['canaries']], ['corrected'])
+
     def test_in_place_and_back(self):
         self.members()
         old = self.live('1,1', 'old')

@@ -12,7 +12,7 @@ const SNAPSHOT_AGE = column('Snapshot age', 'snapshot_age_s', 'number', timeText
 const STATE = column('State', 'state', '');
 const count = (title, key) => column(title, key, 'number', countText);
 const ofSequencer = each => ({...each, isShown: rows => rows.some(row => row.index !== null)});
-const ofCanaries = each => ({...each, isShown: rows => rows.some(row => row.canaries)});
+const ofCanaries = each => ({...each, isShown: rows => rows.some(row => row.canaries || row.canary_differences)});
 const clockDifference = seconds => seconds ? (seconds < 0 ? '−' : '+') + timeText(Math.abs(seconds)) : '–';
 const versions = (lowest, row) => lowest === null ? '–' : [...new Set([lowest, row.highest_version])].join(' to ') +
     (lowest !== row.highest_version && Number.isInteger(row.active_version) ? ` (${row.active_version} active)` : '');

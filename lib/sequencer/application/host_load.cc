@@ -15,6 +15,11 @@ Unexpected<Error> foreign(const std::string& why) {
     return fail(ErrorCode::kNotSupported, "the snapshot belongs to another program: " + why);
 }
 
+/// The file is intact, so the number of its record would not help.
+Unexpected<Error> unfit(const std::string& group, const std::string& why) {
+    return fail(ErrorCode::kGeneric, "'" + group + "' " + why);
+}
+
 }  // namespace
 
 Status HostLoad::take(std::span<const std::byte> bytes) {
@@ -151,7 +156,7 @@ Status HostLoad::on(const sbe::Decoder<SnapshotApplication>&, std::span<const st
     const Status called = Replica::try_call(
         "load_snapshot", [&] { loaded = replica_->application_.load_snapshot(payload, layout); });
     loaded = called ? loaded : called;
-    return loaded ? loaded : refuse("'" + replica_->group_ + "' rejects it: " + loaded.error().message);
+    return loaded ? loaded : unfit(replica_->group_, "rejects the snapshot: " + loaded.error().message);
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotEnd>&, std::span<const std::byte>) {
@@ -182,12 +187,12 @@ Status HostLoad::end_group() {
         return Done{};
     }
     if (!hashed) {
-        return refuse("'" + replica_->group_ + "' cannot check it: " + hashed.error().message);
+        return unfit(replica_->group_, "cannot check the snapshot: " + hashed.error().message);
     }
     if (hash != hash_) {
-        return refuse("'" + replica_->group_ +
-                      "' has a different state after loading than when the snapshot was taken: "
-                      "what it writes in take_snapshot, or reads in load_snapshot, is not all of its state");
+        return unfit(replica_->group_,
+            "has a different state after loading than when the snapshot was taken: "
+            "what it writes in take_snapshot, or reads in load_snapshot, is not all of its state");
     }
     return Done{};
 }

@@ -99,7 +99,7 @@ void Replica::deliver_guarded(Sequenced& message) {
 }
 
 void Replica::on_throw() {
-    if (confirms_) {
+    if (reports_throws()) {
         std::uint64_t last = outbox_.next() - 1;
         while (last >= outbox_.first() && outbox_.at(last).cause >= cause_) {
             --last;

@@ -199,7 +199,11 @@ class Replica final : private Turn {
     [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);
     /// Call it only in a catch block.
     [[gnu::cold, gnu::noinline]] void on_throw();
-    void note_unskippable(std::uint64_t index) { thrown_ = confirms_ ? Throw{index, kUnskippable} : thrown_; }
+    void note_unskippable(std::uint64_t index) {
+        thrown_ = reports_throws() ? Throw{index, kUnskippable} : thrown_;
+    }
+    /// The throw of a replica that has diverged says nothing about its application.
+    [[nodiscard]] bool reports_throws() const { return confirms_ || comparison_ != nullptr; }
     void guard_next_skip(std::uint64_t from);
     void act_as(std::uint32_t version, std::uint64_t index);
     /// Returns false if the change makes this replica's state useless.

@@ -184,7 +184,7 @@ std::string Follower::Core::describe_wait() const {
                options_.sequencer.members;
     }
     return "no feed has arrived at " + options_.sequencer.channel + " from " + options_.sequencer.members +
-           "; check that the members have a [sequencer] table and a leader, and can reach that address" +
+           "; check that the members have a [sequencer] table and a leader, were not removed, and can reach that address" +
            (feed_->driver_error().empty() ? "" : "; the driver reports: " + feed_->driver_error()) +
            (feed_->why_held().empty() ? "" : "; " + feed_->why_held());
 }

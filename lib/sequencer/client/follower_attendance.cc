@@ -27,9 +27,7 @@ void Follower::Core::attend(Hosted& hosted, Instant now) {
         hosted.attendant->hurry();
     }
     if (hosted.attendant->is_due(now)) {
-        hosted.attendant->send(now,
-            options_.canary ? canary_request(hosted) : encode_attendance(attendance_of(hosted)),
-            attend_interval(hosted));
+        hosted.attendant->send(now, request_of(hosted), attend_interval(hosted));
     }
     if (auto answer = hosted.attendant->poll(now)) {
         *answer ? on_answer(hosted, **std::move(answer)) : on_refusal(hosted, answer->error());
@@ -70,7 +68,10 @@ sequencer::Attendance Follower::Core::attendance_of(const Hosted& hosted) const 
         .build = build_of(hosted)};
 }
 
-std::vector<std::byte> Follower::Core::canary_request(const Hosted& hosted) const {
+std::vector<std::byte> Follower::Core::request_of(const Hosted& hosted) const {
+    if (!options_.canary) {
+        return encode_attendance(attendance_of(hosted));
+    }
     const Findings& found = hosted.rehearsal->comparison().findings();
     const sequencer::CanaryReport told{.name = hosted.replica->group(),
         .replica = options_.replica,
@@ -82,7 +83,8 @@ std::vector<std::byte> Follower::Core::canary_request(const Hosted& hosted) cons
         .outputs = found.outputs,
         .states = found.states,
         .differences = found.differences,
-        .first_difference = found.first.empty() ? 0 : found.first.front().index};
+        .first_difference = found.first.empty() ? 0 : found.first.front().index,
+        .threw_at = hosted.replica->thrown().index};
     return sequencer::encoded<sequencer::CanaryRequest>(
         told.names_length(), [&told](auto& to) { sequencer::put_canary(to, told); });
 }

@@ -157,7 +157,7 @@ class Follower::Core {
     // ---- follower_attendance.cc
     void attend(Hosted& hosted, Instant now);
     [[nodiscard]] sequencer::Attendance attendance_of(const Hosted& hosted) const;
-    [[nodiscard]] std::vector<std::byte> canary_request(const Hosted& hosted) const;
+    [[nodiscard]] std::vector<std::byte> request_of(const Hosted& hosted) const;
     void on_answer(Hosted& hosted, sequencer::AttendAnswer answer);
     void on_refusal(Hosted& hosted, const sequencer::Ending& refusal);
     /// Whether the application's snapshots come from the members and go to them.

@@ -172,7 +172,7 @@ std::string Follower::Core::describe_start() const {
                "' has no state yet: " + why;
     }
     return "no answer has arrived at " + options_.sequencer.channel + " from " + options_.sequencer.members +
-           "; check that the members have a [sequencer] table and a leader, and can reach that address" +
+           "; check that the members have a [sequencer] table and a leader, were not removed, and can reach that address" +
            (why.empty() ? "" : "; " + why);
 }
 

@@ -68,7 +68,7 @@ bool Follower::Core::has_last_words(const Hosted& hosted) const {
 void Follower::Core::say_last_words(Hosted& hosted, Instant now) {
     std::optional<Instant>& until = hosted.switching.last_words_until;
     if (!until || hosted.attendant->is_due(now)) {
-        hosted.attendant->send(now, encode_attendance(attendance_of(hosted)));
+        hosted.attendant->send(now, request_of(hosted));
     }
     until = until.value_or(now + kLastWordsTimeout);
     if (hosted.attendant->poll(now) || now >= *until) {

@@ -17,6 +17,8 @@ class CanaryRoster {
     static constexpr std::size_t kMax = 64;
     /// A silent canary is forgotten after this time.
     static constexpr Duration kMemory = seconds(5);
+    /// One that has thrown is shown for this time, or until another canary of its application starts.
+    static constexpr Duration kMemoryOfThrow = seconds(3600);
 
     struct Entry {
         CanaryReport said;
@@ -29,12 +31,19 @@ class CanaryRoster {
         });
         if (known != all_.end()) {
             *known = {report, now};
-        } else if (all_.size() < kMax) {
+            return;
+        }
+        std::erase_if(all_, [&report](const Entry& each) {
+            return each.said.threw_at != 0 && each.said.name == report.name;
+        });
+        if (all_.size() < kMax) {
             all_.push_back({report, now});
         }
     }
     void forget_silent(Instant now) {
-        std::erase_if(all_, [now](const Entry& each) { return now - each.heard > kMemory; });
+        std::erase_if(all_, [now](const Entry& each) {
+            return now - each.heard > (each.said.threw_at != 0 ? kMemoryOfThrow : kMemory);
+        });
     }
     [[nodiscard]] std::span<const Entry> all() const { return all_; }
 

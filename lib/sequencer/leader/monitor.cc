@@ -101,7 +101,9 @@ void Monitor::update_canaries(std::span<const CanaryRoster::Entry> canaries) {
     std::map<std::string, Sum> sums;
     for (const CanaryRoster::Entry& each : canaries) {
         Sum& sum = sums[name_in_counter(each.said.name)];
-        sum = {sum.count + 1, std::max(sum.most, {each.said.differences, each.said.outputs})};
+        const bool has_thrown = each.said.threw_at != 0;
+        sum.count += has_thrown ? 0 : 1;
+        sum.most = std::max(sum.most, {each.said.differences + (has_thrown ? 1 : 0), each.said.outputs});
     }
     std::erase_if(rehearsed_, [&sums](const auto& each) { return !sums.contains(each.first); });
     for (const auto& [name, sum] : sums) {

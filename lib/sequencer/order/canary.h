@@ -23,17 +23,18 @@ struct CanaryReport {
     std::uint64_t states = 0;
     std::uint64_t differences = 0;
     std::uint64_t first_difference = 0;  ///< its index
+    std::uint64_t threw_at = 0;          ///< The canary has ended at this index, or is running if it is 0.
 
     [[nodiscard]] std::size_t names_length() const { return name.size() + replica.size(); }
 };
 
 template <template <class...> class Holder>
-using WithCanaryFields =
-    Holder<sbe::Field<"instance", 11, std::uint64_t>, sbe::Field<"applied", 12, std::uint64_t>,
-        sbe::Field<"outputs", 13, std::uint64_t>, sbe::Field<"states", 14, std::uint64_t>,
-        sbe::Field<"differences", 15, std::uint64_t>, sbe::Field<"firstDifference", 16, std::uint64_t>,
-        ApplicationField, VersionField, sbe::Field<"isLive", 17, std::uint8_t>,
-        sbe::Data<"name", 18, sbe::VarAscii>, sbe::Data<"replica", 19, sbe::VarAscii>>;
+using WithCanaryFields = Holder<sbe::Field<"instance", 11, std::uint64_t>,
+    sbe::Field<"applied", 12, std::uint64_t>, sbe::Field<"outputs", 13, std::uint64_t>,
+    sbe::Field<"states", 14, std::uint64_t>, sbe::Field<"differences", 15, std::uint64_t>,
+    sbe::Field<"firstDifference", 16, std::uint64_t>, ApplicationField, VersionField,
+    sbe::Field<"isLive", 17, std::uint8_t>, sbe::Field<"threwAt", 20, std::uint64_t>,
+    sbe::Data<"name", 18, sbe::VarAscii>, sbe::Data<"replica", 19, sbe::VarAscii>>;
 
 template <class... Fields>
 using CanaryRequestWith = sbe::Message<AttendSchema, "CanaryRequest", 3, Fields...>;
@@ -47,6 +48,7 @@ void put_canary(To&& to, const CanaryReport& report) {
         .template set<"states">(report.states)
         .template set<"differences">(report.differences)
         .template set<"firstDifference">(report.first_difference)
+        .template set<"threwAt">(report.threw_at)
         .template set<"application">(report.application)
         .template set<"version">(report.version)
         .template set<"isLive">(report.is_live ? 1 : 0);
@@ -66,7 +68,8 @@ template <class View>
         .outputs = from.template get<"outputs">(),
         .states = from.template get<"states">(),
         .differences = from.template get<"differences">(),
-        .first_difference = from.template get<"firstDifference">()};
+        .first_difference = from.template get<"firstDifference">(),
+        .threw_at = from.template get<"threwAt">()};
 }
 
 }  // namespace fulmar::sequencer
