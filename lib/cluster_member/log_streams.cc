@@ -109,8 +109,8 @@ void LogStreams::add_first_term(raft::TermEntry start) {
         if (!catchup_.has_read_terms_from(start.base)) {
             return;
         }
-        // The next term may begin right at the snapshot.
-        const std::int64_t begin = std::min(start.base, first.base - 1);
+        // The next term may begin right at the snapshot. A follower refuses a position that is not aligned.
+        const std::int64_t begin = std::min(start.base, first.base - wire::kFrameAlignment);
         node_.on_older_terms(begin, {{start.term, begin}, first});
     }
     catchup_.want_terms_from({});
