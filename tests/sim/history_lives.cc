@@ -73,7 +73,7 @@ int BookmarkLife::poll(Instant now) {
             return 0;
         }
         if (const auto& survived = core_.survived(); survived && options_.bookmark) {
-            oracle_.on_survived(*options_.bookmark, *survived);
+            oracle_.on_survived(*options_.bookmark, *survived, core_.bookmark());
         }
     }
     if (!is_stopping_ && now >= next_send_ && core_.open_messages() < 32) {

@@ -310,11 +310,16 @@ void HistoryOracle::on_gone(std::uint64_t wanted) {
     }
 }
 
-void HistoryOracle::on_survived(const Bookmark& bookmark, const Gateway::Survived& survived) {
+void HistoryOracle::on_survived(
+    const Bookmark& bookmark, const Gateway::Survived& survived, const Bookmark& opened) {
     follow();
     const cluster::HistoryId of_bookmark{bookmark.history_high, bookmark.history_low};
-    const bool is_cut =
-        !branches().empty() && branches().back().has_cut() && branches().back().id != of_bookmark;
+    // A cut may follow the opening and the answer. The new run's bookmark then names the old history too, so
+    // the next run learns of the cut.
+    const bool is_told_later = !survived.is_history_changed &&
+                               cluster::HistoryId{opened.history_high, opened.history_low} == of_bookmark;
+    const bool is_cut = !branches().empty() && branches().back().has_cut() &&
+                        branches().back().id != of_bookmark && !is_told_later;
     if (is_cut) {
         count(HistoryCount::kBookmarkCut);
     }

@@ -68,7 +68,8 @@ class HistoryOracle {
     void on_state(const std::string& who, const std::string& application, const Tally& state);
     void on_found(std::uint64_t wanted, const sequencer::Place& place);
     void on_gone(std::uint64_t wanted);
-    void on_survived(const Bookmark& bookmark, const Gateway::Survived& survived);
+    /// `opened` is the first bookmark of the new run.
+    void on_survived(const Bookmark& bookmark, const Gateway::Survived& survived, const Bookmark& opened);
 
     [[nodiscard]] const sequencer::Claims& claims() const { return log_.state->claims(); }
     [[nodiscard]] std::uint64_t index() const { return log_.state->order().index(); }

@@ -241,10 +241,25 @@ void HistoryWorld::await(const std::string& what, const std::function<bool()>& i
     for (const Instant began = time_.now; !verdict_.failed() && !is_done(); step()) {
         has_trouble_ = had_trouble && time_.now - began < kHistoryPatience / 2;
         if (time_.now - began > kHistoryPatience) {
+            note_members();
             verdict_.fail("the world waits in vain until " + what + "; " + missing());
         }
     }
     has_trouble_ = had_trouble;
+}
+
+void HistoryWorld::note_members() {
+    for (const auto& host : hosts_) {
+        if (const cluster::Member* member = host->member()) {
+            const raft::Node& node = member->consensus();
+            verdict_.note("member " + std::to_string(host->id()) + " has log up to " +
+                          std::to_string(node.log_end()) + ", terms from " +
+                          std::to_string(node.terms().first().base) + ", commit " +
+                          std::to_string(node.commit()) + ", " + std::to_string(node.membership().voters()) +
+                          " voters, and has asked for " +
+                          std::to_string(member->follower().counts().catchups) + " catch-ups");
+        }
+    }
 }
 
 std::string HistoryWorld::missing() {

@@ -48,6 +48,7 @@ class HistoryWorld {
     void take_members_in();
     /// Says what is not done yet, or is empty.
     [[nodiscard]] std::string missing();
+    void note_members();
 
     // history_world_events.cc
     void disturb();

@@ -55,6 +55,7 @@ test('sim sequencer', simulate, args: ['--profile', 'sequencer', '--seed', '100'
 # segment's sidecar, a lost checksum before frames that were never written, bytes that had been cut and came back, a gateway
 # that nobody told of the one in its place, a reader whose first request for a feed was
 # lost, a fenced gateway that read on, and a leader that took answers to what it had not applied, while the application was to be held.
+# The last three have a purge that was not synced, a member that joins where a term begins, and a cut while a gateway opens.
 foreach name, world : {'transport late_receiver': ['transport', '7700461'], 'transport missed_start': ['transport', '1976823211'],
     'transport missed_end': ['transport', '2559304852'], 'transport left_behind': ['transport', '2492059338'],
     'transport slept': ['transport', '1493709095'], 'transport late_by_one': ['transport', '4241663895'],
@@ -63,7 +64,8 @@ foreach name, world : {'transport late_receiver': ['transport', '7700461'], 'tra
     'archive cut_came_back': ['archive', '3103888305'],
     'archive cut_goes_on': ['archive', '4239301434'],
     'sequencer fenced_unheard': ['sequencer', '2650776184'], 'sequencer first_request_lost': ['sequencer', '5174'],
-    'sequencer read_past_fence': ['sequencer', '415'], 'sequencer answered_unapplied': ['sequencer', '62594331']}
+    'sequencer read_past_fence': ['sequencer', '415'], 'sequencer answered_unapplied': ['sequencer', '62594331'],
+    'log unsynced_purge': ['log', '567'], 'sequencer joins_at_term': ['sequencer', '953'], 'sequencer cut_while_opening': ['sequencer', '985']}
     test('sim ' + name, simulate, args: ['--profile', world[0], '--seed', world[1], '--count', '1'], suite: 'sim')
 endforeach
 # Each as long as all the others together.

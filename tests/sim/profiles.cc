@@ -59,10 +59,14 @@ RunResult run_cluster(std::uint64_t seed, bool verbose) {
     return result;
 }
 
+/// A sequencer's worlds add no members, so they lack the cluster's last count.
+constexpr auto kSharedCounts = static_cast<std::size_t>(ClusterCount::kMembersChanged);
+static_assert(kSharedCounts + 1 == kClusterCounts);
+
 constexpr auto kSequencerNames = [] {
-    std::array<std::string_view, kClusterCounts + kSequencerCounts + kHistoryCounts> names{};
-    std::copy(kClusterCountNames.begin(), kClusterCountNames.end(), names.begin());
-    std::copy(kSequencerCountNames.begin(), kSequencerCountNames.end(), names.begin() + kClusterCounts);
+    std::array<std::string_view, kSharedCounts + kSequencerCounts + kHistoryCounts> names{};
+    std::copy_n(kClusterCountNames.begin(), kSharedCounts, names.begin());
+    std::copy(kSequencerCountNames.begin(), kSequencerCountNames.end(), names.begin() + kSharedCounts);
     std::copy(kHistoryCountNames.begin(), kHistoryCountNames.end(), names.end() - kHistoryCounts);
     return names;
 }();
@@ -82,13 +86,13 @@ RunResult run_history(std::uint64_t seed, bool verbose) {
 
 RunResult run_sequencer(std::uint64_t seed, bool verbose) {
     if (aims_at_history(seed)) {
-        return run_history_at(kClusterCounts + kSequencerCounts, seed, verbose);
+        return run_history_at(kSharedCounts + kSequencerCounts, seed, verbose);
     }
     const SequencerWorldResult world = run_sequencer_world(seed, verbose);
     const ClusterWorldResult& cluster = world.cluster;
     RunResult result{.hash = cluster.hash, .steps = cluster.steps, .counts = {}, .failure = cluster.failure};
-    std::copy(cluster.counts.begin(), cluster.counts.end(), result.counts.values.begin());
-    std::copy(world.counts.begin(), world.counts.end(), result.counts.values.begin() + kClusterCounts);
+    std::copy_n(cluster.counts.begin(), kSharedCounts, result.counts.values.begin());
+    std::copy(world.counts.begin(), world.counts.end(), result.counts.values.begin() + kSharedCounts);
     return result;
 }
 
