@@ -84,18 +84,20 @@ def check_switch(cluster: Cluster, old: OldPrograms) -> None:
     """An engine of the release prevents a switch, and is refused after one."""
     words = ('sequencer', 'switch', 'engine', '--to', 2)
     former = old.start_engine('a')
-    gateway = old.start('exchange_load', '--name', 'across', '--rate', 200, '--count', 10**9, '--patience', round(limit(60)))
+    gateway = old.start('exchange_load', '--name', 'across', '--rate', 200, '--count', round(200 * limit(20)),
+                        '--patience', round(limit(60)))
     old.start('new_engine', '--replica', 'b', '--snapshots', f'{old.directory}/b').await_line('live at index', 60)
     refused = order(cluster, *words)
     assert refused.returncode == 1 and "replica 'a'" in refused.stderr, refused.output()
     assert former.stop(30) == 0, former.output()
     switched = order(cluster, *words)
     assert switched.returncode == 0, switched.output()
+    assert gateway.poll() is None, f'the gateway has ended before the switch: {gateway.output()}'
     old.check_orders()
     late = old.start('exchange_engine', '--replica', 'a', '--snapshots', f'{old.directory}/a')
     assert late.wait(60) != 0 and "replica 'a'" in late.stderr, late.output()
     old.check_orders()
-    assert gateway.stop(60) == 0, f'a gateway of the release: {gateway.output()}'
+    assert gateway.wait(60) == 0, f'a gateway of the release: {gateway.output()}'
 
 
 def check_logins(cluster: Cluster, old: OldPrograms) -> None:

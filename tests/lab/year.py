@@ -91,10 +91,10 @@ class Life:
         site.await_ready('auditor/a')
 
     def host_member(self, draws):
-        """A fourth member joins at a new address, votes, leads for a while, and leaves."""
+        """A fourth member joins with a new id and address, votes, leads for a while, and leaves."""
         site = self.site
         with self._members:
-            member = site.cluster.new_member(3)
+            member = site.cluster.new_member(3 + self.counts['host_member'])
             site.cluster.start(member)
             site.change_member(False, 'add', member.id, member.address)
             site.change_member(True, 'promote', member.id)

@@ -76,7 +76,7 @@ class Telemetry(SystemTest):
             self.assertEqual(1, len(streams), streams)
             stream = streams['0']
             self.assertEqual(('out', 7, channel), (stream['direction'], stream['stream_id'], stream['channel']))
-            self.assertGreater(stream['pub_pos'], 0, stream)
+            await_that(lambda: client.ask('/fulmar/streams')['0']['pub_pos'] > 0, 'the conductor samples the position')
             self.assertEqual({}, client.ask('/fulmar/streams', '1'), 'from the second one on')
             self.assertIsNone(client.ask('/fulmar/streams', 'first'))
         with Client(b) as client:
