@@ -97,7 +97,7 @@ class Switches(SequencerTest):
         self.assertEqual(wrong.wait(), 1)
         self.refused('has handled', 'skip', wrong.stderr.split()[-1].strip('`'))
 
-    def test_a_canary_that_throws_is_shown_and_allows_no_skip(self):
+    def test_a_canary_that_throws_is_shown_and_stops_nothing(self):
         self.members()
         self.live('1,1', 'right')
         canary = self.live('1,1,0,1', 'wrong', '--canary')
