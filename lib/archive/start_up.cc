@@ -27,6 +27,8 @@ void StartUp::step() {
         case State::kTidying: return ask({.op = Op::kRemove, .name = kCatalogUnfinishedName});
         case State::kOpening: return ask({.op = Op::kOpen, .name = kCatalogFileName});
         case State::kCreating: return create();
+        // A killed process may have left a purge unsynced. Its segments must not go before it is durable.
+        case State::kSyncing: return ask({.op = Op::kSync, .file = file_});
         case State::kReading: return read();
         case State::kMigrating: return migrate();
         case State::kRecovering: recovery_->poll(); return recovery_->is_done() ? recovered() : void();
@@ -135,7 +137,7 @@ void StartUp::on_opened(const port::StorageCompletion& completion) {
     }
     file_ = completion.file;
     bytes_.resize(completion.value);
-    state_ = State::kReading;
+    state_ = State::kSyncing;
 }
 
 void StartUp::on_answer(port::StorageCompletion& completion) {
@@ -147,7 +149,9 @@ void StartUp::on_answer(port::StorageCompletion& completion) {
     } else if (state_ == State::kOpening) {
         on_opened(completion);
     } else if (!completion.ok()) {
-        fail_to("read", completion);
+        fail_to(state_ == State::kSyncing ? "sync" : "read", completion);
+    } else if (state_ == State::kSyncing) {
+        state_ = State::kReading;
     } else if (completion.value == 0) {
         bytes_.resize(read_);
     } else {

@@ -51,7 +51,15 @@ class StartUp final : public StorageTask {
     [[nodiscard]] const std::vector<std::int64_t>& unlisted() const { return recovery_->unlisted(); }
 
   private:
-    enum class State : std::uint8_t { kTidying, kOpening, kCreating, kReading, kMigrating, kRecovering };
+    enum class State : std::uint8_t {
+        kTidying,
+        kOpening,
+        kCreating,
+        kSyncing,
+        kReading,
+        kMigrating,
+        kRecovering
+    };
 
     void step() override;
     void on_answer(port::StorageCompletion& completion) override;

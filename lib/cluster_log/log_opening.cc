@@ -61,11 +61,7 @@ void LogOpening::poll(Instant now) {
             if (store_->error()) {
                 fail(*store_->error());
             } else if (store_->is_still()) {
-                removal_->poll();
-                if (removal_->is_done()) {
-                    error_ = removal_->error();
-                    state_ = State::kDone;
-                }
+                state_ = State::kDone;
             }
             return;
         case State::kDone: return;
@@ -144,11 +140,6 @@ void LogOpening::tidy() {
         hub_, archive::SegmentRemoval::Range{
                   .recording_id = recording.id, .from = 0, .to = is_anew ? INT64_MAX : first});
     removal_->allow();
-    // A killed process may have written its purge to the catalog without a sync. A power cut would undo that,
-    // so those segments stay until the store has synced the catalog.
-    if (!is_anew && first > 0) {
-        return begin_scan();
-    }
     state_ = State::kTidying;
 }
 

@@ -126,6 +126,32 @@ TEST_CASE("log store: segments before a snapshot go, and the log is opened from 
     CHECK(at.store->end() == middle);
 }
 
+TEST_CASE("log store: a kill during a purge, and a power cut during the next start, leave a whole log") {
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+        CAPTURE(seed);
+        LogRig at(seed);
+        REQUIRE(at.start());
+        at.lead(1);
+        at.offer(1'000, 150);
+        const LogBegin begin{.position = at.sync(), .term = 1, .membership = members(0)};
+        at.store->purge(begin.position);
+        for (std::uint64_t turns = at.draws.below(6); turns > 0; --turns) {
+            at.turn();
+        }
+        at.turns_left = static_cast<int>(at.draws.below(300));
+        try {
+            REQUIRE(at.start(begin));
+        } catch (const Died&) {
+            at.stop();
+        }
+        at.turns_left = -1;
+        at.power_cut();
+        const bool is_open = at.start(begin);
+        REQUIRE_MESSAGE(is_open, at.error());
+        CHECK(at.store->end() == begin.position);
+    }
+}
+
 TEST_CASE("log store: behind its end a log begins anew, wherever the process dies meanwhile") {
     for (int turns = 1; turns < 200; turns += 3) {
         CAPTURE(turns);
