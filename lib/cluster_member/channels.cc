@@ -37,7 +37,8 @@ std::string consensus_channel(const std::string& address) {
 
 std::string log_channel(const MemberOptions& options, raft::Term term, std::int64_t position,
     std::size_t followers, std::uint16_t attempt) {
-    const std::string flow = followers == 0 ? "ssc=true" : "fc=quorum,g:/" + std::to_string(followers);
+    const std::string flow =
+        followers == 0 ? "fc=free|ssc=true" : "fc=quorum,g:/" + std::to_string(followers);
     return "aeron:udp?control-mode=manual|tags=" + log_tag(term, attempt) +
            "|session-id=" + std::to_string(log_session_id(term)) + "|linger=0|" + flow +
            log_shape(options, position);

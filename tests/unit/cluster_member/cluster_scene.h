@@ -91,6 +91,8 @@ class ClusterScene {
     void empty_disk(int id) { host(id).disk = drivers::MemoryDisk(); }
     /// As SIGSTOP and SIGCONT.
     void set_stopped(int id, bool is_stopped) { host(id).is_stopped = is_stopped; }
+    /// The member's own thread stops, and its driver and client go on.
+    void set_hung(int id) { host(id).process->is_hung = true; }
     /// The packets that wait for a member are lost.
     void drop_waiting(int id) {
         port::PacketQueue& queue = world_.network.port(id).queue(port::PacketPort::Role::kReceiver);
@@ -185,6 +187,7 @@ class ClusterScene {
         archive::StorageHub hub{*storage};
         std::unique_ptr<Member> member;
         bool is_awake = true;
+        bool is_hung = false;
     };
     struct Host {
         drivers::MemoryDisk disk;
@@ -216,7 +219,9 @@ class ClusterScene {
     void poll(Process& process) {
         const int work = process.driver->poll_inline(now());
         Member& polled = *process.member;
-        if (!members_sleep) {
+        if (process.is_hung) {
+            process.client->poll(now());
+        } else if (!members_sleep) {
             polled.poll(now());
         } else if (work > 0 || process.is_awake || process.hub.under_way() > 0 ||
                    now() >= polled.next_due()) {

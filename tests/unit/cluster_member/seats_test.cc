@@ -65,6 +65,21 @@ TEST_CASE("seats: a learner stays one under the next leader, is ready, and takes
     scene.await_answer();
 }
 
+TEST_CASE("seats: the only voter does not wait for a learner that stops before its promotion") {
+    ChangingScene scene(1, 1);
+    scene.connect();
+    scene.start(1);
+    scene.order(OperatorVerb::kAdd, 1);
+    scene.await_log(1);
+    scene.await([&] { return scene.ask(OperatorVerb::kPromote, 1).has_value(); });
+    scene.set_hung(1);
+    constexpr int kCommandsOfTwoTerms = 1'000;
+    for (int command = 0; command < kCommandsOfTwoTerms; ++command) {
+        REQUIRE(scene.await_answer() < milliseconds(100));
+    }
+    CHECK(scene.leading().membership().voters() == 1);
+}
+
 TEST_CASE("seats: a member that was away follows a leader that was added meanwhile") {
     ChangingScene scene(3, 1);
     scene.run(milliseconds(50));
