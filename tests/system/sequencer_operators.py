@@ -1,6 +1,7 @@
 """What operators see of a sequencer, and do to it."""
 import json
 import os
+import signal
 
 from harness import FULMAR, await_that, main, run
 from sequencer_rig import SequencerTest
@@ -134,6 +135,24 @@ class SequencerOperators(SequencerTest):
         self.assertEqual(kept(), [])
         for replica in replicas:
             self.assertEqual(replica.wait(30), 1, replica.output())
+
+    def test_a_standby_sends_its_snapshot_only_after_a_lagging_writer_has_confirmed_it(self):
+        self.members_with_operator(**{'session-timeout': '60s'})
+        trader, operator = (['--credentials-file', self.login(name)] for name in ('trader', 'operator'))
+        writer = self.peer('count', '--replica', 'a', *trader)
+        for replica in (writer, self.peer('count', '--replica', 'b', '--standby', *trader)):
+            replica.await_line('live at index', 30)
+        self.assertEqual(self.peer('ask', '--name', 'first', '--count', 1, *trader).wait(30), 0)
+        writer.child.send_signal(signal.SIGSTOP)
+        self.peer('ask', '--count', 1, *trader).await_line('open', 30)
+        await_that(lambda: self.source('asker')['sequence'] == 1, 'an input without an answer', 30)
+
+        def kept():
+            return json.loads(self.status(None, '--json'))['retention']['applications'][0]['snapshots']
+        self.assertEqual(self.control('snapshot', 'counter', 'b', '--timeout', 4, *operator).returncode, 1)
+        self.assertEqual(kept(), [])
+        writer.child.send_signal(signal.SIGCONT)
+        await_that(kept, "the standby's snapshot", 30)
 
     def test_an_admin_has_applications_store_snapshots_at_the_first_level(self):
         self.members_with_operator(3, level=1)

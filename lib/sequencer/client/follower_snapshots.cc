@@ -156,6 +156,10 @@ void Follower::Core::announce_stored(const Hosted& hosted) const {
 
 int Follower::Core::step_upload(Hosted& hosted, Instant now) {
     const bool has_diverged = hosted.replica->divergence() && !FULMAR_PLANTED(kDivergedKept);
+    if (const sequencer::SourceState* source = host_.order().find(hosted.replica->source());
+        hosted.writer == nullptr && source != nullptr && !source->writers.empty()) {
+        hosted.confirm_by = now + kConfirmTimeout;  // A writer that lags will still send that output.
+    }
     // The comparison of the snapshot's output may still show that the replica had diverged.
     // The order takes no output during a hand-over.
     if (!has_diverged && !hosted.replica->hand_over() &&
