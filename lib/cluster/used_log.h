@@ -14,13 +14,17 @@ namespace fulmar::cluster {
 /// The term after a cut is higher by at least this. No cluster has so many elections without an operator.
 inline constexpr raft::Term kRecoveryTermStep = 1'000'000;
 
+[[nodiscard]] constexpr bool is_term_after_cut(raft::Term last, raft::Term next) {
+    return next >= kRecoveryTermStep && next - kRecoveryTermStep >= last;
+}
+
 class UsedLog {
   public:
     /// A leader's first event lies from `begin` to `end`. It raises the term from `last` to `next`.
     void on_term(std::int64_t begin, std::int64_t end, raft::Term last, raft::Term next) {
         before_terms_ = until(begin);
         terms_end_ = end;
-        is_branching_ = is_branching_ || (next >= kRecoveryTermStep && next - kRecoveryTermStep >= last);
+        is_branching_ = is_branching_ || is_term_after_cut(last, next);
     }
     /// A membership is the last of the entries that begin a branch.
     void on_membership() { is_branching_ = false; }

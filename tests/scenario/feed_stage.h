@@ -15,6 +15,7 @@
 
 #include <doctest/doctest.h>
 
+#include "cluster/log_messages.h"
 #include "cluster_member/subscription_group.h"
 #include "cluster_member/visit_server.h"
 #include "fulmar/sbe/dispatch.h"
@@ -123,7 +124,8 @@ class FeedMember final : public sim::Actor {
     /// Messages of the script that are to be in the log.
     std::uint64_t wanted = 0;
     int written_at_once = 1;
-    bool publishes = true;  ///< false: it has no live feed, and only replays
+    bool publishes = true;       ///< false: it has no live feed, and only replays
+    bool takes_requests = true;  ///< false: it begins no replay
     std::int64_t commit_max = INT64_MAX;
     raft::MemberId leader = raft::kNobody;
     std::vector<std::string> errors;
@@ -150,6 +152,9 @@ class FeedMember final : public sim::Actor {
         return messages;
     }
     void on_request(std::span<const std::byte> message) {
+        if (!takes_requests) {
+            return;
+        }
         using Requests = sbe::Messages<sequencer::ReplayRequest, sequencer::ReplayStop>;
         const sbe::Error error =
             sbe::dispatch<Requests>(message, [&]<class M>(const sbe::Decoder<M>& request) {
@@ -172,7 +177,7 @@ class FeedMember final : public sim::Actor {
     const cluster::VisitTickets no_tickets_{false, {}};
 };
 
-/// Compares what it reads with the script. The log's first message is its leader's.
+/// Compares what it reads with the script. Each term's first message is its leader's.
 class FeedAudience final : public sim::Actor {
   public:
     FeedAudience(sim::Node& node, sequencer::FeedReader::Options options, std::uint64_t seed)
@@ -225,9 +230,8 @@ class FeedAudience final : public sim::Actor {
         }
         read_at_ = now;
         wrong += position <= position_ ? 1 : 0;
-        const bool is_first = position_ == 0 && options_.position == 0;
         position_ = position;
-        if (!is_first) {
+        if (!sbe::Decoder<cluster::NewLeadershipTermEvent>::decode(message)) {
             const std::vector<std::byte> expected = scripted(read++);
             wrong += std::equal(message.begin(), message.end(), expected.begin(), expected.end()) ? 0 : 1;
         }

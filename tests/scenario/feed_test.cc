@@ -1,6 +1,7 @@
 // The committed log as feeds of several members, and readers that follow it whatever becomes of them.
 #include <array>
 
+#include "cluster/used_log.h"
 #include "tests/scenario/feed_stage.h"
 
 using namespace fulmar;
@@ -359,6 +360,36 @@ TEST_CASE("feed: a log that begins later is told, when no member has more") {
     CHECK(
         audience.reader->error()->message.find("no member has the log from position 0") != std::string::npos);
     CHECK(audience.read == 0);
+}
+
+TEST_CASE("feed: a reader that follows a recovery takes no frame that the lost history has left it") {
+    FeedStage stage(2, kShortTerm, seconds(5));
+    FeedMember& lost = stage.member(0);
+    FeedMember& recovered = stage.member(1);
+    lost.takes_requests = recovered.publishes = false;
+    lost.wanted = 20;
+    recovered.wanted = 10;
+    stage.run_for(milliseconds(50));
+
+    // The reader is at the log's start, and five live messages from beyond the cut wait for it.
+    std::size_t machine = 2;
+    SUBCASE("in an image from the network") {}
+    SUBCASE("in a member's memory") {
+        machine = 0;
+    }
+    FeedAudience& audience = stage.listen_at(machine);
+    audience.messages_max = 0;
+    stage.run_for(milliseconds(50));
+    lost.wanted += 5;
+    stage.run_for(milliseconds(10));
+    REQUIRE(lost.feed->position() == lost.log().store->end());
+    lost.publishes = false;
+
+    (void)recovered.log().end_source();
+    recovered.log().lead(1 + cluster::kRecoveryTermStep);
+    recovered.wanted = 40;
+    audience.messages_max = 1;
+    require_all_read(stage, audience, 40);
 }
 
 TEST_CASE("feed: a replay that nobody reads ends") {

@@ -228,6 +228,12 @@ void FeedLive::resubscribe(Instant now) {
     choose_members();
 }
 
+void FeedLive::drop_images(Instant now) {
+    spy_.give_up(now);
+    is_spying_ = false;
+    close_network();
+}
+
 void FeedLive::close_network() {
     if (subscription_.is_asked()) {
         subscription_ = {};

@@ -52,6 +52,8 @@ class FeedLive {
     void forget_if_closed() { spy_.forget_if_closed(); }
     /// Drops an image that has fallen behind, and subscribes to other members at their current position.
     void resubscribe(Instant now);
+    /// Drops the spied image and the one from the network, and subscribes again.
+    void drop_images(Instant now);
     /// Uses this member's feed only if there are not enough other members.
     void spare(std::int32_t member) { single_out(member, -1); }
     /// Always uses this member's feed.

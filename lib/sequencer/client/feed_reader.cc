@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "cluster/used_log.h"
 #include "cluster_client/endpoints.h"
 #include "cluster_client/ingress.h"
 #include "config/text.h"
@@ -106,7 +107,7 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
         is_overwritten_ = false;
         leave_live(now);
     }
-    if (replay_->is_requested()) {
+    if (replay_->is_requested() && !has_passed_cut_) {
         messages += read_replay(handler, messages_max - messages);
         if (messages > 0) {
             live_->poll(now, next_frame_);  // its image may have been freed while the handler ran
@@ -116,6 +117,9 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
         progress_at_ = now;
         replay_->on_progress();
         live_->note_overruns();
+        if (has_passed_cut_) [[unlikely]] {
+            renew_streams(now);
+        }
     }
     if (is_check_due) {
         check_timeouts(now);
@@ -132,7 +136,8 @@ void FeedReader::poll_visits(Instant now) {
     if (news_.poll(now)) [[unlikely]] {
         follow_members();
     }
-    guard_.poll(now, position_);
+    // The first fragments of a message may lie beyond a cut.
+    guard_.poll(now, message_.empty() ? position_ : next_frame_);
     if (guard_.error()) {
         error_ = guard_.error();
     } else if (!replay_->refusal().empty()) {
@@ -258,7 +263,8 @@ int FeedReader::read(Image& image, bool may_change, const Handler& handler, int 
             message_.erase(message_.begin(), message_.begin() + static_cast<std::ptrdiff_t>(gathered));
         }
         note_leader(mark);
-        return messages == messages_max ? ControlledAction::kBreak : ControlledAction::kContinue;
+        return messages == messages_max || has_passed_cut_ ? ControlledAction::kBreak
+                                                           : ControlledAction::kContinue;
     };
     constexpr int kFragmentsMax = 4096;
     if (messages_max > 0) {
@@ -278,7 +284,9 @@ bool FeedReader::hand_out_unusual(
     if (!guard_.admits(message, position_) || !handler(message, position)) {
         return false;
     }
+    const std::int64_t term = trace().term;
     guard_.on_taken(message);
+    has_passed_cut_ = term != 0 && cluster::is_term_after_cut(term, trace().term);
     news_.on_entry(message, position);
     return true;
 }
@@ -345,6 +353,13 @@ void FeedReader::leave_live(Instant now) {
     live_->resubscribe(now);
     has_joined_ = is_probing_ = false;
     progress_at_ = now;
+    request_replay(now);
+}
+
+void FeedReader::renew_streams(Instant now) {
+    has_passed_cut_ = has_joined_ = is_probing_ = false;
+    live_->drop_images(now);
+    replay_->stop();
     request_replay(now);
 }
 

@@ -115,6 +115,8 @@ class FeedReader {
     [[nodiscard]] bool is_replay_overdue(Instant now) const;
     /// Abandons the live image and continues with a replay.
     void leave_live(Instant now);
+    /// Replaces every stream. One from before a cut may hold lost frames at positions that are still to come.
+    void renew_streams(Instant now);
     void request_replay(Instant now);
 
     const bool spares_leader_;
@@ -137,6 +139,7 @@ class FeedReader {
     bool is_overwritten_ = false;  // the member has overwritten the next frame of the live image
     bool has_joined_ = false;      // the live image has the next frame, or will receive it
     bool is_probing_ = false;      // a replay checks whether the members are ahead of a silent live image
+    bool has_passed_cut_ = false;  // the last message has begun the first term after a cut
     bool is_started_ = false;
     Instant progress_at_;       // when either stream last advanced
     Instant live_progress_at_;  // when the live image last advanced

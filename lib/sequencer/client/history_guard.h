@@ -36,7 +36,7 @@ class HistoryGuard {
     [[nodiscard]] bool admits_fragment();
 
     /// Call it before reading, at least every few milliseconds while the reader is polled. `position` is the
-    /// end of the last message that was handed out.
+    /// end of the last message that was handed out, or of the fragments that were read after it.
     void poll(Instant now, std::int64_t position);
 
     [[nodiscard]] Trace trace(std::int64_t position) const { return {history_, term_, position}; }
