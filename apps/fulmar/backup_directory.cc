@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 
 #include "apps/fulmar/backup_verbs.h"
@@ -65,6 +66,15 @@ Status BackupDirectory::check_presence(const backup::FileEntry& file) const {
     return fail(ErrorCode::kGeneric,
         file.name + (failed ? " is missing" : " has been changed, since it has another length") +
             ": fetch it from a copy of the backup");
+}
+
+bool BackupDirectory::read_unchecked(const backup::FileEntry& file, std::vector<std::byte>& bytes) const {
+    if (!check_presence(file)) {
+        return false;
+    }
+    bytes.resize(file.length);
+    std::ifstream stream(dir_ + "/" + file.name, std::ios::binary);
+    return stream.read(reinterpret_cast<char*>(bytes.data()), std::ssize(bytes)).good();
 }
 
 void BackupDirectory::keep_reserve() {

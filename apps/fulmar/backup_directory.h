@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "apps/fulmar/archive_storage.h"
 #include "backup/catalog_load.h"
@@ -32,6 +33,8 @@ class BackupDirectory {
     /// Looks at a file without reading it.  errors: it is missing, or has another length than its manifest
     /// says.
     [[nodiscard]] Status check_presence(const backup::FileEntry& file) const;
+    /// Reads a whole file without comparing its hash. Returns false if it is not there in full.
+    [[nodiscard]] bool read_unchecked(const backup::FileEntry& file, std::vector<std::byte>& bytes) const;
 
     /// Makes sure that the directory has the reserve by which `prune` works on a full disk, if there is room.
     void keep_reserve();

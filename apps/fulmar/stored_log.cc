@@ -49,7 +49,8 @@ class StretchFeed {
 
     void poll() {
         reader_.poll();
-        while (const auto message = reader_.next()) {
+        const std::int64_t pause_at = reader_.position() + kBytesPerPoll;
+        while (const auto message = reader_.position() < pause_at ? reader_.next() : std::nullopt) {
             taker_.take(message->bytes, message->begin);
             if (!taker_.wants_more() || (++messages_ % kMessagesPerLook == 0 && taker_.on_progress &&
                                             !taker_.on_progress(message->end))) {
@@ -62,6 +63,8 @@ class StretchFeed {
 
   private:
     static constexpr std::uint64_t kMessagesPerLook = 1024;
+    /// Each poll hashes as much of the next piece. The program at the other end of a pipe works meanwhile.
+    static constexpr std::int64_t kBytesPerPoll = std::int64_t{1} << 20;
 
     backup::BackupReader reader_;
     const LogTaker& taker_;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "apps/fulmar/order_sources.h"
+#include "backup/piece_messages.h"
 #include "cluster/snapshot_file.h"
 
 namespace fulmar::cli {
@@ -62,8 +63,27 @@ void add_empty_starts(
     }
 }
 
+/// Takes the piece's changes after `from`. The hash costs more than the search, so only a piece with a change
+/// is checked.
+void add_rules(
+    const backup::Piece& piece, std::span<const std::byte> bytes, std::int64_t from, TapeSource& source) {
+    backup::PieceMessages messages(piece.begin.position, bytes);
+    bool is_checked = false;
+    while (const auto message = messages.next()) {
+        const auto entry = sbe::Decoder<sequencer::RuleChanged>::decode(message->bytes);
+        if (!entry || entry->get<"application">() != source.application || message->end <= from) {
+            continue;
+        }
+        if (!std::exchange(is_checked, true) && backup::sha256(bytes) != piece.file.hash) {
+            return;
+        }
+        source.rules.apply(sequencer::change_of(*entry));
+    }
+}
+
 /// Reads the newest member's snapshot that is intact, and the log after it.
-void find_rules(const backup::Catalog& catalog, TapeSource& source, ExportConsole& console) {
+void find_rules(BackupDirectory& directory, TapeSource& source, ExportConsole& console) {
+    const backup::Catalog& catalog = directory.catalog();
     std::int64_t from = catalog.pieces().front().begin.position;
     const auto& snapshots = catalog.member_snapshots();
     for (auto each = snapshots.rbegin(); each != snapshots.rend(); ++each) {
@@ -75,19 +95,13 @@ void find_rules(const backup::Catalog& catalog, TapeSource& source, ExportConsol
             break;
         }
     }
-    const auto take = [&source](std::span<const std::byte> message, std::int64_t /*begin*/) {
-        const auto entry = sbe::Decoder<sequencer::RuleChanged>::decode(message);
-        if (entry && entry->get<"application">() == source.application) {
-            source.rules.apply(sequencer::change_of(*entry));
-        }
-    };
-    const auto show = [&](std::int64_t position) {
-        console.show_progress(position - from, source.end - from);
-        return true;
-    };
-    if (catalog.piece_at(from) != nullptr) {
+    std::vector<std::byte> bytes;
+    for (const backup::Piece& piece : catalog.pieces()) {
         // The replay reports damage when it gets there, and may end before.
-        (void)source.read(from, {.take = take, .wants_more = [] { return true; }, .on_progress = show});
+        if (piece.end.position > from && directory.read_unchecked(piece.file, bytes)) {
+            add_rules(piece, bytes, from, source);
+            console.show_progress(piece.end.position - from, source.end - from);
+        }
     }
 }
 
@@ -107,7 +121,7 @@ Result<TapeSource> backup_tape_source(
         }};
     if (source.is_registered) {
         source.application = application->id;
-        find_rules(catalog, source, console);
+        find_rules(*directory, source, console);
     }
     add_empty_starts(catalog, source.is_registered ? application->first : sequencer::Place{}, source.starts);
     for (const backup::ApplicationSnapshot& each : catalog.application_snapshots()) {
