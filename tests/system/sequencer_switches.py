@@ -109,6 +109,7 @@ class Switches(SequencerTest):
         self.assertEqual((counter['state'], counter['standbys'], bool(counter['stopped_at'])), ('running', [], False))
         await_that(lambda: 'name="counter"} 1' in ''.join(
             line for line in self.do('metrics').splitlines() if 'canary_differences{' in line), 'the metric')
+        self.assertRegex(run([FULMAR, 'top', '--once', '--dir', self.leader.driver_dir]).stdout, r'(?m)^counter +0 +0 +1 *$')
         self.live('1,1', 'corrected', '--canary')
         self.assertEqual([each['name'] for each in self.source('counter')['canaries']], ['corrected'])
 
