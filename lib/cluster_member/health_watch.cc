@@ -142,7 +142,6 @@ void HealthWatch::look_at_members(Instant now) {
         sound_peers += peer.answers && told == Standing::kVoter ? 1 : 0;
         silent_peers += peer.answers ? 0 : 1;
     }
-    const bool needed_recovery = health_.needs_recovery;
     count_failures(health_, parts_.options.id, membership, parts_.options.durability);
     // A member that joins with an old snapshot knows only the disks of that time. A quorum of voters knows
     // better. Its peers answer one after the other, so one that is still silent may complete that quorum.
@@ -155,7 +154,8 @@ void HealthWatch::look_at_members(Instant now) {
         health_.needs_recovery = false;
         health_.standing = Standing::kRemoved;
     }
-    if (health_.needs_recovery && !needed_recovery) {
+    // A member that has just installed a snapshot may judge by an old membership until it hears the leader.
+    if (lost_quorum_.is_due(health_.needs_recovery, now)) {
         warn(
             std::string(
                 health_.is_in_memory

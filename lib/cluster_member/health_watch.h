@@ -86,6 +86,7 @@ class HealthWatch {
     bool is_left_behind_ = false;
     bool was_removed_ = false;
     Instant look_at_{};
+    Lasting lost_quorum_;
     Lasting wrong_clock_;
     Lasting time_ahead_;
     Lasting high_backup_;

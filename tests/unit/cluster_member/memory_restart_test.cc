@@ -69,6 +69,22 @@ TEST_CASE("memory: after each restart of all members, one is recovered and takes
     }
 }
 
+TEST_CASE("memory: a member advises a recovery once, after its need has lasted for a second") {
+    int advised = 0;
+    ClusterScene scene(1, raft::Durability::kMemory);
+    await_votes(scene, 1);
+    scene.shut_down(0);
+    scene.options.on_error = [&advised](const Error& error) {
+        advised += error.message.starts_with("too many members") ? 1 : 0;
+    };
+    scene.start(0);
+    scene.await([&] { return scene.member(0).health().needs_recovery; });
+    scene.run(milliseconds(900));
+    CHECK(advised == 0);
+    scene.run(seconds(2));
+    CHECK(advised == 1);
+}
+
 TEST_CASE("memory: members that were given up with longer logs do not end the recovered one") {
     ClusterScene scene(3, raft::Durability::kMemory);
     await_votes(scene, 3);
