@@ -75,7 +75,7 @@ class Member:
 
     def counter(self, kind):
         """Read where the member writes it, so that asking takes it no time; 0 before it is there."""
-        if self._cnc is None:
+        if self._cnc is None or not self._cnc.is_ready:
             try:
                 self._cnc = Cnc(self.driver_dir)
             except (OSError, ValueError):

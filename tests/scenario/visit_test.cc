@@ -41,6 +41,7 @@ TEST_CASE("visits: each request gets its own answer, from the member that it nam
     VisitStage stage(3);
     VisitingProcess process(stage);
     std::vector<cluster_client::VisitId> ids;
+    ids.reserve(30);
     for (int i = 0; i < 30; ++i) {
         ids.push_back(process.visitor->ask(VisitTarget::member(i % 3), as_vector(":" + std::to_string(i))));
     }

@@ -18,6 +18,7 @@ class Cnc:
     def __init__(self, directory):
         with open(os.path.join(directory, 'cnc.dat'), 'r+b') as file:
             self.bytes = mmap.mmap(file.fileno(), 0)
+        self.is_ready = self.i32(0) != 0  # A driver writes its version after the lengths.
         lengths = struct.unpack_from('<5i', self.bytes, 4)
         self.ring_at = self.HEADER
         self.ring_capacity = lengths[0] - self.RING_TRAILER
