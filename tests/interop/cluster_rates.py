@@ -30,13 +30,14 @@ def stock_settings(sync_level):
 def highest_rate(kind, options):
     with tempfile.TemporaryDirectory(dir=ARGUMENTS.build) as logs, Bench() as bench:
         program = java_program(bench, 'ClusterEcho')
-        start_members(bench, kind, logs, options)
+        members = start_members(bench, kind, logs, options)
         driver = bench.fulmard('--port', 'udp', '-Daeron.threading.mode=SHARED')
         rates = []
         for in_flight in IN_FLIGHT:
             client = bench.started(Process(
                 program(driver, INGRESS, 'aeron:udp?endpoint=localhost:0', MESSAGES, SIZE, in_flight)))
-            need(client.wait(300) == 0, client.output())
+            need(client.wait(300) == 0,
+                 f'{kind.__name__}: {client.output()}; the members: {[each.output()[-500:] for each in members]}')
             rates.append(json.loads(client.stdout.splitlines()[-1])['msgs_per_s'])
         return max(rates)
 
