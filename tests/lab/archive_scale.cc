@@ -85,17 +85,19 @@ class SparseFile {
                    ? Status(Done{})
                    : system_error("cannot write");
     }
+    Status sync() { return ::fsync(fd_) == 0 ? Status(Done{}) : system_error("cannot sync"); }
 
   private:
     explicit SparseFile(int fd) : fd_(fd) {}
     int fd_;
 };
 
-Status write_catalog(const std::string& directory, const archive::Catalog& catalog) {
-    std::ofstream file(directory + "/" + archive::kCatalogFileName, std::ios::binary);
-    file.write(reinterpret_cast<const char*>(catalog.bytes().data()), std::ssize(catalog.bytes()));
-    file.close();
-    return file ? Status(Done{}) : system_error("cannot write the catalog");
+/// Leaves the catalog sealed and synced, as an archive does. Otherwise the timed start would write all of it.
+Status write_catalog(const std::string& directory, archive::Catalog catalog) {
+    (void)catalog.take_over(1);
+    FULMAR_TRY(file, SparseFile::create(directory + "/" + archive::kCatalogFileName, 0));
+    FULMAR_TRY_VOID(file.write(0, catalog.bytes()));
+    return file.sync();
 }
 
 archive::Recording recording(
@@ -122,7 +124,7 @@ Status make_catalog(const std::string& directory, std::int64_t recordings) {
         FULMAR_TRY(file, SparseFile::create(directory + "/" + archive::segment_name(added, 0), kSmall));
         (void)file;
     }
-    return write_catalog(directory, catalog);
+    return write_catalog(directory, std::move(catalog));
 }
 
 struct CatalogFigures {
@@ -214,7 +216,7 @@ Result<std::int64_t> make_recording(const std::string& directory, double gib) {
     archive::Catalog catalog = archive::Catalog::create();
     FULMAR_TRY(id, catalog.add(recording(segments * kSegmentLength, kTermLength, kSegmentLength, kMtu)));
     (void)id;
-    FULMAR_TRY_VOID(write_catalog(directory, catalog));
+    FULMAR_TRY_VOID(write_catalog(directory, std::move(catalog)));
     return segments * kSegmentLength;
 }
 
@@ -319,10 +321,11 @@ class Scale {
         BackoffIdle idle;
         Instant deadline = client_->now() + kPatience;
         while (reached < figures.bytes) {
-            const int work = replay.poll(
-                [&](std::span<const std::byte>, const Header& header) { reached = header.position(); }, 64);
+            int work = 0;
+            // An image leaves the list as soon as it is drained, so the list is taken before the poll.
             if (const auto images = replay.images(); !images.empty()) {
-                reached = std::max(reached, images.front()->position());
+                work = replay.poll([](std::span<const std::byte>, const Header&) {}, 64);
+                reached = images.front()->position();
             }
             idle.idle(work + session.poll());
             if (work > 0) {
