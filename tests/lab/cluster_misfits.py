@@ -8,7 +8,7 @@ import subprocess
 
 import lab
 from cluster import NODE, Cluster
-from harness import PERF, Process
+from harness import PERF, Process, copy_while_running
 from network import Loopback
 
 # Little disks fill up soon; each segment is made before it is needed.
@@ -63,7 +63,7 @@ def play_others_directory(cluster):
     victim.kill()
     aside = f'{victim.dir}.aside'
     os.rename(victim.dir, aside)
-    shutil.copytree(other.dir, victim.dir)
+    copy_while_running(other.dir, victim.dir)
     cluster.begin_start(victim)
     assert victim.process.wait(30) not in (0, None), 'a member starts on the directory of another one'
     line = last_line(victim.process, f'that of member {other.id}')

@@ -5,7 +5,7 @@ import shutil
 import signal
 
 from archive_harness import ARCHIVE, ArchiveTest
-from harness import FULMAR, Process, await_that, main, run
+from harness import FULMAR, Process, await_that, copy_while_running, main, run
 
 FRAME = 64  # of a line of up to 32 characters
 
@@ -34,7 +34,7 @@ class ArchiveDamage(ArchiveTest):
         deleted.await_line('ready in')
         replaced.await_line('ready in')
         shutil.rmtree(f'{self.scratch}/deleted')
-        shutil.copytree(f'{self.scratch}/replaced', f'{self.scratch}/copy')
+        copy_while_running(f'{self.scratch}/replaced', f'{self.scratch}/copy')
         os.rename(f'{self.scratch}/copy/archive.lock', f'{self.scratch}/replaced/archive.lock')
         for name, archive in (('deleted', deleted), ('replaced', replaced)):
             words = f'{self.scratch}/{name} or its archive.lock was deleted, moved or replaced'

@@ -94,6 +94,14 @@ def await_that(condition, what, seconds=10, process=None):
         time.sleep(0.005)
 
 
+def copy_while_running(directory, to):
+    """Copies the directory of a running program. As with `cp -r`, a file that is renamed or removed meanwhile is left out."""
+    def copy(source, target):
+        with contextlib.suppress(FileNotFoundError):
+            shutil.copy2(source, target)
+    return shutil.copytree(directory, to, copy_function=copy)
+
+
 class Child(subprocess.Popen):
     """Remembers the signals that it was sent. A test adds to `signals` one that it causes in another way."""
 

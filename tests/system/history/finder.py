@@ -5,7 +5,7 @@ import shutil
 import signal
 import sys
 
-from harness import FULMAR, SystemTest, await_that, json_lines, main, run
+from harness import FULMAR, SystemTest, await_that, copy_while_running, json_lines, main, run
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
 from cluster import Cluster  # noqa: E402
@@ -163,7 +163,7 @@ class Finding(SystemTest):
         stored = [FULMAR, 'sequencer', 'log', '--member-dir', self.leader.dir, '--to', index_of(kept)]
         await_that(lambda: run(stored).returncode == 0, 'the log in the files')
         disk = f'{self.leader.dir}.disk'
-        shutil.copytree(self.leader.dir, disk)
+        copy_while_running(self.leader.dir, disk)
         lost = self.gateway('--count', 20)[-1]['done']
         for member in self.cluster.members:
             member.kill()

@@ -10,7 +10,7 @@ import urllib.request
 
 from advice import follow
 from cluster_nodes import MEMBERS, SEGMENT, ClusterTest
-from harness import FULMAR, await_that, main, run
+from harness import FULMAR, await_that, copy_while_running, main, run
 
 
 class LostDisks(ClusterTest):
@@ -212,7 +212,7 @@ class LostDisks(ClusterTest):
         await_that(lambda: '"ring"' in run([FULMAR, 'cluster', 'verify', self.directory(leader), '--json']).stdout, 'a ring', 30)
         early = [shutil.copy(f'{self.directory(leader)}/{name}', self.scratch) for name in ('member.ring', '0-0.crc')]
         self.put(leader, 'between the two')
-        copy = shutil.copytree(self.directory(leader), f'{self.scratch}/copy')
+        copy = copy_while_running(self.directory(leader), f'{self.scratch}/copy')
         for path in early:
             shutil.copy(path, copy)
 
