@@ -2,11 +2,19 @@
 """Adds up meson's test logs and prints `N passed, N failed, N skipped` as the last line.
 
 A suite whose log is missing counts as one failure; with root, so does a skipped test of the dpdk suite.
+The end of each failed test's output is repeated, because a CI service may keep only the end of the log.
 """
 import json
 import os
 import pathlib
 import sys
+
+EXCERPT_CHARACTERS = 1500
+
+
+def excerpt(output: str) -> str:
+    """Returns the end of a test's output, indented."""
+    return ''.join(f'    {line}\n' for line in output.strip()[-EXCERPT_CHARACTERS:].splitlines())
 
 
 def main() -> int:
@@ -31,6 +39,8 @@ def main() -> int:
             else:
                 failed += 1
                 print(f'failed: {path.stem}: {name}: {result}')
+                for stream in ('stdout', 'stderr'):
+                    print(excerpt(test.get(stream) or ''), end='')
     print(f'{passed} passed, {failed} failed, {skipped} skipped')
     return 1 if failed or passed == 0 else 0
 
