@@ -305,8 +305,8 @@ ClusterError Handshake::timeout_error(std::string text) const {
 
 std::unique_ptr<Session> Handshake::finish() {
     auto egress = egress_.take();
-    opened_.egress_term_length =
-        egress->has_no_images() ? options_.term_length : egress->images().back()->term_length();
+    const auto images = egress->images();  // once, because the conductor may empty the list at any time
+    opened_.egress_term_length = images.empty() ? options_.term_length : images.back()->term_length();
     return std::make_unique<Session>(
         SessionInit{&client_, std::move(options_), std::move(ingress_), std::move(egress), opened_});
 }

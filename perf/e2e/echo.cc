@@ -195,11 +195,12 @@ int run_pong(const Options& options, Node& node) {
     const Instant start = Node::clock_now();
     while (!stop_requested() && (options.messages == 0 || echoed < options.messages + options.warmup)) {
         node.poll();
-        if ((*subscription)->has_no_images()) {
+        const auto images = (*subscription)->images();
+        if (images.empty()) {
             reply.reset();
             continue;
         }
-        Image& image = *(*subscription)->images().front();
+        Image& image = *images.front();
         if (reply == nullptr || image.correlation_id() != served) {
             served = image.correlation_id();
             const std::string channel = reply_channel_for(options, image.source_identity());
