@@ -187,6 +187,7 @@ void DriverCore::create_network_agents() {
     sender.system = system_;
     sender.clock = parts_.clock;
     sender.status_poll_ratio = parts_.options.send_to_status_poll_ratio;
+    sender.crowd = parts_.options.crowd;
     sender.stall_threshold = parts_.options.stall_threshold;
     ReceiverContext receiver;
     receiver.commands = &to_receiver_;
@@ -195,6 +196,7 @@ void DriverCore::create_network_agents() {
     receiver.bells = files_.bells.get();
     receiver.system = system_;
     receiver.clock = parts_.clock;
+    receiver.crowd = parts_.options.crowd;
     receiver.stall_threshold = parts_.options.stall_threshold;
     receiver.stream_session_limit = parts_.options.stream_session_limit;
     for (port::PacketPort* port : parts_.ports) {
@@ -223,13 +225,13 @@ int DriverCore::poll_conductor(Instant now) {
 int DriverCore::poll_sender(Instant now) {
     sender_cycle_.on_cycle(now);
     sender_->wake_due(now);
-    return sender_->poll(now, false);
+    return sender_->poll(now, nullptr);
 }
 
 int DriverCore::poll_receiver(Instant now) {
     receiver_cycle_.on_cycle(now);
     receiver_->wake_due(now);
-    return receiver_->poll(now);
+    return receiver_->poll(now, nullptr);
 }
 
 int DriverCore::poll_resource(Instant now) {
@@ -249,8 +251,8 @@ int DriverCore::poll_network(Instant now) {
 int DriverCore::poll_active_streams(Instant now) {
     sender_cycle_.on_cycle(now);
     receiver_cycle_.on_cycle(now);
-    const int sent = sender_->poll(now, !receiver_->is_idle());
-    return sent + receiver_->poll(now);
+    const int sent = sender_->poll(now, receiver_.get());
+    return sent + receiver_->poll(now, sender_.get());
 }
 
 [[gnu::flatten]] int DriverCore::poll_inline(Instant now, bool with_resource) {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "agent/crowd.h"
 #include "config/channel_params.h"
 #include "fulmar/time.h"
 #include "layout/cnc.h"
@@ -60,6 +61,7 @@ struct DriverOptions {
     PortRange receiver_ports;           ///< likewise for endpoints
     std::int32_t retransmits_max = 64;  ///< ranges of one publication under way at once
     std::int32_t packets_per_send = 16;
+    CrowdOptions crowd;
     std::int32_t send_to_status_poll_ratio = 6;  ///< cycles that send, per look for status messages
     std::int32_t resource_free_limit = 1;        ///< logs deleted at a time
     std::int32_t stream_session_limit = 0x7FFFFFFF;

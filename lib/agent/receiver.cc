@@ -34,24 +34,39 @@ constexpr Duration kPendingCheckInterval = milliseconds(100);
     const ReceiveTransport& transport, const port::RxPacket& packet) {
     return {packet.binding, transport.control.valid() ? transport.control : packet.source};
 }
+
+/// Ends an image's turn. Returns until when it may rest; it stays active unless that is after `now`.
+[[gnu::always_inline]] inline Instant end_turn(Instant now, transport::Image& image) {
+    if (!image.has_just_received(now)) {
+        return image.next_turn(now);
+    }
+    image.end_turn(now);
+    return now;
+}
 }  // namespace
 
 Receiver::Receiver(ReceiverContext context) : context_(std::move(context)) {}
 
-int Receiver::poll(Instant now) {
+int Receiver::poll(Instant now, Sender* neighbour) {
     check_for_stall(now);
     int work = drain_commands(now);
-    const int received = poll_queues(now);
+    const int received = poll_queues(now, true);
     work += received;
     // An application that polls the driver itself gets a single packet first. The rest waits for one cycle.
     is_postponed_ = received == 1 && !is_postponed_;
     if (is_postponed_) {
         return work;
     }
+    // The fast path may hold a single packet, and then its queue cannot be read.
+    if (crowd_.is_formed_by(images_.active()) && received != 1) [[unlikely]] {
+        work += received > 0 ? read_backlog(now) : 0;
+        work += serve_crowd(now, neighbour);
+    } else {
+        work += transmit(now);
+    }
     if (bytes_received_ != 0) {
         context_.system[SystemCounter::kBytesReceived].increment_shared(std::exchange(bytes_received_, 0));
     }
-    work += transmit(now);
     if (now >= next_pending_check_) {
         expire_pending(now);
     }
@@ -77,14 +92,19 @@ inline int Receiver::drain_commands(Instant now) {
     return static_cast<int>(count);
 }
 
-int Receiver::poll_queues(Instant now) {
+int Receiver::read_backlog(Instant now) {
+    check_for_stall(now);
+    return read_bursts([&] { return poll_queues(now, false); });
+}
+
+[[gnu::always_inline]] inline int Receiver::poll_queues(Instant now, bool may_hold) {
     int work = 0;
     for (port::PacketQueue* queue : context_.queues) {
         const std::size_t count = queue->receive(now, received_);
         if (count == 0) {
             continue;
         }
-        if (count > 1 || fast_path_ == nullptr || !fast_path_->hold(received_[0])) {
+        if (count > 1 || !may_hold || fast_path_ == nullptr || !fast_path_->hold(received_[0])) {
             on_packets(now, {received_.data(), count});
             queue->release({received_.data(), count});
         }
@@ -152,9 +172,7 @@ int Receiver::transmit(Instant now) {
             continue;
         }
         work += transmit(now, *image);
-        if (image->has_just_received(now)) {
-            image->end_turn(now);
-        } else if (const Instant next = image->next_turn(now); next > now) {
+        if (const Instant next = end_turn(now, *image); next > now) {
             at_rest_.emplace_back(image, next);
         }
     }
@@ -163,6 +181,24 @@ int Receiver::transmit(Instant now) {
     }
     at_rest_.clear();
     return work;
+}
+
+[[gnu::noinline]] int Receiver::serve_crowd(Instant now, Sender* neighbour) {
+    const auto turn = [&](transport::Image& image) {
+        if (now < image.turn.quiet_until) {
+            return 0;
+        }
+        const int sent = transmit(now, image);
+        // It rests at once, so that data which is read later in this cycle wakes it again.
+        if (const Instant next = end_turn(now, image); next > now) {
+            images_.rest(image, next);
+        }
+        return sent;
+    };
+    const auto read = [&] {
+        return read_backlog(now) + (neighbour != nullptr ? neighbour->read_backlog(now) : 0);
+    };
+    return crowd_.serve(images_.active(), turn, read);
 }
 
 int Receiver::transmit(Instant now, transport::Image& image) {

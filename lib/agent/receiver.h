@@ -12,6 +12,7 @@
 
 #include "agent/agent_commands.h"
 #include "agent/channel_endpoint.h"
+#include "agent/crowd.h"
 #include "agent/pending_setups.h"
 #include "agent/sweep.h"
 #include "fulmar/time.h"
@@ -46,13 +47,18 @@ struct ReceiverContext {
     std::int32_t stream_session_limit = 0x7FFFFFFF;
     /// Not polled for longer than this: deadlines that others keep are re-based.
     Duration stall_threshold = seconds(1);
+    CrowdOptions crowd;
 };
 
 class Receiver {
   public:
     explicit Receiver(ReceiverContext context);
 
-    int poll(Instant now);
+    /// One duty cycle; returns work done. `neighbour`: the sender if it runs on this thread, or null.
+    int poll(Instant now, Sender* neighbour);
+    /// Reads what waits in the queues, in the middle of a long duty cycle. Returns the number of packets.
+    /// The fast path must hold no packet, and gets none.
+    int read_backlog(Instant now);
     /// Wakes resting images whose timers are due, so that the next poll serves them.
     void wake_due(Instant now) { images_.wake_due(now); }
     /// Whether every image rests.
@@ -80,7 +86,8 @@ class Receiver {
     void on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
     void check_for_stall(Instant now);
     int drain_commands(Instant now);
-    int poll_queues(Instant now);
+    int poll_queues(Instant now, bool may_hold);
+    int serve_crowd(Instant now, Sender* neighbour);
     int transmit(Instant now);
     int transmit(Instant now, transport::Image& image);
     void execute(Instant now, const ReceiverCommand& command);
@@ -108,6 +115,7 @@ class Receiver {
     std::vector<ReceiveChannelEndpoint*> endpoints_;
     transport::Schedule<transport::Image> images_;
     std::vector<std::pair<transport::Image*, Instant>> at_rest_;  ///< of one duty cycle
+    Crowd<transport::Image> crowd_{context_.crowd};
     ReceiverCommand command_;  // a member: on the stack it would be initialised at each poll
     transport::TransmitBatch batch_;
     std::array<port::RxPacket, port::kBurstMax> received_;

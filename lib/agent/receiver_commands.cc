@@ -137,6 +137,7 @@ void Receiver::add_image(ReceiveChannelEndpoint& endpoint, transport::Image& ima
     ++stream->images;
     images_.add(image);
     at_rest_.reserve(images_.size());
+    crowd_.reserve(images_.size());
 }
 
 void Receiver::remove_image(ReceiveChannelEndpoint& endpoint, transport::Image& image) {

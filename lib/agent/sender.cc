@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "agent/receiver.h"
 #include "transport/network_publication.h"
 
 namespace fulmar::agent {
@@ -27,6 +28,27 @@ constexpr Duration kSecondLook = microseconds(20);
 /// Sockets are asked for status messages this often. They are asked without a pause while bursts go out,
 /// or while a publication waits for its window.
 constexpr Duration kCostlyLookInterval = microseconds(100);
+
+/// A producer on this thread may write more between two cycles than one turn sends. Its backlog would grow
+/// until the messages have left the cache.
+template <class Turns>
+[[gnu::always_inline]] inline int repeat_long_turns(Turns&& turns) {
+    int total = turns();
+    for (int sent = total; sent >= kLongTurn && total < kPacketsPerFlush; total += sent) {
+        sent = turns();
+    }
+    return total;
+}
+
+/// Ends a publication's turn. Returns until when it may rest; it stays active unless that is after `now`.
+[[gnu::always_inline]] inline Instant end_turn(Instant now, transport::NetworkPublication& publication) {
+    const Instant next = publication.has_just_sent() ? now : publication.next_turn(now);
+    if (next <= now) {
+        publication.show_resting(false);
+        publication.end_turn(now);
+    }
+    return next;
+}
 }  // namespace
 
 Sender::Sender(SenderContext context)
@@ -34,15 +56,20 @@ Sender::Sender(SenderContext context)
     copies_.reserve(port::kBurstMax);
 }
 
-int Sender::poll(Instant now, bool is_receiving) {
+int Sender::poll(Instant now, Receiver* neighbour) {
     check_for_stall(now);
     int work = drain_commands(now);
-    const int sent = flush();
+    answer_bell();
+    const bool is_crowded = crowd_.is_formed_by(publications_.active());
+    const int sent =
+        is_crowded ? serve_crowd(now, neighbour) : repeat_long_turns([&] { return transmit(now); });
     work += sent;
     // What receivers say is rare beside the data, and looking for it costs a system call on sockets.
     if (sent == 0 || ++cycles_sent_ >= context_.status_poll_ratio) {
         cycles_sent_ = 0;
-        work += look_for_claims(now, is_receiving) + poll_queues(now);
+        work += look_for_claims(now, neighbour);
+        const int received = poll_queues(now);
+        work += received + (received > 1 && is_crowded ? read_backlog(now) : 0);
     }
     if (now >= next_destination_check_) {
         check_destinations(now);
@@ -50,21 +77,19 @@ int Sender::poll(Instant now, bool is_receiving) {
     return work;
 }
 
-int Sender::flush() {
+[[gnu::always_inline]] inline void Sender::answer_bell() {
     claims_.answer_bell(
         [this](transport::NetworkPublication& publication) { publications_.wake(publication); });
-    int total = transmit(last_poll_);
-    // A producer on this thread may write more between two cycles than one turn sends. Its backlog would grow
-    // until the messages have left the cache.
-    for (int sent = total; sent >= kLongTurn && total < kPacketsPerFlush; total += sent) {
-        sent = transmit(last_poll_);
-    }
-    return total;
+}
+
+int Sender::flush() {
+    answer_bell();
+    return repeat_long_turns([this] { return transmit(last_poll_); });
 }
 
 /// Finds resting publications whose producers write again but ring no bell, as stock clients do.
-int Sender::look_for_claims(Instant now, bool is_receiving) {
-    const bool is_idle = !is_receiving && publications_.active().empty();
+int Sender::look_for_claims(Instant now, const Receiver* neighbour) {
+    const bool is_idle = publications_.active().empty() && (neighbour == nullptr || neighbour->is_idle());
     int work = 0;
     claims_.look_around(
         is_idle ? kLogsPerIdleLook : kLogsPerLook, [&](transport::NetworkPublication& publication) {
@@ -126,6 +151,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
                 &publication;
             publications_.add(publication);
             at_rest_.reserve(publications_.size());
+            crowd_.reserve(publications_.size());
             claims_.add(publication);
             listen_to(publication);
             break;
@@ -160,20 +186,38 @@ int Sender::transmit(Instant now) {
             continue;
         }
         work += transmit(now, publication);
-        const Instant next = publication.has_just_sent() ? now : publication.next_turn(now);
-        if (next > now) {
+        if (const Instant next = end_turn(now, publication); next > now) {
             at_rest_.emplace_back(&publication, next);
-        } else {
-            publication.show_resting(false);
-            publication.end_turn(now);
         }
     }
     for (const auto& [publication, next] : at_rest_) {
-        publications_.rest(
-            *publication, publication->show_resting(true) ? earlier(next, now + kSecondLook) : next);
+        rest(now, *publication, next);
     }
     at_rest_.clear();
     return work;
+}
+
+[[gnu::noinline]] int Sender::serve_crowd(Instant now, Receiver* neighbour) {
+    const auto turn = [&](transport::NetworkPublication& publication) {
+        if (publication.is_quiet(now)) {
+            return 0;
+        }
+        const int sent = transmit(now, publication);
+        // It rests at once, so that a NAK which is read later in this cycle wakes it again.
+        if (const Instant next = end_turn(now, publication); next > now) {
+            rest(now, publication, next);
+        }
+        return sent;
+    };
+    const auto read = [&] {
+        return read_backlog(now) + (neighbour != nullptr ? neighbour->read_backlog(now) : 0);
+    };
+    return repeat_long_turns([&] { return crowd_.serve(publications_.active(), turn, read); });
+}
+
+inline void Sender::rest(Instant now, transport::NetworkPublication& publication, Instant until) {
+    publications_.rest(
+        publication, publication.show_resting(true) ? earlier(until, now + kSecondLook) : until);
 }
 
 int Sender::transmit(Instant now, transport::NetworkPublication& publication) {
@@ -252,6 +296,11 @@ void Sender::check_destinations(Instant now) {
     };
     next_destination_check_ =
         destination_checks_.take(now, kDestinationCheckInterval, multi_destination_.size(), check);
+}
+
+int Sender::read_backlog(Instant now) {
+    next_costly_look_ = now;
+    return read_bursts([&] { return poll_queues(now); });
 }
 
 int Sender::poll_queues(Instant now) {

@@ -12,6 +12,7 @@
 #include "agent/agent_commands.h"
 #include "agent/channel_endpoint.h"
 #include "agent/claims.h"
+#include "agent/crowd.h"
 #include "agent/sweep.h"
 #include "fulmar/time.h"
 #include "port/clock.h"
@@ -23,6 +24,8 @@
 #include "wake/watched.h"
 
 namespace fulmar::agent {
+
+class Receiver;
 
 struct SenderContext {
     SenderQueue* commands = nullptr;         ///< from the conductor
@@ -36,14 +39,17 @@ struct SenderContext {
     Duration stall_threshold = seconds(1);
     /// While data goes out, the queues are looked at in one cycle of so many.
     std::int32_t status_poll_ratio = 6;
+    CrowdOptions crowd;
 };
 
 class Sender {
   public:
     explicit Sender(SenderContext context);
 
-    /// One duty cycle; returns work done. `is_receiving`: this thread also serves images that are active.
-    int poll(Instant now, bool is_receiving);
+    /// One duty cycle; returns work done. `neighbour`: the receiver if it runs on this thread, or null.
+    int poll(Instant now, Receiver* neighbour);
+    /// Reads what waits in the queues, in the middle of a long duty cycle. Returns the number of packets.
+    int read_backlog(Instant now);
     /// Wakes resting publications whose timers are due, so that the next poll serves them.
     void wake_due(Instant now) { publications_.wake_due(now); }
     /// The part of a duty cycle that sends, at the time of the last poll. Returns work done.
@@ -85,7 +91,10 @@ class Sender {
     int poll_queues(Instant now);
     int transmit(Instant now);
     int transmit(Instant now, transport::NetworkPublication& publication);
-    int look_for_claims(Instant now, bool is_receiving);
+    int serve_crowd(Instant now, Receiver* neighbour);
+    void answer_bell();
+    void rest(Instant now, transport::NetworkPublication& publication, Instant until);
+    int look_for_claims(Instant now, const Receiver* neighbour);
     using Destinations = std::span<const transport::DestinationTracker::Destination>;
     std::size_t send_to_all(
         Instant now, SendChannelEndpoint& endpoint, std::span<const port::TxPacket> packets);
@@ -108,6 +117,7 @@ class Sender {
     SenderContext context_;
     transport::Schedule<transport::NetworkPublication> publications_;
     std::vector<std::pair<transport::NetworkPublication*, Instant>> at_rest_;  ///< of one duty cycle
+    Crowd<transport::NetworkPublication> crowd_{context_.crowd};
     Claims claims_;
     transport::NetworkPublication* expected_ = nullptr;
     std::vector<SendChannelEndpoint*> multi_destination_;  ///< endpoints

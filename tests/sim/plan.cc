@@ -112,6 +112,10 @@ class PlanDrawer {
         }
         plan_.driver.ipc_mtu = prng_.chance(0.5) ? plan_.driver.mtu : 1408;
         plan_.driver.packets_per_send = 1 + below(32);
+        // A world has few streams. In one world of four, they are served as a crowd all the same.
+        if (plan_.driver.packets_per_send % 4 == 0) {
+            plan_.driver.crowd = {.streams_min = 1, .packets_between_reads = 1};
+        }
         plan_.driver.nak_retry = microseconds(prng_.between(100, 2000));
         plan_.driver.retransmits_max = prng_.chance(0.2) ? 1 : 64;
         for (int i = 0; i < plan_.net.hosts; ++i) {
