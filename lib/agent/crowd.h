@@ -15,6 +15,8 @@ namespace fulmar::agent {
 struct CrowdOptions {
     std::size_t streams_min = 8;  ///< fewer active streams are no crowd
     int packets_between_reads = 32;
+
+    bool operator==(const CrowdOptions&) const = default;
 };
 
 /// Calls read_burst() until it returns 0, and returns the sum. A flood cannot keep the agent here.
