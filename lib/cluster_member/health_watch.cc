@@ -165,6 +165,7 @@ void HealthWatch::look_at_members(Instant now) {
             "if not, stop all members and run `fulmar cluster recover DIR` on the directory that has the "
             "longest log");
     }
+    health_.needs_recovery = lost_quorum_.has_lasted();
 }
 
 void HealthWatch::look_at_seats() {

@@ -62,6 +62,7 @@ class HealthWatch {
       public:
         /// Returns true once for each time that the trouble has lasted a second.
         [[nodiscard]] bool is_due(bool is_troubled, Instant now);
+        [[nodiscard]] bool has_lasted() const { return is_reported_; }
 
       private:
         std::optional<Instant> since_;

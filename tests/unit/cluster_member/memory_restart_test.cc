@@ -78,10 +78,12 @@ TEST_CASE("memory: a member advises a recovery once, after its need has lasted f
         advised += error.message.starts_with("too many members") ? 1 : 0;
     };
     scene.start(0);
-    scene.await([&] { return scene.member(0).health().needs_recovery; });
+    scene.await([&] { return scene.member(0).health().standing == Standing::kOtherDisk; });
     scene.run(milliseconds(900));
+    CHECK_FALSE(scene.member(0).health().needs_recovery);
     CHECK(advised == 0);
     scene.run(seconds(2));
+    CHECK(scene.member(0).health().needs_recovery);
     CHECK(advised == 1);
 }
 
