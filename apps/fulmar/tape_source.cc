@@ -64,8 +64,8 @@ void add_empty_starts(
 }
 
 /// Takes the piece's changes after `from`. The hash costs more than the search, so only a piece with a change
-/// is checked.
-void add_rules(
+/// is checked. Returns false if it finds damage.
+bool add_rules(
     const backup::Piece& piece, std::span<const std::byte> bytes, std::int64_t from, TapeSource& source) {
     backup::PieceMessages messages(piece.begin.position, bytes);
     bool is_checked = false;
@@ -75,10 +75,11 @@ void add_rules(
             continue;
         }
         if (!std::exchange(is_checked, true) && backup::sha256(bytes) != piece.file.hash) {
-            return;
+            return false;
         }
         source.rules.apply(sequencer::change_of(*entry));
     }
+    return !messages.error();
 }
 
 /// Reads the newest member's snapshot that is intact, and the log after it.
@@ -97,11 +98,16 @@ void find_rules(BackupDirectory& directory, TapeSource& source, ExportConsole& c
     }
     std::vector<std::byte> bytes;
     for (const backup::Piece& piece : catalog.pieces()) {
-        // The replay reports damage when it gets there, and may end before.
-        if (piece.end.position > from && directory.read_unchecked(piece.file, bytes)) {
-            add_rules(piece, bytes, from, source);
-            console.show_progress(piece.end.position - from, source.end - from);
+        if (piece.end.position <= from) {
+            continue;
         }
+        // This is no error yet, because the replay may end before the piece.
+        if (!directory.read_unchecked(piece.file, bytes) || !add_rules(piece, bytes, from, source)) {
+            console.tell(piece.file.name +
+                         " is missing or damaged, so this replay may lack a switch or a skip: "
+                         "fetch it from a copy of the backup");
+        }
+        console.show_progress(piece.end.position - from, source.end - from);
     }
 }
 

@@ -76,6 +76,21 @@ class Rehearsal(SequencerTest):
         damage(piece)
         self.assertIn(piece.name, self.replay(backup, status=2)['error'])
 
+    def test_a_replay_warns_of_a_missing_piece_after_its_end(self):
+        self.members()
+        self.peer('count').await_line('live at index', 30)
+        self.ask(5)
+        end = json.loads(self.status(None, '--json'))['index']
+        for _ in range(2):
+            self.ask(5)
+            backup = self.back_up()
+        self.assertNotIn('may lack', self.replay(backup, '--to', end)['said'])
+        piece = max(backup.glob('*.piece'))
+        piece.unlink()
+        partial = self.replay(backup, '--to', end)
+        self.assertEqual(partial['outputs'], 5)
+        self.assertIn(f'{piece.name} is missing or damaged, so this replay may lack a switch', partial['said'])
+
     def test_a_purged_log_is_replayed_from_the_oldest_snapshot(self):
         self.members(sequencer={'enabled': True, 'retention': '1ms'}, **{'log-term-length': '256k', 'segment-length': '256k'})
         self.peer('count').await_line('live at index', 30)
