@@ -44,6 +44,19 @@ bool is_refused_with(const Status& status, std::string_view words) {
     return !status && status.error().message.find(words) != std::string::npos;
 }
 
+/// Returns the bytes that were offered on a driver's streams to `endpoint`, and not sent.
+std::int64_t unsent_to(const agent::DriverCore& driver, const std::string& endpoint) {
+    std::int64_t bytes = 0;
+    observe::for_each_counter(driver.cnc().counter_metadata(), driver.cnc().counter_values(),
+        [&](const observe::CounterView& counter) {
+            if (counter.label.find(endpoint) != std::string_view::npos) {
+                bytes += counter.type_id == layout::counter_type::kPublisherPosition ? counter.value : 0;
+                bytes -= counter.type_id == layout::counter_type::kSenderPosition ? counter.value : 0;
+            }
+        });
+    return bytes;
+}
+
 }  // namespace
 
 TEST_CASE("seats: a learner stays one under the next leader, is ready, and takes no live stream") {
@@ -127,6 +140,26 @@ TEST_CASE("seats: a leader hands over before it is removed") {
     CHECK(scene.await([&] { return scene.leading().membership().find(leader) == nullptr; }) <
           scene.options.election_timeout);
     scene.await([&] { return scene.member(leader).health().standing == Standing::kRemoved; });
+}
+
+TEST_CASE("seats: nothing waits to be sent to a dead member after its removal") {
+    ChangingScene scene(3, 0);
+    // These heartbeats fill the stream's window before it disconnects.
+    scene.options.heartbeat_interval = milliseconds(5);
+    for (int id = 0; id < 3; ++id) {
+        scene.shut_down(id);
+        scene.start(id);
+    }
+    const int leader = scene.await_leader();
+    scene.await([&] { return scene.member(leader).health().failures_bearable == 1; });
+    const int dead = (leader + 1) % 3;
+    const std::string endpoint = ClusterScene::address_of(dead).consensus;
+    scene.cut_power(dead);
+    scene.await([&] { return unsent_to(scene.driver(leader), endpoint) > 1000; });
+    scene.order(OperatorVerb::kRemove, dead);
+    scene.turn_time = milliseconds(5);
+    scene.run(seconds(4));  // The stream disconnects after five seconds of silence.
+    scene.await([&] { return unsent_to(scene.driver(leader), endpoint) == 0; });
 }
 
 TEST_CASE("seats: no step is taken that a dead voter would have to commit") {
