@@ -50,7 +50,7 @@ void CommandLine::add_login(CredentialsSupplier& credentials) {
 
 void CommandLine::parse(int argc, char** argv) {
     if (const auto status = drivers::parse_flags(*app_, argc, argv)) {
-        std::exit(*status);
+        std::exit(*status);  // NOLINT(concurrency-mt-unsafe): no other thread has started yet
     }
 }
 
