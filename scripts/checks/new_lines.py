@@ -29,8 +29,8 @@ def need(tool: str) -> None:
         raise Unavailable(f'{tool} is missing; run scripts/setup --checks')
 
 
-def base_commit() -> str:
-    commit = BASE.read_text(encoding='ascii').strip()
+def base_commit(base: pathlib.Path = BASE) -> str:
+    commit = base.read_text(encoding='ascii').strip()
     if subprocess.run(['git', '-C', str(ROOT), 'cat-file', '-e', f'{commit}^{{commit}}'],
                       capture_output=True, check=False).returncode != 0:
         raise Unavailable(f'this clone lacks commit {commit[:12]}, from which on lines are new; '
@@ -38,13 +38,13 @@ def base_commit() -> str:
     return commit
 
 
-def changes(*suffixes: str) -> Changes:
+def changes(*suffixes: str, base: pathlib.Path = BASE) -> Changes:
     """Of files whose names end so."""
     changed: Changes = {}
     patterns = [f'*{suffix}' for suffix in suffixes]
     file = ''
     for line in git('diff', '--unified=0', '--no-color', '--no-ext-diff', '--no-renames', '--diff-filter=d',
-                    base_commit(), '--', *patterns).splitlines():
+                    base_commit(base), '--', *patterns).splitlines():
         if line.startswith('+++ b/'):
             file = line[len('+++ b/'):]
         elif hunk := re.match(r'@@ -\S+ \+(\d+)(?:,(\d+))? @@', line):

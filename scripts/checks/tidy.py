@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy on new lines of C++, tests included: new since the commit in scripts/checks/lint_base.
+"""Runs clang-tidy on new lines of C++, tests included: new since the commit in scripts/checks/tidy_base.
 
 usage: tidy.py [BUILD_DIRECTORY]       a configured one; default: build
 It begins with what was changed last, and starts nothing more after TIDY_SECONDS (200). If files are left then, the check
-is skipped, not passed. Run it with more time in that case, and then set lint_base to the commit that has passed.
+is skipped, not passed. Run it with more time in that case, and then set tidy_base to the commit that has passed.
 exit status: 0 nothing found, 1 findings, 77 files were left out, or a tool or the commit is missing
 """
 from __future__ import annotations
@@ -20,6 +20,8 @@ import time
 import unity
 from new_lines import ROOT, Changes, Unavailable, base_commit, changes, git, need
 
+# This base moves often. Moving lint_base with it would exempt annotated files from mypy.
+BASE = pathlib.Path(__file__).with_name('tidy_base')
 SECONDS = float(os.environ.get('TIDY_SECONDS', '200'))
 
 
@@ -57,7 +59,7 @@ def compilations(build: pathlib.Path, changed: Changes) -> dict[str, set[str]]:
 
 
 def newest_first(files: dict[str, set[str]]) -> list[str]:
-    committed = git('log', '--format=', '--name-only', f'{base_commit()}..HEAD').splitlines()
+    committed = git('log', '--format=', '--name-only', f'{base_commit(BASE)}..HEAD').splitlines()
     age = {file: number for number, file in reversed(list(enumerate(committed, 1)))}
     age.update((file, 0) for file in git('diff', '--name-only', 'HEAD').splitlines())
     return sorted(files, key=lambda file: min(age.get(source, 0) for source in files[file]))
@@ -75,7 +77,7 @@ def tidy(build: pathlib.Path) -> int:
     need('clang-tidy')
     if not (build / 'compile_commands.json').exists():
         raise Unavailable(f'{build} is not configured; run scripts/build')
-    changed = changes('.cc', '.h')
+    changed = changes('.cc', '.h', base=BASE)
     lines = json.dumps([{'name': file, 'lines': parts} for file, parts in changed.items()])
     end = time.monotonic() + SECONDS
     late = []
