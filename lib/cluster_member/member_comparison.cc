@@ -164,6 +164,7 @@ void MemberComparison::on(raft::MemberId from, const sbe::Decoder<StateHash>& st
 // ---- what follows
 
 void MemberComparison::judge() {
+    judged_membership_ = node_.membership_position();
     hashes_.judge(node_.membership());
     is_apart_ = is_apart(options_.id);
 }
@@ -217,6 +218,8 @@ void MemberComparison::poll(Instant now) {
         look_at_ = now + kLookInterval;
         judge();
         find_differences(now);
+    } else if (node_.membership_position() != judged_membership_) {
+        judge();  // A new voter may complete a quorum that differs from this member.
     }
 }
 

@@ -106,6 +106,7 @@ class MemberComparison {
     Instant introduce_at_{};
     Instant request_at_{};
     Instant look_at_{};
+    std::int64_t judged_membership_ = 0;      ///< its position in the log
     std::map<std::string, Instant> lasting_;  // what may yet pass, since when
     std::vector<std::string> differences_;
 };
