@@ -21,6 +21,8 @@ add_project_arguments(
         # The libraries are position-independent. Without this flag, g++ inlines none of their exported functions.
         '-fno-semantic-interposition'),
     language: 'cpp')
+# Unity files include their sources by absolute paths. Without those, the objects of two clones are equal, and share a cache.
+add_project_arguments('-ffile-prefix-map=' + meson.global_build_root() + '/=', language: 'cpp')
 if get_option('march') != ''
     add_project_arguments('-march=' + get_option('march'), language: 'cpp')
 endif

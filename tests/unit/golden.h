@@ -11,8 +11,10 @@
 
 namespace fulmar::test {
 
+const char* golden_directory();
+
 inline std::string read_golden(const std::string& path) {
-    std::ifstream file(std::string(FULMAR_GOLDEN_DIR) + "/" + path, std::ios::binary);
+    std::ifstream file(std::string(golden_directory()) + "/" + path, std::ios::binary);
     REQUIRE_MESSAGE(file.good(), "missing golden file ", path);
     std::string content{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
     REQUIRE_MESSAGE(!content.empty(), "empty golden file ", path);

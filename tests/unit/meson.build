@@ -1,9 +1,13 @@
 # One program per group, as compiling and linking cost more than running; one test per source file of it.
 unit_main = static_library('unit_main', 'main.cc', dependencies: doctest_dep, override_options: lightly_optimized)
+# Only this unit knows where the clone is, so that the others come from the compiler's cache.
+golden_directory = static_library('golden_directory', 'golden_directory.cc',
+    cpp_args: '-DFULMAR_GOLDEN_DIR="' + meson.project_source_root() / 'tests/golden' + '"')
 # Tests are many and run for a moment: optimizing them takes longer than it saves. The libraries are as users have them.
 # doctest's fast assertions are one call each. An exception inside one fails the test case and ends it.
-unit_dep = declare_dependency(link_with: unit_main, include_directories: root_inc, dependencies: [doctest_dep, threads_dep, quick_link_dep],
-    compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS', '-DFULMAR_GOLDEN_DIR="' + meson.project_source_root() / 'tests/golden' + '"'])
+unit_dep = declare_dependency(link_with: [unit_main, golden_directory], include_directories: root_inc,
+    dependencies: [doctest_dep, threads_dep, quick_link_dep],
+    compile_args: ['-O0', '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS'])
 # By name, which begins with the module's: 'files' of tests, other sources 'with' them, 'deps', and 'suites' besides unit. Tests that count allocations or
 # run under the thread sanitizer have groups of their own.
 unit_groups = {}
