@@ -226,15 +226,14 @@ void ReplicaInstructions::plan_folders(
             steps.push_back({wanted.verb, source.name, writer.replica});
         }
     }
+    // The operator hears of an application whose replicas have all left, where `retire` can end that.
     const Retention* retention = active_retention();
-    const bool is_registered = retention != nullptr && retention->claims().find(source.name) != nullptr;
-    if (!wanted.replica.empty() || (wanted.application.empty() && source.is_halted) || is_registered) {
+    if (retention == nullptr || retention->claims().find(source.name) != nullptr || !source.writers.empty() ||
+        !wanted.replica.empty() || (wanted.application.empty() && source.is_halted)) {
         return;
     }
-    // The members keep the log for a replica that is gone too, so the operator has to hear of it.
     for (const ReplicaSnapshot& snapshot : source.snapshots) {
-        if (!is_writing(&source, snapshot.replica) &&
-            (retention == nullptr || is_unretired(retention->claims(), source, snapshot))) {
+        if (is_unretired(retention->claims(), source, snapshot)) {
             steps.push_back({wanted.verb, source.name, snapshot.replica});
         }
     }

@@ -178,9 +178,10 @@ TEST_CASE(
         at.tell_failure(a, at.log_end);
         reason = "the disk is full";
     }
-    SUBCASE("because its session has ended") {
-        at.disconnect(a.session);
+    SUBCASE("because its session ends meanwhile") {
         at.ask(ControlVerb::kSnapshot, "engine");
+        at.disconnect(a.session);
+        at.run(milliseconds(5));
         reason = "it is not connected";
     }
     SUBCASE("because it is silent") {
@@ -194,6 +195,26 @@ TEST_CASE(
     const std::string answer = at.answer();
     CHECK(answer.starts_with("replica 'a' of 'engine' has taken no snapshot: " + reason));
     CHECK(answer.ends_with("; replica 'b' of 'engine' has stored a snapshot"));
+}
+
+TEST_CASE("replica instructions: a replica that has left is not asked for a snapshot") {
+    Operators at;
+    const TestWriter a = at.open("engine", SourceKind::kGroup, "a");
+    const TestWriter b = at.open("engine", SourceKind::kGroup, "b");
+    at.tell_snapshot(a, "a");
+    at.tell_snapshot(b, "b");
+    at.disconnect(a.session);
+    at.run(milliseconds(5));
+    for (const char* application : {"engine", ""}) {
+        at.ask(ControlVerb::kSnapshot, application);
+        at.tell_snapshot(b, "b");
+        CHECK(at.answer() == "");
+    }
+    CHECK(at.instructed() == Names(2, "engine/b"));
+    at.disconnect(b.session);
+    at.run(milliseconds(5));
+    at.ask(ControlVerb::kSnapshot, "engine");
+    CHECK(at.answer().starts_with("no selected replica keeps snapshots"));
 }
 
 TEST_CASE("replica instructions: an operator hears at once what cannot be done") {
