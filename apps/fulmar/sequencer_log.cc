@@ -178,9 +178,13 @@ Run add_sequencer_log(CLI::App& sequencer) {
         "With --members it keeps following the order, unless --to, --end or --count ends it.\n"
         "Times are UTC, such as 2026-01-31T12:34:56.789Z; --from and --to also take an offset such as +01:00.\n"
         "Every format holds a message's exact bytes: JSON and CSV as `hex`, and text after the first `: `,\n"
-        "with \\\\ and \\xNN as escapes. The exit status is 1 if a part of the selection is missing.");
+        "with \\\\ and \\xNN as escapes. The exit status is 1 if a part of the selection is missing, or if\n"
+        "no leader confirms its end.");
     return [options, verb] {
         options->live.has_timeout = verb->count("--timeout") > 0;
+        if (options->live.has_timeout) {
+            options->live.leader_patience = options->live.login.timeout();
+        }
         for (const Status& valid : {check_export_source(*options), complete_selection(*options)}) {
             if (!valid) {
                 return report(kExportVerb, valid.error(), kExitUsage);

@@ -50,7 +50,8 @@ Status export_from_directory(const std::string& dir, OrderExport& out, ExportCon
     out.flush();
     if (out.wants_more()) {
         console.tell(
-            "the last events may be uncommitted, since a member's directory does not record the commit");
+            "the last events may be uncommitted, and the cluster may have later ones, since a member's "
+            "directory does not record the commit");
     }
     return Done{};
 }

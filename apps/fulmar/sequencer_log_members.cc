@@ -1,14 +1,17 @@
 // fulmar sequencer log --members: asks the members for a place, and reads their feed from there.
 #include <algorithm>
 #include <fmt/core.h>
+#include <optional>
 #include <utility>
 
 #include "apps/fulmar/order_sources.h"
 #include "apps/fulmar/sequencer_log.h"
 #include "apps/fulmar/stream_options.h"
 #include "apps/fulmar/tool_client.h"
+#include "cluster/end_schema.h"
 #include "drivers/memory_map/system_clock.h"
 #include "metrics/units.h"
+#include "sequencer/client/end_check.h"
 #include "sequencer/client/feed_reader.h"
 #include "sequencer/client/locator.h"
 
@@ -89,42 +92,77 @@ class LiveExport {
             return out_.wants_more();
         };
         note_life();
+        ask_for_end();
         while (out_.wants_more() && !stop_requested()) {
             constexpr int kMessages = 256;
             const bool is_idle = reader.poll(client_.now(), take, kMessages) == 0;
             if (reader.error()) {
                 return Unexpected{explain_for_export(*reader.error())};
             }
-            if (!is_idle || reader.is_live()) {
+            if (!is_idle) {
                 note_life();
             }
-            if (reader.position() >= located.end.position && is_over(located, is_idle && reader.is_live())) {
+            FULMAR_TRY(is_over, watch_end(reader, located, is_idle));
+            if (is_over) {
                 out_.on_end_of_log();
                 break;
             }
             console_.show_progress(
                 reader.position() - located.place.position, located.end.position - located.place.position);
-            if (is_idle && reader.is_live() && reader.position() >= located.end.position) {
-                out_.on_caught_up();
-            }
             if (is_idle) {
                 out_.flush();
-                FULMAR_TRY_VOID(wait_for_members(reader.driver_error()));
+                const bool awaits_leader = end_ && !end_->is_answered() && reader.driver_error().empty();
+                FULMAR_TRY_VOID(
+                    wait_for_members(awaits_leader ? end_->why_waiting() : reader.driver_error()));
             }
         }
         return Done{};
     }
 
-    /// The member that has named the end may lag. So the export goes on until it has caught up, or, where
-    /// writers are faster than it is, until it meets an event that is newer than its own start.
-    [[nodiscard]] bool is_over(const sequencer::Located& located, bool has_caught_up) const {
-        if (source_.ends_when_live) {
-            return has_caught_up || (!located.is_fallback && out_.time_ns() > started_ns_);
-        }
-        // A silent order has no event that would show that the time has passed.
+    void ask_for_end() {
+        end_.emplace(visitor_);
+        asked_ns_ = wall_clock_ns();
+    }
+
+    /// Whether the order has the whole selection at this time. A silent one has no event that would show it.
+    [[nodiscard]] bool ends_by(std::int64_t time_ns) const {
         constexpr Duration kClockMargin = seconds(1);
         const Bound& to = out_.selection().to;
-        return has_caught_up && to.is(Bound::Kind::kTime) && wall_clock_ns() - kClockMargin.ns > to.time_ns;
+        return source_.ends_when_live ||
+               (to.is(Bound::Kind::kTime) && time_ns - kClockMargin.ns > to.time_ns);
+    }
+
+    /// Returns whether the order ends here, and the export with it.
+    Result<bool> watch_end(sequencer::FeedReader& reader, const sequencer::Located& located, bool is_idle) {
+        // Only the leader can tell a silent order from a member that is cut off.
+        constexpr Duration kAskAfterSilence = milliseconds(1'500);
+        if (!end_ && (client_.now() - heard_at_ > kAskAfterSilence || ends_by(wall_clock_ns()))) {
+            ask_for_end();
+        }
+        if (!end_ || !out_.wants_more()) {
+            return false;
+        }
+        // Writers may be faster than the export, so an event that is newer than the question counts too.
+        const bool seems_at_end =
+            reader.position() >= located.end.position &&
+            ((is_idle && reader.is_live()) || (!located.is_fallback && out_.time_ns() > asked_ns_));
+        const bool is_last = ends_by(asked_ns_);
+        if (end_->poll(client_.now(), reader) && (end_->is_confirmed() || seems_at_end)) {
+            if (!is_last) {
+                out_.on_caught_up();
+            } else if (!end_->is_confirmed()) {
+                out_.flush();
+                console_.tell(std::string(cluster::kEndUnconfirmed));
+            }
+            end_.reset();
+            note_life();
+            return is_last;
+        }
+        if (is_last && seems_at_end && !end_->is_answered() && end_->waited() > source_.leader_patience) {
+            return fail(
+                ErrorCode::kGeneric, "the export may lack later events, since " + end_->why_waiting());
+        }
+        return false;
     }
 
     void note_life() {
@@ -156,7 +194,8 @@ class LiveExport {
     OrderExport& out_;
     ExportConsole& console_;
     cluster_client::Visitor visitor_;
-    const std::int64_t started_ns_ = wall_clock_ns();
+    std::optional<sequencer::EndCheck> end_;  ///< until the reader has reached that end
+    std::int64_t asked_ns_ = 0;
     Instant heard_at_;
     bool has_told_silence_ = false;
 };

@@ -382,6 +382,9 @@ Status show_order(const StatusOptions& options) {
         fmt::print("{}\n", own_view_note(member));
     } else if (!status.is_serving && member->get<"leaderId">() >= 0) {
         point_to_leader(member);
+    } else if (!status.is_serving) {
+        fmt::print("this is the view of member {}, which has no leader, so the order may have gone on\n",
+            status.member);
     }
     return Done{};
 }

@@ -1,6 +1,9 @@
 #include "backup/claim_report.h"
 
+#include <algorithm>
 #include <string>
+
+#include "cluster/end_schema.h"
 
 namespace fulmar::backup {
 
@@ -17,6 +20,10 @@ int ClaimReport::poll(Instant now, std::int64_t position) {
         return 0;
     }
     visit_ = 0;
+    if (needs_end()) {
+        take_end(*result, now);
+        return 1;
+    }
     answered_at_ = now;
     has_met_other_history_ = result->fault == cluster::VisitFault::kOtherHistory;
     const Result<ClaimList> list =
@@ -33,6 +40,10 @@ bool ClaimReport::is_logged(std::int64_t position) const {
 }
 
 void ClaimReport::ask(std::int64_t position) {
+    if (needs_end()) {
+        visit_ = parts_.visitor.ask(cluster_client::VisitTarget::leader(), cluster::end_request());
+        return;
+    }
     const Hash head = parts_.chain.catalog().head().hash;
     const auto fill = [&](sbe::Encoder<cluster::ReportBackup>& report) {
         report.set<"historyHigh">(branch_.id.high)
@@ -47,9 +58,24 @@ void ClaimReport::ask(std::int64_t position) {
         cluster_client::VisitTarget::leader(), cluster::encode_visit<cluster::ReportBackup>(fill));
 }
 
+void ClaimReport::take_end(const cluster_client::VisitResult& result, Instant now) {
+    if (const auto end = sbe::Decoder<cluster::EndConfirmed>::decode(result.bytes)) {
+        confirmed_end_ = end->get<"position">();
+    } else if (result.fault == cluster::VisitFault::kUnknown) {
+        confirmed_end_ = 0;
+        if (parts_.options.on_notice) {
+            parts_.options.on_notice(std::string(cluster::kEndUnconfirmed));
+        }
+    } else {
+        answered_at_ = now;
+        trouble_ = error_of(result);
+        trouble_->message = "no leader has confirmed where the log ends: " + result.text;
+    }
+}
+
 void ClaimReport::take(const ClaimList& list) {
     if (!first_end_) {
-        first_end_ = list.applied_position;
+        first_end_ = std::max(list.applied_position, confirmed_end_.value_or(0));
         tell_former_names(list);
     }
     const std::string& name = parts_.options.name;

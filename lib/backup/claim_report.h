@@ -27,7 +27,8 @@ class ClaimReport {
     [[nodiscard]] bool is_registered() const { return is_registered_; }
     /// Whether the log has this position and the catalog's head.
     [[nodiscard]] bool is_logged(std::int64_t position) const;
-    /// Returns the leader's applied position at its first answer.
+    /// Returns the leader's applied position at its first answer. With RunOptions::is_once it is not before
+    /// an end that a quorum has confirmed, because that leader may have been deposed.
     [[nodiscard]] std::optional<std::int64_t> first_end() const { return first_end_; }
     [[nodiscard]] bool has_met_other_history() const { return has_met_other_history_; }
     [[nodiscard]] const std::optional<Error>& trouble() const { return trouble_; }
@@ -39,6 +40,8 @@ class ClaimReport {
     static constexpr Duration kIdleInterval = seconds(1);
 
     void ask(std::int64_t position);
+    [[nodiscard]] bool needs_end() const { return parts_.options.is_once && !confirmed_end_; }
+    void take_end(const cluster_client::VisitResult& result, Instant now);
     void take(const ClaimList& list);
     void tell_former_names(const ClaimList& list) const;
     [[nodiscard]] bool is_own(const cluster::BackupClaim& claim) const;
@@ -49,6 +52,7 @@ class ClaimReport {
     std::optional<Instant> answered_at_;
     std::optional<cluster::BackupClaim> logged_;
     std::optional<std::int64_t> first_end_;
+    std::optional<std::int64_t> confirmed_end_;
     bool is_registered_ = false;
     bool has_met_other_history_ = false;
     std::optional<Error> trouble_;

@@ -114,6 +114,8 @@ enum class Plant : int {
     kSwitchedLate,        ///< a switch is applied one message late
     kPendingDropped,      ///< a hand-over drops the outputs that the log lacks
     kWritesBeforeDone,    ///< the new version writes before its hand-over is done
+    kStaleEnd,            ///< a reader takes the end of one member's feed for the order's
+    kRulesMixed,          ///< a starting replica has old rules and the new version
     kCount,
 };
 

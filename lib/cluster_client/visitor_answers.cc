@@ -99,6 +99,9 @@ void Visitor::Core::on_answer(
         request.needs_round = true;
         leave_link(request, std::move(result));
         request.tried.set();
+    } else if (fault == VisitFault::kUnknown && request.target.kind == VisitTarget::Kind::kLeader &&
+               member != leader_) {
+        leave_link(request, std::move(result));  // The leader may be of a newer version.
     } else {
         request.result = std::move(result);
     }

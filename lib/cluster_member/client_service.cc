@@ -1,5 +1,6 @@
 #include "cluster_member/client_service.h"
 
+#include "cluster/end_schema.h"
 #include "cluster_member/health_watch.h"
 
 namespace fulmar::cluster {
@@ -47,6 +48,20 @@ int ClientService::poll(Instant now) {
 Instant ClientService::next_due(Instant now) const {
     const auto timer_ns = leadership_.is_ours && !due_timer_ ? state_.next_timer_ns() : std::nullopt;
     return earlier(ingress_.next_due(now), timer_ns ? appender_.when(*timer_ns, now) : Instant::never());
+}
+
+bool ClientService::on_visit(Visit& visit) {
+    if (!sbe::Decoder<ConfirmEnd>::decode(visit.request())) {
+        return false;
+    }
+    if (!leadership_.is_ours) {
+        visit.refuse(VisitFault::kNotLeader, "member " + std::to_string(options_.id) + " does not lead");
+    } else if (reads_.is_full()) {
+        visit.refuse(VisitFault::kAgain, "too many queries wait at the leader");
+    } else {
+        reads_.add(visit.defer());
+    }
+    return true;
 }
 
 void ClientService::fire_timers() {

@@ -46,6 +46,9 @@ class ClientService {
         return connects_.poll(now, leadership_, state_.sessions().size(), state_.next_session_id());
     }
 
+    /// Returns false unless the visitor asks where the log ends.
+    [[nodiscard]] bool on_visit(Visit& visit);
+
     // These pass the output of the replicated state on (StateOutput), if this member leads.
     void on_opened(const SessionTable::Session& session, Instant now);
     void on_closed(SessionId session, CloseReason why);

@@ -350,7 +350,8 @@ int Member::serve_visitors() {
 
 /// The server refuses a visit that nobody takes.
 void Member::on_visit(Visit& visit) {
-    if (!cluster_requests_.on_visit(visit) && !backups_.on_visit(visit, now_) && layer_) {
+    if (!cluster_requests_.on_visit(visit) && !clients_.on_visit(visit) && !backups_.on_visit(visit, now_) &&
+        layer_) {
         (void)layer_->on_visit(visit);
     }
 }

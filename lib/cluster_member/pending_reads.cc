@@ -1,7 +1,9 @@
 #include "cluster_member/pending_reads.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "cluster/end_schema.h"
 #include "cluster_member/health_watch.h"
 
 namespace fulmar::cluster {
@@ -21,6 +23,14 @@ class AnswerBuffer final : public QueryAnswer {
     std::vector<std::byte>& bytes_;
 };
 
+void tell_end(VisitReply& visitor, const StateMachine& state, bool leads) {
+    const auto fill = [&state](sbe::Encoder<EndConfirmed>& end) {
+        end.set<"position">(state.position()).set<"term">(state.term());
+    };
+    leads ? visitor.answer(encode_visit<EndConfirmed>(fill, sbe::encoded_length<EndConfirmed>))
+          : visitor.refuse(VisitFault::kNotLeader, "the leader has stepped down");
+}
+
 }  // namespace
 
 void PendingReads::add(SessionId session, std::int64_t correlation_id, std::span<const std::byte> question) {
@@ -28,6 +38,10 @@ void PendingReads::add(SessionId session, std::int64_t correlation_id, std::span
         .session = session,
         .correlation_id = correlation_id,
         .question = {question.begin(), question.end()}});
+}
+
+void PendingReads::add(VisitReply visitor) {
+    reads_.push_back({.id = ++last_id_, .visitor = std::move(visitor)});
 }
 
 void PendingReads::ask(raft::Node& node, std::int64_t published) {
@@ -52,7 +66,12 @@ void PendingReads::on_confirmed(const raft::ReadAnswer& confirmation) {
 void PendingReads::answer(
     const StateMachine& state, raft::Term term, ClientSessions& sessions, HealthWatch& health) {
     while (!reads_.empty() && reads_.front().is_confirmed && state.position() >= reads_.front().position) {
-        const Pending& read = reads_.front();
+        Pending& read = reads_.front();
+        if (read.visitor) {
+            tell_end(*read.visitor, state, read.position >= 0);
+            reads_.pop_front();
+            continue;
+        }
         answer_.clear();
         const ReplyCode code =
             read.position >= 0 ? query(state, read.question, health) : ReplyCode::kNotLeader;

@@ -1,16 +1,19 @@
 /// Clients' queries that wait at the leader. The consensus first confirms that this member still leads, and
-/// names a position. The services answer when the state has reached that position.
+/// names a position. The services answer when the state has reached that position. A visitor who asks where
+/// the log ends waits in the same way.
 /// threads: the member's.  bounds: kReadsMax.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "cluster/state_machine.h"
 #include "cluster_member/client_sessions.h"
+#include "cluster_member/visit.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {
@@ -24,6 +27,7 @@ class PendingReads {
     [[nodiscard]] bool is_empty() const { return reads_.empty(); }
     [[nodiscard]] bool is_full() const { return reads_.size() >= kReadsMax; }
     void add(SessionId session, std::int64_t correlation_id, std::span<const std::byte> question);
+    void add(VisitReply visitor);
     /// This member leads no longer. The clients ask the next leader.
     void clear() { reads_.clear(); }
 
@@ -40,7 +44,8 @@ class PendingReads {
         std::int64_t correlation_id = 0;
         bool is_confirmed = false;
         std::int64_t position = -1;  ///< It stays -1 if this member turned out not to lead.
-        std::vector<std::byte> question;
+        std::vector<std::byte> question{};
+        std::optional<VisitReply> visitor{};  ///< asks in place of a session
     };
 
     [[nodiscard]] ReplyCode query(

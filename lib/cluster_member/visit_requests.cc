@@ -128,6 +128,10 @@ void ClusterRequests::read_log(Visit& visit, const sbe::Decoder<ReadLog>& reques
         return visit.refuse(
             VisitFault::kAgain, name() + " has no leader, so it does not know where the log ends");
     }
+    if (request.get<"position">() >= now.commit && now.commit < member_.node.leader_commit() &&
+        member_.health.health().standing == Standing::kCatchingUp) {
+        return visit.refuse(VisitFault::kAgain, name() + " is catching up, and lacks the end of the log");
+    }
     log_.serve(visit, request, now);
 }
 

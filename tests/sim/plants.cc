@@ -170,6 +170,8 @@ constexpr std::array kSequencer{
     PlantRow{Plant::kPendingDropped, "pending-dropped", "a hand-over drops the outputs that the log lacks"},
     PlantRow{Plant::kWritesBeforeDone, "writes-before-done",
         "the new version writes before its hand-over is done"},
+    PlantRow{Plant::kStaleEnd, "stale-end", "a reader takes the end of one member's feed for the order's"},
+    PlantRow{Plant::kRulesMixed, "rules-mixed", "a starting replica has old rules and the new version"},
     PlantRow{Plant::kKeptBeforeQuorum, "kept-before-quorum",
         "an application's snapshot is logged before a quorum has synced it"},
     PlantRow{Plant::kPromotedWithoutLog, "promoted-without-log",

@@ -134,7 +134,7 @@ Status SnapshotCheck::take(std::span<const std::byte> bytes) {
 Status SnapshotCheck::on_record(std::uint16_t kind, std::span<const std::byte> record) {
     if (kind == SnapshotHead::kId) {
         const auto head = sbe::Decoder<SnapshotHead>::decode(record);
-        if (!head || head->data<"name">().empty()) {
+        if (!head) {
             return frames_.refuse("its head is malformed");
         }
         head_ = Head{{.application = head->get<"application">(),
@@ -166,7 +166,7 @@ Status SnapshotCheck::on_record(std::uint16_t kind, std::span<const std::byte> r
             return frames_.refuse("the file has more applications than it declares");
         }
         groups_.emplace_back(group->data<"name">());
-        if (head_ && !head_->name.empty() && head_->name != groups_.back()) {
+        if (head_ && head_->name && head_->name != groups_.back()) {
             return frames_.refuse("it contradicts its head");
         }
     } else if (kind == SnapshotEnd::kId && groups_.size() != groups_declared_) {

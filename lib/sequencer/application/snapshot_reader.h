@@ -55,7 +55,7 @@ class SnapshotCheck {
     struct Head {
         /// A file of format version 1 has only the place. No file has its own length and checksum.
         KeptSnapshot snapshot;
-        std::string name;  ///< the application's; empty in format version 1
+        std::optional<std::string> name;  ///< the application's; format version 1 has none
     };
 
     /// Reads the next bytes of the file, in pieces of any length.

@@ -329,7 +329,8 @@ void FeedReader::check_timeouts(Instant now) {
         }
     } else if (!has_joined_ && (live_->image() != nullptr || silent > timing_.live_image())) {
         request_replay(now);
-    } else if (has_joined_ && now - live_progress_at_ > timing_.probe() && live_->has_overruns()) {
+    } else if (has_joined_ && now - live_progress_at_ > timing_.probe() &&
+               (is_behind_ || live_->has_overruns())) {
         is_probing_ = true;
         request_replay(now);
     }
@@ -340,7 +341,7 @@ bool FeedReader::is_replay_overdue(Instant now) const {
     if (!since) {
         return false;
     }
-    const bool has_more = live_->image() != nullptr && !has_joined_;
+    const bool has_more = is_behind_ || (live_->image() != nullptr && !has_joined_);
     const Duration timeout = replay_->has_started() ? timing_.stall(has_more, replay_->attempts())
                                                     : timing_.answer(replay_->attempts());
     return now - std::max(progress_at_, *since) > timeout;

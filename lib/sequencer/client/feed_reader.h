@@ -73,6 +73,9 @@ class FeedReader {
     /// Delivers up to `messages_max` messages. Returns how many.
     int poll(Instant now, const Handler& handler, int messages_max);
 
+    /// While this is set, the log is known to go on, and the reader soon leaves a member that has no more.
+    void set_behind(bool is_behind) { is_behind_ = is_behind; }
+
     /// The end of the last message that the handler accepted.
     [[nodiscard]] std::int64_t position() const { return position_; }
     /// Names what the reader has read up to position().
@@ -81,7 +84,7 @@ class FeedReader {
     [[nodiscard]] bool is_held() const { return guard_.is_holding(); }
     /// Says why the reader hands out nothing although the feed may be there, or is empty.
     [[nodiscard]] std::string why_held() const { return guard_.why_holding(); }
-    /// True if the reader follows the live feed and needs no replay.
+    /// True if the reader follows the live feed and needs no replay. That feed may be stale (EndCheck).
     [[nodiscard]] bool is_live() const {
         // A reader that only probes a quiet log stays live. Its own next message may be what ends the
         // silence.
@@ -140,6 +143,7 @@ class FeedReader {
     bool has_joined_ = false;      // the live image has the next frame, or will receive it
     bool is_probing_ = false;      // a replay checks whether the members are ahead of a silent live image
     bool has_passed_cut_ = false;  // the last message has begun the first term after a cut
+    bool is_behind_ = false;
     bool is_started_ = false;
     Instant progress_at_;       // when either stream last advanced
     Instant live_progress_at_;  // when the live image last advanced

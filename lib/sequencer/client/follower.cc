@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/looks.h"
 #include "base/plant.h"
+#include "cluster/end_schema.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/follower_core.h"
 #include "sequencer/order/keeping_schema.h"
@@ -67,7 +68,7 @@ int Follower::Core::poll(Instant now) {
 
 Instant Follower::Core::next_due(Instant now) const {
     const bool has_snapshot_work = chores_at_ == Instant{} || storing_;
-    Instant due = base::next_look(now, feed_ && feed_->is_live() && !has_snapshot_work);
+    Instant due = base::next_look(now, feed_ && feed_->is_live() && is_current_ && !has_snapshot_work);
     for (const Hosted& hosted : hosted_) {
         if (hosted.writer != nullptr) {
             due = earlier(due, hosted.writer->next_due(now));
@@ -109,7 +110,16 @@ int Follower::Core::read(Instant now) {
             return static_cast<bool>(applied);
         },
         kMessagesPerPoll);
-    is_at_end_ = feed_->is_live() && work < kMessagesPerPoll;
+    if (wait_.is_long() && has_connected_) [[unlikely]] {
+        is_current_ = false;
+        if (work > 0) {
+            ask_for_end();  // The member that has ended the silence may be far behind.
+        }
+    }
+    if (end_check_) [[unlikely]] {
+        check_end(now, work == 0);
+    }
+    is_at_end_ = is_current_ && feed_->is_live() && work < kMessagesPerPoll;
     const Instant read_at = work > 0 ? client_.now() : now;
     counters_->on_round(now, read_at, host_.index(), is_at_end_);
     wait_.on_round(read_at, work == 0);
@@ -127,6 +137,31 @@ int Follower::Core::read(Instant now) {
         host_.on_live();
     }
     return work;
+}
+
+void Follower::Core::ask_for_end() {
+    end_check_.emplace(*visitor_);
+    end_wait_ = {};
+}
+
+void Follower::Core::check_end(Instant now, bool is_idle) {
+    if (end_check_->poll(now, *feed_) && max_length_ != 0) {
+        if (!end_check_->is_confirmed() && !std::exchange(has_told_unconfirmed_, true)) {
+            report({ErrorCode::kGeneric, std::string(cluster::kEndUnconfirmed)});
+        }
+        end_check_.reset();
+        is_current_ = true;
+        return has_connected_ ? wait_.reset() : void();
+    }
+    // A replay that moves on is no wait.
+    end_wait_.on_round(now, !end_check_->is_answered() || (is_idle && feed_->is_live()));
+    if (has_connected_ && end_wait_.take_reminder()) {
+        report_wait(end_wait_.waited(), "it has read up to index " + std::to_string(host_.index()) +
+                                            ", but " + end_check_->why_waiting());
+        if (end_check_->is_answered()) {
+            end_check_.emplace(*visitor_);  // A restore may have cut that end off.
+        }
+    }
 }
 
 bool Follower::Core::prepare_message() {
@@ -156,16 +191,20 @@ void Follower::Core::watch_cluster() {
     } else if (!has_connected_ && max_length_ != 0 && unopened() == nullptr) {
         has_connected_ = true;
         wait_.reset();
-    } else if (has_connected_ && host_.index() == 0 && is_at_end_) {
-        wait_.reset();  // an order has no ticks before its first writer
+    } else if (has_connected_ && host_.index() == 0 && !end_check_ &&
+               wait_.waited() >= sequencer::FeedTiming::kTick) {
+        ask_for_end();  // an order has no ticks before its first writer
     } else if (!keeps_waiting && wait_.waited() >= timeout) {
         end({EndReason::kTimedOut,
             "gave up after " + std::to_string(timeout.ns / 1'000'000) + " ms: " + describe_wait()});
     } else if (keeps_waiting && wait_.take_reminder()) {
-        report({ErrorCode::kResourceTemporarilyUnavailable,
-            "waiting for the cluster for " + std::to_string(wait_.waited().ns / 1'000'000'000) +
-                " s: " + describe_wait()});
+        report_wait(wait_.waited(), describe_wait());
     }
+}
+
+void Follower::Core::report_wait(Duration waited, const std::string& why) const {
+    report({ErrorCode::kResourceTemporarilyUnavailable,
+        "waiting for the cluster for " + std::to_string(waited.ns / 1'000'000'000) + " s: " + why});
 }
 
 const ReplicaWriter* Follower::Core::unopened() const {
@@ -315,6 +354,7 @@ void Follower::Core::close() {
     taking_.reset();
     storing_.reset();
     hosted_.clear();
+    end_check_.reset();
     feed_.reset();
     bulk_visitor_.reset();
     visitor_.reset();

@@ -21,6 +21,7 @@
 #include "sequencer/application/rehearsal.h"
 #include "sequencer/client/attendant.h"
 #include "sequencer/client/cluster_wait.h"
+#include "sequencer/client/end_check.h"
 #include "sequencer/client/feed_reader.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/client/registration.h"
@@ -50,7 +51,7 @@ class Follower::Core {
 
     [[nodiscard]] std::uint64_t index() const { return host_.index(); }
     [[nodiscard]] bool is_live() const {
-        return !error_ && host_.is_live() && !wait_.is_long() && unopened() == nullptr;
+        return !error_ && host_.is_live() && is_current_ && !wait_.is_long() && unopened() == nullptr;
     }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     [[nodiscard]] EndReason end_reason() const { return end_reason_; }
@@ -112,6 +113,7 @@ class Follower::Core {
         bool is_from_zero = false;  ///< its state is known to begin with the order
         std::string origin{};
         std::int64_t offered_until = -1;  ///< the position of the members' newest snapshot when it began
+        sequencer::UnseenLog unseen{};
 
         sequencer::Place stored{};  ///< of its newest snapshot in the folder
         bool is_store_due = false;
@@ -191,12 +193,16 @@ class Follower::Core {
 
     // ---- follower.cc
     int read(Instant now);
+    /// Asks the leader where the order ends now.
+    [[gnu::cold]] void ask_for_end();
+    [[gnu::cold, gnu::noinline]] void check_end(Instant now, bool is_idle);
     /// Reads the log's length limit, which is known once the first message has arrived.
     void learn_max_length();
     /// Precedes the first message, and the next one after a change of rules. Returns false if that must wait.
     [[gnu::cold, gnu::noinline]] bool prepare_message();
     /// Handles timeouts and reminders after an idle poll, or while a writer has not opened.
     void watch_cluster();
+    void report_wait(Duration waited, const std::string& why) const;
     /// A writer that the order does not know yet, or null.
     [[nodiscard]] const sequencer::ReplicaWriter* unopened() const;
     /// Describes what the follower is waiting for, and what the operator should check.
@@ -251,6 +257,11 @@ class Follower::Core {
     bool is_prepared_ = false;  ///< see prepare_message()
     bool is_at_end_ = false;    ///< the last poll read everything that the feed had
     Instant chores_at_{};
+
+    std::optional<sequencer::EndCheck> end_check_;  ///< until the feed has reached that end
+    sequencer::ClusterWait end_wait_;
+    bool is_current_ = false;  ///< It has reached the order's end since its start and its last long wait.
+    bool has_told_unconfirmed_ = false;
 
     std::optional<sequencer::ReplicaStart> start_;  ///< of hosted_[started_]
     std::size_t started_ = 0;

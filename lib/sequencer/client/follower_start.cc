@@ -47,13 +47,13 @@ void Follower::Core::prepare(Instant now) {
     std::string name = options_.replica;
     for (Hosted& hosted : hosted_) {
         const std::string& group = hosted.replica->group();
-        if (group.empty() || group.size() > kSequencerNameMax ||
-            options_.replica.size() > kSequencerNameMax) {
+        hosted.is_answered = !sequencer::attends(options_, group);
+        if (hosted.is_answered ? has_folder() && group.size() > kSequencerNameMax
+                               : !sequencer::has_valid_names(options_, group)) {
             end({group.empty() ? EndReason::kInvalidOptions : EndReason::kTooLong,
                 "a source's name must have 1 to 255 characters, and a replica's name at most 255"});
         }
         name = group + (name.empty() ? "" : "/" + name);
-        hosted.is_answered = !sequencer::attends(options_);
         if (!hosted.is_answered) {
             hosted.attendant = std::make_unique<sequencer::Attendant>(*visitor_);
         }
@@ -119,6 +119,7 @@ void Follower::Core::on_started(Hosted& hosted, sequencer::ReplicaStart::Begun& 
     FULMAR_ASSERT(first_trace_.position == host_.position(), "the host begins where the feed does");
 
     hosted.origin = std::move(begun.origin);
+    hosted.unseen = begun.unseen;
     hosted.is_from_zero = begun.is_from_zero;
     if (options_.canary && begun.snapshot.index != 0) {
         // The outputs that wait in the snapshot are not this build's.
@@ -144,12 +145,13 @@ void Follower::Core::begin(Instant now) {
             .credentials = options_.sequencer.credentials,
             .visitor = &*visitor_},
         seed_);
+    ask_for_end();
     for (Hosted& hosted : hosted_) {
         if (options_.writes && hosted.replica->is_taking_over()) {
             hosted.switching.opens_late = true;
         } else if (options_.writes) {
             start_writing(hosted);
-        } else if (!options_.replica.empty() && !options_.canary) {
+        } else if (hosted.attendant != nullptr && !options_.replica.empty() && !options_.canary) {
             hosted.beacon = std::make_unique<sequencer::StandbyBeacon>(
                 client_, options_, *hosted.replica, visitor_->known());
         }

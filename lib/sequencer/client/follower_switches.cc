@@ -43,6 +43,10 @@ void Follower::Core::check_rules(Hosted& hosted) {
         end({EndReason::kMustRestart,
             "'" + replica.group() +
                 "' is handed over to this version, which must begin empty for that; start this replica again at once"});
+    } else if (hosted.unseen.has_switch_of(rules)) {
+        end({EndReason::kMustRestart,
+            "'" + replica.group() +
+                "' has had a switch that the leader did not know at this replica's start; start it again"});
     }
 }
 

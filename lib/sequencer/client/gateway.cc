@@ -5,6 +5,7 @@
 #include "base/looks.h"
 #include "base/plant.h"
 #include "fulmar/waiter.h"
+#include "sequencer/client/cluster_wait.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/gateway_core.h"
 
@@ -54,6 +55,7 @@ bool Gateway::Core::begin(Instant now) {
     if (has_feed) {
         writer_.set_max_length(sequencer::max_length_in_log(feed_->reader().term_length()));
         writer_.confirm();
+        read_at_ = now;
     }
     return has_feed;
 }
@@ -92,8 +94,11 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
     FULMAR_SIM_ASSERT(feed_ && counters_, "a gateway is polled only after it has opened");
     const int read = feed_->poll(now, handler, kMessagesPerPoll);
     work += read;
+    // A member that is cut off has a live feed too, but without ticks.
+    read_at_ = read > 0 ? now : read_at_;
     counters_->on_round(now, read > 0 ? client_.now() : now, feed_->inbox().handled(),
-        feed_->reader().is_live() && read < kMessagesPerPoll);
+        feed_->reader().is_live() && read < kMessagesPerPoll &&
+            now - read_at_ < sequencer::ClusterWait::kLong);
     if (feed_->error()) {
         writer_.end(*feed_->error());
     }

@@ -59,6 +59,7 @@ class Gateway::Core {
     std::optional<sequencer::GatewayStart> start_;
     std::optional<sequencer::GatewayFeed> feed_;
     std::optional<sequencer::ProcessCounters> counters_;
+    Instant read_at_{};  ///< when the feed last had a message
     Previous previous_;
 };
 

@@ -40,7 +40,8 @@ void Locator::ask() {
             .set<"needsDetails">(wanted_.needs_details ? std::uint8_t{1} : std::uint8_t{0});
     };
     using cluster_client::VisitTarget;
-    question_.ask(is_first ? VisitTarget::any() : VisitTarget::member(member_),
+    const std::int32_t member = is_first ? wanted_.member : member_;
+    question_.ask(member < 0 ? VisitTarget::any() : VisitTarget::member(member),
         cluster::encode_visit<Locate>(fill, sbe::encoded_length<Locate>));
 }
 
@@ -51,7 +52,7 @@ void Locator::on_result(const cluster_client::VisitResult& result) {
                                                   " has sent a malformed place: " + taken.error().message);
             is_done_ = true;
         }
-    } else if (member_ >= 0 && result.fault != cluster::VisitFault::kRefused) {
+    } else if ((member_ >= 0 || wanted_.member >= 0) && result.fault != cluster::VisitFault::kRefused) {
         start_over();  // The member has died or purged the place since the first page.
     } else if (Question::is_unsupported(result)) {
         located_.is_fallback = is_done_ = true;
@@ -100,7 +101,7 @@ Status Locator::take_page(const cluster_client::VisitResult& result) {
 
 void Locator::start_over() {
     located_ = {};
-    member_ = -1;
+    member_ = wanted_.member = -1;
 }
 
 }  // namespace fulmar::sequencer

@@ -42,6 +42,7 @@ class Locator {
         std::int64_t value = 0;     ///< an index, nanoseconds since 1970, or a position
         bool needs_details = true;  ///< a place without Located::has_details counts as gone
         bool needs_sources = true;  ///< if false, Located::order has no sources
+        std::int32_t member = -1;   ///< is asked first
     };
 
     /// The visitor outlives the locator.
@@ -63,7 +64,7 @@ class Locator {
     void start_over();
 
     Question question_;
-    const Wanted wanted_;
+    Wanted wanted_;
     Located located_;
     std::int32_t member_ = -1;  ///< has sent the first page, and is asked for the others
     bool is_done_ = false;

@@ -1,6 +1,7 @@
 /// What the cluster knows of an application, as the leader has told one of its replicas. threads: values.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -18,6 +19,22 @@ struct Registration {
     std::uint64_t withdrawn_at = 0;         ///< the order's index when an operator last withdrew one of them
     std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
     Rules rules{};
+};
+
+/// The log between the last change of rules that a starting replica was told of, and its snapshot. It has a
+/// change only if a deposed leader has answered the replica.
+struct UnseenLog {
+    std::int64_t after = 0;
+    std::int64_t before = 0;
+
+    [[nodiscard]] static UnseenLog between(const Rules& told, std::int64_t snapshot) {
+        return {told.changes().empty() ? 0 : told.changes().back().logged_at, snapshot};
+    }
+    [[nodiscard]] bool has_switch_of(const Rules& rules) const {
+        return std::ranges::any_of(rules.changes(), [this](const RuleChange& each) {
+            return each.is_switch() && after < each.logged_at && each.logged_at < before;
+        });
+    }
 };
 
 }  // namespace fulmar::sequencer

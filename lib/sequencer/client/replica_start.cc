@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "base/plant.h"
+
 namespace fulmar::sequencer {
 
 int ReplicaStart::poll(Instant now) {
@@ -27,6 +29,14 @@ int ReplicaStart::poll(Instant now) {
         case Stage::kFetch: return fetch(now);
         case Stage::kCheck: check(); break;
         case Stage::kLoad: load(); break;
+        case Stage::kFindEnd:
+            if (!end_->poll(now) &&
+                end_->waited() < std::min(ClusterWait::kLong, parts_.options.sequencer.connect_timeout / 2)) {
+                return 0;
+            }
+            locator_.emplace(parts_.visitor, Locator::Wanted{.by = LocateBy::kEnd, .member = end_->member()});
+            stage_ = Stage::kLocate;
+            break;
         case Stage::kLocate:
             if (!locator_->poll(now)) {
                 return 0;
@@ -47,9 +57,9 @@ void ReplicaStart::list_folder() {
         const auto head = read_head(file);
         if (!head) {
             reject({.file = file}, head.error().message);
-        } else if (head->name.empty() || head->name == parts_.replica.group()) {
-            files_.push_back({head->snapshot, file, !head->name.empty()});
-        } else if (file.size() == kSnapshotNameLength && refuse_foreign(file, head->name)) {
+        } else if (!head->name || head->name == parts_.replica.group()) {
+            files_.push_back({head->snapshot, file, head->name.has_value()});
+        } else if (file.size() == kSnapshotNameLength && refuse_foreign(file, *head->name)) {
             return;  // This replica's own snapshots would have such names, and would displace the file.
         }
     }
@@ -114,7 +124,19 @@ std::uint32_t ReplicaStart::version_at(std::int64_t position) const {
                : rules_.version_at(position).value_or(parts_.registration.active.value_or(build.oldest));
 }
 
+bool ReplicaStart::renew_rules() {
+    const Rules& present = parts_.registration.rules;
+    return !FULMAR_PLANTED(kRulesMixed) && std::exchange(rules_, present) != present;
+}
+
 void ReplicaStart::begin_load() {
+    // A fetch may outlast a switch or a skip, and this is the last moment at which the application is empty.
+    if (renew_rules() &&
+        (!why_inactive().empty() || !may_begin_with(candidate_.snapshot.version, begun_.snapshot))) {
+        stage_ = Stage::kChoose;
+        return;
+    }
+    begun_.unseen = UnseenLog::between(rules_, begun_.snapshot.position);
     parts_.replica.begin_under(rules_, version_at(begun_.snapshot.position), begun_.snapshot.position);
     offset_ = 0;
     load_.emplace(parts_.host, parts_.replica);
@@ -282,8 +304,10 @@ void ReplicaStart::begin_empty() {
                 "cluster upgrade` first, or leave out --start now");
         return;
     } else if (begins_now) {
-        locator_.emplace(parts_.visitor, Locator::Wanted{LocateBy::kEnd});
-    } else if (!attends(parts_.options) && !parts_.options.from_start) {
+        end_.emplace(parts_.visitor);
+        stage_ = Stage::kFindEnd;
+        return;
+    } else if (!attends(parts_.options, parts_.replica.group()) && !parts_.options.from_start) {
         locator_.emplace(parts_.visitor, Locator::Wanted{LocateBy::kOldest});
     } else {
         return finish_empty({}, {});
@@ -301,6 +325,10 @@ void ReplicaStart::on_located() {
         return;
     }
     Located& located = locator_->result();
+    if (renew_rules() || (end_ && located.end.position < end_->position())) {
+        stage_ = Stage::kChoose;
+        return;
+    }
     if (registration.application != 0) {
         return finish_empty(registration.first, std::move(located));
     }
@@ -313,6 +341,10 @@ void ReplicaStart::on_located() {
                                      "the end of the order; update them, or begin at the oldest index");
         return;
     }
+    if (end_ && !end_->is_answered()) {
+        report("'" + parts_.replica.group() + "' begins after index " + std::to_string(first.index) +
+               ", which may be long ago, since " + end_->why_waiting());
+    }
     if (!begins_now && first.index != 0) {
         report("'" + parts_.replica.group() + "' begins empty after index " + std::to_string(first.index) +
                ", because the log before it is purged; set FollowerOptions::registers to keep its state");
@@ -323,7 +355,7 @@ void ReplicaStart::on_located() {
 void ReplicaStart::finish_empty(const Place& first, Located located) {
     parts_.replica.begin_under(rules_, version_at(first.position), first.position);
     // A replica at level 1 may be asked for a snapshot after an upgrade.
-    if (attends(parts_.options) && !parts_.options.from_start) {
+    if (attends(parts_.options, parts_.replica.group()) && !parts_.options.from_start) {
         parts_.replica.note_empty_state();
     }
     begun_ = {.trace = located.trace,
@@ -373,6 +405,7 @@ std::string ReplicaStart::why_waiting() const {
     switch (stage_) {
         case Stage::kHistory: return history_->why_waiting();
         case Stage::kFetch: return download_->trouble();
+        case Stage::kFindEnd: return end_->why_waiting();
         case Stage::kLocate: return locator_->why_waiting();
         default: return "";
     }

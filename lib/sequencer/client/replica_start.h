@@ -8,6 +8,7 @@
 /// threads: one.  errors: error() is permanent.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -19,6 +20,7 @@
 #include "fulmar/sequencer.h"
 #include "sequencer/application/application_host.h"
 #include "sequencer/application/host_load.h"
+#include "sequencer/client/end_check.h"
 #include "sequencer/client/history_check.h"
 #include "sequencer/client/locator.h"
 #include "sequencer/client/snapshot_choice.h"
@@ -45,6 +47,7 @@ class ReplicaStart {
         std::shared_ptr<SnapshotFile> fetched{};  ///< its file, if it is from a member
         bool is_from_zero = false;                ///< the state is known to begin with the order
         std::string origin{};                     ///< for Follower::origin()
+        UnseenLog unseen{};
     };
 
     explicit ReplicaStart(const Parts& parts) : parts_(parts) {}
@@ -62,7 +65,8 @@ class ReplicaStart {
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
     /// The log is needed from here on. It is -1 while that is not known.
     [[nodiscard]] std::int64_t position() const {
-        return stage_ == Stage::kList || stage_ == Stage::kChoose || stage_ == Stage::kLocate
+        return stage_ == Stage::kList || stage_ == Stage::kChoose || stage_ == Stage::kFindEnd ||
+                       stage_ == Stage::kLocate
                    ? -1
                    : begun_.trace.position;
     }
@@ -74,7 +78,17 @@ class ReplicaStart {
     [[nodiscard]] std::string why_waiting() const;
 
   private:
-    enum class Stage : std::uint8_t { kList, kChoose, kHistory, kFetch, kCheck, kLoad, kLocate, kDone };
+    enum class Stage : std::uint8_t {
+        kList,
+        kChoose,
+        kHistory,
+        kFetch,
+        kCheck,
+        kLoad,
+        kFindEnd,
+        kLocate,
+        kDone
+    };
 
     static constexpr std::size_t kPieceLength = std::size_t{1} << 20;
     static constexpr Duration kChooseInterval = milliseconds(1);
@@ -89,6 +103,8 @@ class ReplicaStart {
     [[nodiscard]] std::string why_inactive() const;
     /// The version that the replica acts as at this position.
     [[nodiscard]] std::uint32_t version_at(std::int64_t position) const;
+    /// Takes the rules of the leader's last answer. Returns whether they have changed.
+    [[nodiscard]] bool renew_rules();
     void begin_load();
     void on_history();
     int fetch(Instant now);
@@ -114,13 +130,14 @@ class ReplicaStart {
     std::vector<SnapshotCandidate> files_;
     std::vector<SnapshotCandidate> rejected_;
     SnapshotCandidate candidate_;
-    Rules rules_;  // as they were when the candidate was chosen
+    Rules rules_;  // those under which the candidate is usable
     std::string awaited_;
     Instant choose_at_{};
     std::optional<HistoryCheck> history_;
     std::optional<SnapshotDownload> download_;
     std::optional<SnapshotCheck> check_;
     std::optional<HostLoad> load_;
+    std::optional<EndCheck> end_;
     std::optional<Locator> locator_;
     std::shared_ptr<SnapshotFile> file_;
     std::uint64_t offset_ = 0;
@@ -133,9 +150,15 @@ class ReplicaStart {
 inline constexpr std::string_view kRetireAdvice =
     "; to let the application begin empty instead, run `fulmar sequencer retire` with its name";
 
-/// Whether the follower tells the leader of its applications. Only an observer may do without that.
-[[nodiscard]] inline bool attends(const FollowerOptions& options) {
-    return options.writes || !options.replica.empty() || options.registers;
+[[nodiscard]] inline bool has_valid_names(const FollowerOptions& options, std::string_view group) {
+    return !group.empty() && std::max(group.size(), options.replica.size()) <= kSequencerNameMax;
+}
+
+/// Whether the follower tells the leader of this application. Only one that does not write may do without
+/// that.
+[[nodiscard]] inline bool attends(const FollowerOptions& options, std::string_view group) {
+    return options.writes || options.registers || options.canary ||
+           (!options.replica.empty() && has_valid_names(options, group));
 }
 
 }  // namespace fulmar::sequencer

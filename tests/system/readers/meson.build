@@ -1,7 +1,7 @@
 # Gateways and replicas that are slow, early, or far from the members.
 readers_peer = executable('readers_peer', 'peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 system_env.set('READERS_PEER', readers_peer.full_path())
-foreach name : ['limits', 'waiting']
+foreach name : ['limits', 'present', 'waiting']
     test('system readers ' + name, system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, readers_peer],
         suite: name == 'waiting' ? ['system', 'patient'] : ['system'], timeout: 600, is_parallel: name == 'waiting')

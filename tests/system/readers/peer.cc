@@ -4,7 +4,7 @@
 // bytes, `max` with the limit, `sleep MS` after that time, and `record N` makes its snapshots hold a record
 // of N bytes. The variable LOAD_MS says how long a snapshot takes to load. `ask FLAGS` sends such messages
 // one after another, and prints each answer. `stall FLAGS` stands still in a gateway's handler while another
-// gateway overwrites the feed.
+// gateway overwrites the feed. `observe FLAGS` runs the application without any name until it is live.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -185,6 +185,36 @@ int gateway(std::string_view role, int argc, char** argv) {
     return stall(*client, **opened, *Gateway::open(*client, options).value());
 }
 
+int run_observer(int argc, char** argv) {
+    ClientOptions driver;
+    FollowerOptions options;
+    std::string start;
+    CommandLine command("An observer for tests.");
+    command.add("--dir", driver.dir, "The driver's directory");
+    command.require("--members", options.sequencer.members, "0=host:port,1=host:port,...");
+    command.add("--snapshots", options.snapshots, "Its folder");
+    command.add("--start", start, "now, or nothing");
+    command.parse(argc, argv);
+    stop_on_signal();
+    options.writes = false;
+    options.waits_for_cluster = true;
+    options.start = start == "now" ? FirstIndex::kNow : FirstIndex::kOldest;
+    options.sequencer.on_error = [](const Error& error) { (void)failed(error); };
+    const auto client = Client::connect(std::move(driver)).value();
+    Obedient application;
+    const auto follower = Follower::join(*client, options).value();
+    follower->add("", 1, application);
+    while (running && !follower->is_live()) {
+        pause_ms(follower->poll(client->now()) > 0 ? 0 : 1);
+        if (const auto& error = follower->error()) {
+            return failed(*error);
+        }
+    }
+    say("reached " + std::to_string(follower->index()) + " from " + std::string(follower->origin("")));
+    follower->close();
+    return 0;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -193,9 +223,12 @@ int main(int argc, char** argv) {
         Obedient application;
         return follow("obedient", 1, application, argc - 1, argv + 1);
     }
+    if (role == "observe") {
+        return run_observer(argc - 1, argv + 1);
+    }
     if (role == "ask" || role == "stall") {
         return gateway(role, argc - 1, argv + 1);
     }
-    std::fprintf(stderr, "usage: readers_peer replica|ask|stall --help\n");
+    std::fprintf(stderr, "usage: readers_peer replica|observe|ask|stall --help\n");
     return 2;
 }

@@ -1,0 +1,28 @@
+/// The visit that asks the leader where the log ends (lib/decisions/0078). threads: values.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "cluster/visit_schema.h"
+
+namespace fulmar::cluster {
+
+/// Is answered by an EndConfirmed, after a quorum has confirmed that the member still leads.
+struct ConfirmEnd : sbe::Message<VisitSchema, "ConfirmEnd", 20> {};
+
+/// Everything that was committed before the request lies before `position`, where a message of `term` ends.
+struct EndConfirmed : sbe::Message<VisitSchema, "EndConfirmed", 21, sbe::Field<"position", 1, std::int64_t>,
+                          sbe::Field<"term", 2, std::int64_t>> {};
+
+[[nodiscard]] inline std::vector<std::byte> end_request() {
+    return encode_visit<ConfirmEnd>([](auto&) {}, sbe::encoded_length<ConfirmEnd>);
+}
+
+/// What a reader says if the leader does not know the request.
+inline constexpr std::string_view kEndUnconfirmed =
+    "members of an older version cannot confirm where the log ends, so there may be later messages: upgrade them";
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,94 @@
+// Rules that change between the choice of a snapshot and its load.
+#include "sequencer/client/replica_start.h"
+
+#include "scripted_sequencer.h"
+#include "sequencer/application/host_snapshot.h"
+#include "tests/sim/snapshot_shelf.h"
+#include "tests/unit/sequencer/order_log.h"
+
+using namespace fulmar;
+using namespace fulmar::sequencer;
+
+namespace {
+
+struct SinceFirstVersion final : Application {
+    int records = 0;
+
+    void on_message(const Sequenced&, Turn&) override {}
+    bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
+        writer.write(bytes_of(records));
+        return true;
+    }
+    Status load_snapshot(std::span<const std::byte>, std::uint32_t) override {
+        ++records;
+        return Done{};
+    }
+    [[nodiscard]] std::uint64_t state_hash() const override { return 1; }
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { return 1; }
+};
+
+/// A replica that has chosen a snapshot of version 1 at position 64, and waits for the check of its history.
+struct Starting {
+    explicit Starting(std::uint32_t newest) : replica(host.add("engine", newest, application)) {
+        SinceFirstVersion earlier;
+        ApplicationHost writer;
+        (void)writer.add("engine", 1, earlier);
+        REQUIRE(writer.apply(fulmar::sequencer::test::OrderLog().open("gate"), 64));
+        auto& file = files.stored[snapshot_name(1, "")] = std::make_shared<sim::SnapshotShelf::File>();
+        for (HostSnapshot snapshot(writer); !snapshot.step(file->bytes).value();) {
+        }
+        run_until([this] { return start.position() == 64; });
+    }
+
+    void run_until(const std::function<bool()>& is_done) {
+        for (const Instant end = stage.now() + seconds(10); !is_done(); stage.run(milliseconds(1))) {
+            (void)start.poll(stage.now());
+            REQUIRE(stage.now() < end);
+        }
+    }
+    void switch_to_second(ChangeKind kind) {
+        registration.rules.apply({kind, 1, 2, 5, 640, 640});
+        registration.active = 2;
+        run_until([this] { return start.is_done() || start.is_waiting(); });
+    }
+
+    fulmar::sequencer::test::Stage stage;
+    cluster_client::Visitor visitor{
+        *stage.client, {.members = std::string(cluster_client::test::kEndpoints),
+                           .channel = std::string(cluster_client::test::kEgressChannel)}};
+    FollowerOptions options;
+    SinceFirstVersion application;
+    ApplicationHost host;
+    Replica& replica;
+    Registration registration{.application = 1, .active = 1};
+    sim::SnapshotShelf::Files files;
+    sim::SnapshotShelf shelf{files};
+    ReplicaStart start{{options, host, replica, registration, &shelf, visitor, visitor}};
+};
+
+}  // namespace
+
+TEST_CASE("replica start: it replays as the old version what precedes a switch during its start") {
+    Starting both(2);
+    both.switch_to_second(ChangeKind::kInPlace);
+    CHECK(both.application.records == 1);
+    CHECK(both.replica.version() == 1);
+    CHECK_FALSE(both.start.begun().unseen.has_switch_of(both.registration.rules));
+}
+
+TEST_CASE("replica start: it stays empty if a switch makes its snapshot useless") {
+    for (const auto& [newest, kind] :
+        {std::pair(1U, ChangeKind::kInPlace), std::pair(2U, ChangeKind::kDone)}) {
+        Starting starting(newest);
+        starting.switch_to_second(kind);
+        CHECK(starting.start.is_waiting());
+        CHECK(starting.application.records == 0);
+    }
+}
+
+TEST_CASE("replica start: it notices a switch before its snapshot that a deposed leader did not know") {
+    Starting both(2);
+    both.run_until([&] { return both.start.is_done(); });
+    both.registration.rules.apply({ChangeKind::kInPlace, 1, 2, 0, 32, 32});
+    CHECK(both.start.begun().unseen.has_switch_of(both.registration.rules));
+}
