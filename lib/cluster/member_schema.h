@@ -23,9 +23,10 @@ enum class ProtocolVersion : std::uint16_t {
     kHistory = 4,     ///< and their levels and histories (level_schema.h), and a layer's messages
     kFast = 5,        ///< and a leader's successor, heartbeats that pledge, and no MAC without a key
     kSettings = 6,    ///< and the settings that must agree (settings_schema.h)
+    kCalls = 7,       ///< and calls to members that do not answer (call_schema.h)
 };
 /// Of this build.
-inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kSettings;
+inline constexpr ProtocolVersion kOwnProtocol = ProtocolVersion::kCalls;
 
 struct MemberSchema : sbe::Schema<"fulmar.cluster.members", 7100, 1,
                           sbe::Description<"What members of a cluster say to each other.">> {

@@ -87,6 +87,7 @@ enum class VisitStep : std::uint8_t {
     kTicket = 4,       ///< to a VisitLogin; bytes: the ticket
     kRejected = 5,     ///< to a VisitLogin; bytes: the reason as text
     kMembers = 6,  ///< before an answer, when the members have changed; bytes: a MembersNow (seat_schema.h)
+    kHistory = 7,  ///< before the first answer, and that to each VisitHello; bytes: a HistoryNotice
 };
 
 /// step: a VisitStep. fault: a VisitFault. leaderId is -1 if the member knows no leader. leader is the

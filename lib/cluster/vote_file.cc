@@ -6,6 +6,7 @@
 #include "archive/checksum.h"
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "cluster/export_advice.h"
 
 namespace fulmar::cluster {
 
@@ -110,7 +111,8 @@ void VoteFileOpening::conclude() {
         bytes.size() > kVoteSlotSpacing ? decode_promise(bytes.subspan(kVoteSlotSpacing)) : std::nullopt;
     if (!first && !second) {
         return fail({ErrorCode::kGeneric, std::string(kVoteFileName) +
-                                              " is damaged: this member has lost its record of votes; "
+                                              " is damaged: this member has lost its record of votes; " +
+                                              export_first() +
                                               "empty its directory and take it in again with `fulmar "
                                               "cluster replace`"});
     }

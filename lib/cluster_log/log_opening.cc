@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "cluster/export_advice.h"
 #include "wire/frame.h"
 
 namespace fulmar::cluster {
@@ -13,8 +14,10 @@ namespace {
 /// Frames looked at in one poll.
 constexpr int kFramesPerPoll = 4096;
 
-constexpr const char* kTakeInAgain =
-    ": empty the member's directory and take it in again with `fulmar cluster replace`";
+std::string take_in_again() {
+    return ": " + export_first() +
+           "empty the member's directory and take it in again with `fulmar cluster replace`";
+}
 
 }  // namespace
 
@@ -108,7 +111,7 @@ void LogOpening::on_replayed() {
     const auto replay = std::exchange(replay_, nullptr);
     if (replay->is_damaged()) {
         return fail({ErrorCode::kGeneric,
-            "the cluster's log is damaged: " + replay->error()->message + kTakeInAgain +
+            "the cluster's log is damaged: " + replay->error()->message + take_in_again() +
                 "; if no member has a sound log, keep the directory, and see \"A member's directory\" in deployment.md"});
     }
     if (replay->error()) {
@@ -160,7 +163,7 @@ Status LogOpening::make_recording(archive::Catalog& catalog) const {
     if (const raft::Term term = vote_.promise().state.term; term > 0) {
         return fulmar::fail(ErrorCode::kGeneric, "this member has taken part in term " +
                                                      std::to_string(term) + ", and its log is gone" +
-                                                     kTakeInAgain);
+                                                     take_in_again());
     }
     const LogOptions& options = subject_.options;
     const auto id = catalog.add({.start_timestamp = subject_.epoch_ms,
@@ -183,12 +186,13 @@ Status LogOpening::make_recording(archive::Catalog& catalog) const {
 
 Status LogOpening::check(const archive::Recording& recording) {
     if (recording.state != archive::RecordingState::kValid) {
-        return fulmar::fail(ErrorCode::kGeneric, std::string("the cluster's log was deleted") + kTakeInAgain);
+        return fulmar::fail(
+            ErrorCode::kGeneric, std::string("the cluster's log was deleted") + take_in_again());
     }
     for (const archive::DamagedRecording& damaged : start_up_.damaged()) {
         if (damaged.id == recording.id) {
             return fulmar::fail(
-                ErrorCode::kGeneric, "the cluster's log is damaged: " + damaged.why + kTakeInAgain);
+                ErrorCode::kGeneric, "the cluster's log is damaged: " + damaged.why + take_in_again());
         }
     }
     const LogOptions& options = subject_.options;
@@ -208,7 +212,8 @@ Status LogOpening::check(const archive::Recording& recording) {
         // Earlier versions stored such a value. No driver publishes with it, so setting it back cannot help.
         return fulmar::fail(ErrorCode::kGeneric,
             "the cluster's log was made with an mtu of " + std::to_string(shape->mtu) +
-                ", which cannot work because it is no multiple of 32: empty the member's directory and start again");
+                ", which cannot work because it is no multiple of 32: " + export_first() +
+                "empty the member's directory and start again");
     }
     if (shape->mtu != options.mtu) {
         return differs("mtu", shape->mtu, options.mtu);
@@ -218,11 +223,11 @@ Status LogOpening::check(const archive::Recording& recording) {
     }
     lacks_begin_ = subject_.begin.position < recording.start_position;
     if (lacks_begin_) {
-        return fulmar::fail(ErrorCode::kGeneric, "the cluster's log begins at position " +
-                                                     std::to_string(recording.start_position) +
-                                                     ", and what the member has of it "
-                                                     "ends at " +
-                                                     std::to_string(subject_.begin.position) + kTakeInAgain);
+        return fulmar::fail(ErrorCode::kGeneric,
+            "the cluster's log begins at position " + std::to_string(recording.start_position) +
+                ", and what the member has of it "
+                "ends at " +
+                std::to_string(subject_.begin.position) + take_in_again());
     }
     return Done{};
 }
@@ -250,7 +255,7 @@ bool LogOpening::scan_next() {
     if (frame.is_padding) {
         scan_.skip_padding(frame.length);
     } else if (const Status status = scan_.take(frame.bytes); !status) {
-        fail({status.error().code, status.error().message + kTakeInAgain});
+        fail({status.error().code, status.error().message + take_in_again()});
         return false;
     } else {
         history_.take(frame.bytes, scan_.position());

@@ -36,6 +36,11 @@ void AddressBook::note(const Seat& seat) {
     }
 }
 
+void AddressBook::announce(const Seat& seat, Instant now) {
+    note(seat);
+    entries_.at(seat.id).announced_until = now + kAnnouncedFor;
+}
+
 const Seat* AddressBook::find(raft::MemberId member) const {
     const auto found = entries_.find(member);
     return found == entries_.end() ? nullptr : &found->second.seat;
@@ -62,8 +67,7 @@ bool AddressBook::on_message(const Direction& way, std::span<const std::byte> me
     // A leader knows better, and a member that was removed goes on announcing its last membership.
     const raft::Node& node = parts_.node;
     if (!node.hears_leader() || way.from == node.leader()) {
-        note(*seat);
-        entries_.at(seat->id).announced_until = now + kAnnouncedFor;
+        announce(*seat, now);
     }
     return true;
 }

@@ -40,6 +40,8 @@ class AddressBook {
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Instant now);
     /// Keeps the seat's address, unless a later one is known.
     void note(const Seat& seat);
+    /// Uses this address for the next moments, whatever the membership says. The seat has an address.
+    void announce(const Seat& seat, Instant now);
     /// Returns the last seat with an address, or null.
     [[nodiscard]] const Seat* find(raft::MemberId member) const;
     [[nodiscard]] MemberAddress address_of(const Seat& seat) const;

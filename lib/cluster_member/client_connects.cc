@@ -8,6 +8,8 @@ namespace {
 
 /// Long enough for an official client's whole attempt.
 constexpr Duration kConnectPatience = seconds(5);
+/// A client that is turned away asks the next member at once, which may turn it away too.
+constexpr Duration kTurnAwayAfter = milliseconds(100);
 constexpr std::int32_t kMajorShift = 16;
 constexpr std::size_t kPrincipalMax = 4096;
 constexpr std::size_t kChannelMax = 4096;
@@ -135,6 +137,13 @@ bool ClientConnects::open(Pending& pending) {
 int ClientConnects::advance(Pending& pending, Instant now, const Leadership& leadership) {
     if (!pending.egress->is_connected() || leadership.leader == raft::kNobody) {
         return 0;
+    }
+    if (!refusal_.empty() && pending.state == State::kNew) {
+        const bool is_due = now >= pending.deadline - kConnectPatience + kTurnAwayAfter;
+        if (is_due) {
+            answer(pending, leadership, EventCode::kClosed, std::string(refusal_));
+        }
+        return is_due ? 1 : 0;
     }
     if (!leadership.is_ours) {
         if (leadership.leader == options_.id || pending.state == State::kAnswered) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/client_messages.h"
@@ -39,6 +40,8 @@ class ClientConnects {
     void on_request(const sbe::Decoder<SessionConnectRequest>& request, Instant now);
     void on_challenge_response(const sbe::Decoder<ChallengeResponse>& response, Instant now);
 
+    /// See ClientService::turn_away().
+    void turn_away(std::string_view why) { refusal_ = why; }
     /// Who leads has changed: what was put into the log may not be there.
     void on_leadership();
     /// `open_sessions` have one already; `next_id` is free for the next.
@@ -79,6 +82,7 @@ class ClientConnects {
     Client& client_;
     LogAppender& log_;
     std::vector<std::unique_ptr<Pending>> pending_;
+    std::string_view refusal_;
     std::int64_t authentications_ = 0;
     SessionId next_session_id_ = 1;
     std::size_t sessions_ = 0;  // open, or put into the log to be so

@@ -37,6 +37,14 @@ class ClientService {
         leadership_ = leadership;
     }
 
+    /// Ends all sessions and opens none, unless `why` is empty. The text outlives this object.
+    void turn_away(std::string_view why) {
+        connects_.turn_away(why);
+        if (!why.empty() && leadership_.is_ours) {
+            sessions_.end_all(why);
+        }
+    }
+
     /// Moves messages, and returns the work done.
     int poll(Instant now);
     /// Returns when a service's timer or the ingress needs a poll.

@@ -107,17 +107,27 @@ void ClientSessions::open(const SessionTable::Session& session, std::unique_ptr<
 }
 
 void ClientSessions::tell_open(SessionId id, Session& session) {
-    session.egress->post<SessionEvent>([&](auto& event) {
-        event.template set<"clusterSessionId">(id)
-            .template set<"correlationId">(session.correlation_id)
-            .template set<"leadershipTermId">(term_)
-            .template set<"leaderMemberId">(options_.id)
-            .template set<"code">(EventCode::kOk)
-            .template set<"version">(kClientProtocolVersion)
-            .template set<"leaderHeartbeatTimeoutNs">(options_.announced_leader_timeout.ns);
-        event.template data<"detail">(
-            std::string(session_detail::kCommandMax) + std::to_string(log_.payload_max()));
-    });
+    session.egress->post<SessionEvent>(
+        [&](auto& event) {
+            event.template set<"clusterSessionId">(id)
+                .template set<"correlationId">(session.correlation_id)
+                .template set<"leadershipTermId">(term_)
+                .template set<"leaderMemberId">(options_.id)
+                .template set<"code">(EventCode::kOk)
+                .template set<"version">(kClientProtocolVersion)
+                .template set<"leaderHeartbeatTimeoutNs">(options_.announced_leader_timeout.ns);
+            event.template data<"detail">(
+                std::string(session_detail::kCommandMax) + std::to_string(log_.payload_max()));
+        },
+        make_notice_ ? make_notice_() : std::vector<std::byte>());
+}
+
+void ClientSessions::end_all(std::string_view detail) {
+    for (const SessionId id : checked_) {
+        if (Session* session = find(id); session != nullptr && !session->is_ending) {
+            end(*session, CloseReason::kServiceAction, std::string(detail));
+        }
+    }
 }
 
 void ClientSessions::close(SessionId id, CloseReason why) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -45,6 +46,9 @@ class ClientSessions {
     ClientSessions(const MemberOptions& options, Client& client, LogAppender& log)
         : options_(options), client_(client), log_(log) {}
 
+    /// `make` returns the HistoryNotice that each new session gets, or no bytes.
+    void set_notice(std::function<std::vector<std::byte>()> make) { make_notice_ = std::move(make); }
+
     /// This member may be elected soon. It opens streams to the first few clients, which prepare() takes
     /// over.
     void open_spare_streams(const SessionTable& open);
@@ -80,6 +84,7 @@ class ClientSessions {
         session.detail = std::move(detail);
         make_due(session);
     }
+    void end_all(std::string_view detail);
     /// It has missed who leads.
     void tell_again(Session& session) {
         session.is_told = false;
@@ -127,6 +132,7 @@ class ClientSessions {
     Client& client_;
     LogAppender& log_;
     std::string endpoints_;  // of the members, as they were when this one began to lead
+    std::function<std::vector<std::byte>()> make_notice_;
     raft::Term term_ = 0;
     std::unordered_map<SessionId, Session> sessions_;
     std::unordered_map<SessionId, std::unique_ptr<Egress>> spare_;

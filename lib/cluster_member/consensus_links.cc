@@ -124,7 +124,8 @@ void ConsensusLinks::take(std::span<const std::byte> datagram, Instant now, Cons
     const auto claimed = MemberAuth::claimed_sender(datagram);
     Link* link = claimed ? find(*claimed) : nullptr;
     if (link == nullptr) {
-        counts_.refused += (claimed && unused_.contains(*claimed)) || backups_.take(datagram, now) ? 0 : 1;
+        const bool is_known = claimed ? unused_.contains(*claimed) : handler.on_unsealed(datagram);
+        counts_.refused += is_known || backups_.take(datagram, now) ? 0 : 1;
         return;
     }
     const Opened opened = link->auth.open(datagram);
@@ -174,6 +175,12 @@ void ConsensusLinks::send(const raft::Message& message) {
     raft::Message plain = message;
     std::get<raft::Heartbeat>(plain.body).pledged = 0;
     put(plain);
+}
+
+void ConsensusLinks::send_unsealed(raft::MemberId to, std::span<const std::byte> datagram) {
+    if (Link* link = find(to); link != nullptr && link->publication != nullptr) {
+        (void)link->publication->offer(datagram);
+    }
 }
 
 void ConsensusLinks::seal_and_offer(Link& link, std::size_t length) {

@@ -40,6 +40,8 @@ class ConsensusHandler {
     virtual void on_catchup(raft::MemberId from, const sbe::Decoder<SnapshotRequest>& request) = 0;
     /// A message of ComparisonMessages. False: it is none.
     [[nodiscard]] virtual bool on_comparison(const Direction& way, std::span<const std::byte> message) = 0;
+    /// A datagram outside any session, which nothing has checked. Returns false if it is refused.
+    [[nodiscard]] virtual bool on_unsealed(std::span<const std::byte> /*datagram*/) { return false; }
 
   protected:
     ~ConsensusHandler() = default;
@@ -83,6 +85,9 @@ class ConsensusLinks {
             seal_and_offer(*link, bytes->size());
         }
     }
+
+    /// Sends a datagram that vouches for itself, and so needs no session.
+    void send_unsealed(raft::MemberId to, std::span<const std::byte> datagram);
 
     /// Whether a message to this member would go out now.
     [[nodiscard]] bool is_connected(raft::MemberId to) const;

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "cluster/export_advice.h"
 #include "fulmar/sbe/dispatch.h"
 #include "raft/given_up_disks.h"
 
@@ -51,7 +52,8 @@ bool FormerMembers::hears(raft::MemberId member, const raft::DiskId& disk) {
     if (refused_[member] != disk && options_.on_error) {
         options_.on_error({ErrorCode::kGeneric,
             "member " + std::to_string(member) +
-                " came back with a disk that was given up, and is refused: empty its directory, and take it in "
+                " came back with a disk that was given up, and is refused: " + export_first() +
+                "empty its directory, and take it in "
                 "with `fulmar cluster replace " +
                 std::to_string(member) + "`"});
     }
@@ -61,25 +63,16 @@ bool FormerMembers::hears(raft::MemberId member, const raft::DiskId& disk) {
 }
 
 void FormerMembers::on(raft::MemberId from, const sbe::Decoder<OwnDisk>& own) {
-    disks_[from] = disk_in(own);
+    if (std::exchange(disks_[from], disk_in(own)) != disk_in(own)) {
+        refused_by_.erase(from);
+    }
     (void)hears(from, disk_in(own));
 }
 
 void FormerMembers::on(raft::MemberId from, const sbe::Decoder<DiskGivenUp>& given_up) {
-    if (disk_in(given_up) != node_.disk() || error_) {
-        return;
-    }
-    const std::string who = "member " + std::to_string(from) + " has gone on without this member's disk, ";
-    if (node_.leader() == raft::kNobody || node_.leader() == from) {
-        error_ = {ErrorCode::kGeneric,
-            who +
-                "which an operator gave up: empty this member's directory, start it, and "
-                "take it in with `fulmar cluster replace " +
-                std::to_string(options_.id) + "`"};
-    } else if (options_.on_error) {
-        options_.on_error({ErrorCode::kGeneric,
-            who + "and this member still has a leader: two clusters are running; stop one of them, and "
-                  "empty its members' directories"});
+    if (disk_in(given_up) == node_.disk()) {
+        refused_by_.insert(from);
+        refusal_ = from;
     }
 }
 

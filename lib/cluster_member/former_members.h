@@ -1,17 +1,17 @@
-/// Keeps out members that come back with a disk that was given up (raft/given_up_disks.h), and ends this
-/// one if it is such a member.
+/// Keeps out members that come back with a disk that was given up (raft/given_up_disks.h), and learns
+/// whether this one is such a member.
 ///
 /// Members say their disks when a session begins, so that one that comes back is refused before it asks for a
-/// vote. What it says counts for nothing. A member that is told that its disk was given up ends, unless it
-/// has a leader that did not say so: then two clusters run, and which of them should is for an operator to
-/// decide.
+/// vote. What it says counts for nothing. Supersession decides what becomes of a member that is refused.
 ///
-/// threads: the member's.  errors: error(), which stays.
+/// threads: the member's.
 #pragma once
 
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
+#include <utility>
 
 #include "cluster/recovery_schema.h"
 #include "cluster_member/consensus_links.h"
@@ -41,7 +41,12 @@ class FormerMembers {
         return found == disks_.end() ? std::nullopt : std::optional(found->second);
     }
 
-    [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    /// Whether that member has said that this one's disk was given up.
+    [[nodiscard]] bool is_refused_by(raft::MemberId member) const { return refused_by_.contains(member); }
+    /// Returns a member that has said so since the last call.
+    [[nodiscard]] std::optional<raft::MemberId> take_refusal() {
+        return std::exchange(refusal_, std::nullopt);
+    }
 
   private:
     void on(raft::MemberId from, const sbe::Decoder<OwnDisk>& own);
@@ -52,7 +57,8 @@ class FormerMembers {
     ConsensusLinks& links_;
     std::map<raft::MemberId, raft::DiskId> refused_;
     std::map<raft::MemberId, raft::DiskId> disks_;
-    std::optional<Error> error_;
+    std::set<raft::MemberId> refused_by_;
+    std::optional<raft::MemberId> refusal_;
 };
 
 }  // namespace fulmar::cluster

@@ -123,6 +123,8 @@ void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
     own(type::kRingMissing, "Cluster ring missing", health.lacks_ring ? 1 : 0);
     own(type::kVoters, "Cluster voters", health.voters);
     own(type::kLeavingVoter, "Cluster leaving voter", health.leaving);
+    own(type::kSuperseded, "Cluster superseded", health.is_superseded ? 1 : 0);
+    own(type::kMayFoundAlone, "Cluster may found alone", health.may_found_alone ? 1 : 0);
     set_backups(health.backups);
     set_peers(health.peers);
     set_histogram(type::kCommitTimeBucket, type::kCommitTimeSum, "Cluster commit times", commit_times_);

@@ -45,6 +45,8 @@ class HealthWatch {
     void on_failed_query(const Error& error);
     void set_lost_clients(bool has_lost);
     void set_lacks_ring(bool lacks) { health_.lacks_ring = lacks; }
+    void set_superseded(bool is_superseded) { health_.is_superseded = is_superseded; }
+    void set_may_found_alone(bool may) { health_.may_found_alone = may; }
     /// See PeerHistories::is_left_behind().
     void set_left_behind(bool is_left_behind) { is_left_behind_ = is_left_behind; }
     /// See PeerSettings::was_removed().

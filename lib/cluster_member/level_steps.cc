@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/bytes.h"
+#include "cluster/export_advice.h"
 #include "cluster/level_schema.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/consensus_links.h"
@@ -137,9 +138,8 @@ Status LevelSteps::upgrade() {
 Status LevelSteps::check_newcomer(raft::MemberId member) const {
     const std::string name = "member " + std::to_string(member);
     if (!parts_.peers.hears(member)) {
-        return fail(ErrorCode::kGeneric,
-            name +
-                " has the directory of another cluster or history: start it with an empty directory first");
+        return fail(ErrorCode::kGeneric, name + " has the directory of another cluster or history: " +
+                                             export_first() + "start it with an empty directory");
     }
     const Level level = parts_.state.history().level;
     if (level_known_by(member).value_or(level) < level) {

@@ -101,6 +101,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       health_({options_, *ports.clock, storage_, links_, node_, former_, state_, snapshots_}),
       histories_({options_, links_, former_, state_}, opening.log().history().lineage()),
       book_({options_, node_, links_, state_, health_.health()}, opening.log().history().seats()),
+      founding_({options_, node_, links_, histories_, book_}),
       visits_(options_, client_, init.draw, [this](Visit& visit) { on_visit(visit); }),
       cluster_requests_({options_, storage_, node_, *log_, state_, snapshots_, health_}),
       levels_({options_, node_, links_, histories_, state_, appender_}, derive(init.draw, "history")),
@@ -115,11 +116,17 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
                        visits_.tickets(), seed_of(derive(init.draw, "layer"))})
                  : nullptr),
       membership_({options_, node_, state_, health_.health(), appender_}),
+      supersession_({options_, node_, state_, former_, histories_, founding_, membership_, appender_}),
       seats_({options_, node_, state_, health_.health(), former_, histories_, levels_, comparison_, book_,
           membership_}),
       desk_(client_, {options_, links_, clients_.leadership(), layer_.get()}),
       counters_(options_, client_),
       health_counters_(options_, client_) {
+    const auto notice = [this] {
+        return histories_.notice(is_serving() || health().has_leader, supersession_.is_superseded(), now_);
+    };
+    visits_.set_notice(notice);
+    clients_.sessions().set_notice(notice);
     if (layer_) {
         state_.install(*layer_);
         clients_.ingress().install(*layer_);
@@ -167,7 +174,10 @@ int Member::move_messages_with_chores() {
     streams_.watch_disk();
     work += take_log(true);
     work += votes_.poll();
-    node_.tick(now_);
+    watch_other_clusters();
+    if (!founding_.is_barred()) {
+        node_.tick(now_);
+    }
     if (layer_) {
         (void)node_.settle_commit();
         work += serve_readers();
@@ -241,6 +251,8 @@ int Member::do_chores_after_messages() {
 void Member::watch_health() {
     if (health_.poll(now_)) {
         watch_members();
+        founding_.poll(now_);
+        health_.set_may_found_alone(founding_.may_found_alone());
         health_.set_left_behind(histories_.is_left_behind());
         health_.set_removed(comparison_.settings().was_removed());
         health_.set_lacks_ring(log_->lacks_ring());
@@ -248,6 +260,12 @@ void Member::watch_health() {
         health_counters_.set(health(), health_.time().at(now_));
         snapshots_.set_disk_free(health().disk_free);
     }
+}
+
+void Member::watch_other_clusters() {
+    supersession_.poll(now_, is_serving());
+    health_.set_superseded(supersession_.is_superseded());
+    clients_.turn_away(supersession_.is_superseded() ? kSupersededText : std::string_view());
 }
 
 void Member::watch_members() {
@@ -357,7 +375,7 @@ void Member::on_visit(Visit& visit) {
 }
 
 void Member::check_errors() {
-    const std::array errors{&log_->error(), &votes_.error(), &links_.error(), &former_.error(),
+    const std::array errors{&log_->error(), &votes_.error(), &links_.error(), &supersession_.error(),
         &histories_.error(), &streams_.error(), &clients_.error(), &reader_.error(), &desk_.error(),
         &snapshots_.error(), &visits_.error()};
     for (const std::optional<Error>* error : errors) {
@@ -378,6 +396,9 @@ void Member::fail(const Error& error) {
 }
 
 bool Member::on_comparison(const Direction& way, std::span<const std::byte> message) {
+    if (hears(way.from)) {
+        founding_.on_heard(way.from, now_);
+    }
     if (former_.on_message(way, message) || histories_.on_message(way, message, now_) ||
         comparison_.on_message(way, message) || health_.on_message(way, message) ||
         desk_.on_message(way, message) || succession_.on_message(way, message) ||
@@ -397,6 +418,9 @@ void Member::on_consensus(const raft::Message& message) {
         streams_.follower().on_leader_end(message.term, heartbeat->log_end);
     }
     membership_.on_heard(message.from, message.disk);
+    if (std::holds_alternative<raft::VoteRequest>(message.body) && founding_.is_barred()) {
+        return;
+    }
     node_.step(message, now_);
     if (FULMAR_PLANTED(kLearnerCommits)) {
         count_learner_as_voter(node_, message, now_);

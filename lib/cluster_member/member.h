@@ -22,6 +22,7 @@
 #include "cluster_member/client_service.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/former_members.h"
+#include "cluster_member/founding.h"
 #include "cluster_member/hand_over.h"
 #include "cluster_member/health_counters.h"
 #include "cluster_member/health_watch.h"
@@ -39,6 +40,7 @@
 #include "cluster_member/seat_desk.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "cluster_member/succession.h"
+#include "cluster_member/supersession.h"
 #include "cluster_member/visit_requests.h"
 #include "cluster_member/visit_server.h"
 #include "cluster_member/vote_keeper.h"
@@ -123,6 +125,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int do_chores_after_messages();
     void watch_health();
     void watch_members();
+    void watch_other_clusters();
     int take_log(bool polls_files);
     int serve_readers();
     int run_consensus();
@@ -179,6 +182,9 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
         return former_.hears(member) && histories_.hears(member);
     }
     void on_consensus(const raft::Message& message) override;
+    [[nodiscard]] bool on_unsealed(std::span<const std::byte> datagram) override {
+        return founding_.on_call(datagram, now_);
+    }
     [[nodiscard]] bool on_comparison(const Direction& way, std::span<const std::byte> message) override;
     void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRequest>& request) override {
         streams_.on_catchup(from, request, clients_.leadership().term);
@@ -212,6 +218,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     HealthWatch health_;
     PeerHistories histories_;
     AddressBook book_;
+    Founding founding_;
 
     // Visitors
     VisitServer visits_;
@@ -229,6 +236,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
 
     // Operators
     MembershipSteps membership_;
+    Supersession supersession_;
     SeatDesk seats_;
     OperatorDesk desk_;
     MemberCounters counters_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "cluster/export_advice.h"
 #include "fulmar/sbe/dispatch.h"
 
 namespace fulmar::cluster {
@@ -313,7 +314,8 @@ void MemberComparison::describe_states(std::vector<std::string>& lines) const {
     if (own == Agreement::kApart) {
         lines.push_back("this member's state differs from that of a quorum" + since +
                         ": it serves no clients; start it with the services that the others have, and if it "
-                        "still differs, empty its directory and take it in with `fulmar cluster replace`");
+                        "still differs, " +
+                        export_first() + "empty its directory and take it in with `fulmar cluster replace`");
         return;
     }
     if (own == Agreement::kNone) {

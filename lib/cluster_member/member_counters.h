@@ -65,6 +65,8 @@ inline constexpr std::int32_t kInMemory = 7298;          ///< MemberHealth::is_i
 inline constexpr std::int32_t kRingMissing = 7299;       ///< MemberHealth::lacks_ring
 inline constexpr std::int32_t kVoters = 7400;            ///< MemberHealth::voters
 inline constexpr std::int32_t kLeavingVoter = 7401;      ///< MemberHealth::leaving
+inline constexpr std::int32_t kSuperseded = 7475;        ///< MemberHealth::is_superseded
+inline constexpr std::int32_t kMayFoundAlone = 7476;     ///< MemberHealth::may_found_alone
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.

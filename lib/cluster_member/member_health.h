@@ -48,6 +48,10 @@ inline constexpr std::string_view kLostClients =
     "the leader's last clients have timed out, and none has connected since: either they died, or its ingress "
     "address cannot be reached";
 
+/// The readiness probe and refused clients get this while MemberHealth::is_superseded holds.
+inline constexpr std::string_view kSupersededText =
+    "the member's cluster has suspended itself, because another one has taken its place: see `fulmar cluster status`";
+
 struct PeerHealth {
     raft::MemberId id = raft::kNobody;
     Standing standing = Standing::kUnreachable;
@@ -85,6 +89,10 @@ struct MemberHealth {
     /// The durability is `memory`. A member then has another disk after each start, and needs no `replace`.
     bool is_in_memory = false;
     bool is_suspended = false;
+    /// Another cluster has taken this one's place (supersession.h).
+    bool is_superseded = false;
+    /// With an empty directory this member could found a second cluster (founding.h).
+    bool may_found_alone = false;
     /// This member leads, its last clients have timed out, and none has come since.
     bool has_lost_clients = false;
 
@@ -124,6 +132,9 @@ struct MemberHealth {
 
     /// Says why the next member should not be stopped yet. It is empty if this member is ready.
     [[nodiscard]] constexpr std::string_view why_not_ready() const {
+        if (is_superseded) {
+            return kSupersededText;
+        }
         switch (standing) {
             case Standing::kOtherDisk:
                 if (needs_recovery) {

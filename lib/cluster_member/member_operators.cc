@@ -119,7 +119,11 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     }
     tell_health(answer, health(), is_apart(), clock_ns());
     answer.data<"directory">(client_.dir());
-    answer.data<"layerTrouble">(worst_trouble(layer_ ? layer_->trouble() : std::string_view(), health()));
+    const std::string trouble =
+        supersession_.is_superseded()
+            ? supersession_.trouble()
+            : worst_trouble(layer_ ? layer_->trouble() : std::string_view(), health());
+    answer.data<"layerTrouble">(trouble.empty() ? founding_.trouble() : trouble);
     tell_history(answer);
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/plant.h"
+#include "cluster/export_advice.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/layer.h"
 
@@ -221,7 +222,8 @@ Status MembershipSteps::replace(raft::MemberId member) {
     if (known == disks_.end()) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
             "member " + std::to_string(member) +
-                " has not been heard yet: start it with an empty directory first");
+                " has not been heard yet: if it still has an old directory, " + export_first() +
+                "start it with an empty directory");
     }
     if (listed != nullptr && listed->disk == known->second) {
         return fail(ErrorCode::kGeneric,

@@ -64,6 +64,9 @@ class MembershipSteps {
     /// Sets the seat's term and position, and appends it.
     [[nodiscard]] Status log_seat(Seat& seat);
 
+    /// Appends a membership. Returns false if the log or the consensus does not take it now.
+    [[nodiscard]] bool propose(const raft::Membership& next);
+
     /// Returns whether this leader's seat takes its vote, and the other voters can go on without it.
     [[nodiscard]] bool should_hand_over() const;
 
@@ -76,7 +79,6 @@ class MembershipSteps {
 
   private:
     void on_other_disk(raft::MemberId member, const raft::DiskId& known, const raft::DiskId& disk);
-    [[nodiscard]] bool propose(const raft::Membership& next);
     [[nodiscard]] bool is_step_on_its_way() const;
     [[nodiscard]] bool is_seat_on_its_way() const;
     [[nodiscard]] bool is_dismissal_due(const Seat& seat) const;

@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/export_advice.h"
+#include "cluster/history_notice.h"
 #include "cluster/level_schema.h"
 #include "cluster/state_machine.h"
+#include "cluster/visit_schema.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/former_members.h"
 
@@ -17,6 +20,8 @@ constexpr Duration kLevelReportInterval = milliseconds(250);
 constexpr Duration kLevelReportLife = seconds(2);
 /// A member that others have given up hears so within this time, and ends with that advice instead.
 constexpr Duration kOutnumberedMax = seconds(1);
+/// A member cannot found another cluster so soon after its last report.
+constexpr Duration kVouchedFor = milliseconds(350);
 /// So many fit into a message between members.
 constexpr std::size_t kReportedBranchesMax = 32;
 
@@ -38,25 +43,69 @@ bool is_recovered_from(const Lineage& own, const Lineage& other) {
 std::string stranger_text(raft::MemberId member, bool has_majority) {
     const std::string id = std::to_string(member);
     return "member " + id + " has the directory of another cluster or history, and is not heard: " +
-           (has_majority ? "start it with its own `dir`, or with an empty one and `fulmar cluster replace " +
-                               id + "`"
+           (has_majority ? "start it with its own `dir`, or " + export_first() +
+                               "start it with an empty one and run `fulmar cluster replace " + id + "`"
                          : "either of the two may be the wrong one, so check `dir` and [members] on both");
 }
 
-std::string left_behind_text(raft::MemberId recovered, raft::MemberId own) {
+std::string left_behind_text(raft::MemberId recovered, raft::MemberId own, std::int64_t branch) {
     return "member " + std::to_string(recovered) +
-           " was recovered without this member, and is not heard: start this one with an empty directory, and run "
+           " was recovered without this member, and is not heard: " + export_first(branch) +
+           "start this one with an empty directory, and run "
            "`fulmar cluster replace " +
            std::to_string(own) + "` on the leader's host";
 }
 
 }  // namespace
 
+std::optional<std::int64_t> recovered_at(const History& history, const HistoryId& from) {
+    const auto end = history.branches.end();
+    auto next = std::ranges::find(history.branches, from, &Branch::id);
+    if (next == end || ++next == end) {
+        return std::nullopt;
+    }
+    const auto is_recovery = [](const Branch& each) { return each.cause == BranchCause::kRecovered; };
+    return std::all_of(next, end, is_recovery) ? std::optional(next->position) : std::nullopt;
+}
+
+bool PeerHistories::has_applied_all() const {
+    return parts_.state.position() >= stored_.used_until &&
+           parts_.state.history().branches.size() >= stored_.history.branches.size();
+}
+
 Lineage PeerHistories::own() const {
-    const StateMachine& state = parts_.state;
-    const bool has_applied_all = state.position() >= stored_.used_until &&
-                                 state.history().branches.size() >= stored_.history.branches.size();
-    return has_applied_all ? Lineage{state.history(), state.used_until()} : stored_;
+    return has_applied_all() ? Lineage{parts_.state.history(), parts_.state.used_until()} : stored_;
+}
+
+const History& PeerHistories::own_history() const {
+    return has_applied_all() ? parts_.state.history() : stored_.history;
+}
+
+std::vector<std::byte> PeerHistories::notice(bool has_leader, bool is_superseded, Instant now) const {
+    const Lineage lineage = own();
+    const std::span<const Branch> all = lineage.history.branches;
+    if (all.empty() && lineage.used_until > 0) {
+        return {};
+    }
+    // A member without a leader does not know whether the others serve.
+    std::string alike;
+    for (const MemberAddress& member : parts_.options.members) {
+        const Report* report = report_of(member.id);
+        if (has_leader && report != nullptr && now - report->heard <= kVouchedFor &&
+            report->lineage.history.id() == lineage.history.id()) {
+            alike += (alike.empty() ? "" : ",") + std::to_string(member.id) + "=" + member.ingress;
+        }
+    }
+    return encode_visit<HistoryNotice>(
+        [&](sbe::Encoder<HistoryNotice>& told) {
+            told.set<"hasLeader">(has_leader ? 1 : 0).set<"isSuperseded">(is_superseded ? 1 : 0);
+            auto histories = told.group<"histories">();
+            for (const Branch& branch : all.last(std::min(all.size(), kReportedBranchesMax))) {
+                histories.add().set<"high">(branch.id.high).set<"low">(branch.id.low);
+            }
+            told.data<"alike">(alike);
+        },
+        sbe::encoded_length<HistoryNotice> + all.size() * sizeof(HistoryId) + alike.size());
 }
 
 void PeerHistories::send(raft::MemberId to, const Lineage& lineage) {
@@ -115,6 +164,7 @@ void PeerHistories::on_truncate(std::int64_t position) {
 
 void PeerHistories::renew(Instant now) {
     due_ = now + kLevelReportInterval;
+    reported_ = own_history().id();
     std::erase_if(reports_, [this](const auto& each) {
         return parts_.links.has_session(each.first) &&
                parts_.links.protocol(each.first) < LevelSchema::kProtocol;
@@ -151,7 +201,8 @@ void PeerHistories::judge(Instant now) {
         }
         differences_.push_back(
             is_recovered_from(report.lineage, lineage)
-                ? left_behind_text(member, parts_.options.id)
+                ? left_behind_text(member, parts_.options.id,
+                      recovered_at(report.lineage.history, lineage.history.id()).value_or(0))
                 : stranger_text(member, has_majority || is_recovered_from(lineage, report.lineage)));
         if (!strangers_.contains(member) && parts_.options.on_error) {
             parts_.options.on_error({ErrorCode::kGeneric, differences_.back()});
@@ -182,8 +233,8 @@ void PeerHistories::end_if_outnumbered(const Lineage& lineage, Instant now) {
     error_ = {ErrorCode::kGeneric,
         "this member's directory is of another cluster or history than most members': it has " +
             lineage_text(lineage) + ", and member " + std::to_string(other) + " has " +
-            lineage_text(reports_.at(other).lineage) +
-            "; check `dir` and [members], or move the directory aside, start with an empty one, and run "
+            lineage_text(reports_.at(other).lineage) + "; check `dir` and [members], or " + export_first() +
+            "move the directory aside, start with an empty one, and run "
             "`fulmar cluster replace " +
             std::to_string(parts_.options.id) + "`"};
 }

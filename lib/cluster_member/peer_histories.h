@@ -24,6 +24,9 @@ class FormerMembers;
 class StateMachine;
 struct Direction;
 
+/// Returns the position at which `history` has left the history `from`, if only recoveries lie between them.
+[[nodiscard]] std::optional<std::int64_t> recovered_at(const History& history, const HistoryId& from);
+
 class PeerHistories {
   public:
     /// All outlive it.
@@ -51,10 +54,16 @@ class PeerHistories {
     /// The log is about to lose what lies after `position`.
     void on_truncate(std::int64_t position);
     void poll(Instant now) {
-        if (now >= due_) {
+        if (now >= due_ || own_history().id() != reported_) {
             renew(now);
         }
     }
+
+    /// These describe this member's log, also before the state has applied it.
+    [[nodiscard]] Lineage own() const;
+    [[nodiscard]] const History& own_history() const;
+    /// Returns a HistoryNotice for clients. It is empty at level 1.
+    [[nodiscard]] std::vector<std::byte> notice(bool has_leader, bool is_superseded, Instant now) const;
 
     /// Returns whether what a member says counts.
     [[nodiscard]] bool hears(raft::MemberId member) const {
@@ -69,7 +78,7 @@ class PeerHistories {
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:
-    [[nodiscard]] Lineage own() const;
+    [[nodiscard]] bool has_applied_all() const;
     void renew(Instant now);
     void send(raft::MemberId to, const Lineage& lineage);
     void send_to_all();
@@ -83,6 +92,7 @@ class PeerHistories {
     std::vector<std::string> differences_;
     bool is_left_behind_ = false;
     Instant due_{};
+    HistoryId reported_;
     std::optional<Instant> outnumbered_since_;
     std::optional<Error> error_;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "cluster/export_advice.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/member_addresses.h"
 
@@ -114,8 +115,8 @@ Status SeatDesk::check_ingress(const Seat& seat) const {
 Status SeatDesk::check_fit(const Seat& seat) const {
     FULMAR_TRY_VOID(parts_.levels.check_newcomer(seat.id));
     if (!parts_.former.hears(seat.id)) {
-        return fail(ErrorCode::kGeneric,
-            seated_name(seat.id) + " has a disk that was given up: start it with an empty directory first");
+        return fail(ErrorCode::kGeneric, seated_name(seat.id) + " has a disk that was given up: " +
+                                             export_first() + "start it with an empty directory");
     }
     FULMAR_TRY_VOID(parts_.comparison.check_alike(seat.id));
     return check_ingress(seat);

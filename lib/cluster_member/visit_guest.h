@@ -54,6 +54,7 @@ class VisitGuest {
         VisitFault fault = VisitFault::kNone);
     [[nodiscard]] std::size_t answer_max() const { return visit_streams(is_bulk_).message_max; }
 
+    bool has_notice = false;  ///< It was sent a HistoryNotice.
     Login login;
     std::int64_t login_request_id = 0;  ///< of the VisitLogin that `login` has challenged
     std::uint64_t members_told = 0;  ///< The server counts its lists of members, and the guest has this one.

@@ -92,6 +92,11 @@ void VisitServer::make_room(bool is_bulk) {
 
 void VisitServer::serve(const std::shared_ptr<VisitGuest>& guest, const sbe::Decoder<VisitRequest>& request) {
     const std::int64_t id = request.get<"requestId">();
+    const bool is_hello = sbe::Decoder<VisitHello>::decode(request.data<"request">()).has_value();
+    // It needs no login, since a member of another cluster may not accept the visitor's credentials.
+    if (make_notice_ && (!std::exchange(guest->has_notice, true) || is_hello)) {
+        guest->post(id, VisitStep::kHistory, make_notice_());
+    }
     const auto holder = tickets_.check(request.data<"ticket">());
     if (!holder) {
         return guest->post(id, VisitStep::kLoginNeeded);
@@ -105,7 +110,7 @@ void VisitServer::serve(const std::shared_ptr<VisitGuest>& guest, const sbe::Dec
     }
     Visit visit(request.data<"request">(),
         {request.get<"visitorId">(), holder->is_logged_in, holder->principal}, VisitReply(guest, id));
-    if (sbe::Decoder<VisitHello>::decode(visit.request())) {
+    if (is_hello) {
         return visit.answer({});
     }
     handler_(visit);

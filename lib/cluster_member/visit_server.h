@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "cluster_member/options.h"
@@ -44,6 +45,8 @@ class VisitServer {
     [[nodiscard]] std::size_t guests() const { return guests_.size(); }
     [[nodiscard]] bool is_open() const { return requests_.is_open(); }
     [[nodiscard]] const std::optional<Error>& error() const { return requests_.error(); }
+    /// `make` returns the HistoryNotice that visitors get, or no bytes.
+    void set_notice(std::function<std::vector<std::byte>()> make) { make_notice_ = std::move(make); }
     /// Each visitor gets this MembersNow before its next answer, unless it is empty.
     void set_members(const std::vector<std::byte>& members) {
         if (members != members_) {
@@ -76,6 +79,7 @@ class VisitServer {
     std::vector<std::shared_ptr<VisitGuest>> guests_;
     Instant now_;
     std::int64_t logins_ = std::int64_t{1} << 62;  // The ids of StatusServer's logins begin at 1.
+    std::function<std::vector<std::byte>()> make_notice_;
     std::vector<std::byte> members_;
     std::uint64_t members_changes_ = 0;
 };

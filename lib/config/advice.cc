@@ -16,7 +16,7 @@ bool lacks_member(std::string_view command) {
     return std::ranges::any_of(
                kAskAMember, [&](std::string_view verb) { return command.starts_with(verb); }) &&
            command.find(" --dir") == std::string_view::npos &&
-           command.find(" --members") == std::string_view::npos;
+           command.find(" --member") == std::string_view::npos;
 }
 
 }  // namespace

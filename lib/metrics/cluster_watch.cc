@@ -53,7 +53,10 @@ void judge_quorum(ClusterRow& row, const MemberReading& member, const Look& look
 void judge_inputs(ClusterRow& row, const CounterValues& own) {
     using sequencer::InputState;
     const auto inputs = own.state<sequencer::InputState>(sequencer::counter_type::kInputs);
-    if (inputs == sequencer::InputState::kRefused) {
+    if (own.is_set(of_cluster::kSuperseded)) {
+        add_matter(row, Severity::kCritical,
+            "another cluster has taken its place; `fulmar cluster status` says what to do");
+    } else if (inputs == sequencer::InputState::kRefused) {
         add_matter(row, Severity::kCritical, "it refuses the gateways' messages");
     } else if (own.is_set(of_cluster::kSuspended) || inputs == sequencer::InputState::kSuspended) {
         add_matter(row, Severity::kWarning, "it is suspended; run `fulmar cluster resume`");

@@ -80,6 +80,7 @@ std::string why_member_is_not_ready(const Look& look) {
         if (!member.silence.empty()) {
             return "the member does not work: " + member.silence;
         }
+        health.is_superseded = member.own.is_set(kSuperseded);
         health.is_in_memory = member.own.is_set(kInMemory);
         health.needs_recovery = member.own.is_set(kNeedsRecovery);
         if (health.standing == cluster::Standing::kOtherDisk && member.id && !health.is_in_memory &&

@@ -97,6 +97,10 @@ MemberRow local_row(const MemberReading& member) {
         add_matter(
             row, Severity::kCritical, "its disk is nearly full; make room, as `fulmar cluster status` says");
     }
+    if (own.is_set(of_member::kMayFoundAlone)) {
+        add_matter(row, Severity::kWarning,
+            "it could found a second cluster after losing its disk; restart it with `may-found = false`");
+    }
     if (own.is_set(of_member::kRingMissing)) {
         add_matter(row, Severity::kWarning,
             "it cannot make its ring, so commands take longer; `fulmar errors` says why");

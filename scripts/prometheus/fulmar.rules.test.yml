@@ -300,6 +300,32 @@ tests:
               description: Stop it, or take it in as `fulmar cluster status --dir DRIVER-DIR` says.
   - interval: 5s
     input_series:
+      - {series: 'fulmar_cluster_superseded{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+      - {series: 'fulmar_cluster_suspended{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterSuperseded}
+      - {eval_time: 3m, alertname: FulmarClusterSuspended}
+      - eval_time: 3m
+        alertname: FulmarClusterSuperseded
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Member 1 of cluster 0 is in a cluster whose place another one has taken.
+              description: It may hold the only copy of some messages. `fulmar cluster status --dir DRIVER-DIR` says how to export them.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_may_found_alone{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterMayFoundAlone}
+      - eval_time: 3m
+        alertname: FulmarClusterMayFoundAlone
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, cluster: "0", member: "1"}
+            exp_annotations:
+              summary: Member 1 of cluster 0 could found a second cluster after losing its disk.
+              description: Set `may-found = false` in its configuration, and restart it.
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_cluster_ring_missing{instance="a",cluster="0",member="1"}', values: '0x12 1x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarClusterRingMissing}

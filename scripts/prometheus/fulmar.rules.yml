@@ -188,7 +188,7 @@ groups:
           summary: Members of cluster {{ $labels.cluster }} have different states.
           description: "`fulmar cluster status --dir DRIVER-DIR` names them."
       - alert: FulmarClusterSuspended
-        expr: max without (instance, member) (fulmar_cluster_suspended) == 1
+        expr: max without (instance, member) (fulmar_cluster_suspended unless fulmar_cluster_superseded == 1) == 1
         for: 5s
         labels: {severity: warning}
         annotations:
@@ -222,6 +222,18 @@ groups:
         annotations:
           summary: The disk of member {{ $labels.member }} of cluster {{ $labels.cluster }} is nearly full.
           description: First make room for two snapshots and a segment on every member's disk. `fulmar cluster status --dir DRIVER-DIR` says how to shorten the log then.
+      - alert: FulmarClusterSuperseded
+        expr: fulmar_cluster_superseded == 1
+        labels: {severity: critical}
+        annotations:
+          summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} is in a cluster whose place another one has taken.
+          description: It may hold the only copy of some messages. `fulmar cluster status --dir DRIVER-DIR` says how to export them.
+      - alert: FulmarClusterMayFoundAlone
+        expr: fulmar_cluster_may_found_alone == 1
+        labels: {severity: warning}
+        annotations:
+          summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} could found a second cluster after losing its disk.
+          description: Set `may-found = false` in its configuration, and restart it.
       - alert: FulmarClusterRingMissing
         expr: fulmar_cluster_ring_missing == 1
         labels: {severity: warning}

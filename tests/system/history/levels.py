@@ -119,7 +119,7 @@ class Levels(ClusterTest):
         self.assertIn('directory is of another cluster or history', self.nodes[2].stderr.splitlines()[-1])
         leader = self.leader()
         self.assertIn('member 2 has the directory of another cluster', self.nodes[leader].stderr)
-        self.assert_refused(self.verb(leader, 'replace', 2), 1, 'with an empty directory first')
+        self.assert_refused(self.verb(leader, 'replace', 2), 1, 'first export', 'then start it with an empty directory')
 
         shutil.rmtree(self.directory(2))
         self.start_members([2])

@@ -251,7 +251,8 @@ TEST_CASE("log store: nobody is told to go back to a stored mtu that cannot work
     REQUIRE(at.start());
     at.options = small_options();
     CHECK_FALSE(at.start());
-    CHECK(at.error().ends_with("no multiple of 32: empty the member's directory and start again"));
+    CHECK(at.error().find("no multiple of 32: first export") != std::string::npos);
+    CHECK(at.error().ends_with("then empty the member's directory and start again"));
 }
 
 TEST_CASE("log store: in memory, single messages share writes, and none is lost at a term's end") {

@@ -1,0 +1,24 @@
+/// How a member reaches another one that does not know its address (lib/decisions/0075).
+/// threads: values.
+#pragma once
+
+#include "cluster/member_schema.h"
+#include "fulmar/sbe/value.h"
+
+namespace fulmar::cluster {
+
+struct CallSchema : sbe::Schema<"fulmar.cluster.calls", 7175, 1,
+                        sbe::Description<"What a member sends to another one that does not answer.">> {
+    static constexpr ProtocolVersion kProtocol = ProtocolVersion::kCalls;
+};
+
+/// The sender's membership lists the receiver. The message needs no session, and its MAC follows it.
+/// firstHigh and firstLow: the cluster's first history. foundedAt: when that began, or 0 if the cluster was
+/// created at level 1. seat: the sender's MemberSeat, if it was added by a command.
+struct MemberCall
+    : sbe::Message<CallSchema, "MemberCall", 1, ClusterIdField, FromField, ToField,
+          sbe::Field<"firstHigh", 4, std::uint64_t>, sbe::Field<"firstLow", 5, std::uint64_t>,
+          sbe::Field<"historyHigh", 6, std::uint64_t>, sbe::Field<"historyLow", 7, std::uint64_t>,
+          sbe::Field<"foundedAt", 8, std::int64_t>, sbe::Data<"seat", 9, sbe::VarBytes>> {};
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,132 @@
+#include "cluster_member/supersession.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/export_advice.h"
+#include "cluster/state_machine.h"
+#include "raft/given_up_disks.h"
+
+namespace fulmar::cluster {
+
+void Supersession::poll(Instant now, bool is_serving) {
+    had_leader_ = had_leader_ || parts_.node.leader() != raft::kNobody;
+    if (const std::optional<raft::MemberId> by = parts_.former.take_refusal()) {
+        on_given_up(*by);
+    }
+    const std::optional<std::int64_t> rival = had_leader_ ? find_rival(now) : std::nullopt;
+    const std::optional<std::int64_t> suspended = noted(Note::kSuspended);
+    const bool was_superseded = is_superseded();
+    branch_ = suspended && parts_.state.is_suspended() ? suspended : rival;
+    if (is_superseded() && !was_superseded && parts_.options.on_error) {
+        parts_.options.on_error({ErrorCode::kGeneric, trouble()});
+    }
+    if (is_serving && suspended && !parts_.state.is_suspended()) {
+        note_resumption(*suspended);
+    } else if (is_serving && rival) {
+        suspend(*rival);
+    }
+}
+
+/// A recovery or a restore keeps the disks that were given up, but must not inherit a note.
+raft::DiskId Supersession::name_of(Note note, std::int64_t branch) const {
+    const std::vector<Branch>& branches = parts_.histories.own_history().branches;
+    const std::uint64_t history =
+        !branches.empty() && branches.back().has_cut() ? branches.back().id.high : 0;
+    return {static_cast<std::uint64_t>(note) ^ history, static_cast<std::uint64_t>(branch)};
+}
+
+std::optional<std::int64_t> Supersession::noted(Note note) const {
+    for (const raft::Member& member : parts_.node.membership().members) {
+        if (raft::stands_for_given_up(member) && member.disk.high == name_of(note, 0).high) {
+            return static_cast<std::int64_t>(member.disk.low);
+        }
+    }
+    return std::nullopt;
+}
+
+std::optional<std::int64_t> Supersession::recovery_of(raft::MemberId member) const {
+    // A member that catches up has an earlier history too, but is neither refused nor a stranger.
+    const bool is_refused = parts_.former.is_refused_by(member);
+    const PeerHistories::Report* report =
+        is_refused || !parts_.histories.hears(member) ? parts_.histories.report_of(member) : nullptr;
+    if (report == nullptr) {
+        return std::nullopt;
+    }
+    const HistoryId own = parts_.histories.own_history().id();
+    const History& theirs = report->lineage.history;
+    if (own.is_set()) {
+        return recovered_at(theirs, own);
+    }
+    const bool was_restored = std::ranges::count(theirs.branches, BranchCause::kRestored, &Branch::cause) > 0;
+    return is_refused && !was_restored ? std::optional(kAtFirstLevel) : std::nullopt;
+}
+
+std::optional<std::int64_t> Supersession::find_rival(Instant now) const {
+    const auto is_news = [this](std::int64_t branch) {
+        return !raft::is_given_up(parts_.node.membership(), name_of(Note::kSuspended, branch)) &&
+               !raft::is_given_up(parts_.node.membership(), name_of(Note::kResumed, branch));
+    };
+    for (const MemberAddress& member : parts_.options.members) {
+        if (const auto branch = recovery_of(member.id); branch && is_news(*branch)) {
+            return branch;
+        }
+    }
+    return parts_.founding.is_second(now) && is_news(kFoundedSecond) ? std::optional(kFoundedSecond)
+                                                                     : std::nullopt;
+}
+
+/// The note follows the suspension. A note in a cluster that is not suspended thus proves a `resume`.
+void Supersession::suspend(std::int64_t branch) {
+    const bool is_on_its_way =
+        suspended_in_ == parts_.node.term() && parts_.state.position() < suspended_end_;
+    if (parts_.state.is_suspended()) {
+        raft::Membership next = parts_.node.membership();
+        raft::give_up(next, name_of(Note::kSuspended, branch));
+        (void)parts_.steps.propose(next);
+    } else if (!is_on_its_way && parts_.log.append_action(ClusterAction::kSuspend)) {
+        suspended_in_ = parts_.node.term();
+        suspended_end_ = parts_.log.position();
+    }
+}
+
+void Supersession::note_resumption(std::int64_t branch) {
+    raft::Membership next = parts_.node.membership();
+    std::ranges::find(next.members, name_of(Note::kSuspended, branch), &raft::Member::disk)->disk =
+        name_of(Note::kResumed, branch);
+    (void)parts_.steps.propose(next);
+}
+
+void Supersession::on_given_up(raft::MemberId by) {
+    if (error_ || noted(Note::kSuspended) || noted(Note::kResumed)) {
+        return;
+    }
+    const std::optional<std::int64_t> branch = recovery_of(by);
+    const std::string what =
+        "member " + std::to_string(by) + " has gone on without this member's disk, which an operator gave up";
+    const raft::MemberId leader = parts_.node.leader();
+    // A copy that was restored for a trial must not end a running cluster at its next election.
+    if (leader == by || (leader == raft::kNobody && (branch || !had_leader_))) {
+        error_ = {ErrorCode::kGeneric,
+            what + ": " + export_first(branch.value_or(0)) +
+                "empty this member's directory, start it, and take it in with `fulmar cluster replace " +
+                std::to_string(parts_.options.id) + "`"};
+    } else if (!branch && parts_.options.on_error) {
+        parts_.options.on_error({ErrorCode::kGeneric,
+            what +
+                ", so two clusters are running: stop one of them, or give a restored copy other addresses"});
+    }
+}
+
+std::string Supersession::trouble() const {
+    if (!branch_) {
+        return {};
+    }
+    return std::string(*branch_ == kFoundedSecond ? "this cluster was founded by a member of an older one"
+                                                  : "another cluster was recovered from this one") +
+           ", so this one has suspended itself: " + export_first(*branch_) +
+           "restart its members with empty directories, and follow the other leader's status; to keep this cluster "
+           "instead, stop the other one and run `fulmar cluster resume`";
+}
+
+}  // namespace fulmar::cluster
