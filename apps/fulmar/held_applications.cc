@@ -1,5 +1,6 @@
 #include "apps/fulmar/held_applications.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 
@@ -8,6 +9,7 @@
 #include "backup/restore_cut.h"
 #include "cluster/history_entries.h"
 #include "cluster/snapshot_input.h"
+#include "sequencer/order/rebuild.h"
 #include "sequencer/snapshots/file_check.h"
 
 namespace fulmar::cli {
@@ -74,12 +76,15 @@ Result<std::vector<HeldApplication>> examine_applications(const std::string& dir
     const std::int64_t log_begin = survivor.log.start_position;
     for (const sequencer::ClaimedApplication& claimed : state.claims().applications()) {
         HeldApplication& held = applications.emplace_back(HeldApplication{.name = claimed.name});
-        held.is_lost = !claimed.snapshots.empty() && claimed.first.position < log_begin;
         for (const sequencer::KeptSnapshot& listed : claimed.snapshots) {
             held.snapshots.push_back({listed, state_of_file(storage, dir, listed)});
-            const bool is_sound = held.snapshots.back().state == HeldSnapshot::State::kSound;
-            held.is_lost = held.is_lost && !(is_sound && listed.place.position >= log_begin);
         }
+        const auto is_sound = [&held](const sequencer::KeptSnapshot& each) {
+            return std::ranges::find(held.snapshots, each, &HeldSnapshot::listed)->state ==
+                   HeldSnapshot::State::kSound;
+        };
+        held.is_lost = !claimed.snapshots.empty() &&
+                       find_starts(claimed, {.log_begin = log_begin, .holds = is_sound}).empty();
     }
     return applications;
 }

@@ -21,8 +21,7 @@ struct HeldSnapshot {
 struct HeldApplication {
     std::string name;
     std::vector<HeldSnapshot> snapshots{};
-    /// The log lists snapshots of it, but the directory has neither one that it can start from nor all its
-    /// log.
+    /// The log lists snapshots of it, but it cannot be rebuilt from this directory.
     bool is_lost = false;
 };
 

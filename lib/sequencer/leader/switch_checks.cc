@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sequencer/leader/version_gate.h"
+#include "sequencer/order/rebuild.h"
 #include "sequencer/retention/wording.h"
 
 namespace fulmar::sequencer {
@@ -48,11 +49,10 @@ Status check_changeable(const SwitchFacts& facts) {
 /// A switch discards the snapshots of versions that were never active.
 bool can_restart(const SwitchFacts& facts) {
     const ClaimedApplication& application = facts.application;
+    const std::uint32_t active = application.active_version();
+    const auto start = best_start(find_starts(application, {.log_begin = facts.log_begin}), active);
     return application.rules.last_switch() != nullptr || application.snapshots.empty() ||
-           application.first.position >= facts.log_begin ||
-           std::ranges::any_of(application.snapshots, [&](const KeptSnapshot& each) {
-               return each.version <= application.active_version() && each.place.position >= facts.log_begin;
-           });
+           (start && start->suits(active));
 }
 
 }  // namespace
