@@ -26,11 +26,12 @@ struct Attendee {
     bool is_new = true;           ///< The log has not recorded its version since this leader first heard it.
 
     // These are for SnapshotAsks.
-    bool is_wanted = false;      ///< An operator waits for its snapshot.
-    std::uint64_t last_ask = 0;  ///< the number of its last ask that has ended
-    std::string last_failure{};  ///< why that one has failed
-    std::uint32_t failures = 0;  ///< in a row
-    Instant spared_until{};      ///< It is not asked before this time.
+    bool is_wanted = false;                 ///< An operator waits for its snapshot.
+    std::uint64_t last_ask = 0;             ///< the number of its last ask that has ended
+    std::string last_failure{};             ///< why that one has failed
+    std::uint32_t failures = 0;             ///< in a row
+    Instant spared_until{};                 ///< It is not asked before this time.
+    std::optional<std::int64_t> stub_at{};  ///< the log's end after its last ask, if it seemed to be a stub
 
     [[nodiscard]] bool is_present(Instant now) const { return now - heard <= kSilenceMax; }
     /// Whether it has a right state from which it can take snapshots.

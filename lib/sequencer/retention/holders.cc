@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sequencer/retention/snapshot_asks.h"
 #include "sequencer/retention/starts.h"
 
 namespace fulmar::sequencer {
@@ -91,14 +92,9 @@ class ClaimFinder {
         const LastSnapshots last = last_snapshots(at_, application, use.version);
         const std::int64_t start = start_of(at_, application, use.version);
         const bool is_attended = attends(application, use.version, [](const Attendee&) { return true; });
-        const auto is_usable = [this](const KeptSnapshot& each) { return each.place.position >= at_.begin; };
-        const auto is_own_usable = [&](const KeptSnapshot& each) {
-            return each.version <= use.version && is_usable(each);
-        };
         // A former version that has given way is no loss while its successor can start.
-        if (is_former && application.first.position < at_.begin &&
-            std::ranges::any_of(application.snapshots, is_usable) &&
-            std::ranges::none_of(application.snapshots, is_own_usable)) {
+        if (const auto best = best_start(find_starts(application, {.log_begin = at_.begin}), use.version);
+            is_former && !last.newest && best && !best->suits(use.version)) {
             return;
         }
         const HolderKind kind = is_required                                  ? HolderKind::kRequired
@@ -118,13 +114,17 @@ class ClaimFinder {
             claim.limit = application.first.position > 0 ? at_.limits.readers() : claim.limit;
             claim.is_quiet = claim.is_quiet || is_early(application, claim);
         }
+        if (attends(application, use.version,
+                [&](const Attendee& replica) { return has_last_chance(at_, application, replica); })) {
+            claim.limit = at_.limits.readers();
+        }
         if (is_required && start >= at_.safe_from()) {
             // In a dispute the last snapshot may be the wrong side's.
             claim.firm = at_.is_disputed(application) && position >= at_.safe_from() ? position : start;
-        } else if (is_required && !application.snapshots.empty() &&
-                   application.snapshots.back().place.position >= at_.safe_from()) {
+        } else if (is_required) {
             // A former version writes again, and its own snapshots have just given way.
-            claim.firm = application.snapshots.back().place.position;
+            const std::vector<RebuildStart> left = find_starts(application, {.log_begin = at_.safe_from()});
+            claim.firm = left.empty() ? std::nullopt : std::optional(left.back().place.position);
         }
     }
 

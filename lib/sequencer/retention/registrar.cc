@@ -186,8 +186,7 @@ Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name
     if (const auto required = required_version(at, *application)) {
         ClaimedApplication without = *application;
         std::erase(without.snapshots, *found);
-        if (const std::int64_t start = start_of(at, without, *required);
-            start < at.safe_from() || !without.rules.can_replay({0, UINT32_MAX}, start)) {
+        if (start_of(at, without, *required) < at.safe_from()) {
             return deny(
                 quote(name) +
                 " could not start again without that snapshot: first take another with `fulmar sequencer snapshot " +

@@ -172,7 +172,7 @@ class AlarmFinder {
                 raise(Alarm::kUnusable, application.name,
                     quote(application.name) + " (version " + std::to_string(use.version) +
                         ") has no usable snapshots (" + base::printable(use.unusable) +
-                        "), so it cannot start again once the log is purged: implement take_snapshot and load_snapshot");
+                        "), so it cannot start again once the log is purged: implement take_snapshot and load_snapshot; if its state was only empty, the leader will ask again");
             }
         }
         if (at_.is_disputed(application)) {

@@ -13,7 +13,7 @@ namespace {
 
 /// A replica is spared for this long after a failure.
 constexpr base::Backoff kFailureBackoff(milliseconds(500), seconds(32));
-constexpr Duration kStubPause = seconds(600);
+constexpr base::Backoff kStubBackoff(seconds(30), seconds(600));
 /// Only a replica that was heard this recently is asked.
 constexpr Duration kFreshMax = seconds(1);
 /// A replica must confirm an ask within this time.
@@ -64,7 +64,32 @@ bool is_awaited(const Situation& at, const ClaimedApplication& application, cons
            (is_connected && !is_urgent && at.now - replica.heard <= kWriterSilenceMax);
 }
 
+bool seems_stub(const ClaimedApplication& application, const Attendee& replica) {
+    const VersionUse* use = application.find_version(replica.said.version);
+    return use != nullptr && !use->unusable.empty();
+}
+
+bool is_snapshot_due(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
+    const std::int64_t interval = at.limits.applications_interval();
+    if (at.now >= replica.spared_until) {
+        return seems_stub(application, replica) ||
+               backlog_of(at, application, replica.said.version) >= interval;
+    }
+    // The log may reach the limit long before a stub's pause is over.
+    return replica.stub_at &&
+           (at.end - *replica.stub_at >= interval || has_last_chance(at, application, replica));
+}
+
 }  // namespace
+
+bool has_last_chance(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
+    if (!seems_stub(application, replica) || replica.said.from_start) {
+        return false;
+    }
+    const std::int64_t start = start_of(at, application, replica.said.version);
+    return start >= at.safe_from() && at.end - start >= at.limits.claims &&
+           replica.stub_at.value_or(start) - start < at.limits.claims;
+}
 
 bool has_diverged(const Situation& at, const ClaimedApplication& application, std::string_view replica) {
     const Attendee* attendee = at.attendees.find(application.id, replica);
@@ -83,6 +108,9 @@ void SnapshotAsks::update(const Situation& at, const ClaimedApplication& applica
     }
     if (Attendee* replica = choose(at, application)) {
         replica->is_wanted = false;
+        if (seems_stub(application, *replica)) {
+            state.failure.clear();  // A stub has an alarm of its own, which a snapshot ends.
+        }
         state.ask = {++last_number_, at.order.index(), replica->said.instance, at.now};
     }
 }
@@ -112,11 +140,14 @@ bool SnapshotAsks::settle(const Situation& at, const ClaimedApplication& applica
     }
     replica->last_ask = state.ask->number;
     replica->failures = failure.empty() ? 0 : replica->failures + 1;
+    replica->spared_until = {};
+    replica->stub_at.reset();
     if (!failure.empty()) {
         const bool is_stub = is_finished && replica->said.is_stub &&
                              !last_snapshots(at, application, replica->said.version).newest;
         replica->spared_until =
-            at.now + (is_stub ? kStubPause : kFailureBackoff.wait_after(replica->failures - 1));
+            at.now + (is_stub ? kStubBackoff : kFailureBackoff).wait_after(replica->failures - 1);
+        replica->stub_at = is_stub ? std::optional(at.end) : std::nullopt;
     }
     // A replica that has left or has diverged has alarms of its own.
     if (is_finished) {
@@ -142,9 +173,7 @@ Attendee* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& ap
         const bool is_able = is_current(application, replica) && at.now - replica.heard <= kFreshMax &&
                              !replica.said.from_start && !replica.said.is_taking &&
                              !has_diverged(at, application, replica.said.replica);
-        const bool is_due =
-            replica.said.is_live && at.now >= replica.spared_until &&
-            backlog_of(at, application, replica.said.version) >= at.limits.applications_interval();
+        const bool is_due = replica.said.is_live && is_snapshot_due(at, application, replica);
         if (is_able && (replica.is_wanted || is_due) && (best == nullptr || rank(replica) < rank(*best))) {
             best = &replica;
         }

@@ -2,7 +2,8 @@
 ///
 /// A version needs one after each interval of log, and at once if it could not start again or its newest
 /// one is lost. A replica handles no messages during its snapshot. So an application has one ask at a time,
-/// and replicas that do not write are asked first.
+/// and replicas that do not write are asked first. An application with an empty state looks like a stub,
+/// so a stub is asked again from time to time.
 /// threads: the member's.
 #pragma once
 
@@ -55,6 +56,11 @@ class SnapshotAsks {
     std::map<ApplicationId, State> states_;
     std::uint64_t last_number_;
 };
+
+/// Whether the claim of a seeming stub has reached the limit, and this replica has not failed as a stub
+/// since. The replica is asked once more then, and the claim waits for that.
+[[nodiscard]] bool has_last_chance(
+    const Situation& at, const ClaimedApplication& application, const Attendee& replica);
 
 /// Whether the replica's own report or the log says that it has diverged.
 [[nodiscard]] bool has_diverged(

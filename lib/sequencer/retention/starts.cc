@@ -28,22 +28,17 @@ LastSnapshots last_snapshots(
 }
 
 std::int64_t start_of(const Situation& at, const ClaimedApplication& application, std::uint32_t version) {
-    std::int64_t start = application.first.position;
-    std::int64_t of_any_version = start;
-    for (const KeptSnapshot& snapshot : application.snapshots) {
-        if (!at.is_lost(snapshot)) {
-            start = snapshot.version <= version ? snapshot.place.position : start;
-            of_any_version = snapshot.place.position;
-        }
+    const auto is_held = [&at](const KeptSnapshot& each) { return !at.is_lost(each); };
+    if (const auto start =
+            best_start(find_starts(application, {.log_begin = at.begin, .holds = is_held}), version)) {
+        return start->place.position;
     }
-    if (start >= at.begin) {
-        return start;
-    }
-    start = of_any_version;
+    const std::vector<RebuildStart> purged = find_starts(application, {.holds = is_held});
+    const std::int64_t start = purged.empty() ? -1 : purged.back().place.position;
     // After an upgrade, a replica's folder may have the only snapshot.
     const SourceState* source = at.source_of(application);
     const ReplicaSnapshot* local = source == nullptr ? nullptr : source->newest_snapshot();
-    const bool is_local = start < at.begin && local != nullptr && is_unretired(at.claims, *source, *local);
+    const bool is_local = !purged.empty() && local != nullptr && is_unretired(at.claims, *source, *local);
     return is_local ? std::max(start, local->position) : start;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "sequencer/order/rebuild.h"
 #include "sequencer/retention/situation.h"
 
 namespace fulmar::sequencer {

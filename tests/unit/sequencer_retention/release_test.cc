@@ -8,6 +8,24 @@ namespace fulmar::sequencer::test {
 using Alarm = RetentionAlarmKind;
 constexpr std::int64_t kLimit = RetentionScene::kLimit;
 
+TEST_CASE("release: an open hand-over's snapshot does not make the one before it dispensable") {
+    RetentionScene at;
+    Attendance& engine = at.start("engine", "a");
+    at.serve(engine, 100);
+    while (at.kept("engine").size() > 1) {
+        at.put(dropped_entry({}, at.kept("engine").front(), DropCause::kThinned));
+    }
+    const Place usable = at.kept("engine").front().place;
+    at.put(rule_entry(
+        {}, engine.application, "engine", {ChangeKind::kBegun, 1, 2, at.here().index, at.end, at.end}));
+    at.put(kept_entry({}, at.snapshot_here(engine)));
+    at.step();
+    CHECK(at.retention.view().applications.front().starts_from == usable.position);
+    const Status withdrawn = at.retention.withdraw("engine", usable.index);
+    REQUIRE(!withdrawn);
+    CHECK(has(withdrawn.error().message, "could not start again"));
+}
+
 TEST_CASE(
     "retention: without claims the log is kept up to the limit, and members take a snapshot at each quarter") {
     RetentionScene at;

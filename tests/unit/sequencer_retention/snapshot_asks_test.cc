@@ -77,14 +77,64 @@ TEST_CASE("asks: the next replica is asked only when the first one has failed or
     CHECK(at.retention.view().alarms.empty());
 }
 
+namespace {
+
+/// The log grows, and each snapshot that the replica is asked for fails. Returns how many that were.
+int serve_as_stub(RetentionScene& at, Attendance& replica, int mebibytes) {
+    int asks = 0;
+    for (int i = 0; i < mebibytes; ++i) {
+        at.grow(1);
+        if (const std::uint64_t ask = at.answer(replica).ask; ask != 0) {
+            ++asks;
+            replica.finished_ask = ask;
+            replica.failure = "take_snapshot threw";
+            replica.is_stub = true;
+            at.step();
+        }
+    }
+    return asks;
+}
+
+}  // namespace
+
+TEST_CASE("asks: an application that seemed to be a stub is asked again before its claim gives way") {
+    RetentionScene at;
+    Attendance& engine = at.start("engine", "a");
+    REQUIRE(serve_as_stub(at, engine, 17) == 1);
+    SUBCASE("after a pause") {
+        at.run(seconds(31));
+    }
+    SUBCASE("after an interval of log") {
+        at.grow(16);
+    }
+    SUBCASE("at the limit, where the claim waits for the answer") {
+        at.grow(25);
+        CHECK(serve_as_stub(at, engine, 20) == 2);
+        at.grow(10);
+    }
+    CHECK(at.released() == 0);
+    CHECK(at.answer(engine).ask != 0);
+    engine.failure.clear();
+    engine.is_stub = false;
+    at.keep(engine);
+    CHECK(at.retention.view().alarms.empty());
+    CHECK(at.retention.view().applications.front().is_required);
+    at.grow(17);
+    CHECK(at.answer(engine).ask != 0);
+}
+
+TEST_CASE("asks: a stub that never answers again holds the log only a little longer") {
+    RetentionScene at;
+    REQUIRE(serve_as_stub(at, at.start("engine", "a"), 17) == 1);
+    at.grow(70);
+    CHECK(at.retention.pressure() == LogPressure::kNone);
+    CHECK(at.released() > 0);
+}
+
 TEST_CASE("asks: an application with a stub is treated as an old one, until it has a snapshot") {
     RetentionScene at;
     Attendance& engine = at.start("engine", "a");
-    at.grow(17);
-    engine.finished_ask = at.answer(engine).ask;
-    engine.failure = "take_snapshot threw";
-    engine.is_stub = true;
-    at.grow(70);
+    CHECK(serve_as_stub(at, engine, 70) == 4);
     CHECK(at.answer(engine).ask == 0);
     CHECK(has(at.alarm(RetentionAlarmKind::kUnusable), "take_snapshot threw"));
     CHECK(at.retention.pressure() == LogPressure::kNone);
