@@ -105,6 +105,9 @@ class Layer : public StateLayer {
     }
     /// Returns whether a member has all that the layer keeps. The leader promotes a learner only then.
     [[nodiscard]] virtual bool is_complete(raft::MemberId /*member*/) const { return true; }
+    /// The leader asks this before it demotes or removes a member.
+    /// errors: that member may have the last copy of something that the layer keeps.
+    [[nodiscard]] virtual Status check_dismissal(raft::MemberId /*member*/) const { return Done{}; }
 
     /// Does the work that no message waits for, and returns how much.  errors: the member cannot go on.
     [[nodiscard]] virtual Result<int> do_chores(Instant /*now*/) { return 0; }

@@ -205,8 +205,8 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         case OperatorVerb::kReplace: return seats_.replace(member);
         case OperatorVerb::kAdd: return on_add(member, {}, {});  // It is refused, since it has no address.
         case OperatorVerb::kPromote: return seats_.promote(member);
-        case OperatorVerb::kDemote: return seats_.dismiss(member, SeatPart::kLearner);
-        case OperatorVerb::kRemove: return seats_.dismiss(member, SeatPart::kRemoved);
+        case OperatorVerb::kDemote: return seats_.dismiss(member, SeatPart::kLearner, layer());
+        case OperatorVerb::kRemove: return seats_.dismiss(member, SeatPart::kRemoved, layer());
         default: break;  // Questions change nothing.
     }
     return Done{};

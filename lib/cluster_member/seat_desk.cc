@@ -5,6 +5,7 @@
 
 #include "cluster/export_advice.h"
 #include "cluster/state_machine.h"
+#include "cluster_member/layer.h"
 #include "cluster_member/member_addresses.h"
 
 namespace fulmar::cluster {
@@ -189,7 +190,7 @@ Status SeatDesk::promote(raft::MemberId member) {
     return log_part(member, SeatPart::kVoter);
 }
 
-Status SeatDesk::dismiss(raft::MemberId member, SeatPart part) {
+Status SeatDesk::dismiss(raft::MemberId member, SeatPart part, const Layer* layer) {
     if (part != SeatPart::kRemoved) {
         FULMAR_TRY_VOID(check_level());
     } else if (!check_listed(member) && part_in(parts_.state.seats(), member) == part) {
@@ -197,6 +198,9 @@ Status SeatDesk::dismiss(raft::MemberId member, SeatPart part) {
     }
     FULMAR_TRY_VOID(check_listed(member));
     FULMAR_TRY_VOID(parts_.steps.check_quorum_without(member, part));
+    if (layer != nullptr) {
+        FULMAR_TRY_VOID(layer->check_dismissal(member));
+    }
     if (parts_.state.history().level < Level::kFast) {
         return parts_.steps.dismiss(member, part);
     }

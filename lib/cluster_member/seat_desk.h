@@ -34,8 +34,8 @@ class SeatDesk {
     [[nodiscard]] Status add(
         raft::MemberId member, std::string_view address, std::string_view ingress, Instant now);
     [[nodiscard]] Status promote(raft::MemberId member);
-    /// Demotes or removes a member.
-    [[nodiscard]] Status dismiss(raft::MemberId member, SeatPart part);
+    /// Demotes or removes a member. `layer` may be null.
+    [[nodiscard]] Status dismiss(raft::MemberId member, SeatPart part, const Layer* layer);
     [[nodiscard]] Status replace(raft::MemberId member);
 
   private:

@@ -158,10 +158,4 @@ bool RetentionDesk::ask_members_for_snapshot() {
     return member_.appender.append_action(cluster::ClusterAction::kSnapshot);
 }
 
-void RetentionDesk::list_kept(std::vector<KeptSnapshot>& into) const {
-    for (const ClaimedApplication& application : claims_.applications()) {
-        into.insert(into.end(), application.snapshots.begin(), application.snapshots.end());
-    }
-}
-
 }  // namespace fulmar::sequencer

@@ -80,7 +80,9 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     [[nodiscard]] bool ask_members_for_snapshot() override;
 
     // SnapshotLedger
-    void list_kept(std::vector<KeptSnapshot>& into) const override;
+    [[nodiscard]] std::span<const ClaimedApplication> applications() const override {
+        return claims_.applications();
+    }
     [[nodiscard]] std::int64_t claimed_from() const override { return retention_.claimed_from(); }
     [[nodiscard]] Status may_keep(const KeptSnapshot& snapshot, std::string_view replica,
         std::span<const std::byte> principal) override {

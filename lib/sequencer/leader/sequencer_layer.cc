@@ -55,6 +55,9 @@ class SequencerLayer final : public OrderLayer {
     [[nodiscard]] std::int64_t log_needed_from() const override {
         return limits_own_log() ? desk_.log_needed_from() : OrderLayer::log_needed_from();
     }
+    [[nodiscard]] Status check_dismissal(raft::MemberId member) const override {
+        return desk_.snapshots().check_dismissal(member, claims().released().position);
+    }
     [[nodiscard]] bool is_complete(raft::MemberId member) const override {
         return desk_.snapshots().is_complete(member);
     }

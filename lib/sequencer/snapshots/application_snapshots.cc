@@ -15,6 +15,7 @@
 #include "cluster_member/snapshot_keeper.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/snapshots/copies.h"
+#include "sequencer/snapshots/dismissal.h"
 #include "sequencer/snapshots/listed_snapshots.h"
 #include "sequencer/snapshots/transfer_requests.h"
 
@@ -58,10 +59,11 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
     }
 
     [[nodiscard]] std::int64_t needed_from(std::int64_t released) const {
-        return listed().needed_from(files_, std::max(member_.log.begin_position(), released));
+        return log_needed_for_lacked(ledger_, files_, std::max(member_.log.begin_position(), released));
     }
     [[nodiscard]] std::span<const KeptSnapshot> lost() const { return lost_; }
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
+    [[nodiscard]] Status check_dismissal(raft::MemberId member, std::int64_t released) const;
     [[nodiscard]] std::vector<LogAllowance> allowances() const;
     [[nodiscard]] std::string_view trouble() const { return trouble_; }
 
@@ -89,6 +91,7 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
     void tell_pending();
     void tell_holdings();
     [[nodiscard]] bool has_claimed_log(const MemberHoldings& holdings) const;
+    [[nodiscard]] std::optional<Stock> stock_of(const raft::Member& member) const;
     [[nodiscard]] std::vector<KeptSnapshot> long_lacked() const;
     void look_for_trouble();
 
@@ -326,6 +329,51 @@ bool ApplicationSnapshots::Parts::is_complete(raft::MemberId member) const {
            has_claimed_log(*peer);
 }
 
+/// Returns nothing if the member is silent, or if its digest does not tell which snapshots it holds.
+std::optional<Stock> ApplicationSnapshots::Parts::stock_of(const raft::Member& member) const {
+    const auto is_held_here = [this](const KeptSnapshot& each) { return files_.holds(each); };
+    const MemberHoldings* peer = peers_.find(member, now_);
+    if (member.id == member_.options.id) {
+        return Stock{.log_begin = member_.log.begin_position(), .holds = is_held_here};
+    }
+    if (peer == nullptr) {
+        const bool has_lost_disk = peers_.find(member.id, now_) != nullptr;
+        return has_lost_disk ? std::optional(Stock{.log_begin = INT64_MAX}) : std::nullopt;
+    }
+    if (peer->held_digest == listed().held_digest(files_)) {
+        return Stock{.log_begin = peer->log_begin, .holds = is_held_here};
+    }
+    return stock_by_digest(*peer, listed_.all());
+}
+
+Status ApplicationSnapshots::Parts::check_dismissal(raft::MemberId member, std::int64_t released) const {
+    // Where every voter must acknowledge, a silent one stops the cluster, and with it every remedy.
+    if (member_.options.durability == raft::Durability::kAll && member != member_.options.id &&
+        peers_.find(member, now_) == nullptr) {
+        return Done{};
+    }
+    if (!listed().are_checked(files_)) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable,
+            "the leader is checking its applications' snapshots: try again");
+    }
+    // In doubt, the member that goes holds all that is not lost, and one that stays holds no snapshot.
+    Stock leaving{.log_begin = member_.log.begin_position(),
+        .holds = [this](const KeptSnapshot& each) { return std::ranges::count(lost_, each) == 0; }};
+    std::vector<Stock> staying;
+    for (const raft::Member& each : member_.consensus.membership().members) {
+        if (each.id == member) {
+            leaving = stock_of(each).value_or(leaving);
+        } else if (each.is_voter && part_in(member_.state.seats(), each.id) == cluster::SeatPart::kVoter) {
+            const MemberHoldings* peer = peers_.find(each, now_);
+            staying.push_back(
+                stock_of(each).value_or(Stock{.log_begin = peer != nullptr ? peer->log_begin : INT64_MAX,
+                    .holds = [](const KeptSnapshot&) { return false; }}));
+        }
+    }
+    leaving.log_begin = std::max(leaving.log_begin, released);
+    return check_last_copies(ledger_.applications(), member, leaving, staying);
+}
+
 /// The newest come first.
 std::vector<KeptSnapshot> ApplicationSnapshots::Parts::long_lacked() const {
     std::vector<KeptSnapshot> lacked;
@@ -411,6 +459,10 @@ std::span<const KeptSnapshot> ApplicationSnapshots::lost() const {
 
 bool ApplicationSnapshots::is_complete(raft::MemberId member) const {
     return parts_->is_complete(member);
+}
+
+Status ApplicationSnapshots::check_dismissal(raft::MemberId member, std::int64_t released) const {
+    return parts_->check_dismissal(member, released);
 }
 
 std::vector<LogAllowance> ApplicationSnapshots::allowances() const {

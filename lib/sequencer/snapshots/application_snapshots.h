@@ -48,6 +48,9 @@ class ApplicationSnapshots {
     [[nodiscard]] std::span<const KeptSnapshot> lost() const;
     /// As a leader: whether that member holds the log that claims cover, and every snapshot that is not lost.
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
+    /// As a leader: whether the other voters can rebuild each application that this one can. One whose starts
+    /// lie before `released` has given way.  errors: names the application, and says what helps.
+    [[nodiscard]] Status check_dismissal(raft::MemberId member, std::int64_t released) const;
     /// Returns this member's allowance, and then that of each voter that it hears.
     [[nodiscard]] std::vector<LogAllowance> allowances() const;
     /// Returns a line for an alarm, or nothing: a member has long lacked a snapshot that is not lost, or a

@@ -5,13 +5,16 @@
 #include <map>
 #include <tuple>
 
+#include "sequencer/order/rebuild.h"
 #include "sequencer/snapshots/peer_holdings.h"
 
 namespace fulmar::sequencer {
 
 void ListedSnapshots::read(const SnapshotLedger& ledger) {
     read_.clear();
-    ledger.list_kept(read_);
+    for (const ClaimedApplication& application : ledger.applications()) {
+        read_.insert(read_.end(), application.snapshots.begin(), application.snapshots.end());
+    }
     if (read_ == last_read_) {
         return;
     }
@@ -58,20 +61,21 @@ bool ListedSnapshots::are_checked(const KeptFiles& files) const {
     });
 }
 
-std::int64_t ListedSnapshots::needed_from(const KeptFiles& files, std::int64_t kept_from) const {
+std::int64_t log_needed_for_lacked(
+    const SnapshotLedger& ledger, const KeptFiles& files, std::int64_t kept_from) {
     std::int64_t lowest = INT64_MAX;
-    for (auto lacked = all_.begin(); lacked != all_.end(); ++lacked) {
-        if (files.holds(*lacked) || lacked->place.position < kept_from) {
-            continue;
+    for (const ClaimedApplication& application : ledger.applications()) {
+        for (const KeptSnapshot& lacked : application.snapshots) {
+            if (files.holds(lacked) || lacked.place.position < kept_from) {
+                continue;
+            }
+            const auto is_held = [&files](const KeptSnapshot& each) { return files.holds(each); };
+            const auto start = best_start(find_starts(application, {.holds = is_held}), lacked.version);
+            if (const std::int64_t position = start ? start->place.position : 0;
+                position < lacked.place.position) {
+                lowest = std::min(lowest, position);
+            }
         }
-        const auto held = std::ranges::find_if(all_, [&](const KeptSnapshot& other) {
-            return other.application == lacked->application && other.version == lacked->version &&
-                   files.holds(other);
-        });
-        if (held == all_.end()) {
-            return 0;
-        }
-        lowest = held > lacked ? std::min(lowest, held->place.position) : lowest;
     }
     return lowest;
 }

@@ -28,9 +28,6 @@ class ListedSnapshots {
     [[nodiscard]] std::int64_t held_bytes(const KeptFiles& files) const;
     /// Returns whether each one is known to be either held or missing.
     [[nodiscard]] bool are_checked(const KeptFiles& files) const;
-    /// Returns the position from which the member needs its log to make up for the newest snapshots that it
-    /// lacks, or INT64_MAX. A snapshot before `kept_from` is of no use anyway.
-    [[nodiscard]] std::int64_t needed_from(const KeptFiles& files, std::int64_t kept_from) const;
 
   private:
     std::vector<KeptSnapshot> read_;  // room for read()
@@ -39,5 +36,10 @@ class ListedSnapshots {
     std::uint64_t digest_ = 0;
     std::int64_t reserve_ = 0;
 };
+
+/// Returns the position from which the member needs its log to make up for the newest snapshots that it
+/// lacks, or INT64_MAX. A snapshot before `kept_from` is of no use anyway.
+[[nodiscard]] std::int64_t log_needed_for_lacked(
+    const SnapshotLedger& ledger, const KeptFiles& files, std::int64_t kept_from);
 
 }  // namespace fulmar::sequencer

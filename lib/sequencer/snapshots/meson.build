@@ -1,5 +1,5 @@
 sequencer_snapshots_sources = files(
-    'application_snapshots.cc', 'copies.cc', 'file_check.cc', 'kept_files.cc', 'listed_snapshots.cc', 'peer_holdings.cc',
+    'application_snapshots.cc', 'copies.cc', 'dismissal.cc', 'file_check.cc', 'kept_files.cc', 'listed_snapshots.cc', 'peer_holdings.cc',
     'snapshot_key.cc', 'transfer_requests.cc', 'uploads.cc')
 sequencer_snapshots_deps = [sequencer_order_dep, cluster_member_dep]
 sequencer_snapshots_lib = static_library('fulmar_sequencer_snapshots', sequencer_snapshots_sources,

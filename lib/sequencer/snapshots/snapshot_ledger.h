@@ -6,17 +6,16 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
-#include <vector>
 
 #include "fulmar/result.h"
-#include "sequencer/order/kept_snapshot.h"
+#include "sequencer/order/claims.h"
 
 namespace fulmar::sequencer {
 
 class SnapshotLedger {
   public:
-    /// Appends the snapshots that the applied log lists, in any order.
-    virtual void list_kept(std::vector<KeptSnapshot>& into) const = 0;
+    /// Returns the applications and their snapshots, as the applied log lists them.
+    [[nodiscard]] virtual std::span<const ClaimedApplication> applications() const = 0;
 
     // The rest is called only while this member leads.
 

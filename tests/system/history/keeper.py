@@ -116,6 +116,34 @@ class Keeping(SystemTest):
         self.assertEqual(self.verify(last)[::2], (1, ['tally']))
         self.assertIn('the application tally cannot start', run([FULMAR, 'cluster', 'recover', last.dir]).stdout)
 
+    def test_the_member_with_the_last_snapshot_stays_until_another_has_it(self):
+        self.members({'log-max': '2m'}, **{'election-timeout': '1s'})
+        replica = self.replica(megabytes=0)
+        await_that(lambda: self.send(500, 1000) and all(member.status()['log_begin'] > 0 for member in self.cluster.members), 'a purge', 60)
+        count = self.send()
+        replica.kill()
+        self.await_same_files()
+        *others, holder = self.cluster.members
+        for member in self.cluster.members:
+            member.kill()
+        for member in others:
+            for path in files_of(member).values():
+                os.remove(path)
+        for member in others:
+            self.cluster.start(member)
+
+        def is_refused(verb):
+            done = self.attempt('cluster', verb, holder.id, '--timeout', '1s')
+            self.assertEqual(done.returncode, 1, done.output())
+            return "may have the last copy of the state of 'tally'" in done.stderr
+        await_that(lambda: is_refused('remove') and is_refused('demote'), 'the refusals', 30)
+        self.cluster.start(holder)
+        self.await_same_files()
+        self.command('cluster', 'remove', str(holder.id))
+        holder.kill()
+        self.replica(megabytes=0)
+        self.assertEqual(self.send(), count + 1)
+
     def test_a_member_joins_at_the_beginning_of_a_log_that_was_never_purged(self):
         self.members()
         replica = self.replica()

@@ -110,10 +110,10 @@ namespace {
 
 class FixedLedger final : public SnapshotLedger {
   public:
-    std::vector<KeptSnapshot> kept;
+    std::vector<ClaimedApplication> kept;
 
   private:
-    void list_kept(std::vector<KeptSnapshot>& into) const override { into = kept; }
+    [[nodiscard]] std::span<const ClaimedApplication> applications() const override { return kept; }
     [[nodiscard]] std::int64_t claimed_from() const override { return 0; }
     Status may_keep(const KeptSnapshot&, std::string_view, std::span<const std::byte>) override {
         return Done{};
@@ -132,10 +132,14 @@ TEST_CASE("listed snapshots: a member keeps its log from the snapshots that it h
     scene.run();
     FixedLedger ledger;
     ListedSnapshots listed;
-    const auto needed = [&](std::vector<KeptSnapshot> kept, std::int64_t log_begin) {
-        ledger.kept = std::move(kept);
+    Rules rules;
+    const auto needed = [&](const std::vector<KeptSnapshot>& kept, std::int64_t log_begin) {
+        ledger.kept = {{.id = 1, .rules = rules}, {.id = 2}};
+        for (const KeptSnapshot& each : kept) {
+            ledger.kept[each.application - 1].snapshots.push_back(each);
+        }
         listed.read(ledger);
-        return listed.needed_from(scene.files, log_begin);
+        return log_needed_for_lacked(ledger, scene.files, log_begin);
     };
     CHECK(needed({sample(10).snapshot, held.snapshot}, 0) == INT64_MAX);
     CHECK(needed({held.snapshot, sample(30, 9'000).snapshot}, 0) == 2'000);
@@ -147,4 +151,7 @@ TEST_CASE("listed snapshots: a member keeps its log from the snapshots that it h
     CHECK(listed.reserve() == 5'100);
     CHECK(needed({held.snapshot}, 0) == INT64_MAX);
     CHECK(listed.held_digest(scene.files) == listed.digest());
+    // No replica can start from the snapshot of a version that hands over.
+    rules.apply({ChangeKind::kBegun, 1, 2, 20, 1'900, 1'900});
+    CHECK(needed({sample(10).snapshot, held.snapshot}, 0) == 0);
 }

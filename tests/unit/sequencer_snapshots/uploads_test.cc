@@ -61,7 +61,7 @@ class UploadScene final : public FilesScene, public SnapshotLedger, public Uploa
             applied_until = appended();
         }
     }
-    void list_kept(std::vector<KeptSnapshot>& into) const override { into = wanted; }
+    [[nodiscard]] std::span<const ClaimedApplication> applications() const override { return {}; }
     [[nodiscard]] std::int64_t claimed_from() const override { return 0; }
     Status may_keep(const KeptSnapshot&, std::string_view, std::span<const std::byte>) override {
         return objection ? Status(Unexpected{*objection}) : Status(Done{});
