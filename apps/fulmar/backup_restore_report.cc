@@ -10,6 +10,31 @@
 #include "metrics/units.h"
 
 namespace fulmar::cli {
+namespace {
+
+/// Members name the sequencer after their services, but it has a setting of its own.
+std::vector<std::string> configured_services(const backup::ClusterFacts& cluster) {
+    std::vector<std::string> names;
+    for (std::size_t at = 0; at < cluster.services.size(); at += names.back().size() + 2) {
+        names.push_back(cluster.services.substr(at, cluster.services.find(", ", at) - at));
+    }
+    std::erase(names, "sequencer");
+    return names;
+}
+
+/// Returns them as a member's configuration takes them.
+std::string restored_settings(const backup::ClusterFacts& cluster) {
+    std::vector<std::string> services = configured_services(cluster);
+    for (std::string& name : services) {
+        name = fmt::format("\"{}\"", name);
+    }
+    const bool has_library = cluster.services.find(".so") != std::string::npos;
+    return fmt::format("log-term-length = {}, log-mtu = {}, services = [{}]{}{}", cluster.term_length,
+        cluster.mtu, fmt::join(services, ", "), has_library ? " with each library's path and settings" : "",
+        cluster.is_sequencer ? ", sequencer.enabled = true" : "");
+}
+
+}  // namespace
 
 std::string RestoreReport::text_of(const backup::Place& place) const {
     const std::string where = plan_.cluster.is_sequencer ? fmt::format("index {}", place.index)
@@ -50,10 +75,7 @@ std::vector<std::string> RestoreReport::next_steps() const {
             "they cannot be told that the history has changed. Newer ones find that out by themselves.");
     }
     steps.push_back(fmt::format(
-        "Start {}, on any addresses. They need log-term-length = {}, log-mtu = {}, and the old cluster's services "
-        "({}).",
-        fmt::join(members, ", "), cluster.term_length, cluster.mtu,
-        cluster.services.empty() ? "none" : cluster.services));
+        "Start {}, on any addresses. They need {}.", fmt::join(members, ", "), restored_settings(cluster)));
     steps.emplace_back("Start `fulmar backup run` with a new directory, and keep the old one.");
     return steps;
 }
@@ -92,7 +114,8 @@ void RestoreReport::print_as_json(const std::optional<NewHistory>& made) const {
         {"is_within_batch", !plan_.cut.batch.empty()}, {"backup_end", json_of(*catalog_.end())},
         {"length", plan_.length()}, {"snapshots", std::move(snapshots)}, {"members", std::move(members)},
         {"log_term_length", plan_.cluster.term_length}, {"log_mtu", plan_.cluster.mtu},
-        {"services", plan_.cluster.services}, {"warnings", plan_.warnings},
+        {"services", fmt::format("{}", fmt::join(configured_services(plan_.cluster), ", "))},
+        {"sequencer", plan_.cluster.is_sequencer}, {"warnings", plan_.warnings},
         {"next_steps", made ? Json(next_steps()) : Json::array()}});
 }
 
