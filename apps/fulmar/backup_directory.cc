@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 
 #include "apps/fulmar/backup_verbs.h"
@@ -32,10 +31,12 @@ Result<BackupDirectory> BackupDirectory::open(
         return fail(ErrorCode::kGeneric,
             "cannot open " + dir + " (" + (failed ? failed.message() : "it is no directory") + ")" + advice);
     }
-    FULMAR_TRY(storage, ArchiveStorage::open(dir, access == Access::kRead || access == Access::kPlan));
+    const bool reads_all = access == Access::kRead || access == Access::kExport;
+    FULMAR_TRY(storage, ArchiveStorage::open(dir, reads_all || access == Access::kPlan));
     BackupDirectory directory(dir, std::move(storage));
-    const backup::LoadOptions options{
-        .keeps_pruned = access == Access::kRead, .first_manifest = first_manifest};
+    const backup::LoadOptions options{.keeps_pruned = reads_all,
+        .first_manifest = first_manifest,
+        .reads_rules = access != Access::kExport && access != Access::kFill};
     directory.read_manifests(options);
     if (directory.fault()) {
         // `prune` may have removed some between the listing and the reading.
@@ -68,13 +69,20 @@ Status BackupDirectory::check_presence(const backup::FileEntry& file) const {
             ": fetch it from a copy of the backup");
 }
 
-bool BackupDirectory::read_unchecked(const backup::FileEntry& file, std::vector<std::byte>& bytes) const {
-    if (!check_presence(file)) {
-        return false;
-    }
-    bytes.resize(file.length);
-    std::ifstream stream(dir_ + "/" + file.name, std::ios::binary);
-    return stream.read(reinterpret_cast<char*>(bytes.data()), std::ssize(bytes)).good();
+Status BackupDirectory::check_all_present() const {
+    const backup::Catalog& all = load_->catalog();
+    const std::uint64_t first_kept = all.prunings().empty() ? 0 : all.prunings().back().first_kept;
+    const auto check = [&](const auto& listed) -> Status {
+        for (const auto& each : listed) {
+            if (each.manifest >= first_kept) {
+                FULMAR_TRY_VOID(check_presence(each.file));
+            }
+        }
+        return Done{};
+    };
+    FULMAR_TRY_VOID(check(all.pieces()));
+    FULMAR_TRY_VOID(check(all.member_snapshots()));
+    return check(all.application_snapshots());
 }
 
 void BackupDirectory::keep_reserve() {
@@ -88,7 +96,7 @@ void BackupDirectory::read_manifests(const backup::LoadOptions& options) {
     load_ = std::make_unique<backup::CatalogLoad>(storage_.hub(), options);
     WorkProgress progress;
     run_backup_job(storage_, *load_,
-        [&] { progress.show("reading manifests", load_->length_read(), load_->length_listed()); });
+        [&] { progress.show("reading the backup", load_->length_read(), load_->length_listed()); });
 }
 
 }  // namespace fulmar::cli

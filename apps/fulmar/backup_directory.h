@@ -13,8 +13,9 @@ namespace fulmar::cli {
 class BackupDirectory {
   public:
     enum class Access : std::uint8_t {
-        kRead,  ///< It also takes the pruned files that are still there.
-        kPlan,  ///< It only reads, and sees what kChange sees.
+        kRead,    ///< It also takes the pruned files that are still there.
+        kExport,  ///< It is like kRead, but does without the applications' rules.
+        kPlan,    ///< It only reads, and sees what kChange sees.
         kChange,
         kFill,  ///< It may also be empty.
     };
@@ -33,8 +34,8 @@ class BackupDirectory {
     /// Looks at a file without reading it.  errors: it is missing, or has another length than its manifest
     /// says.
     [[nodiscard]] Status check_presence(const backup::FileEntry& file) const;
-    /// Reads a whole file without comparing its hash. Returns false if it is not there in full.
-    [[nodiscard]] bool read_unchecked(const backup::FileEntry& file, std::vector<std::byte>& bytes) const;
+    /// errors: those of check_presence() for the first file that has one, and is not pruned.
+    [[nodiscard]] Status check_all_present() const;
 
     /// Makes sure that the directory has the reserve by which `prune` works on a full disk, if there is room.
     void keep_reserve();

@@ -1,4 +1,4 @@
-// fulmar backup list: what can be restored from a backup, by its manifests.
+// fulmar backup list: what can be restored from a backup.
 #include <fmt/core.h>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -93,8 +93,8 @@ void print_stretches(const backup::Catalog& catalog) {
             print_range(catalog, "restorable", from, stretch.end);
         }
         for (const backup::ApplicationFacts& application : stretch.lacking) {
-            fmt::print(
-                "{:<12}but without {}, which has no snapshot there\n", "", base::printable(application.name));
+            fmt::print("{:<12}but without {}, which has no usable snapshot at its end\n", "",
+                base::printable(application.name));
         }
     }
     print_gaps_until(INT64_MAX);
@@ -140,7 +140,16 @@ Status list_backup(const BackupListOptions& options) {
     }
     if (const auto& fault = directory.fault()) {
         return fail(fault->code,
-            fault->message + "; the list ends before it, and --first-manifest shows what follows");
+            fault->message + (catalog.is_empty()
+                                     ? ""
+                                     : "; the list ends before it, and --first-manifest shows what follows"));
+    }
+    const std::string doubt = "not all of this may be restorable, because ";
+    if (const Status present = directory.check_all_present(); !present) {
+        return fail(present.error().code, doubt + present.error().message);
+    }
+    if (const auto unread = directory.load().rules_error()) {
+        return fail(unread->code, doubt + unread->message + ": fetch it from a copy of the backup");
     }
     return Done{};
 }

@@ -15,6 +15,7 @@
 #include "apps/fulmar/work_progress.h"
 #include "backup/prune.h"
 #include "base/printable.h"
+#include "config/advice.h"
 #include "config/text.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
@@ -29,6 +30,7 @@ struct BackupPruneOptions {
     std::string age;
     std::optional<std::uint64_t> length_max;
     bool is_confirmed = false;
+    std::uint64_t first_manifest = 1;
 };
 
 /// Takes the times of other flags, and also hours and days.
@@ -45,7 +47,7 @@ std::optional<Duration> parse_age(const std::string& text) {
 /// Says why an application keeps a pruning from going further, and what helps.
 std::string holder_text(const backup::Catalog& catalog, const std::string& name) {
     const auto& cluster = catalog.cluster();
-    const std::string shown = base::printable(name);
+    const std::string shown = config::shell_word(base::printable(name));
     if (cluster && std::ranges::count(cluster->applications, name, &backup::ApplicationFacts::name) == 0) {
         return shown +
                " is retired, but needs older log until the backup has a later snapshot of the members: take one "
@@ -61,8 +63,8 @@ std::string holder_text(const backup::Catalog& catalog, const std::string& name)
                "larger disk if this one is full";
     }
     return fmt::format(
-        "{0} needs older log: take a snapshot with `fulmar sequencer snapshot {0}`; the backup needs "
-        "room for it and for the log up to it",
+        "{0} needs older log: while a replica runs, take a snapshot with `fulmar sequencer snapshot {0}`, and let the "
+        "backup copy it; if it is gone for good, give up its state with `fulmar sequencer retire {0}`",
         shown);
 }
 
@@ -165,6 +167,43 @@ Status check_same_owner(const std::string& dir) {
                                  of_backup.st_uid));
 }
 
+/// Appends the pruning that accounts for oldest files which somebody else has deleted. It removes nothing.
+Status record_deletion(BackupDirectory& directory, const BackupPruneOptions& options) {
+    const backup::Catalog& catalog = directory.catalog();
+    if (const auto& older = directory.load().pruned_names(); !older.empty()) {
+        return fail(ErrorCode::kGeneric,
+            older.back() +
+                " is still there: give the number of the oldest manifest, or move the older ones away");
+    }
+    if (catalog.pieces().empty() || !catalog.cluster()) {
+        return fail(ErrorCode::kGeneric,
+            "the rest has no log or no snapshot of the members: run `fulmar backup retire`, and start the backup with a new directory");
+    }
+    const backup::Catalog::Link before = directory.load().before_first();
+    const std::uint64_t first = catalog.prunings().empty() ? 1 : catalog.prunings().back().first_kept;
+    backup::PrunePlan plan = backup::plan_prune(catalog, {});
+    if (first <= before.number) {
+        const backup::Place begin = catalog.pieces().front().begin;
+        plan.pruning = {.first_removed = first,
+            .first_kept = before.number + 1,
+            .last_removed = before.hash,
+            .begin = begin,
+            .end = begin};
+    }
+    if (options.is_confirmed) {
+        FULMAR_TRY_VOID(carry_out(directory, plan));
+    }
+    if (options.json) {
+        print_plan_json(plan, options.is_confirmed);
+    } else if (options.is_confirmed || !plan.pruning) {
+        fmt::print("the chain records that the manifests before {} are deleted\n", before.number + 1);
+    } else {
+        fmt::print(
+            "would record that the manifests before {} are deleted: add --yes to do it\n", before.number + 1);
+    }
+    return Done{};
+}
+
 Status prune_backup(const BackupPruneOptions& options) {
     std::optional<drivers::DirectoryLock> lock;
     if (std::error_code failed; options.is_confirmed && std::filesystem::is_directory(options.dir, failed)) {
@@ -173,9 +212,18 @@ Status prune_backup(const BackupPruneOptions& options) {
         lock.emplace(std::move(taken));
     }
     using enum BackupDirectory::Access;
-    FULMAR_TRY(directory, BackupDirectory::open(options.dir, options.is_confirmed ? kChange : kPlan));
+    FULMAR_TRY(directory,
+        BackupDirectory::open(options.dir, options.is_confirmed ? kChange : kPlan, options.first_manifest));
     if (const auto& fault = directory.fault()) {
         return fail(fault->code, fault->message + "; a damaged backup is not pruned");
+    }
+    if (options.first_manifest > 1) {
+        return record_deletion(directory, options);
+    }
+    if (const auto unread = directory.load().rules_error()) {
+        return fail(unread->code,
+            unread->message +
+                ", so it is not known which snapshots are usable: fetch it from a copy of the backup, or run `fulmar cluster snapshot` and let the backup copy that");
     }
     backup::PruneLimits limits{.length_max = options.length_max};
     if (const auto age = parse_age(options.age)) {
@@ -214,9 +262,14 @@ Run add_backup_prune(CLI::App& backup) {
     verb->add_option("--max-size", options->length_max, "remove until the backup is no larger, such as 500g")
         ->type_name("SIZE")
         ->transform(size_within(0, INT64_MAX));
+    add_first_manifest(*verb, options->first_manifest);
+    verb->get_option("--first-manifest")
+        ->description(
+            "only record that the manifests before this one were deleted, so that the chain is whole again")
+        ->excludes("--keep", "--max-size");
     verb->add_flag("--yes", options->is_confirmed, "remove it; without this, nothing is changed");
     return [options] {
-        if (options->age.empty() && !options->length_max) {
+        if (options->age.empty() && !options->length_max && options->first_manifest == 1) {
             return report("backup prune",
                 {ErrorCode::kGeneric, "say what to keep, with --keep AGE or --max-size SIZE"}, kExitUsage);
         }

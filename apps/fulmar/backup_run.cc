@@ -126,19 +126,6 @@ Result<drivers::DirectoryLock> lock_backup(const std::string& dir) {
     return drivers::DirectoryLock::take(dir, "backup.lock");
 }
 
-/// errors: the first piece or snapshot that is missing or has another length.
-Status check_all_present(BackupDirectory& directory) {
-    const auto check = [&](const auto& listed) -> Status {
-        for (const auto& each : listed) {
-            FULMAR_TRY_VOID(directory.check_presence(each.file));
-        }
-        return Done{};
-    };
-    FULMAR_TRY_VOID(check(directory.catalog().pieces()));
-    FULMAR_TRY_VOID(check(directory.catalog().member_snapshots()));
-    return check(directory.catalog().application_snapshots());
-}
-
 Result<int> run_backup(BackupRunFlags& flags) {
     watch_signals();
     FULMAR_TRY_VOID(watch::read_token(flags.http));
@@ -154,7 +141,7 @@ Result<int> run_backup(BackupRunFlags& flags) {
     FULMAR_TRY_VOID(reporter.serve(flags.http));
     FULMAR_TRY(members, BackupMembers::open(flags.common, flags.login, true));
     // Old damage is no reason to lose the new log too.
-    const Status is_whole = check_all_present(directory);
+    const Status is_whole = directory.check_all_present();
     if (!is_whole) {
         reporter.warn(
             is_whole.error().message + "; the backup goes on, and `fulmar backup verify` lists all damage");

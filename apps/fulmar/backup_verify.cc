@@ -15,6 +15,7 @@
 #include "backup/utc_text.h"
 #include "backup/verification.h"
 #include "base/printable.h"
+#include "config/advice.h"
 #include "metrics/units.h"
 
 namespace fulmar::cli {
@@ -26,6 +27,7 @@ struct BackupVerifyOptions {
     MemberLogin login;
     std::string head;
     std::string name;
+    std::uint64_t first_manifest = 1;
 };
 
 struct Verdict {
@@ -33,6 +35,7 @@ struct Verdict {
     std::vector<std::string> strays;
     std::optional<std::uint64_t> confirmed_until;  ///< the manifest whose hash --head or the members have
     std::optional<cluster::BackupClaim> claim{};   ///< whose head the chain has
+    std::vector<std::string> lacking{};  ///< the applications that a restore to the end cannot rebuild
     std::size_t files = 0;
     std::uint64_t length = 0;
 };
@@ -86,6 +89,30 @@ Result<cluster::BackupClaim> find_members_head(
                   lack, backup::manifest_name(catalog.head().number)));
 }
 
+/// Sound files are not enough, since the snapshot that an application needs may not be among them.
+void check_applications(const backup::Catalog& catalog, Verdict& verdict) {
+    const std::vector<backup::Stretch> stretches = catalog.stretches();
+    if (stretches.empty()) {
+        return;
+    }
+    if (!stretches.back().base) {
+        verdict.damage.push_back({"",
+            "the backup's end cannot be restored, since it has no snapshot of the members: take one with `fulmar cluster snapshot`, and let the backup copy it"});
+    }
+    for (const backup::ApplicationFacts& application : stretches.back().lacking) {
+        if (catalog.applications().at(application.id).retired_by != INT64_MAX) {
+            continue;
+        }
+        verdict.lacking.push_back(application.name);
+        if (application.stops_restore()) {
+            verdict.damage.push_back({"",
+                fmt::format(
+                    "the backup's end cannot be restored, since it has no usable snapshot of {0}: take one with `fulmar sequencer snapshot {0}`, and let the backup copy it",
+                    config::shell_word(application.name))});
+        }
+    }
+}
+
 Verdict examine(BackupDirectory& directory, const BackupVerifyOptions& options,
     const std::optional<backup::ClaimList>& claims) {
     const backup::Catalog& catalog = directory.catalog();
@@ -125,6 +152,7 @@ Verdict examine(BackupDirectory& directory, const BackupVerifyOptions& options,
             confirm(Unexpected{claim.error()});
         }
     }
+    check_applications(catalog, verdict);
     return verdict;
 }
 
@@ -139,7 +167,7 @@ void print_verdict_json(const backup::Catalog& catalog, const Verdict& verdict) 
         {"confirmed_until", verdict.confirmed_until ? Json(*verdict.confirmed_until) : Json()},
         {"members_head_of", verdict.claim ? Json(verdict.claim->name) : Json()}, {"files", verdict.files},
         {"bytes", verdict.length}, {"gaps", catalog.gaps().size()}, {"damage", damage},
-        {"strays", verdict.strays}});
+        {"strays", verdict.strays}, {"lacking", verdict.lacking}});
 }
 
 void print_verdict_text(const backup::Catalog& catalog, const Verdict& verdict) {
@@ -161,6 +189,9 @@ void print_verdict_text(const backup::Catalog& catalog, const Verdict& verdict) 
     for (const backup::Gap& gap : catalog.gaps()) {
         fmt::print("gap: the backup lacks the log from {} to {}\n", backup_place_text(catalog, gap.begin),
             backup_place_text(catalog, gap.end));
+    }
+    for (const std::string& name : verdict.lacking) {
+        fmt::print("a restore to the end lacks {}, which has no usable snapshot\n", base::printable(name));
     }
     if (verdict.claim) {
         fmt::print("the members have the head that '{}' reported at {}\n",
@@ -185,7 +216,8 @@ Status verify_backup(const BackupVerifyOptions& options) {
     // The members' driver is gone, so a signal may end the process at once again.
     std::signal(SIGINT, SIG_DFL);
     std::signal(SIGTERM, SIG_DFL);
-    FULMAR_TRY(directory, BackupDirectory::open(options.dir));
+    FULMAR_TRY(directory,
+        BackupDirectory::open(options.dir, BackupDirectory::Access::kRead, options.first_manifest));
     const Verdict verdict = examine(directory, options, claims);
     (options.common.json ? print_verdict_json : print_verdict_text)(directory.catalog(), verdict);
     if (!verdict.damage.empty()) {
@@ -207,6 +239,7 @@ Run add_backup_verify(CLI::App& backup) {
     verb->add_option("--head", options->head, "a head that was noted earlier; the chain must reach it")
         ->type_name("HASH")
         ->check(CLI::Validator(check_hash, ""));
+    add_first_manifest(*verb, options->first_manifest);
     add_backup_members(*verb, options->common, options->login);
     verb->get_option("--members")
         ->required(false)

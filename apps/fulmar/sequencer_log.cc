@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/fulmar/backup_verbs.h"
 #include "apps/fulmar/sbe_schema.h"
 #include "apps/fulmar/sequencer_verbs.h"
 #include "drivers/flags/number_flags.h"
@@ -23,6 +24,7 @@ struct OrderLogOptions {
     LiveSource live;
     std::string member_dir;
     std::string backup_dir;
+    std::uint64_t first_manifest = 1;
     std::string from;
     std::string to;
     OrderSelection selection;
@@ -83,8 +85,9 @@ Status export_order(const OrderLogOptions& options) {
         {.write = [&](std::string_view lines) { return console.write(lines); },
             .tell = [&](const std::string& line) { console.tell(line); }});
     const Status read = !options.member_dir.empty() ? export_from_directory(options.member_dir, out, console)
-                        : !options.backup_dir.empty() ? export_from_backup(options.backup_dir, out, console)
-                                                      : export_from_members(options.live, out, console);
+                        : !options.backup_dir.empty()
+                            ? export_from_backup(options.backup_dir, options.first_manifest, out, console)
+                            : export_from_members(options.live, out, console);
     const bool is_cut_short = out.wants_more() && stop_requested();
     const Status finished = out.finish();
     FULMAR_TRY_VOID(read);
@@ -112,6 +115,8 @@ void add_export_sources(CLI::App& verb, OrderLogOptions& options) {
     verb.add_option("--backup-dir,--backup", options.backup_dir, "read a backup's directory instead")
         ->excludes(members)
         ->excludes(directory);
+    add_first_manifest(verb, options.first_manifest);
+    verb.get_option("--first-manifest")->needs("--backup-dir");
 }
 
 void add_export_selection(CLI::App& verb, OrderLogOptions& options) {

@@ -47,6 +47,7 @@ struct LiveSource {
 
 [[nodiscard]] Status export_from_members(const LiveSource& source, OrderExport& out, ExportConsole& console);
 [[nodiscard]] Status export_from_directory(const std::string& dir, OrderExport& out, ExportConsole& console);
-[[nodiscard]] Status export_from_backup(const std::string& dir, OrderExport& out, ExportConsole& console);
+[[nodiscard]] Status export_from_backup(
+    const std::string& dir, std::uint64_t first_manifest, OrderExport& out, ExportConsole& console);
 
 }  // namespace fulmar::cli

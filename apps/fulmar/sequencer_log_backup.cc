@@ -34,8 +34,9 @@ OrderSources newest_sources(BackupDirectory& directory, ExportConsole& console) 
 
 }  // namespace
 
-Status export_from_backup(const std::string& dir, OrderExport& out, ExportConsole& console) {
-    FULMAR_TRY(directory, open_sequencer_backup(dir));
+Status export_from_backup(
+    const std::string& dir, std::uint64_t first_manifest, OrderExport& out, ExportConsole& console) {
+    FULMAR_TRY(directory, open_sequencer_backup(dir, BackupDirectory::Access::kExport, first_manifest));
     const backup::Catalog& catalog = directory.catalog();
     OrderSources sources = newest_sources(directory, console);
     sequencer::Place begin = first_piece_for(catalog, out.selection());

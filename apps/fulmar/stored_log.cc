@@ -107,8 +107,9 @@ Status DirectoryLog::read(std::int64_t from, const LogTaker& taker) {
     return Done{};
 }
 
-Result<BackupDirectory> open_sequencer_backup(const std::string& dir) {
-    FULMAR_TRY(directory, BackupDirectory::open(dir));
+Result<BackupDirectory> open_sequencer_backup(
+    const std::string& dir, BackupDirectory::Access access, std::uint64_t first_manifest) {
+    FULMAR_TRY(directory, BackupDirectory::open(dir, access, first_manifest));
     const backup::Catalog& catalog = directory.catalog();
     if (catalog.pieces().empty() || !catalog.cluster()) {
         return Unexpected{directory.fault().value_or(

@@ -29,7 +29,8 @@ struct DirectoryLog {
 };
 
 /// errors: also if the backup holds no log, or is not a sequencer's.
-[[nodiscard]] Result<BackupDirectory> open_sequencer_backup(const std::string& dir);
+[[nodiscard]] Result<BackupDirectory> open_sequencer_backup(
+    const std::string& dir, BackupDirectory::Access access, std::uint64_t first_manifest = 1);
 /// Reads from a position to the end of its stretch. Each piece is checked against its manifest.
 [[nodiscard]] Status read_stretch(BackupDirectory& directory, std::int64_t from, const LogTaker& taker);
 

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "apps/fulmar/order_sources.h"
-#include "backup/piece_messages.h"
 #include "cluster/snapshot_file.h"
 
 namespace fulmar::cli {
@@ -63,57 +62,9 @@ void add_empty_starts(
     }
 }
 
-/// Takes the piece's changes after `from`. The hash costs more than the search, so only a piece with a change
-/// is checked. Returns false if it finds damage.
-bool add_rules(
-    const backup::Piece& piece, std::span<const std::byte> bytes, std::int64_t from, TapeSource& source) {
-    backup::PieceMessages messages(piece.begin.position, bytes);
-    bool is_checked = false;
-    while (const auto message = messages.next()) {
-        const auto entry = sbe::Decoder<sequencer::RuleChanged>::decode(message->bytes);
-        if (!entry || entry->get<"application">() != source.application || message->end <= from) {
-            continue;
-        }
-        if (!std::exchange(is_checked, true) && backup::sha256(bytes) != piece.file.hash) {
-            return false;
-        }
-        source.rules.apply(sequencer::change_of(*entry));
-    }
-    return !messages.error();
-}
-
-/// Reads the newest member's snapshot that is intact, and the log after it.
-void find_rules(BackupDirectory& directory, TapeSource& source, ExportConsole& console) {
-    const backup::Catalog& catalog = directory.catalog();
-    std::int64_t from = catalog.pieces().front().begin.position;
-    const auto& snapshots = catalog.member_snapshots();
-    for (auto each = snapshots.rbegin(); each != snapshots.rend(); ++each) {
-        sequencer::MemberOrder state;
-        if (const auto position = load_member_order(*source.storage, each->file.name, state)) {
-            const sequencer::ClaimedApplication* application = state.claims().find(source.application);
-            source.rules = application == nullptr ? sequencer::Rules{} : application->rules;
-            from = *position;
-            break;
-        }
-    }
-    std::vector<std::byte> bytes;
-    for (const backup::Piece& piece : catalog.pieces()) {
-        if (piece.end.position <= from) {
-            continue;
-        }
-        // This is no error yet, because the replay may end before the piece.
-        if (!directory.read_unchecked(piece.file, bytes) || !add_rules(piece, bytes, from, source)) {
-            console.tell(piece.file.name +
-                         " is missing or damaged, so this replay may lack a switch or a skip: "
-                         "fetch it from a copy of the backup");
-        }
-        console.show_progress(piece.end.position - from, source.end - from);
-    }
-}
-
 Result<TapeSource> backup_tape_source(
     const std::string& dir, const std::string& name, ExportConsole& console) {
-    FULMAR_TRY(opened, open_sequencer_backup(dir));
+    FULMAR_TRY(opened, open_sequencer_backup(dir, BackupDirectory::Access::kRead));
     const auto directory = std::make_shared<BackupDirectory>(std::move(opened));
     const backup::Catalog& catalog = directory->catalog();
     const backup::ClusterFacts facts = catalog.cluster().value_or(backup::ClusterFacts{});
@@ -127,7 +78,12 @@ Result<TapeSource> backup_tape_source(
         }};
     if (source.is_registered) {
         source.application = application->id;
-        find_rules(*directory, source, console);
+        source.rules = catalog.applications().at(application->id).rules.at(INT64_MAX);
+        // This is no error yet, because the replay may end before that file.
+        if (const auto unread = directory->load().rules_error()) {
+            console.tell(unread->message +
+                         ", so this replay may lack a switch or a skip: fetch it from a copy of the backup");
+        }
     }
     add_empty_starts(catalog, source.is_registered ? application->first : sequencer::Place{}, source.starts);
     for (const backup::ApplicationSnapshot& each : catalog.application_snapshots()) {

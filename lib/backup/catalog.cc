@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "backup/eras.h"
+
 namespace fulmar::backup {
 namespace {
 
@@ -80,7 +82,15 @@ void Catalog::learn(const ClusterFacts& facts) {
         each.second.retired_by = std::min(each.second.retired_by, facts.listed_at);
     }
     for (const ApplicationFacts& application : facts.applications) {
-        known_[application.id] = {application};
+        KnownApplication& known = known_[application.id];
+        known.facts = application;
+        known.retired_by = INT64_MAX;
+    }
+}
+
+void Catalog::add_change(sequencer::ApplicationId application, const sequencer::RuleChange& change) {
+    if (const auto known = known_.find(application); known != known_.end()) {
+        known->second.rules.add(change);
     }
 }
 
@@ -130,11 +140,24 @@ const MemberSnapshot* Catalog::member_snapshot_from(std::int64_t position) const
     return found != members_.end() ? &*found : nullptr;
 }
 
-bool Catalog::has(const sequencer::KeptSnapshot& snapshot) const {
-    return std::any_of(first_from(applications_, snapshot.place.position),
-        first_from(applications_, snapshot.place.position + 1), [&](const ApplicationSnapshot& each) {
-            return SnapshotKey::of(each.kept) == SnapshotKey::of(snapshot);
-        });
+const ApplicationSnapshot* Catalog::find(const sequencer::KeptSnapshot& snapshot) const {
+    for (auto each = first_from(applications_, snapshot.place.position);
+         each != applications_.end() && position_of(*each) == snapshot.place.position; ++each) {
+        if (SnapshotKey::of(each->kept) == SnapshotKey::of(snapshot)) {
+            return &*each;
+        }
+    }
+    return nullptr;
+}
+
+std::vector<sequencer::KeptSnapshot> Catalog::snapshots_of(sequencer::ApplicationId application) const {
+    std::vector<sequencer::KeptSnapshot> snapshots;
+    for (const ApplicationSnapshot& each : applications_) {
+        if (each.kept.application == application && !is_withdrawn(each.kept)) {
+            snapshots.push_back(each.kept);
+        }
+    }
+    return snapshots;
 }
 
 std::vector<Stretch> Catalog::stretches() const {
@@ -146,41 +169,30 @@ std::vector<Stretch> Catalog::stretches() const {
         stretches.back().end = piece.end;
     }
     for (Stretch& stretch : stretches) {
-        stretch = stretch_from(stretch, stretch.begin.position);
+        find_restorable(stretch);
     }
     return stretches;
 }
 
-Stretch Catalog::stretch_from(const Stretch& stretch, std::int64_t position) const {
-    Stretch rest{.begin = stretch.begin, .end = stretch.end};
-    const auto oldest = first_from(members_, std::max(position, stretch.begin.position));
-    if (position <= 0 && stretch.begin.position == 0) {
-        rest.base = stretch.begin;
-    } else if (oldest != members_.end() && oldest->place.position <= stretch.end.position) {
-        rest.base = oldest->place;
-    } else {
-        return rest;
-    }
-    const Place base = *rest.base;
-    Place from = base;
-    rest.begin = position > stretch.begin.position ? base : stretch.begin;
-    for (const auto& known : known_) {
-        const ApplicationFacts& application = known.second.facts;
-        if (application.first.position >= base.position || known.second.retired_by <= base.position) {
-            continue;
+void Catalog::find_restorable(Stretch& stretch) const {
+    Place from = stretch.begin;
+    if (from.position > 0) {
+        const MemberSnapshot* oldest = member_snapshot_from(from.position);
+        if (oldest == nullptr || oldest->place.position > stretch.end.position) {
+            return;
         }
-        const auto snapshot = std::find_if(first_from(applications_, base.position), applications_.end(),
-            [&](const ApplicationSnapshot& each) {
-                return each.kept.application == application.id && !is_withdrawn(each.kept);
-            });
-        if (snapshot == applications_.end() || position_of(*snapshot) > stretch.end.position) {
-            rest.lacking.push_back(application);
-        } else if (position_of(*snapshot) > from.position) {
-            from = snapshot->kept.place;
+        from = oldest->place;
+    }
+    stretch.base = from;
+    for (const auto& [id, application] : known_) {
+        const std::vector<Era> eras = eras_of(*this, application, stretch);
+        if (const std::optional<Place> own = restorable_from(eras)) {
+            from = later_place(from, *own);
+        } else if (!eras.empty()) {
+            stretch.lacking.push_back(application.facts);
         }
     }
-    rest.restorable_from = from;
-    return rest;
+    stretch.restorable_from = from;
 }
 
 }  // namespace fulmar::backup

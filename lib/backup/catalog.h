@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "backup/manifest.h"
+#include "sequencer/order/rule_history.h"
 
 namespace fulmar::backup {
 
@@ -20,10 +21,16 @@ struct Stretch {
     /// The oldest member's snapshot in it, or its beginning if that is position 0. Without either, the
     /// stretch can only be exported.
     std::optional<Place> base;
-    /// The first place at which each application has a snapshot or its first index since `base`.
+    /// From here to the end, each application can be rebuilt from what follows `base`.
     std::optional<Place> restorable_from;
-    /// The applications that have neither anywhere in the stretch. `restorable_from` leaves them out.
+    /// The applications that cannot be rebuilt at the stretch's end. `restorable_from` leaves them out.
     std::vector<ApplicationFacts> lacking;
+};
+
+struct KnownApplication {
+    ApplicationFacts facts;
+    std::int64_t retired_by = INT64_MAX;  ///< It was retired at or before this position.
+    sequencer::RuleHistory rules{};       ///< as RuleSearch has found them
 };
 
 class Catalog {
@@ -43,6 +50,9 @@ class Catalog {
     /// errors: why it cannot follow the last one: "it ...". The catalog is unchanged then.
     [[nodiscard]] Status add(const Manifest& manifest, const Hash& hash, std::uint64_t length);
 
+    /// A change of an application that no manifest names is ignored.
+    void add_change(sequencer::ApplicationId application, const sequencer::RuleChange& change);
+
     /// From now on a pruning takes nothing out. It is for a directory that still has the pruned files.
     void keep_pruned() { keeps_pruned_ = true; }
     /// Takes out the manifests before this one.
@@ -57,6 +67,10 @@ class Catalog {
     [[nodiscard]] const cluster::HistoryId& history() const { return history_; }
     /// Returns the newest facts, or nothing if no manifest has any.
     [[nodiscard]] const std::optional<ClusterFacts>& cluster() const { return cluster_; }
+    /// Returns all that any manifest names, the retired ones too.
+    [[nodiscard]] const std::map<sequencer::ApplicationId, KnownApplication>& applications() const {
+        return known_;
+    }
 
     /// Pieces, gaps and snapshots are in the order of their positions.
     [[nodiscard]] const std::vector<Listed<Piece>>& pieces() const { return pieces_; }
@@ -86,21 +100,22 @@ class Catalog {
 
     /// Returns the first member's snapshot at or after this position, or null.
     [[nodiscard]] const MemberSnapshot* member_snapshot_from(std::int64_t position) const;
-    [[nodiscard]] bool has(const sequencer::KeptSnapshot& snapshot) const;
+    /// Returns null if the backup does not have this snapshot.
+    [[nodiscard]] const ApplicationSnapshot* find(const sequencer::KeptSnapshot& snapshot) const;
+    [[nodiscard]] bool has(const sequencer::KeptSnapshot& snapshot) const {
+        return find(snapshot) != nullptr;
+    }
+    /// Returns those that are not withdrawn. The oldest comes first.
+    [[nodiscard]] std::vector<sequencer::KeptSnapshot> snapshots_of(
+        sequencer::ApplicationId application) const;
 
     /// The oldest comes first.
     [[nodiscard]] std::vector<Stretch> stretches() const;
-    /// Returns what would be left of `stretch` without the log and the snapshots before `position`.
-    [[nodiscard]] Stretch stretch_from(const Stretch& stretch, std::int64_t position) const;
 
   private:
-    struct KnownApplication {
-        ApplicationFacts facts;
-        std::int64_t retired_by = INT64_MAX;  ///< It was retired at or before this position.
-    };
-
     [[nodiscard]] Status check(const Manifest& manifest) const;
     void learn(const ClusterFacts& facts);
+    void find_restorable(Stretch& stretch) const;
 
     std::vector<Link> links_;
     cluster::HistoryId history_;

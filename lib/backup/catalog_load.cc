@@ -12,6 +12,12 @@ namespace {
 constexpr std::size_t kManifestReadsMax = 32;
 constexpr const char* kFetchAdvice = ": fetch it from a copy of the backup";
 
+std::string advice_to_begin_at(std::uint64_t manifest) {
+    const std::string option = "--first-manifest " + std::to_string(manifest);
+    return "; if the oldest files were deleted on purpose, record that with `fulmar backup prune DIR " +
+           option + " --yes`, or list, verify, export or restore the rest with " + option;
+}
+
 }  // namespace
 
 class CatalogLoad::Listing final : public archive::StorageTask {
@@ -36,6 +42,11 @@ CatalogLoad::CatalogLoad(archive::StorageHub& hub, const LoadOptions& options)
 CatalogLoad::~CatalogLoad() = default;
 
 void CatalogLoad::poll() {
+    if (rules_ != nullptr) {
+        rules_->poll();
+        is_done_ = rules_->is_done();
+        return;
+    }
     if (listing_ != nullptr) {
         listing_->poll();
         if (!listing_->is_done()) {
@@ -49,8 +60,16 @@ void CatalogLoad::poll() {
     if (!is_done_ && found_.size() == numbers_.size()) {
         link_manifests();
         found_ = std::vector<Found>();
-        is_done_ = true;
+        rules_ = options_.reads_rules ? std::make_unique<RuleSearch>(hub_, catalog_) : nullptr;
+        is_done_ = rules_ == nullptr || rules_->is_done();
     }
+}
+
+std::optional<Error> CatalogLoad::rules_error() const {
+    if (rules_ == nullptr || rules_->unread_name().empty()) {
+        return std::nullopt;
+    }
+    return Error{ErrorCode::kGeneric, rules_->unread_name() + " is missing or damaged"};
 }
 
 void CatalogLoad::take_listing() {
@@ -102,7 +121,6 @@ void CatalogLoad::read_manifests() {
     }
 }
 
-/// Returns the number and the hash of the manifest after which the catalog begins, or zeros.
 Catalog::Link CatalogLoad::link_before_first() {
     Catalog::Link before;
     for (const Found& each : found_) {
@@ -146,9 +164,9 @@ Catalog::Link CatalogLoad::extend_into_pruned(Catalog::Link before) {
 }
 
 void CatalogLoad::link_manifests() {
-    const Catalog::Link before = link_before_first();
-    std::uint64_t next = before.number + 1;
-    Hash previous = before.hash;
+    before_first_ = link_before_first();
+    std::uint64_t next = before_first_.number + 1;
+    Hash previous = before_first_.hash;
     for (std::size_t at = 0; at < found_.size(); ++at) {
         const Found& each = found_[at];
         if (catalog_.is_empty() && each.number < next) {
@@ -165,7 +183,8 @@ void CatalogLoad::link_manifests() {
             if (catalog_.is_empty() && unread != found_.end()) {
                 return stop_at(unread->number, unread->manifest.error().message);
             }
-            return stop_at(next, manifest_name(next) + " is missing" + kFetchAdvice);
+            return stop_at(next, manifest_name(next) + " is missing" + kFetchAdvice +
+                                     (at == 0 ? advice_to_begin_at(each.number) : ""));
         }
         if (!each.manifest) {
             return stop_at(next, each.manifest.error().message);

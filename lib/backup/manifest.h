@@ -108,6 +108,8 @@ struct ApplicationFacts {
     bool is_required = false;      ///< It is no observer.
     bool takes_snapshots = false;  ///< It is false if its snapshots have proved unusable.
 
+    /// Whether a restore that cannot rebuild it fails, unless the operator gives it up.
+    [[nodiscard]] bool stops_restore() const { return is_required && takes_snapshots; }
     bool operator==(const ApplicationFacts&) const = default;
 };
 

@@ -25,10 +25,10 @@ struct PrunePlan {
     std::vector<std::string> names{};        ///< of the files to remove; each comes before its manifest
     std::uint64_t length_left = 0;           ///< of the backup afterwards
     std::optional<Place> restorable_from{};  ///< afterwards
-    /// The application that keeps it from removing all that the limits ask for, or empty.
+    /// The application that keeps it from the next cut that the limits ask for, or empty.
     std::string held_by{};
     /// The snapshots that take the place of what is removed: the members' at the cut, and each application's
-    /// next.
+    /// next usable ones.
     std::vector<FileEntry> bases{};
 };
 

@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "sequencer/order/rebuild.h"
+
 namespace fulmar::backup {
 namespace {
 
@@ -76,6 +78,10 @@ Status check_skipped(const Catalog& catalog, const std::vector<std::string>& ski
     return Done{};
 }
 
+std::string retiring_advice(const std::string& name) {
+    return ": after `fulmar sequencer retire " + name + "` it can begin empty";
+}
+
 class RestorePlanner {
   public:
     RestorePlanner(const Catalog& catalog, const RestoreRequest& request, const RestoreRange& range,
@@ -116,45 +122,36 @@ class RestorePlanner {
                    : piece->begin.position;
     }
 
-    /// No replica can cross a hand-over.
-    [[nodiscard]] static bool reaches_cut(const sequencer::Rules& rules, std::int64_t position) {
-        return rules.can_replay({0, UINT32_MAX}, position);
+    /// Returns the application's starts from `position` to the cut.
+    [[nodiscard]] std::vector<sequencer::RebuildStart> starts_of(
+        sequencer::ClaimedApplication application, std::int64_t position) const {
+        application.snapshots = catalog_.snapshots_of(application.id);
+        const auto is_allowed = [this](const sequencer::KeptSnapshot& each) {
+            return !is_named(request_.skipped, catalog_.find(each)->file.name);
+        };
+        return find_starts(application, {position, plan_.cut.place.position, is_allowed});
     }
 
-    [[nodiscard]] bool is_under_rules(const sequencer::KeptSnapshot& kept) const {
-        const sequencer::Rules& rules = claims_.find(kept.application)->rules;
-        return rules.admits(kept) && reaches_cut(rules, kept.place.position);
-    }
-
-    /// Returns those from `position` to the cut. The newest comes first.
-    [[nodiscard]] std::vector<const ApplicationSnapshot*> usable_snapshots(
-        sequencer::ApplicationId application, std::int64_t position) const {
-        std::vector<const ApplicationSnapshot*> usable;
-        for (const ApplicationSnapshot& each : catalog_.application_snapshots()) {
-            const std::int64_t at = each.kept.place.position;
-            if (each.kept.application == application && at >= position && at <= plan_.cut.place.position &&
-                !catalog_.is_withdrawn(each.kept) && is_under_rules(each.kept) &&
-                !is_named(request_.skipped, each.file.name)) {
-                usable.push_back(&each);
-            }
-        }
-        std::ranges::reverse(usable);
-        return usable;
-    }
-
-    /// Returns up to `count` snapshots of each version that is in use: that of the newest snapshot, and those
-    /// of which the members kept one.
+    /// Returns up to `count` snapshots of each version that is in use: that of the newest snapshot, the one
+    /// that suits the active version, and those of which the members kept one.
     [[nodiscard]] std::vector<const ApplicationSnapshot*> newest_snapshots(
         const sequencer::ClaimedApplication& application, std::int64_t position, int count) const {
         std::vector<const ApplicationSnapshot*> newest;
         std::map<std::uint32_t, int> taken;
-        for (const ApplicationSnapshot* each : usable_snapshots(application.id, position)) {
-            const std::uint32_t version = each->kept.version;
+        const std::vector<sequencer::RebuildStart> starts = starts_of(application, position);
+        const auto best = best_start(starts, application.active_version());
+        for (auto start = starts.rbegin(); start != starts.rend(); ++start) {
+            const std::optional<sequencer::KeptSnapshot>& kept = start->snapshot;
+            if (!kept) {
+                continue;
+            }
+            const std::uint32_t version = kept->version;
             const bool is_used =
                 newest.empty() || newest.front()->kept.version == version ||
+                (best && best->snapshot == kept) ||
                 std::ranges::count(application.snapshots, version, &sequencer::KeptSnapshot::version) > 0;
             if (is_used && ++taken[version] <= count) {
-                newest.push_back(each);
+                newest.push_back(catalog_.find(*kept));
             }
         }
         return newest;
@@ -164,7 +161,7 @@ class RestorePlanner {
     [[nodiscard]] bool is_required(const sequencer::ClaimedApplication& application) const {
         const std::vector<ApplicationFacts>& listed = plan_.cluster.applications;
         const auto facts = std::ranges::find(listed, application.id, &ApplicationFacts::id);
-        return facts != listed.end() && facts->is_required && facts->takes_snapshots;
+        return facts != listed.end() && facts->stops_restore();
     }
 
     void claim_for(const sequencer::ClaimedApplication& application) {
@@ -173,9 +170,11 @@ class RestorePlanner {
             needed_ = std::min(needed_, each->kept.place.position);
         }
         const std::int64_t first = application.first.position;
-        const bool starts_there =
-            newest.empty() || std::ranges::any_of(application.versions,
-                                  [](const sequencer::VersionUse& use) { return use.from_start_ns != 0; });
+        const auto best = best_start(starts_of(application, oldest_), application.active_version());
+        const bool starts_there = (best && !best->snapshot) || std::ranges::any_of(application.versions,
+                                                                   [](const sequencer::VersionUse& use) {
+                                                                       return use.from_start_ns != 0;
+                                                                   });
         // A claim that had given way stays lost, since it could draw in the whole backup.
         const bool is_held = first >= claims_.released().position ||
                              (newest.empty() && (is_required(application) || !application.snapshots.empty()));
@@ -202,14 +201,17 @@ class RestorePlanner {
         for (auto each = newest.rbegin(); each != newest.rend(); ++each) {
             plan_.application_snapshots.push_back(**each);
         }
-        if (newest.empty() && !reaches_cut(application.rules, application.first.position) &&
-            !is_named(request_.without, application.name)) {
-            return fail(ErrorCode::kGeneric,
-                "'" + application.name + "' " + application.rules.last(sequencer::ChangeKind::kDone)->text() +
-                    ", and the backup has no snapshot since: restore to an earlier index, or give it up with --without " +
-                    application.name);
+        if (!starts_of(application, plan_.begin.position).empty()) {
+            return Done{};
         }
-        if (!newest.empty() || application.first.position >= plan_.begin.position) {
+        if (const sequencer::RuleChange* done = application.rules.last(sequencer::ChangeKind::kDone)) {
+            const std::string lack =
+                "'" + application.name + "' " + done->text() + ", and the backup has no snapshot since";
+            if (!is_named(request_.without, application.name)) {
+                return fail(ErrorCode::kGeneric,
+                    lack + ": restore to an earlier index, or give it up with --without " + application.name);
+            }
+            plan_.warnings.push_back(lack + retiring_advice(application.name));
             return Done{};
         }
         const std::string lack = "'" + application.name + "' has no usable snapshot up to index " +
@@ -237,8 +239,7 @@ class RestorePlanner {
     [[nodiscard]] std::string advice_for(const std::string& name, const Place& first) const {
         return first.position >= oldest_
                    ? ": restore with --from " + std::to_string(first.index + 1) + " if you need it"
-                   : ", which the backup lacks: after `fulmar sequencer retire " + name +
-                         "` it can begin empty";
+                   : ", which the backup lacks" + retiring_advice(name);
     }
 
     const Catalog& catalog_;

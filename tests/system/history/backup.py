@@ -9,7 +9,7 @@ import sys
 import urllib.error
 import urllib.request
 
-from harness import FULMAR, IS_ROOT, SystemTest, await_that, json_lines, main, run
+from harness import FULMAR, IS_ROOT, SystemTest, await_that, json_lines, main, run, udp_ports
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / 'tests/lab'))
@@ -208,6 +208,39 @@ class Sequencer(SequencerBackupTest):
         self.assert_sound()
         self.assertEqual([(bool(each['restorable_from']), each['lacking']) for each in self.listed()['stretches']], [(True, [])])
 
+    def test_it_is_of_use_without_its_oldest_files(self):
+        self.begin(megabytes=0)
+        self.once()
+        oldest = [*self.saved.glob('manifest-*'), *self.saved.glob('log-*')]
+        first = ['--first-manifest', self.listed()['last_manifest'] + 1]
+        for _ in range(2):
+            self.send(5)
+            self.snapshots()
+            self.once()
+        self.assert_refused(run([FULMAR, 'backup', 'prune', self.saved, *first, '--yes']), 1, 'is still there')
+        oldest.pop().unlink()
+        self.assertRegex(run([FULMAR, 'backup', 'list', self.saved]).stderr, 'not all of this may be restorable.*piece is missing')
+        for path in oldest:
+            path.unlink()
+        self.assert_refused(run([FULMAR, 'backup', 'verify', self.saved]), 1, f'--first-manifest {first[1]}')
+        self.assertTrue(self.ask('backup', 'verify', self.saved, *first)['ok'])
+        rest = self.ask('backup', 'list', self.saved, *first)['stretches'][0]
+        exported = self.ask('sequencer', 'log', '--backup-dir', self.saved, *first, '--from', rest['after']['index'] + 1)
+        self.assertGreater(exported['index'], rest['after']['index'])
+        self.ask('backup', 'prune', self.saved, *first, '--yes')
+        self.send(5)
+        self.once()
+        self.assert_sound()
+
+        # A member starts with the settings that a restore prints.
+        made = self.ask('backup', 'restore', self.saved, '--to', 'end', '--member', f'0={self.scratch}/restored')
+        settings = re.search(r'They need (.*)\.$', '\n'.join(made['next_steps']), re.M)[1].split(', ')
+        config = pathlib.Path(self.scratch, 'restored.toml')
+        config.write_text('\n'.join([*settings, 'id = 0', f'dir = "{self.scratch}/restored"', f'driver-dir = "{self.scratch}/restored.d"',
+                                     'idle = "sleep"', f'members.0 = "127.0.0.1:{udp_ports(5)}"']), encoding='utf-8')
+        self.assertEqual([each.split()[0] for each in settings], ['log-term-length', 'log-mtu', 'services', 'sequencer.enabled'])
+        self.start([os.environ['FULMAR_NODE'], '--config', config]).await_line('ready: ', 30)
+
 
 class PlainCluster(BackupTest):
     def put(self, length=10):
@@ -297,6 +330,16 @@ class PlainCluster(BackupTest):
 
 
 class Stored(BackupTest):
+    def test_the_snapshot_of_a_cancelled_hand_over_replaces_no_other(self):
+        """f94f2fc1 has written `whole`, and its `prune` has made `pruned` of that."""
+        subprocess.run(['tar', '-xf', GOLDEN / 'cancelled.tar.xz', '-C', self.scratch, '--no-same-owner'], check=True)
+        whole, self.saved = pathlib.Path(self.scratch, 'whole'), pathlib.Path(self.scratch, 'pruned')
+        self.assertEqual(self.ask('backup', 'prune', whole, '--max-size', '0', '--yes')['held_by'], 'engine')
+        self.assertEqual(self.ask('backup', 'verify', whole)['lacking'], [])
+        self.ask('backup', 'restore', whole, '--to', 'end', '--member', f'0={self.scratch}/restored')
+        self.assertEqual(self.listed()['stretches'][-1]['lacking'], ['engine'])
+        self.assert_refused(run([FULMAR, 'backup', 'verify', self.saved]), 1, 'no usable snapshot of engine')
+
     def test_the_sample_verifies_and_restores(self):
         subprocess.run(['tar', '-xf', GOLDEN / 'saved.tar.xz', '-C', self.scratch], check=True)
         self.saved = pathlib.Path(self.scratch, 'saved')

@@ -69,6 +69,14 @@ TEST_CASE("what holds the log depends on the applications") {
     CHECK(restorable_from(rig, kAsMuchAsPossible) == expected);
 }
 
+TEST_CASE("the application that holds the oldest log is named") {
+    BackupRig rig;
+    fill(rig);
+    rig.add_application(2);
+    rig.piece(40);
+    CHECK(plan_prune(rig.catalog, kAsMuchAsPossible).held_by == "app2");
+}
+
 TEST_CASE("the log before a gap stays until the application has a snapshot after it") {
     BackupRig rig;
     fill(rig);

@@ -1,5 +1,5 @@
 unit_groups += {
-    'restore': {'files': files('restore_test.cc'), 'deps': [restore_dep, storage_memory_dep]},
+    'restore': {'files': files('restorable_test.cc', 'restore_test.cc'), 'deps': [restore_dep, storage_memory_dep]},
     'export': {
         'files': files('export_test.cc'),
         'with': files('../../../apps/fulmar/order_bound.cc',

@@ -1,0 +1,194 @@
+// `list`, `prune` and `restore` agree about which applications a backup can bring back.
+#include "backup/prune_plan.h"
+#include "backup/rule_search.h"
+#include "base/prng.h"
+#include "restore_rig.h"
+
+namespace fulmar::restore_test {
+namespace {
+
+using sequencer::ChangeKind;
+
+/// The backup of an engine whose version changes.
+struct SwitchingBackup : MadeBackup {
+    SwitchingBackup() {
+        add_application(1, "engine");
+        change(ChangeKind::kAdopted, 1);
+    }
+
+    void pass() {
+        append(order.tick());
+        (void)end_piece();
+    }
+    std::string base() {
+        pass();
+        return member_snapshot();
+    }
+    ApplicationSnapshot keep(std::uint32_t of_version) {
+        pass();
+        return application_snapshot(1, of_version);
+    }
+    void change(ChangeKind kind, std::uint32_t to) {
+        last = {kind, version, to, place().index, place().position, place().position};
+        append(sequencer::rule_entry(stamp(), 1, "engine", last));
+        if (kind != ChangeKind::kBegun) {
+            version = to;
+            append(order.tick());
+        }
+    }
+    void begin_hand_over(bool has_incoming) {
+        change(ChangeKind::kBegun, version + 1);
+        (void)application_snapshot(1, version);
+        if (has_incoming) {
+            (void)application_snapshot(1, version + 1);
+        }
+        pass();
+    }
+    void end_hand_over(ChangeKind kind) {
+        last.kind = kind;
+        last.logged_at = place().position;
+        append(sequencer::rule_entry(stamp(), 1, "engine", last));
+        (void)end_piece();
+        pass();
+        version = kind == ChangeKind::kDone ? last.to : version;
+    }
+
+    /// Returns the catalog as a tool has it when it starts.
+    Catalog listed(const std::string& unread = "") {
+        Catalog loaded = catalog;
+        Opened process(disk);
+        RuleSearch search(process.hub, loaded);
+        process.run(search);
+        CHECK(search.unread_name() == unread);
+        return loaded;
+    }
+    PrunePlan prune(std::int64_t keep_from_ns = INT64_MAX) {
+        PrunePlan plan = plan_prune(listed(), {.keep_from_ns = keep_from_ns});
+        catalog.forget_before(plan.pruning.value_or(Pruning{}).first_kept);
+        return plan;
+    }
+    bool restores(const Bound& to) {
+        const auto plan = plan_of(*this, {.to = to});
+        return plan && plan->warnings.empty();
+    }
+
+    std::uint32_t version = 1;
+    sequencer::RuleChange last;
+};
+
+void do_anything(SwitchingBackup& made, base::Prng& draws) {
+    const std::uint64_t draw = draws.below(8);
+    if (draw < 3) {
+        (void)made.base();
+    } else if (draw < 5) {
+        (void)made.keep(made.version + (draws.chance(0.2) ? 1 : 0));
+    } else if (made.last.kind == ChangeKind::kBegun) {
+        made.end_hand_over(draws.chance(0.5) ? ChangeKind::kDone : ChangeKind::kCancelled);
+    } else if (draw < 7) {
+        made.begin_hand_over(draws.chance(0.7));
+    } else {
+        made.change(ChangeKind::kInPlace, made.version + 1);
+    }
+    made.pass();
+}
+
+}  // namespace
+
+TEST_CASE("a newer snapshot that the engine cannot start from does not replace its last one") {
+    SwitchingBackup made;
+    (void)made.base();
+    const ApplicationSnapshot usable = made.keep(1);
+    (void)made.base();
+    SUBCASE("that of a standby of a later version") {
+        (void)made.keep(2);
+    }
+    SUBCASE("that of a hand-over") {
+        made.begin_hand_over(true);
+        SUBCASE("which is open") {}
+        SUBCASE("which is cancelled") {
+            made.end_hand_over(ChangeKind::kCancelled);
+        }
+        SUBCASE("which only a member's snapshot tells of") {
+            made.end_hand_over(ChangeKind::kCancelled);
+            (void)made.base();
+        }
+    }
+    made.pass();
+    const PrunePlan plan = made.prune();
+    CHECK(plan.held_by == "engine");
+    CHECK(plan.restorable_from == usable.kept.place);
+    CHECK(plan.bases.back().name == usable.file.name);
+    CHECK(made.restores(kEnd));
+}
+
+TEST_CASE("a cancelled hand-over's snapshot stays useless when the members have forgotten it") {
+    SwitchingBackup made;
+    (void)made.base();
+    const ApplicationSnapshot usable = made.keep(1);
+    (void)made.base();
+    made.begin_hand_over(false);
+    made.end_hand_over(ChangeKind::kCancelled);
+    for (std::size_t count = 0; count < sequencer::Rules::kChangesMax; ++count) {
+        made.change(ChangeKind::kSkipped, 1);
+    }
+    (void)made.base();
+    CHECK(made.listed().stretches().back().lacking.size() == 1);
+    CHECK(made.prune().bases.back().name == usable.file.name);
+}
+
+TEST_CASE("a backup lacks an application whose hand-over has no snapshot in it") {
+    SwitchingBackup made;
+    (void)made.keep(1);
+    made.begin_hand_over(false);
+    made.end_hand_over(ChangeKind::kDone);
+    CHECK(!made.restores(kEnd));
+    std::string unread;
+    SUBCASE("a damaged snapshot of the members hides nothing") {
+        write_file(made.disk, made.base(), Bytes(10));
+    }
+    SUBCASE("nor does a retirement") {
+        made.append_entry(sequencer::retired_entry(made.stamp(), "engine"));
+        made.facts.applications.clear();
+        made.facts.listed_at = made.place().position;
+        (void)made.base();
+    }
+    SUBCASE("a damaged piece may, so it is named") {
+        unread = made.catalog.pieces().front().file.name;
+        write_file(made.disk, unread, Bytes(10));
+    }
+    CHECK(made.listed(unread).stretches().back().lacking.size() == 1);
+}
+
+TEST_CASE("whatever is listed as restorable restores, and a pruning keeps what it promises") {
+    int prunings = 0;
+    for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+        CAPTURE(seed);
+        base::Prng draws(seed);
+        SwitchingBackup made;
+        for (int round = 0; round < 3; ++round) {
+            for (int step = 0; step < 6; ++step) {
+                do_anything(made, draws);
+            }
+            const Place keep_from = made.catalog.pieces()[draws.below(made.catalog.pieces().size())].end;
+            std::vector<std::uint64_t> promised;
+            for (std::uint64_t index = keep_from.index; index <= made.order.index(); ++index) {
+                if (made.restores(number(index))) {
+                    promised.push_back(index);
+                }
+            }
+            prunings += made.prune(keep_from.time_ns).pruning ? 1 : 0;
+            const Stretch stretch = made.listed().stretches().back();
+            REQUIRE(stretch.lacking.empty() == made.restores(kEnd));
+            const std::uint64_t from = std::max<std::uint64_t>(stretch.restorable_from.value().index, 1);
+            for (std::uint64_t index = from; stretch.lacking.empty() && index <= stretch.end.index; ++index) {
+                promised.push_back(index);
+            }
+            for (const std::uint64_t index : promised) {
+                REQUIRE_MESSAGE(made.restores(number(index)), index);
+            }
+        }
+    }
+    CHECK(prunings > 30);
+}
+
+}  // namespace fulmar::restore_test
