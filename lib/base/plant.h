@@ -116,6 +116,7 @@ enum class Plant : int {
     kWritesBeforeDone,    ///< the new version writes before its hand-over is done
     kStaleEnd,            ///< a reader takes the end of one member's feed for the order's
     kRulesMixed,          ///< a starting replica has old rules and the new version
+    kLastSnapshotPruned,  ///< a backup's list and its pruning ignore switches and skips
     kCount,
 };
 

@@ -172,6 +172,8 @@ constexpr std::array kSequencer{
         "the new version writes before its hand-over is done"},
     PlantRow{Plant::kStaleEnd, "stale-end", "a reader takes the end of one member's feed for the order's"},
     PlantRow{Plant::kRulesMixed, "rules-mixed", "a starting replica has old rules and the new version"},
+    PlantRow{Plant::kLastSnapshotPruned, "last-snapshot-pruned",
+        "a backup's list and its pruning ignore switches and skips"},
     PlantRow{Plant::kKeptBeforeQuorum, "kept-before-quorum",
         "an application's snapshot is logged before a quorum has synced it"},
     PlantRow{Plant::kPromotedWithoutLog, "promoted-without-log",
