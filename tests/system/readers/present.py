@@ -41,6 +41,10 @@ class Present(ReadersTest):
             self.assertEqual(export.returncode, 0, export.output())
             self.assertGreaterEqual(json_lines(export.stdout)[-1]['index'], index)
 
+    def lag_ns(self, member, name):
+        counters = run([FULMAR, 'stat', '--json', '--match', f'lag ns: {name}', '--dir', member.driver_dir])
+        return int(re.search(r'"value": ?(\d+)', counters.stdout)[1])
+
     def await_standstill(self, member):
         await_that(lambda: 'may have gone on' in run([FULMAR, 'sequencer', 'status', '--dir', member.driver_dir]).stdout,
                    'a status without a leader', 30)
@@ -52,6 +56,8 @@ class Present(ReadersTest):
         back_up = self.tool(left, 'backup', 'run', f'{self.scratch}/backup', '--once')
         self.assertEqual(run(back_up).returncode, 0)
         lost = next(member for member in self.cluster.members if member is not left)
+        gateway = self.peer('ask', '--say', 'nobody answers', directory=left.driver_dir)
+        gateway.await_line('open: NONE', 60)
         lost.kill()
 
         backup = self.start([*back_up, '--timeout', 1])  # The other member still believes that it leads.
@@ -64,6 +70,7 @@ class Present(ReadersTest):
         self.assertEqual(backup.wait(60), 1, backup.output())
         self.await_error(observer, UNCONFIRMED)
         self.assertEqual(observer.stdout, '')
+        await_that(lambda: self.lag_ns(left, 'asker') > 3e9, "the gateway's lag", 20, gateway)
 
         self.cluster.start(lost)
         self.assertGreaterEqual(self.number_after('reached', observer), index)
