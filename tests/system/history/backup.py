@@ -219,7 +219,9 @@ class Sequencer(SequencerBackupTest):
             self.once()
         self.assert_refused(run([FULMAR, 'backup', 'prune', self.saved, *first, '--yes']), 1, 'is still there')
         oldest.pop().unlink()
-        self.assertRegex(run([FULMAR, 'backup', 'list', self.saved]).stderr, 'not all of this may be restorable.*piece is missing')
+        doubted = run([FULMAR, 'backup', 'list', self.saved])
+        self.assertEqual(doubted.returncode, 1, doubted.output())
+        self.assertRegex(doubted.stderr, 'not all of this may be restorable.*piece is missing')
         for path in oldest:
             path.unlink()
         self.assert_refused(run([FULMAR, 'backup', 'verify', self.saved]), 1, f'--first-manifest {first[1]}')
@@ -236,8 +238,9 @@ class Sequencer(SequencerBackupTest):
         made = self.ask('backup', 'restore', self.saved, '--to', 'end', '--member', f'0={self.scratch}/restored')
         settings = re.search(r'They need (.*)\.$', '\n'.join(made['next_steps']), re.M)[1].split(', ')
         config = pathlib.Path(self.scratch, 'restored.toml')
-        config.write_text('\n'.join([*settings, 'id = 0', f'dir = "{self.scratch}/restored"', f'driver-dir = "{self.scratch}/restored.d"',
-                                     'idle = "sleep"', f'members.0 = "127.0.0.1:{udp_ports(5)}"']), encoding='utf-8')
+        own = ['id = 0', f'dir = "{self.scratch}/restored"', f'driver-dir = "{self.scratch}/restored.d"', 'idle = "sleep"',
+               f'members.0 = "127.0.0.1:{udp_ports(5)}"']
+        config.write_text('\n'.join(settings + own), encoding='utf-8')
         self.assertEqual([each.split()[0] for each in settings], ['log-term-length', 'log-mtu', 'services', 'sequencer.enabled'])
         self.start([os.environ['FULMAR_NODE'], '--config', config]).await_line('ready: ', 30)
 

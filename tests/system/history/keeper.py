@@ -119,7 +119,8 @@ class Keeping(SystemTest):
     def test_the_member_with_the_last_snapshot_stays_until_another_has_it(self):
         self.members({'log-max': '2m'}, **{'election-timeout': '1s'})
         replica = self.replica(megabytes=0)
-        await_that(lambda: self.send(500, 1000) and all(member.status()['log_begin'] > 0 for member in self.cluster.members), 'a purge', 60)
+        await_that(lambda: self.send(500, 1000) and all(member.status()['log_begin'] > 0 for member in self.cluster.members),
+                   'a purge', 60)
         count = self.send()
         replica.kill()
         self.await_same_files()
