@@ -178,6 +178,12 @@ void FaultStorage::begin_resize(Job& job) {
     file.valid_below = std::min(file.valid_below, length);
 }
 
+void FaultStorage::begin_evict(Job& job) {
+    File& file = files_.at(job.file);
+    file.lost.clear();
+    job.steps.push_back({.op = Op::kEvict, .file = file.below});
+}
+
 void FaultStorage::begin_sync(Job& job) {
     File& file = files_.at(job.file);
     if (drawn(Kind::kSync, spec_.sync_error, counts_.sync_errors)) {

@@ -147,6 +147,7 @@ void FaultStorage::begin_on_file(Job& job) {
         case Op::kWrite: begin_write(job); break;
         case Op::kZero: begin_zero(job); break;
         case Op::kResize: begin_resize(job); break;
+        case Op::kEvict: begin_evict(job); break;
         default: begin_sync(job);
     }
 }

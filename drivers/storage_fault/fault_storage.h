@@ -130,6 +130,7 @@ class FaultStorage final : public port::Storage {
     void begin_write(Job& job);
     void begin_zero(Job& job);
     void begin_resize(Job& job);
+    void begin_evict(Job& job);
     void begin_sync(Job& job);
     void end_sync(Job& job);
     [[nodiscard]] bool takes_space(Job& job, std::uint64_t bytes);

@@ -225,4 +225,9 @@ SystemOutcome resize_file(int fd, std::uint64_t length) {
     return error == 0 ? SystemOutcome{} : SystemOutcome::failed("cannot resize", error);
 }
 
+SystemOutcome evict_file(int fd) {
+    const int error = ::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    return error == 0 ? SystemOutcome{} : SystemOutcome::failed("cannot drop cached pages", error);
+}
+
 }  // namespace fulmar::drivers

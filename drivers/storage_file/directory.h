@@ -37,6 +37,7 @@ class Directory {
     ~Directory();
 
     [[nodiscard]] int fd() const { return fd_; }
+    [[nodiscard]] bool is_read_only() const { return read_only_; }
     [[nodiscard]] SystemOutcome open_file(const std::string& name, OpenFile& out) const;
     /// Leaves nothing behind when there is no room for `length`.
     [[nodiscard]] SystemOutcome create_file(
@@ -56,5 +57,7 @@ class Directory {
 
 [[nodiscard]] SystemOutcome zero_range(int fd, std::uint64_t offset, std::uint64_t length);
 [[nodiscard]] SystemOutcome resize_file(int fd, std::uint64_t length);
+/// Drops the file's clean pages from the kernel's cache.
+[[nodiscard]] SystemOutcome evict_file(int fd);
 
 }  // namespace fulmar::drivers

@@ -83,6 +83,7 @@ void Writer::sort_in(StorageSlot& slot) {
         case Op::kWrite:
         case Op::kZero:
         case Op::kResize:
+        case Op::kEvict:
         case Op::kSync: sort_in_on_file(slot); break;
         default: names_.push(slot);
     }
@@ -109,6 +110,7 @@ void Writer::sort_in_on_file(StorageSlot& slot) {
             break;
         case Op::kZero: finish(slot, zero_range(file.fd, request.offset, request.length)); break;
         case Op::kResize: finish(slot, resize_file(file.fd, request.length)); break;
+        case Op::kEvict: finish(slot, evict_file(file.fd)); break;
         default: file.sync.asking.push(slot);
     }
 }
@@ -288,7 +290,8 @@ void Writer::on_synced(IoJob& job, int error) {
     File* const file = of_directory ? nullptr : &files_.at(static_cast<std::uint32_t>(job.cookie));
     Sync& sync = of_directory ? directory_sync_ : file->sync;
     SystemOutcome outcome;
-    if (error != 0) {
+    // A reader has nothing to lose, and must be able to save what is left on a failed or read-only disk.
+    if (error != 0 && !directory_.is_read_only()) {
         outcome = not_synced(error);
         if (of_directory) {
             directory_unknown_ = true;

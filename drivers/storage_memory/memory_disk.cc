@@ -145,16 +145,45 @@ MemoryDisk::Code MemoryDisk::resize(FileId file, std::uint64_t length) {
 void MemoryDisk::sync(FileId file) {
     ++flushes_;
     File& to = at(file);
-    to.durable.resize(to.live.size());
-    for (const Range& range : to.unsynced) {
-        const auto end = std::min<std::uint64_t>(range.end, to.live.size());
-        if (range.begin < end) {
-            std::copy(to.live.begin() + static_cast<std::ptrdiff_t>(range.begin),
-                to.live.begin() + static_cast<std::ptrdiff_t>(end),
-                to.durable.begin() + static_cast<std::ptrdiff_t>(range.begin));
-        }
+    add_unsynced(to, to.durable);
+    to.unsynced.clear();
+}
+
+void MemoryDisk::lose_sync(FileId file, base::Prng& draws) {
+    constexpr std::uint64_t kPageBytes = 4096;
+    ++syncs_lost_;
+    File& to = at(file);
+    if (draws.chance(0.5)) {
+        tear(to, kPageBytes, draws);
     }
     to.unsynced.clear();
+    to.shows_lost = true;
+}
+
+void MemoryDisk::evict(FileId file) {
+    if (File& of = at(file); std::exchange(of.shows_lost, false)) {
+        std::vector<std::byte> shown = of.durable;
+        add_unsynced(of, shown);
+        of.live = std::move(shown);
+    }
+}
+
+void MemoryDisk::evict_all() {
+    for (const auto& [id, file] : files_) {
+        evict(id);
+    }
+}
+
+void MemoryDisk::add_unsynced(const File& file, std::vector<std::byte>& bytes) {
+    bytes.resize(file.live.size());
+    for (const Range& range : file.unsynced) {
+        const auto end = std::min<std::uint64_t>(range.end, file.live.size());
+        if (range.begin < end) {
+            std::copy(file.live.begin() + static_cast<std::ptrdiff_t>(range.begin),
+                file.live.begin() + static_cast<std::ptrdiff_t>(end),
+                bytes.begin() + static_cast<std::ptrdiff_t>(range.begin));
+        }
+    }
 }
 
 std::vector<port::DirectoryEntry> MemoryDisk::list() const {

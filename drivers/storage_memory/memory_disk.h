@@ -52,6 +52,12 @@ class MemoryDisk {
     [[nodiscard]] Code zero(FileId file, std::uint64_t offset, std::uint64_t length);
     [[nodiscard]] Code resize(FileId file, std::uint64_t length);
     void sync(FileId file);
+    /// A sync fails as on Linux. None or some of its pages reach the disk. The others stay readable until
+    /// they are evicted, but no later sync writes them.
+    void lose_sync(FileId file, base::Prng& draws);
+    /// The file, or every file, shows no more what lost syncs have left in the cache.
+    void evict(FileId file);
+    void evict_all();
 
     [[nodiscard]] std::vector<port::DirectoryEntry> list() const;
     [[nodiscard]] std::uint64_t free_space() const { return space_ - used_; }
@@ -61,6 +67,7 @@ class MemoryDisk {
 
     /// How often a file or the directory was synced.
     [[nodiscard]] std::uint64_t flushes() const { return flushes_; }
+    [[nodiscard]] std::uint64_t syncs_lost() const { return syncs_lost_; }
 
     /// Nothing may be open. What was not synced is lost or, torn, drawn from `draws`.
     void power_cut(const PowerCut& cut, base::Prng& draws);
@@ -74,6 +81,7 @@ class MemoryDisk {
         std::vector<std::byte> live;
         std::vector<std::byte> durable;
         std::vector<Range> unsynced;
+        bool shows_lost = false;
         std::uint32_t opened = 0;
     };
     struct NameChange {
@@ -90,6 +98,8 @@ class MemoryDisk {
     [[nodiscard]] Code make_room(File& file, std::uint64_t end);
     void set_length(File& file, std::uint64_t length);
     static void mark(File& file, std::uint64_t begin, std::uint64_t end);
+    /// Gives `bytes` the file's length and what it has not synced.
+    static void add_unsynced(const File& file, std::vector<std::byte>& bytes);
     static void tear(File& file, std::uint64_t sector_bytes, base::Prng& draws);
     /// False: what it builds upon was lost.
     [[nodiscard]] static bool apply(const NameChange& change, Names& names);
@@ -98,6 +108,7 @@ class MemoryDisk {
     std::uint64_t space_;
     std::uint64_t used_ = 0;
     std::uint64_t flushes_ = 0;
+    std::uint64_t syncs_lost_ = 0;
     std::map<FileId, File> files_;
     std::uint32_t last_id_ = 0;
     Names names_;

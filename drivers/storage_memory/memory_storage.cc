@@ -19,7 +19,7 @@ bool changes_names(Op op) {
 
 bool is_on_file(Op op) {
     return op == Op::kClose || op == Op::kRead || op == Op::kWrite || op == Op::kZero || op == Op::kResize ||
-           op == Op::kSync;
+           op == Op::kSync || op == Op::kEvict;
 }
 
 }  // namespace
@@ -132,9 +132,28 @@ void MemoryStorage::carry_out_on_file(const StorageRequest& request, StorageComp
         case Op::kWrite: completion.code = disk_.write(file, request.offset, request.data); break;
         case Op::kZero: completion.code = disk_.zero(file, request.offset, request.length); break;
         case Op::kResize: completion.code = disk_.resize(file, request.length); break;
-        case Op::kSync: disk_.sync(file); break;
+        case Op::kSync: completion.code = sync(request.file); break;
+        case Op::kEvict: disk_.evict(file); break;
         default: break;
     }
+}
+
+Code MemoryStorage::sync(port::FileHandle handle) {
+    const auto file = open_.at(handle);
+    if (failed_.contains(handle)) {
+        return Code::kIo;
+    }
+    if (sync_lost_ == 0 || !draws_.chance(sync_lost_)) {
+        disk_.sync(file);
+        return Code::kOk;
+    }
+    disk_.lose_sync(file, draws_);
+    for (const auto& [other, its_file] : open_) {
+        if (its_file == file) {
+            failed_.insert(other);
+        }
+    }
+    return Code::kIo;
 }
 
 }  // namespace fulmar::drivers

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "base/prng.h"
@@ -31,17 +32,24 @@ class MemoryStorage final : public port::Storage {
     int poll(std::vector<port::StorageCompletion>& completions, int limit) override;
     [[nodiscard]] std::size_t under_way() const override { return waiting_.size(); }
 
+    /// From now on a file's sync fails with this probability (MemoryDisk::lose_sync). All later syncs fail
+    /// through the handles that the file has then.
+    void lose_syncs(double probability) { sync_lost_ = probability; }
+
   private:
     [[nodiscard]] bool is_held_back(std::size_t index) const;
     [[nodiscard]] port::StorageCompletion carry_out(const port::StorageRequest& request);
     void carry_out_on_name(const port::StorageRequest& request, port::StorageCompletion& completion);
     void carry_out_on_file(const port::StorageRequest& request, port::StorageCompletion& completion);
+    [[nodiscard]] port::StorageCompletion::Code sync(port::FileHandle handle);
 
     MemoryDisk& disk_;
     const std::size_t capacity_;
     base::Prng draws_;
     std::vector<port::StorageRequest> waiting_;  // oldest first
     std::map<port::FileHandle, MemoryDisk::FileId> open_;
+    std::set<port::FileHandle> failed_;
+    double sync_lost_ = 0;
     std::uint32_t last_handle_ = 0;
 };
 

@@ -46,8 +46,8 @@ void SegmentCheck::step() {
     const std::int64_t id = subject_.recording_id;
     const std::int64_t base = subject_.base;
     switch (state_) {
-        case State::kOpenData: return ask({.op = Op::kOpen, .name = segment_name(id, base)});
-        case State::kOpenSidecar: return ask({.op = Op::kOpen, .name = sidecar_name(id, base)});
+        case State::kOpenData: return open_from_disk(segment_name(id, base));
+        case State::kOpenSidecar: return open_from_disk(sidecar_name(id, base));
         case State::kReadSlots:
             return ask({.op = Op::kRead,
                 .file = sidecar_,

@@ -25,10 +25,11 @@ void StartUp::step() {
     switch (state_) {
         // A crash may have left a catalog that was not whole yet.
         case State::kTidying: return ask({.op = Op::kRemove, .name = kCatalogUnfinishedName});
-        case State::kOpening: return ask({.op = Op::kOpen, .name = kCatalogFileName});
+        // A killed process may have left the name of a catalog, a vote file or a snapshot unsynced, or a
+        // purge in the catalog. Nothing may be removed or promised because of them before they are durable.
+        case State::kSyncing: return ask({.op = Op::kSyncDirectory});
+        case State::kOpening: return open_from_disk(kCatalogFileName);
         case State::kCreating: return create();
-        // A killed process may have left a purge unsynced. Its segments must not go before it is durable.
-        case State::kSyncing: return ask({.op = Op::kSync, .file = file_});
         case State::kReading: return read();
         case State::kMigrating: return migrate();
         case State::kRecovering: recovery_->poll(); return recovery_->is_done() ? recovered() : void();
@@ -137,7 +138,7 @@ void StartUp::on_opened(const port::StorageCompletion& completion) {
     }
     file_ = completion.file;
     bytes_.resize(completion.value);
-    state_ = State::kSyncing;
+    state_ = State::kReading;
 }
 
 void StartUp::on_answer(port::StorageCompletion& completion) {
@@ -145,13 +146,13 @@ void StartUp::on_answer(port::StorageCompletion& completion) {
         if (!completion.ok() && completion.code != Code::kNotFound) {
             return fail_to("remove what was left beside", completion);
         }
-        state_ = State::kOpening;
+        state_ = State::kSyncing;
     } else if (state_ == State::kOpening) {
         on_opened(completion);
     } else if (!completion.ok()) {
-        fail_to(state_ == State::kSyncing ? "sync" : "read", completion);
+        fail_to(state_ == State::kSyncing ? "sync the directory of" : "read", completion);
     } else if (state_ == State::kSyncing) {
-        state_ = State::kReading;
+        state_ = State::kOpening;
     } else if (completion.value == 0) {
         bytes_.resize(read_);
     } else {

@@ -53,9 +53,9 @@ class StartUp final : public StorageTask {
   private:
     enum class State : std::uint8_t {
         kTidying,
+        kSyncing,
         kOpening,
         kCreating,
-        kSyncing,
         kReading,
         kMigrating,
         kRecovering

@@ -20,6 +20,7 @@ bool StorageHub::submit(StorageUser& user, port::StorageRequest& request) {
 }
 
 int StorageHub::poll(int limit) {
+    using enum port::StorageCompletion::Code;
     const int count = storage_.poll(completions_, limit);
     for (port::StorageCompletion& completion : completions_) {
         const std::uint64_t index = completion.token;
@@ -27,6 +28,9 @@ int StorageHub::poll(int limit) {
         slots_[index] = {};
         free_.push_back(index);
         completion.token = slot.token;
+        if (completion.code == kIo || completion.code == kNoSpace) {
+            ++disk_failures_;
+        }
         slot.user->on_storage(completion);
     }
     return count;

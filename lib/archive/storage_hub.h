@@ -37,6 +37,12 @@ class StorageHub {
     int poll(int limit);
     /// Requests under way, all users together.
     [[nodiscard]] std::size_t under_way() const { return storage_.under_way(); }
+    /// How many requests have failed because of the disk. It tells a failing disk from a damaged file.
+    [[nodiscard]] std::uint64_t disk_failures() const { return disk_failures_; }
+
+    /// From now on, tasks open every file as StorageTask::open_from_disk does.
+    void distrust_cache() { trusts_cache_ = false; }
+    [[nodiscard]] bool trusts_cache() const { return trusts_cache_; }
 
   private:
     struct Slot {
@@ -48,6 +54,8 @@ class StorageHub {
     std::vector<Slot> slots_;
     std::vector<std::uint64_t> free_;
     std::vector<port::StorageCompletion> completions_;
+    std::uint64_t disk_failures_ = 0;
+    bool trusts_cache_ = true;
 };
 
 }  // namespace fulmar::archive

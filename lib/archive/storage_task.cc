@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/plant.h"
 
 namespace fulmar::archive {
 namespace {
@@ -42,8 +43,39 @@ void StorageTask::go_on() {
 void StorageTask::ask(port::StorageRequest request) {
     FULMAR_ASSERT(!asked_ && !done_, "one request at a time, and none behind the end");
     asked_ = true;
+    if (request.op == Op::kOpen && !hub_.trusts_cache()) {
+        opening_.emplace();
+    }
     waiting_ = std::move(request);
     submit();
+}
+
+void StorageTask::open_from_disk(std::string name) {
+    opening_.emplace();
+    ask({.op = Op::kOpen, .name = std::move(name)});
+}
+
+/// Takes the next step of open_from_disk. After the last one, `completion` is the task's answer.
+bool StorageTask::is_opening_over(port::StorageCompletion& completion) {
+    if (!opening_) {
+        return true;
+    }
+    const port::FileHandle file = completion.file;
+    if (completion.op == Op::kOpen) {
+        opening_ = completion;
+        if (completion.ok()) {
+            ask({.op = Op::kSync, .file = file});
+        }
+    } else if (completion.op != Op::kClose && !completion.ok()) {
+        opening_ = {.op = Op::kOpen, .code = completion.code, .detail = completion.detail};
+        ask({.op = Op::kClose, .file = file});
+    } else if (completion.op == Op::kSync && !FULMAR_PLANTED(kCacheTrusted)) {
+        ask({.op = Op::kEvict, .file = file});
+    }
+    if (!asked_) {
+        completion = *std::exchange(opening_, std::nullopt);
+    }
+    return !asked_;
 }
 
 void StorageTask::submit() {
@@ -68,7 +100,7 @@ void StorageTask::note_open(const port::StorageCompletion& completion) {
 void StorageTask::on_storage(port::StorageCompletion& completion) {
     asked_ = false;
     note_open(completion);
-    if (!error_) {
+    if (!error_ && is_opening_over(completion)) {
         on_answer(completion);
     }
     if (!asked_) {

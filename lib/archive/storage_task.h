@@ -39,6 +39,9 @@ class StorageTask : public StorageUser {
     virtual void on_answer(port::StorageCompletion& completion) = 0;
 
     void ask(port::StorageRequest request);
+    /// Asks for a kOpen after which all that the file shows is durable: it is synced, and its cached pages
+    /// are dropped (lib/decisions/0074). If that fails, the answer is a failed kOpen.
+    void open_from_disk(std::string name);
     void finish() { done_ = true; }
     /// Closes what is still open, then is done.
     void fail(Error error);
@@ -47,10 +50,12 @@ class StorageTask : public StorageUser {
   private:
     void submit();
     void go_on();
+    [[nodiscard]] bool is_opening_over(port::StorageCompletion& completion);
     void note_open(const port::StorageCompletion& completion);
 
     StorageHub& hub_;
     std::optional<port::StorageRequest> waiting_;
+    std::optional<port::StorageCompletion> opening_;  // the answer that open_from_disk is working on
     std::optional<Error> error_;
     std::vector<port::FileHandle> open_;
     bool asked_ = false;

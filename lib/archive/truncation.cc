@@ -45,8 +45,8 @@ void Truncation::step() {
     switch (state_) {
         case State::kOpenData: return ask({.op = Op::kOpen, .name = segment_name(cut_.recording_id, base_)});
         case State::kLengthen: return ask({.op = Op::kResize, .file = data_, .length = segment_length});
-        case State::kOpenSidecar:
-            return ask({.op = Op::kOpen, .name = sidecar_name(cut_.recording_id, base_)});
+        // An earlier attempt may have shortened the entry across the cut only in the cache.
+        case State::kOpenSidecar: return open_from_disk(sidecar_name(cut_.recording_id, base_));
         case State::kReadSlots: return ask_for_slots();
         case State::kReadBlock:
             return ask({.op = Op::kRead,

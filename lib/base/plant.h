@@ -93,6 +93,7 @@ enum class Plant : int {
     kRingOutlivesCut,  ///< a cut keeps the ring's generation
     kRingNotReplayed,  ///< a start takes the end of the segments for the end of the log
     kRingDamageCut,    ///< a bad record that another calls durable is cut like a torn one
+    kCacheTrusted,     ///< a start reads cached bytes that a failed sync has lost
     // sequencer
     kOrderNotRebuilt,     ///< a leader goes on with the order that it had when it led last
     kProgressToldEarly,   ///< writers are told that the log has what was only appended

@@ -66,7 +66,7 @@ VoteFileOpening::VoteFileOpening(archive::StorageHub& hub, const raft::DiskId& f
 
 void VoteFileOpening::step() {
     switch (state_) {
-        case State::kOpen: return ask({.op = Op::kOpen, .name = std::string(kVoteFileName)});
+        case State::kOpen: return open_from_disk(std::string(kVoteFileName));
         case State::kMake:
             making_->poll();
             if (!making_->is_done()) {

@@ -19,6 +19,16 @@ std::string take_in_again() {
            "empty the member's directory and take it in again with `fulmar cluster replace`";
 }
 
+/// A log that looks damaged while its disk fails may be sound, and may be the only copy.
+Error damage_error(const archive::StorageHub& hub, const std::string& why, const std::string& advice) {
+    if (hub.disk_failures() > 0) {
+        return {ErrorCode::kGeneric,
+            "cannot open the cluster's log: " + why +
+                ": keep the directory, fix its disk or its permissions, and restart the member"};
+    }
+    return {ErrorCode::kGeneric, "the cluster's log is damaged: " + why + advice};
+}
+
 }  // namespace
 
 LogOpening::LogOpening(archive::StorageHub& hub, Subject subject)
@@ -110,9 +120,9 @@ void LogOpening::find_recording() {
 void LogOpening::on_replayed() {
     const auto replay = std::exchange(replay_, nullptr);
     if (replay->is_damaged()) {
-        return fail({ErrorCode::kGeneric,
-            "the cluster's log is damaged: " + replay->error()->message + take_in_again() +
-                "; if no member has a sound log, keep the directory, and see \"A member's directory\" in deployment.md"});
+        return fail(damage_error(hub_, replay->error()->message,
+            take_in_again() +
+                "; if no member has a sound log, keep the directory, and see \"A member's directory\" in deployment.md"));
     }
     if (replay->error()) {
         return fail(*replay->error());
@@ -191,8 +201,7 @@ Status LogOpening::check(const archive::Recording& recording) {
     }
     for (const archive::DamagedRecording& damaged : start_up_.damaged()) {
         if (damaged.id == recording.id) {
-            return fulmar::fail(
-                ErrorCode::kGeneric, "the cluster's log is damaged: " + damaged.why + take_in_again());
+            return Unexpected{damage_error(hub_, damaged.why, take_in_again())};
         }
     }
     const LogOptions& options = subject_.options;

@@ -25,7 +25,7 @@ RingReading::RingReading(
 void RingReading::step() {
     using enum port::StorageRequest::Op;
     switch (state_) {
-        case State::kOpen: return ask({.op = kOpen, .name = std::string(kRingFileName)});
+        case State::kOpen: return open_from_disk(std::string(kRingFileName));
         case State::kRead: return ask({.op = kRead, .file = file_, .into = content_});
         case State::kClose: return ask({.op = kClose, .file = file_});
     }

@@ -14,7 +14,8 @@
 /// new, by itself. The same holds for names and kSyncDirectory, a name that is replaced standing for one file
 /// or the other, never for none: a kSync does not promise the name, nor kSyncDirectory the content. A failed
 /// kSync leaves the content unknown, and no later success says anything about it: disks and kernels are known
-/// to drop the pages and then report success. Whoever sees one fail gives the file up.
+/// to drop the pages and then report success. Whoever sees one fail gives the file up. Reads may still show
+/// the lost bytes, also to a later process, until a kEvict.
 #pragma once
 
 #include <cstddef>
@@ -51,6 +52,7 @@ struct StorageRequest {
         kSyncDirectory,  ///< names made, renamed and removed
         kList,           ///< → entries, in no order
         kFreeSpace,      ///< → bytes that may still be allocated
+        kEvict,          ///< file: later reads come from the disk, except for what awaits a sync
     };
 
     Op op = Op::kSyncDirectory;
@@ -134,6 +136,7 @@ inline constexpr std::size_t kFileNameLengthMax = 255;
         case kResize: return is_file_range(0, request.length);
         case kClose:
         case kSync:
+        case kEvict:
         case kSyncDirectory:
         case kList:
         case kFreeSpace: return true;

@@ -18,6 +18,7 @@
 #include "drivers/storage_memory/memory_disk.h"
 #include "tests/sim/aim.h"
 #include "tests/sim/archive_disk_world.h"
+#include "tests/sim/failing_storage.h"
 #include "tests/sim/recorded_stream.h"
 
 namespace fulmar::sim::disk {
@@ -165,7 +166,7 @@ class DiskWorld {
     std::uint64_t storage_seed_;
     WorldClock clock_;
     std::unique_ptr<port::Storage> storage_;
-    FaultStorage* faults_ = nullptr;
+    FailingStorage* faults_ = nullptr;
     std::unique_ptr<StorageHub> hub_;
     std::vector<std::unique_ptr<Subject>> subjects_;
     std::optional<Spoilt> spoilt_;

@@ -32,6 +32,7 @@ std::string DiskWorld::faults_of_a_life() {
         case 0: return "hold-unsynced,torn,sync:0.01,sync-lost:0.01";
         case 1: return "hold-unsynced,write:0.002,slow:0.05,delay:1ms";
         case 2: return "hold-unsynced,sync-lost:0.03";
+        case 3: return "sync-lost:0.03";
         default: return {};
     }
 }

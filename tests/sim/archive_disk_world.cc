@@ -40,13 +40,13 @@ void DiskWorld::note(const std::string& what) const {
 
 void DiskWorld::start_storage(const std::string& faults) {
     stop_storage();
-    auto memory = std::make_unique<MemoryStorage>(disk_, MemoryStorage::Options{.seed = ++storage_seed_});
+    ++storage_seed_;
     if (faults.empty()) {
-        storage_ = std::move(memory);
+        storage_ = std::make_unique<MemoryStorage>(disk_, MemoryStorage::Options{.seed = storage_seed_});
     } else {
         auto spec = drivers::parse_storage_fault(faults + ",seed:" + std::to_string(storage_seed_));
         FULMAR_ASSERT(spec.has_value(), "a spec of our own");
-        auto storage = std::make_unique<FaultStorage>(std::move(memory), *spec, clock_);
+        auto storage = std::make_unique<FailingStorage>(disk_, *spec, clock_, storage_seed_);
         faults_ = storage.get();
         storage_ = std::move(storage);
     }
@@ -55,7 +55,7 @@ void DiskWorld::start_storage(const std::string& faults) {
 
 void DiskWorld::stop_storage() {
     if (faults_ != nullptr) {
-        const drivers::StorageFaultCounts& seen = faults_->counts();
+        const drivers::StorageFaultCounts seen = faults_->counts();
         count(DiskCount::kSyncError, seen.sync_errors);
         count(DiskCount::kSyncLost, seen.syncs_lost);
         count(DiskCount::kWriteError, seen.write_errors);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tests/sim/failing_storage.h"
+
 namespace fulmar::sim {
 namespace {
 
@@ -24,13 +26,11 @@ ArchiveHost::~ArchiveHost() {
 
 void ArchiveHost::start() {
     process_ = std::make_unique<Process>();
-    drivers::MemoryStorage::Options storage;
-    storage.seed = draws_.next();
-    auto memory = std::make_unique<drivers::MemoryStorage>(disk_, storage);
+    const std::uint64_t seed = draws_.next();
     drivers::StorageFaultSpec faults = options_.faults;
     faults.seed = draws_.next();
-    process_->storage = std::make_unique<StorageCable>(
-        std::make_unique<drivers::FaultStorage>(std::move(memory), faults, node_.clock()));
+    process_->storage =
+        std::make_unique<StorageCable>(std::make_unique<FailingStorage>(disk_, faults, node_.clock(), seed));
     process_->hub = std::make_unique<archive::StorageHub>(*process_->storage);
     next_connect_ = {};
     last_error_.clear();

@@ -34,11 +34,10 @@ void ClusterHost::start() {
         node_.start();
     }
     process_ = std::make_unique<Process>();
-    auto memory = std::make_unique<drivers::MemoryStorage>(
-        disk_, drivers::MemoryStorage::Options{.seed = draws_.next()});
+    const std::uint64_t seed = draws_.next();
     drivers::StorageFaultSpec faults = options_.faults;
     faults.seed = draws_.next();
-    auto faulty = std::make_unique<drivers::FaultStorage>(std::move(memory), faults, node_.clock());
+    auto faulty = std::make_unique<FailingStorage>(disk_, faults, node_.clock(), seed);
     process_->faults = faulty.get();
     process_->storage = std::make_unique<StorageCable>(
         std::make_unique<SlowSync>(std::move(faulty), node_.clock(), options_.sync_most, draws_.next()));

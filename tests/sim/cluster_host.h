@@ -12,9 +12,9 @@
 
 #include "base/prng.h"
 #include "cluster_member/member.h"
-#include "drivers/storage_fault/fault_storage.h"
 #include "drivers/storage_memory/memory_disk.h"
 #include "drivers/storage_memory/memory_storage.h"
+#include "tests/sim/failing_storage.h"
 #include "tests/sim/node.h"
 #include "tests/sim/scheduler.h"
 #include "tests/sim/slow_sync.h"
@@ -65,7 +65,7 @@ class ClusterHost final : public Actor {
   private:
     struct Process {
         std::unique_ptr<StorageCable> storage;
-        drivers::FaultStorage* faults = nullptr;  // in there
+        FailingStorage* faults = nullptr;  // in there
         std::unique_ptr<archive::StorageHub> hub;
         std::unique_ptr<Client> client;
         std::unique_ptr<cluster::MemberOpening> opening;

@@ -123,6 +123,7 @@ void ClusterWorld::add_hosts(std::size_t members) {
         // They do the same: only their names tell that this member is not to lead.
         options.member.services = options.member.id == other_services_ ? "other" : "kv";
         options.faults.sync_error = has_errors && i == 0 ? 0.002 : 0;
+        options.faults.sync_lost = has_errors && i == 0 ? 0.005 : 0;
         options.faults.write_error = has_errors && i == 0 ? 0.001 : 0;
         hosts_.push_back(std::make_unique<ClusterHost>(*nodes_[i], options, draws_.next(), verdict_));
         hosts_.back()->start();

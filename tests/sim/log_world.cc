@@ -8,8 +8,7 @@
 
 #include "base/bytes.h"
 #include "cluster_log/log_opening.h"
-#include "drivers/storage_fault/fault_storage.h"
-#include "drivers/storage_memory/memory_storage.h"
+#include "tests/sim/failing_storage.h"
 #include "tests/sim/history_disk.h"
 #include "tests/sim/slow_sync.h"
 #include "tests/sim/verdict.h"
@@ -53,8 +52,10 @@ class LogWorld {
         } catch (const Ended&) {
             count(store_ == nullptr ? LogCount::kStartInterrupted : LogCount::kKill);
         }
-        // After a failed sync, only a power cut shows what the disk has.
-        const bool cuts_power = may_spoil || has_disk_failed() || draws_.chance(0.8);
+        const bool cuts_power = may_spoil || draws_.chance(has_disk_failed() ? 0.3 : 0.8);
+        if (!cuts_power && faults_->counts().syncs_lost > 0) {
+            count(LogCount::kCacheKept);
+        }
         storage_.reset();
         store_.reset();
         opening_.reset();
@@ -71,7 +72,8 @@ class LogWorld {
     void start_process() {
         drivers::StorageFaultSpec faults{.seed = draws_.next()};
         if (draws_.chance(0.2)) {
-            faults.sync_error = faults.sync_lost = faults.write_error = 0.005;
+            faults.sync_error = faults.write_error = 0.005;
+            faults.sync_lost = 0.02;
         }
         if (draws_.chance(0.1)) {
             faults.space = static_cast<std::uint64_t>(draws_.between(32, 400)) * 1024;
@@ -80,10 +82,7 @@ class LogWorld {
             faults.slow = 0.05;
             faults.delay = milliseconds(draws_.between(1, 4));
         }
-        auto faulty = std::make_unique<drivers::FaultStorage>(
-            std::make_unique<drivers::MemoryStorage>(
-                disk_, drivers::MemoryStorage::Options{.seed = draws_.next()}),
-            faults, clock_);
+        auto faulty = std::make_unique<FailingStorage>(disk_, faults, clock_, draws_.next());
         faults_ = faulty.get();
         const std::uint64_t seed = draws_.next();
         storage_ = std::make_unique<SlowSync>(
@@ -93,7 +92,7 @@ class LogWorld {
     }
 
     [[nodiscard]] bool has_disk_failed() const {
-        const drivers::StorageFaultCounts& counts = faults_->counts();
+        const drivers::StorageFaultCounts counts = faults_->counts();
         return counts.write_errors + counts.sync_errors + counts.syncs_lost + counts.no_space > 0;
     }
 
@@ -191,6 +190,7 @@ class LogWorld {
 
     /// Of padding, a segment has only the header.
     void check_segments() {
+        disk_.evict_all();
         MemberDirectory directory(disk_);
         const std::int64_t id = recording_id();
         std::vector<std::byte> segment;
@@ -368,7 +368,7 @@ class LogWorld {
     std::optional<std::int64_t> safe_before_spoiling_;
 
     std::int64_t turns_left_ = 0;
-    drivers::FaultStorage* faults_ = nullptr;  // within storage_
+    FailingStorage* faults_ = nullptr;  // within storage_
     std::unique_ptr<port::Storage> storage_;
     std::unique_ptr<archive::StorageHub> hub_;
     std::unique_ptr<cluster::LogOpening> opening_;

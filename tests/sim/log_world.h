@@ -21,6 +21,7 @@ enum class LogCount : std::uint8_t {
     kStartInterrupted,
     kClosed,
     kDiskError,
+    kCacheKept,  ///< a start follows a lost sync without a power cut
     kRingRefused,
     kRingCommit,
     kLongBatch,
@@ -34,8 +35,9 @@ enum class LogCount : std::uint8_t {
     kCount,
 };
 inline constexpr std::array<std::string_view, static_cast<std::size_t>(LogCount::kCount)> kLogCountNames{
-    "kill", "power_cut", "start_interrupted", "closed", "disk_error", "ring_refused", "ring_commit",
-    "long_batch", "padding", "truncated", "purged", "replayed", "spoilt", "damage_found", "window"};
+    "kill", "power_cut", "start_interrupted", "closed", "disk_error", "cache_kept", "ring_refused",
+    "ring_commit", "long_batch", "padding", "truncated", "purged", "replayed", "spoilt", "damage_found",
+    "window"};
 
 [[nodiscard]] RunResult run_log_world(std::uint64_t seed, bool verbose);
 

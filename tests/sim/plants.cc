@@ -144,6 +144,7 @@ constexpr std::array kLog{
         "a start takes the end of the segments for the end of the log"},
     PlantRow{Plant::kRingDamageCut, "ring-damage-cut",
         "a bad record that another calls durable is cut like a torn one"},
+    PlantRow{Plant::kCacheTrusted, "cache-trusted", "a start reads cached bytes that a failed sync has lost"},
 };
 constexpr std::array kSequencer{
     PlantRow{Plant::kOrderNotRebuilt, "order-not-rebuilt",

@@ -56,6 +56,40 @@ bool has_new_one(const Catalog& catalog, std::size_t index, const Recording& rep
     return is_new;
 }
 
+// Segments before the start that it finds are removed, by a member's start or by a request for detached
+// segments.
+TEST_CASE("archive catalog file: what a restart finds is durable, also after a kill or a lost sync") {
+    constexpr std::int64_t kStart = 64 * 1024;
+    const auto start_in = [](MemoryDisk& disk) {
+        return Process(disk, 3).file->catalog().at(0).start_position;
+    };
+    for (const bool is_rewritten : {false, true}) {
+        for (const double lost : {0.0, 1.0}) {
+            for (std::uint64_t steps = 1; steps <= 16; ++steps) {
+                MemoryDisk disk;
+                fill(disk);
+                {
+                    Process process(disk, lost > 0 ? steps : 2);
+                    process.storage.lose_syncs(lost);
+                    Catalog& catalog = process.file->catalog();
+                    catalog.set_stop(0, kStart, 1);
+                    catalog.set_start_position(0, kStart);
+                    REQUIRE((!is_rewritten || catalog.replace(3, sample(3, std::string(700, 'x')))));
+                    (void)process.file->commit();
+                    for (std::uint64_t i = 0; i < steps; ++i) {
+                        (void)process.file->poll();
+                        (void)process.hub.poll(1);
+                    }
+                }
+                const std::int64_t found = start_in(disk);
+                base::Prng draws(1);
+                disk.power_cut({}, draws);
+                CHECK(start_in(disk) == found);
+            }
+        }
+    }
+}
+
 TEST_CASE("archive catalog file: an entry that is replaced is the old or the new one after any power cut") {
     constexpr std::size_t kIndex = 3;
     int old_ones = 0;

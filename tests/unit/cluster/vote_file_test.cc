@@ -154,3 +154,23 @@ TEST_CASE("vote file: a slot is whole or none") {
         CHECK_FALSE(decode_promise(flipped));
     }
 }
+
+TEST_CASE("vote file: what a restart finds is durable, also after a kill or a lost sync") {
+    for (const double lost : {0.0, 1.0}) {
+        for (std::uint64_t steps = 1; steps <= 8; ++steps) {
+            MemoryDisk disk;
+            {
+                Voter voter(disk, steps);
+                voter.storage.lose_syncs(lost);
+                voter.file->keep(1, state_of(1));
+                for (std::uint64_t i = 0; i < steps; ++i) {
+                    voter.step();
+                }
+            }
+            const raft::State found = Voter(disk, 2).opening.promise().state;
+            base::Prng draws(1);
+            disk.power_cut({}, draws);
+            CHECK(Voter(disk, 3).opening.promise().state == found);
+        }
+    }
+}

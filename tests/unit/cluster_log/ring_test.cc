@@ -333,3 +333,45 @@ TEST_CASE("log ring: the stored sample opens whole") {
     CHECK(at.opening->facts().end == 5664);
     CHECK(at.opening->facts().terms.last_term() == 2);
 }
+
+TEST_CASE("log ring: a restart after a lost sync takes the commits from the ring, and not from the cache") {
+    RingRig at;
+    REQUIRE(at.start());
+    at.lead_with_ring();
+    const std::int64_t end = at.commit(20, 1000).back();
+    at.stop();
+    const auto segment = at.disk.open(archive::segment_name(0, 0)).file;
+    at.disk.lose_sync(segment, at.draws);
+    at.disk.close(segment);
+    REQUIRE(at.start());
+    at.power_cut(false);
+    REQUIRE_MESSAGE(at.start(), at.error());
+    CHECK(at.opening->facts().end == end);
+}
+
+TEST_CASE("log ring: a start on a disk that still fails never advises to empty the directory") {
+    bool has_started = false;
+    for (int sound_syncs = 0; !has_started; ++sound_syncs) {
+        RingRig at;
+        REQUIRE(at.start());
+        at.lead_with_ring();
+        const std::int64_t end = at.commit(3).back();
+        at.stop();
+        {
+            WatchedStorage storage(at.disk, 1);
+            archive::StorageHub hub(storage);
+            LogOpening opening(hub, {.options = at.options, .begin = {}, .fresh_disk = kDisk});
+            for (; !opening.is_done(); opening.poll(at.now)) {
+                if (storage.counts[WatchedStorage::Op::kSync] > sound_syncs) {
+                    storage.failing = WatchedStorage::Op::kSync;
+                }
+                (void)hub.poll(1);
+            }
+            has_started = !opening.error();
+            const std::string said = opening.error().value_or(Error{}).message;
+            CHECK_MESSAGE(said.find("empty") == std::string::npos, said);
+        }
+        REQUIRE(at.start());
+        CHECK(at.opening->facts().end == end);
+    }
+}
