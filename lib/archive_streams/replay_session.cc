@@ -326,7 +326,8 @@ bool ReplaySession::offer_from(Piece& piece) {
     }
     const Run run = next_run(piece, std::min(init_.publication->available_window(), sendable));
     if (run.is_damaged) {
-        fail_damaged("holds no frame of it");
+        // A replay that began beyond its limit has not checked its reader's position yet.
+        position_ == init_.position ? refuse_position() : fail_damaged("holds no frame of it");
         return true;
     }
     if (run.is_spoilt) {

@@ -49,7 +49,13 @@ FrameReader::Frame FrameReader::frame_in(const Piece& piece, std::int64_t limit)
         header.frame_length > subject_.shape.term_length - offset ||
         header.stream_id != subject_.shape.stream_id ||
         (!is_padding && header.type != wire::FrameType::kData)) {
-        fail_damaged("there is no frame at that position");
+        if (position_ == subject_.position && piece.is_covered()) {
+            error_ = Error{ErrorCode::kGeneric,
+                "no message of the log begins at position " + std::to_string(position_) +
+                    ", although its checksum matches: the position is wrong, or belongs to another history"};
+        } else {
+            fail_damaged("there is no frame at that position");
+        }
         return {};
     }
     const std::int64_t length = wire::align_frame(header.frame_length);
