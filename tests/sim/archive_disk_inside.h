@@ -26,6 +26,7 @@ namespace fulmar::sim::disk {
 using namespace archive;
 using drivers::FaultStorage;
 using drivers::MemoryDisk;
+using drivers::StorageFaultSpec;
 using test::RecordedStream;
 using Bytes = std::vector<std::byte>;
 
@@ -111,7 +112,7 @@ class DiskWorld {
     }
 
     // The process and its storage.
-    void start_storage(const std::string& faults);
+    void start_storage(StorageFaultSpec faults);
     void stop_storage();
     void turn() {
         clock_.advance();
@@ -147,7 +148,7 @@ class DiskWorld {
 
     // A life of the process: archive_disk_life.cc.
     void live();
-    [[nodiscard]] std::string faults_of_a_life();
+    [[nodiscard]] StorageFaultSpec faults_of_a_life();
     void begin_new();
     void begin_writer(Subject& subject, bool extends);
     void note_positions(Subject& subject);

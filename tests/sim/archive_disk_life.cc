@@ -27,12 +27,12 @@ void DiskWorld::live() {
     }
 }
 
-std::string DiskWorld::faults_of_a_life() {
+StorageFaultSpec DiskWorld::faults_of_a_life() {
     switch (life_draws_.below(6)) {
-        case 0: return "hold-unsynced,torn,sync:0.01,sync-lost:0.01";
-        case 1: return "hold-unsynced,write:0.002,slow:0.05,delay:1ms";
-        case 2: return "hold-unsynced,sync-lost:0.03";
-        case 3: return "sync-lost:0.03";
+        case 0: return {.hold_unsynced = true, .torn = true, .sync_error = 0.01, .sync_lost = 0.01};
+        case 1: return {.hold_unsynced = true, .write_error = 0.002, .slow = 0.05, .delay = milliseconds(1)};
+        case 2: return {.hold_unsynced = true, .sync_lost = 0.03};
+        case 3: return {.sync_lost = 0.03};
         default: return {};
     }
 }

@@ -11,7 +11,8 @@ void DiskWorld::recover() {
     for (int i = 0; disk_draws_.chance(0.2) && i < 3; ++i) {
         interrupt_recovery();
     }
-    start_storage(disk_draws_.chance(0.3) ? "read:0.002,flip-read:0.002" : "");
+    start_storage(disk_draws_.chance(0.3) ? StorageFaultSpec{.read_error = 0.002, .flip_read = 0.002}
+                                          : StorageFaultSpec{});
     Recovery recovery(*hub_, catalog_, {.now_ms = 5});
     run_task(recovery);
     count(DiskCount::kRecovery);
@@ -30,7 +31,7 @@ void DiskWorld::recover() {
 }
 
 void DiskWorld::interrupt_recovery() {
-    start_storage("");
+    start_storage({});
     Catalog catalog = catalog_;
     Recovery recovery(*hub_, catalog, {.now_ms = 5});
     const std::uint64_t turns = disk_draws_.below(60);

@@ -71,7 +71,7 @@ void DiskWorld::mend() {
             put(spoilt.file, spoilt.offset, whole);
         }
     }
-    start_storage("");
+    start_storage({});
     Recovery recovery(*hub_, catalog_, {.now_ms = 5});
     run_task(recovery);
     if (recovery.error()) {

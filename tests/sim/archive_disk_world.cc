@@ -38,15 +38,14 @@ void DiskWorld::note(const std::string& what) const {
     }
 }
 
-void DiskWorld::start_storage(const std::string& faults) {
+void DiskWorld::start_storage(StorageFaultSpec faults) {
     stop_storage();
     ++storage_seed_;
-    if (faults.empty()) {
+    if (faults == StorageFaultSpec{}) {
         storage_ = std::make_unique<MemoryStorage>(disk_, MemoryStorage::Options{.seed = storage_seed_});
     } else {
-        auto spec = drivers::parse_storage_fault(faults + ",seed:" + std::to_string(storage_seed_));
-        FULMAR_ASSERT(spec.has_value(), "a spec of our own");
-        auto storage = std::make_unique<FailingStorage>(disk_, *spec, clock_, storage_seed_);
+        faults.seed = storage_seed_;
+        auto storage = std::make_unique<FailingStorage>(disk_, faults, clock_, storage_seed_);
         faults_ = storage.get();
         storage_ = std::move(storage);
     }
