@@ -298,6 +298,12 @@ Status RunningArchive::open_driver() {
     client.own_thread = false;
     client.quiet_destruction = true;
     client.resource_linger = kImageLinger;
+    // The client's end is reported elsewhere, and an unknown key in a peer's channel is not our error.
+    client.on_error = [this](const Error& error) {
+        if (client_ != nullptr && !client_->is_closed() && error.code != ErrorCode::kInvalidChannel) {
+            on_error(error);
+        }
+    };
     if (options_.attach_to.empty()) {
         options_.driver.threading = options_.threading == Threading::kInline
                                         ? MediaDriverOptions::Threading::kInline

@@ -287,6 +287,12 @@ Status RunningNode::open_driver() {
     client.has_inline_driver = true;
     client.quiet_destruction = true;
     client.resource_linger = kImageLinger;
+    // The client's end is reported elsewhere, and an unknown key in a peer's channel is not our error.
+    client.on_error = [this](const Error& error) {
+        if (client_ != nullptr && !client_->is_closed() && error.code != ErrorCode::kInvalidChannel) {
+            warn(error.message);
+        }
+    };
     client.on_wait = [this] { (void)driver_->poll(); };
     FULMAR_TRY(connected, Client::connect(std::move(client), {&memory_, &clock_}));
     client_ = std::move(connected);

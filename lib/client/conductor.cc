@@ -143,6 +143,7 @@ void Conductor::keep_alive(Instant now) {
         return;
     }
     retry_removals();
+    retry_images();
     if (time_out_requests(now) > 0) {
         signal_progress();
     }

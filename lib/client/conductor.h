@@ -16,6 +16,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/driver_link.h"
@@ -155,6 +156,7 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     void on_publication_ready(const layout::PublicationReady& event, RequestKind kind);
     void on_subscription_ready(const layout::SubscriptionReady& event);
     void on_available_image(const layout::AvailableImage& event);
+    void retry_images();
     void on_unavailable_image(const layout::UnavailableImage& event);
     void on_operation_success(const layout::OperationSuccess& event);
     void on_counter_ready(const layout::CounterEvent& event);
@@ -205,6 +207,8 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     std::map<std::int64_t, OpenSubscription> subscriptions_;
     std::map<std::int64_t, Counter*> counters_;
     std::vector<Removal> unsent_removals_;
+    /// The encoded announcements of images that could not be mapped yet, by subscription and image.
+    std::map<std::pair<std::int64_t, std::int64_t>, std::vector<std::byte>> unmapped_;
     std::deque<Lingering> lingering_;  ///< the oldest first
     std::set<std::int64_t> retiring_;  ///< subscriptions whose image sets have something to free
     std::int64_t next_retiring_ = 0;   ///< where this round of reclaim() goes on

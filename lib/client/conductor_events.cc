@@ -229,10 +229,17 @@ void Conductor::on_available_image(const layout::AvailableImage& event) {
         return;
     }
     if (!image) {
-        report({image.error().code,
-            at->second.subscription->channel() + ": no image: " + image.error().message});
+        const auto [kept, is_new] =
+            unmapped_.try_emplace({id, event.image_correlation_id}, event.encoded_length());
+        if (is_new) {
+            (void)event.encode(kept->second);
+            report({image.error().code, at->second.subscription->channel() +
+                                            ": no image: " + image.error().message +
+                                            "; this client keeps trying while the stream waits"});
+        }
         return;
     }
+    unmapped_.erase({id, event.image_correlation_id});
     // The handler first, so that the application knows a session before its first fragment. It may close or
     // destroy the subscription: look again afterwards.
     const SubscriptionHandlers handlers = at->second.handlers;
@@ -257,9 +264,29 @@ void Conductor::on_available_image(const layout::AvailableImage& event) {
     lingering_.push_back(std::move(kept));
 }
 
+/// The driver counts this client as a reader, and keeps the data for it. So an image that is mapped late is
+/// whole.
+void Conductor::retry_images() {
+    if (unmapped_.empty()) {
+        return;
+    }
+    std::erase_if(unmapped_, [this](const auto& each) { return !subscriptions_.contains(each.first.first); });
+    const auto waiting = unmapped_;  // Each success removes an entry.
+    for (auto each = waiting.begin(); each != waiting.end() && !is_closed(); ++each) {
+        decode_and<layout::AvailableImage>(each->second, [this](const auto& e) { on_available_image(e); });
+    }
+    signal_progress();
+}
+
 void Conductor::on_unavailable_image(const layout::UnavailableImage& event) {
     const auto at = subscriptions_.find(event.subscription_registration_id);
     if (at == subscriptions_.end()) {
+        return;
+    }
+    if (unmapped_.erase({at->first, event.image_correlation_id}) > 0) {
+        report({ErrorCode::kGeneric,
+            at->second.subscription->channel() + ": an image of stream " + std::to_string(event.stream_id) +
+                " ended before it could be mapped, so this client has missed its messages; the earlier error has the cause"});
         return;
     }
     Image* image = remove_image(*at->second.subscription, event.image_correlation_id, ports_.clock->now());

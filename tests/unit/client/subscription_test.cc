@@ -131,6 +131,43 @@ TEST_CASE("subscription: events that name nothing of ours are ignored") {
     CHECK(at.driver.errors.empty());
 }
 
+TEST_CASE("subscription: an image that cannot be mapped is tried again until it ends") {
+    Connected at;
+    at.driver.make_heartbeat_counter(at.client->client_id());
+    Seen seen;
+    const auto subscription = at.subscription(seen.handlers());
+    const auto image = at.driver.make_image(kSession, 64);
+    REQUIRE(at.driver.memory.remove(image.path));
+    at.driver.announce(image, subscription->registration_id());
+    const auto wait = [&] {
+        for (int i = 0; i < 3; ++i) {
+            at.driver.advance(seconds(1));
+            at.poll();
+        }
+    };
+    wait();
+    CHECK(at.driver.errors.size() == 1);
+    at.driver.make_log(image.path, layout::LogType::kImage, image.id);
+
+    SUBCASE("it begins where it was announced") {
+        wait();
+        REQUIRE(seen.sessions == std::vector{kSession});
+        CHECK(subscription->image_by_session_id(kSession)->position() == 64);
+        CHECK(at.driver.errors.size() == 1);
+    }
+    SUBCASE("it ends first") {
+        at.driver.end(image, subscription->registration_id());
+        wait();
+        CHECK(seen.sessions.empty());
+        CHECK(at.driver.errors.back().message.find("has missed its messages") != std::string::npos);
+    }
+    SUBCASE("its subscription ends first") {
+        subscription->close();
+        wait();
+        CHECK(seen.sessions.empty());
+    }
+}
+
 TEST_CASE("subscription: an image that cannot be is reported and left out") {
     Connected at;
     Seen seen;
