@@ -83,7 +83,8 @@ bool has_room(int fd, std::uint64_t length) {
 }  // namespace
 
 SystemOutcome SystemOutcome::failed(const std::string& what, int error) {
-    return {code_of(error), what + ": " + std::generic_category().message(error)};
+    return {code_of(error), what + ": " + std::generic_category().message(error),
+        error == EMFILE || error == ENFILE};
 }
 
 Result<Directory> Directory::open(const std::string& path, bool read_only) {

@@ -15,6 +15,7 @@ namespace fulmar::drivers {
 struct SystemOutcome {
     port::StorageCompletion::Code code = port::StorageCompletion::Code::kOk;
     std::string detail{};
+    bool lacks_descriptor = false;  ///< The call has changed nothing, and may succeed later.
 
     [[nodiscard]] bool ok() const { return code == port::StorageCompletion::Code::kOk; }
     /// `what` failed with `error`, an errno.

@@ -1,5 +1,7 @@
 #include "drivers/storage_file/name_queue.h"
 
+#include <chrono>
+#include <thread>
 #include <utility>
 
 namespace fulmar::drivers {
@@ -28,13 +30,29 @@ std::optional<NameQueue::Answer> NameQueue::next() {
     }
     StorageSlot& slot = waiting_.pop();
     if (workers_ == nullptr || !may_take_long(slot.request)) {
-        return carry_out(slot);
+        Answer answer = carry_out(slot);
+        if (workers_ == nullptr || !answer.outcome.lacks_descriptor) {
+            return answer;
+        }
     }
-    job_.emplace(*workers_, [this, &slot] { workers_answer_ = carry_out(slot); });
+    job_.emplace(*workers_, [this, &slot] { workers_answer_ = carry_out_patiently(slot); });
     return std::nullopt;
 }
 
-NameQueue::Answer NameQueue::carry_out(StorageSlot& slot) const {
+/// All requests share the pauses, so they fail at once while a lack lasts.
+NameQueue::Answer NameQueue::carry_out_patiently(StorageSlot& slot) {
+    constexpr std::chrono::milliseconds kPause(20);
+    constexpr int kPausesMax = 500;
+    Answer answer = carry_out(slot);
+    while (answer.outcome.lacks_descriptor && pauses_ < kPausesMax) {
+        ++pauses_;
+        std::this_thread::sleep_for(kPause);
+        answer = carry_out(slot);
+    }
+    return answer;
+}
+
+NameQueue::Answer NameQueue::carry_out(StorageSlot& slot) {
     using enum port::StorageRequest::Op;
     const port::StorageRequest& request = slot.request;
     Answer answer{.slot = &slot};
@@ -49,6 +67,9 @@ NameQueue::Answer NameQueue::carry_out(StorageSlot& slot) const {
         case kList: answer.outcome = directory_.list(slot.completion.entries); break;
         case kFreeSpace: answer.outcome = directory_.free_space(slot.completion.value); break;
         default: break;
+    }
+    if (answer.file.fd >= 0) {
+        pauses_ = 0;
     }
     return answer;
 }

@@ -2,6 +2,8 @@
 ///
 /// Allocating or freeing a segment's blocks can take a tenth of a second. A worker does that, so that writes
 /// to open files go on meanwhile. Only later requests in this queue wait for it.
+/// A worker also waits up to ten seconds for a free descriptor, so that a short lack ends no recording or
+/// log.
 /// threads: one owner, and at most one worker at a time.
 #pragma once
 
@@ -35,13 +37,15 @@ class NameQueue {
     [[nodiscard]] bool is_empty() const { return waiting_.first == nullptr && !job_; }
 
   private:
-    [[nodiscard]] Answer carry_out(StorageSlot& slot) const;
+    [[nodiscard]] Answer carry_out(StorageSlot& slot);
+    [[nodiscard]] Answer carry_out_patiently(StorageSlot& slot);
 
     const Directory& directory_;
     port::Workers* workers_;
     SlotList waiting_;
     std::optional<port::Job> job_;
     Answer workers_answer_;  ///< belongs to the worker until job_ is done
+    int pauses_ = 0;         ///< since a file was last opened; belongs to the worker likewise
 };
 
 }  // namespace fulmar::drivers

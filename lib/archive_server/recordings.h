@@ -101,6 +101,8 @@ class Recordings {
         CatalogFile::Ticket ticket = 0;
         PendingCounter recorded;
         PendingCounter written;
+        int counter_attempts = 0;
+        Instant next_attempt;
         RecordingSession::Init init;
         std::unique_ptr<RecordingSession> session;
         std::unique_ptr<Truncation>
@@ -134,6 +136,7 @@ class Recordings {
     [[nodiscard]] bool begin_extension(Subscriber& subscriber, Image& image, Active& active);
     int poll_active(Active& active);
     int tell_progress(Active& active);
+    int await_counters(Active& active);
     void run(Active& active);
     void end_before_begin(Active& active, const std::string& why);
     /// Its recording has failed; the stream goes on.

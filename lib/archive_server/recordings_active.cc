@@ -90,6 +90,7 @@ ArchiveStatus Recordings::may_extend(std::int64_t recording_id, const Image& ima
 bool Recordings::begin_extension(Subscriber& subscriber, Image& image, Active& active) {
     if (const ArchiveStatus allowed = may_extend(subscriber.extends, image); !allowed) {
         context_.sessions.error(subscriber.asker, allowed.error().archive_code, allowed.error().message);
+        context_.report(ErrorCode::kGeneric, allowed.error().message);
         if (subscriber.auto_stop) {
             stop(subscriber);
         }
@@ -129,19 +130,7 @@ int Recordings::poll_active(Active& active) {
         if (!context_.catalog.is_persisted(active.ticket)) {
             return 0;
         }
-        if (!active.recorded.is_asked()) {
-            // Who sees the counter knows of the recording, and will find it from now on.
-            const Catalog& catalog = context_.catalog.catalog();
-            const Recording recording = catalog.at(catalog.find(active.id));
-            active.recorded = recording_position_counter(context_.client, recording, context_.archive_id);
-            active.written = recording_written_counter(context_.client, recording, context_.archive_id);
-            return 1;
-        }
-        if (!active.recorded.poll() || !active.written.poll()) {
-            return 0;
-        }
-        run(active);
-        return 1;
+        return await_counters(active);
     }
     if (active.state == Active::State::kRunning) {
         return tell_progress(active);
@@ -157,6 +146,37 @@ int Recordings::poll_active(Active& active) {
     return 0;
 }
 
+/// The driver may lack room for counters or commands for a moment. The stream waits meanwhile.
+int Recordings::await_counters(Active& active) {
+    constexpr Duration kPause = milliseconds(500);
+    constexpr int kAttemptsMax = 20;
+    if (active.counter_attempts > 0) {
+        if (!active.recorded.poll() || !active.written.poll()) {
+            return 0;
+        }
+        const bool has_both = active.recorded.get() != nullptr && active.written.get() != nullptr;
+        if (has_both || active.is_stopping || active.counter_attempts == kAttemptsMax) {
+            run(active);
+            return 1;
+        }
+        if (context_.now < active.next_attempt) {
+            return 0;
+        }
+    }
+    ++active.counter_attempts;
+    active.next_attempt = context_.now + kPause;
+    // Who sees the counter knows of the recording, and will find it from now on.
+    const Catalog& catalog = context_.catalog.catalog();
+    const Recording recording = catalog.at(catalog.find(active.id));
+    if (active.recorded.get() == nullptr) {
+        active.recorded = recording_position_counter(context_.client, recording, context_.archive_id);
+    }
+    if (active.written.get() == nullptr) {
+        active.written = recording_written_counter(context_.client, recording, context_.archive_id);
+    }
+    return 1;
+}
+
 int Recordings::tell_progress(Active& active) {
     const std::int64_t position = active.progress->position.load(std::memory_order_acquire);
     if (position <= active.told_at || !context_.events.progress(active.id, active.begun_at, position)) {
@@ -167,8 +187,9 @@ int Recordings::tell_progress(Active& active) {
 }
 
 void Recordings::end_before_begin(Active& active, const std::string& why) {
-    context_.sessions.error(active.subscriber->asker, ArchiveErrorCode::kGeneric,
-        "recording " + std::to_string(active.id) + " cannot begin: " + why);
+    const std::string message = "recording " + std::to_string(active.id) + " cannot begin: " + why;
+    context_.sessions.error(active.subscriber->asker, ArchiveErrorCode::kGeneric, message);
+    context_.report(ErrorCode::kGeneric, message);  // The asker may have left long ago.
     Catalog& catalog = context_.catalog.catalog();
     catalog.set_stop(catalog.find(active.id), active.init.position, context_.clock.epoch_ms());
     active.ticket = context_.catalog.commit();

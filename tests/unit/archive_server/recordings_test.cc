@@ -36,6 +36,32 @@ TEST_CASE("archive recordings: a limit of none refuses them all") {
     CHECK(replay.error().archive_code == ArchiveErrorCode::kMaxReplays);
 }
 
+TEST_CASE("archive recordings: one waits for its counters, and the archive reports it if none come") {
+    Rig at;
+    at.start();
+    ArchiveClient& session = at.connected();
+    at.storage().is_stalled = true;  // The counters follow the catalog's entry.
+    const auto publication = session.add_recorded_publication("aeron:ipc", kStream).value();
+    const std::vector<std::byte> message(100);
+    REQUIRE(at.run_until([&] { return publication->offer(message).is_ok(); }));
+    std::vector<std::unique_ptr<Counter>> others;
+    while (auto counter = at.client->add_counter({.type_id = 9999, .label = "other"})) {
+        others.push_back(*std::move(counter));
+    }
+    at.storage().is_stalled = false;
+    at.run(seconds(3));
+
+    SUBCASE("the lack ends") {
+        others.clear();
+        CHECK(at.run_until([&] { return session.recording_position(0).value() == publication->position(); }));
+        CHECK(at.server_errors.empty());
+    }
+    SUBCASE("the lack lasts") {
+        REQUIRE(at.run_until([&] { return !at.server_errors.empty(); }));
+        CHECK(at.server_errors[0].starts_with("recording 0 cannot begin"));
+    }
+}
+
 TEST_CASE("archive recordings: a stream goes on when its recording cannot") {
     Rig at(1, std::uint64_t{3} << 20);
     at.options.low_storage_space_threshold = 0;
