@@ -118,6 +118,10 @@ ClusterLeader ClusterClient::leader() const {
     return session_->leader();
 }
 
+std::string ClusterClient::ingress_endpoints() const {
+    return session_->ingress_endpoints();
+}
+
 Client& ClusterClient::client() const {
     return session_->client();
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster_client/history_survey.h"
 #include "fulmar/result.h"
 
 namespace fulmar::cluster_client {
@@ -16,6 +17,8 @@ inline constexpr std::size_t kMembersMax = 64;
 struct MemberEndpoint {
     std::int32_t member_id = -1;
     std::string endpoint;
+
+    bool operator==(const MemberEndpoint&) const = default;
 };
 
 /// The membership as members have last told it to a visitor. Nothing is told until an operator changes the
@@ -27,6 +30,7 @@ struct KnownMembers {
     /// The voters, and the learners that the program's own list names. An address in that list overrides the
     /// members'.
     std::vector<MemberEndpoint> members;
+    HistorySurvey survey{};
 };
 
 /// The reverse of parse_endpoints().

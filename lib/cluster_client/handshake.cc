@@ -5,6 +5,7 @@
 #include "base/printable.h"
 #include "base/semantic_version.h"
 #include "client/hosts.h"
+#include "cluster/history_notice.h"
 #include "cluster/session_details.h"
 #include "cluster_client/endpoints.h"
 #include "config/text.h"
@@ -48,8 +49,11 @@ std::optional<MemberEndpoint> other_id_of(const IngressMember& member, std::stri
 /// Answers to our requests; other sessions may share the stream.
 struct Handshake::Receiver {
     Handshake* handshake;
+    std::span<const std::byte> message;
 
-    void operator()(const sbe::Decoder<cluster::SessionEvent>& event) const { handshake->on_event(event); }
+    void operator()(const sbe::Decoder<cluster::SessionEvent>& event) const {
+        handshake->on_event(event, message.subspan(event.encoded_length()));
+    }
     void operator()(const sbe::Decoder<cluster::Challenge>& challenge) const {
         handshake->on_challenge(challenge);
     }
@@ -85,6 +89,7 @@ std::string_view Handshake::step() const {
         case Step::kMember: return redirect_ ? "the cluster's leader" : "a member of the cluster";
         case Step::kAnswer: return "the answer to the connect request";
         case Step::kChallengeAnswer: return "the answer to the answered challenge";
+        case Step::kSurvey: return "the histories of the other members";
         case Step::kDone: return "nothing";
     }
     return "nothing";
@@ -106,6 +111,7 @@ ClusterResult<bool> Handshake::take_step(Instant now) {
         case Step::kMember: return ask_member(now);
         case Step::kAnswer:
         case Step::kChallengeAnswer: return await_answer(now);
+        case Step::kSurvey: return await_survey(now);
         case Step::kDone: return false;
     }
     return false;
@@ -144,14 +150,14 @@ ClusterResult<bool> Handshake::ask_member(Instant now) {
 }
 
 IngressMember* Handshake::choose_member() {
-    if (redirect_) {
+    if (redirect_ && !known_->survey.shuns(*redirect_)) {
         IngressMember* leader = ingress_->find(*redirect_);
         return leader != nullptr && leader->is_connected() ? leader : nullptr;
     }
     const auto& members = ingress_->members();
     for (std::size_t tried = 0; tried < members.size(); ++tried) {
         IngressMember& member = *members[turn_++ % members.size()];
-        if (member.is_connected()) {
+        if (member.is_connected() && !known_->survey.shuns(member.id)) {
             return &member;
         }
     }
@@ -193,12 +199,59 @@ ClusterResult<bool> Handshake::await_answer(Instant now) {
     return received > 0;
 }
 
-void Handshake::on_message(std::span<const std::byte> message) {
-    // What is no answer to us is not ours to judge: the stream may carry other sessions.
-    (void)sbe::dispatch<Received>(message, Receiver{this});
+/// The visitor holds its answer back until the survey has a verdict. Without one in time, the session stands.
+ClusterResult<bool> Handshake::await_survey(Instant now) {
+    const HistorySurvey& survey = known_->survey;
+    if (visitor_ && survey.is_pending()) {
+        (void)visitor_->poll(now);
+        if (survey.is_pending() && !visitor_->take(hello_)) {
+            return false;
+        }
+    }
+    visitor_.reset();
+    if (survey.conflict().empty() && !survey.shuns(opened_.member->id)) {
+        opened_.survey = survey.is_pending() ? HistorySurvey() : survey;
+        step_ = Step::kDone;
+        return true;
+    }
+    (void)opened_.member->tell<cluster::SessionCloseRequest>([this](auto& request) {
+        request.template set<"leadershipTermId">(opened_.leader.leadership_term_id);
+        request.template set<"clusterSessionId">(opened_.session_id);
+    });
+    if (!survey.conflict().empty()) {
+        return fail(ClusterErrorCode::kRefused, "connect: " + survey.conflict());
+    }
+    correlation_ids_.clear();
+    redirect_.reset();
+    step_ = Step::kMember;
+    return true;
 }
 
-void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
+void Handshake::on_notice(std::span<const std::byte> bytes) {
+    if (const auto notice = sbe::Decoder<cluster::HistoryNotice>::decode(bytes)) {
+        if (auto others = parse_endpoints(notice->data<"alike">())) {
+            opened_.others = *std::move(others);
+        }
+    }
+    const std::vector<MemberEndpoint> listed = ingress_->endpoints();
+    known_->survey.on_notice(opened_.member->id, bytes, listed, client_.now());
+    if (known_->survey.is_pending()) {
+        const std::string endpoint(egress_.channel().find("endpoint").value_or(""));
+        visitor_.emplace(client_, Visitor::Options{.members = endpoints_text(listed),
+                                      .channel = "aeron:udp?endpoint=" + endpoint,
+                                      .known = known_});
+        hello_ = visitor_->ask(VisitTarget::any(),
+            encode_visit<cluster::VisitHello>([](auto&) {}, sbe::header_length<cluster::VisitHello>),
+            options_.message_timeout / 3);
+    }
+}
+
+void Handshake::on_message(std::span<const std::byte> message) {
+    // What is no answer to us is not ours to judge: the stream may carry other sessions.
+    (void)sbe::dispatch<Received>(message, Receiver{this, message});
+}
+
+void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event, std::span<const std::byte> rest) {
     const std::int64_t id = event.get<"correlationId">();
     if (std::find(correlation_ids_.begin(), correlation_ids_.end(), id) == correlation_ids_.end()) {
         return;
@@ -212,7 +265,8 @@ void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
             nanoseconds(event.get<"leaderHeartbeatTimeoutNs">().value_or(0)),
             opener != nullptr && opener->publication != nullptr ? opener : asked_,
             told_command_max(event.data<"detail">())};
-        step_ = Step::kDone;
+        on_notice(rest);
+        step_ = Step::kSurvey;
         const std::int32_t version = event.get<"version">().value_or(0);
         if (version >> 16 != cluster::kClientProtocolVersion >> 16) {
             give_up({ClusterErrorCode::kRefused,
@@ -229,7 +283,11 @@ void Handshake::on_event(const sbe::Decoder<cluster::SessionEvent>& event) {
     switch (code) {
         case EventCode::kOk: return;
         case EventCode::kRedirect: return on_redirect(event);
-        case EventCode::kClosed: step_ = Step::kMember; return;  // a leader that leads no more; ask again
+        case EventCode::kClosed:  // It leads no more, or its cluster is superseded. Another member may serve.
+            turned_away_ = base::printable(event.data<"detail">());
+            redirect_.reset();
+            step_ = Step::kMember;
+            return;
         case EventCode::kAuthenticationRejected:
             return give_up({ClusterErrorCode::kAuthenticationRejected,
                 "connect: the cluster does not accept the credentials: " + said});
@@ -285,7 +343,9 @@ void Handshake::on_challenge(const sbe::Decoder<cluster::Challenge>& challenge) 
 }
 
 ClusterError Handshake::timeout_error(std::string text) const {
-    if (step_ == Step::kMember) {
+    if (!turned_away_.empty()) {
+        text += ": a member has turned the request away: " + turned_away_;
+    } else if (step_ == Step::kMember) {
         text += ": nobody takes requests on " + ingress_->text() + "; is the cluster running there?";
     } else if (step_ == Step::kAnswer) {
         const auto member = config::ChannelUri::parse(asked_->channel);

@@ -1,5 +1,6 @@
 /// The steps by which connecting::Connector opens a session with a cluster: it makes streams to all members,
 /// asks one that is there, follows a redirect to the leader, and answers a challenge if one comes.
+/// If the leader does not vouch for all listed members, it asks those for their histories (history_survey.h).
 /// threads: the client's.
 /// source: Aeron cluster client protocol, client side of connecting.
 #pragma once
@@ -14,6 +15,7 @@
 #include "cluster/client_messages.h"
 #include "cluster_client/ingress.h"
 #include "cluster_client/session.h"
+#include "cluster_client/visitor.h"
 #include "config/channel_uri.h"
 #include "connecting/reply_stream.h"
 #include "fulmar/sbe/decoder.h"
@@ -41,7 +43,15 @@ class Handshake {
     [[nodiscard]] ClusterError timeout_error(std::string text) const;
 
   private:
-    enum class Step : std::uint8_t { kSubscription, kPort, kMember, kAnswer, kChallengeAnswer, kDone };
+    enum class Step : std::uint8_t {
+        kSubscription,
+        kPort,
+        kMember,
+        kAnswer,
+        kChallengeAnswer,
+        kSurvey,
+        kDone
+    };
     struct Receiver;
 
     ClusterResult<bool> take_step(Instant now);
@@ -49,11 +59,13 @@ class Handshake {
     ClusterResult<bool> await_port();
     ClusterResult<bool> ask_member(Instant now);
     ClusterResult<bool> await_answer(Instant now);
+    ClusterResult<bool> await_survey(Instant now);
     [[nodiscard]] IngressMember* choose_member();
     ClusterResult<bool> send_connect(IngressMember& member);
 
     void on_message(std::span<const std::byte> message);
-    void on_event(const sbe::Decoder<cluster::SessionEvent>& event);
+    void on_event(const sbe::Decoder<cluster::SessionEvent>& event, std::span<const std::byte> rest);
+    void on_notice(std::span<const std::byte> bytes);
     void on_redirect(const sbe::Decoder<cluster::SessionEvent>& event);
     void on_challenge(const sbe::Decoder<cluster::Challenge>& challenge);
     void give_up(ClusterError error) { failure_ = std::move(error); }
@@ -73,6 +85,10 @@ class Handshake {
     /// counts.
     std::vector<std::int64_t> correlation_ids_;
     SessionOpening opened_;
+    const std::shared_ptr<KnownMembers> known_ = std::make_shared<KnownMembers>();
+    std::optional<Visitor> visitor_;
+    VisitId hello_ = 0;
+    std::string turned_away_;  ///< why a member has last closed the request
     std::optional<ClusterError> failure_;
 };
 

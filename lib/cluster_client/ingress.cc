@@ -93,6 +93,17 @@ void Ingress::add(std::int32_t member_id, std::string channel) {
     members_.push_back(std::move(member));
 }
 
+std::vector<MemberEndpoint> Ingress::endpoints() const {
+    std::vector<MemberEndpoint> listed;
+    for (const auto& member : members_) {
+        if (const auto channel = ChannelUri::parse(member->channel);
+            channel && member->id != IngressMember::kAny) {
+            listed.push_back({member->id, std::string(channel->find("endpoint").value_or(""))});
+        }
+    }
+    return listed;
+}
+
 IngressMember* Ingress::find(std::int32_t member_id) const {
     IngressMember* found = nullptr;
     for (const auto& member : members_) {

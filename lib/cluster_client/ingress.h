@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "client/requested.h"
+#include "cluster_client/endpoints.h"
 #include "config/channel_uri.h"
 #include "fulmar/client.h"
 #include "fulmar/cluster/options.h"
@@ -73,6 +74,8 @@ class Ingress {
     [[nodiscard]] Status learn(std::string_view endpoints);
 
     [[nodiscard]] const std::vector<std::unique_ptr<IngressMember>>& members() const { return members_; }
+    /// Returns the members that have an id.
+    [[nodiscard]] std::vector<MemberEndpoint> endpoints() const;
     /// Null when there is no way to it.
     [[nodiscard]] IngressMember* find(std::int32_t member_id) const;
     /// Why there is no stream to any member; empty when there is one, or may yet be.

@@ -6,6 +6,7 @@
 
 #include "base/printable.h"
 #include "cluster/session_details.h"
+#include "cluster/used_log.h"
 #include "fulmar/sbe/dispatch.h"
 
 namespace fulmar::cluster_client {
@@ -45,9 +46,13 @@ struct Session::Receiver {
     Session* session;
     std::span<const std::byte> message;
 
+    /// A session outlives a recovery, and the old cluster may still answer it.
     template <class M>
     [[nodiscard]] bool is_ours(const sbe::Decoder<M>& decoded) const {
-        return decoded.template get<"clusterSessionId">() == session->id_;
+        const std::int64_t term = decoded.template get<"leadershipTermId">();
+        const std::int64_t known = session->leader_.leadership_term_id;
+        return decoded.template get<"clusterSessionId">() == session->id_ &&
+               (term == known || !cluster::is_term_after_cut(term, known));
     }
     void operator()(const sbe::Decoder<cluster::Reply>& reply) const {
         if (is_ours(reply)) {
@@ -100,6 +105,17 @@ std::size_t Session::max_reply_length() const {
     static_assert(sbe::encoded_length<cluster::ReadReply> <= sbe::encoded_length<cluster::Reply>);
     return static_cast<std::size_t>(term::message_length_max(init_.opening.egress_term_length)) -
            sbe::encoded_length<cluster::Reply>;
+}
+
+std::string Session::ingress_endpoints() const {
+    std::vector<MemberEndpoint> members = init_.ingress->endpoints();
+    for (const MemberEndpoint& other : init_.opening.others) {
+        if (members.size() < kMembersMax &&
+            std::ranges::count(members, other.member_id, &MemberEndpoint::member_id) == 0) {
+            members.push_back(other);
+        }
+    }
+    return init_.options.ingress_endpoints.empty() ? "" : endpoints_text(members);
 }
 
 int Session::poll(Instant now) {

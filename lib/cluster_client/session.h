@@ -33,6 +33,8 @@ struct SessionOpening {
     IngressMember* member = nullptr;     ///< who opened it, and leads
     std::size_t command_max = SIZE_MAX;  ///< what its log takes, if it said so
     std::int32_t egress_term_length = 0;
+    HistorySurvey survey{};
+    std::vector<MemberEndpoint> others{};  ///< the members that the leader has named
 };
 
 /// A protocol of another schema on a session's streams, such as that of a sequencer's writers. The session
@@ -105,6 +107,8 @@ class Session {
     [[nodiscard]] std::size_t open_commands() const { return commands_.size(); }
     [[nodiscard]] std::int64_t id() const { return id_; }
     [[nodiscard]] ClusterLeader leader() const { return leader_; }
+    [[nodiscard]] std::string ingress_endpoints() const;
+    [[nodiscard]] const HistorySurvey& survey() const { return init_.opening.survey; }
     [[nodiscard]] Client& client() const { return *init_.client; }
 
   private:

@@ -98,7 +98,8 @@ class Visitor {
     /// Returns the work done. It costs one comparison while no request is open.
     int poll(Instant now) { return now < due_at_ ? 0 : work(now); }
 
-    /// Says what is wrong with the options. Every request then fails with kRefused and this text.
+    /// Says what is wrong with the options, which includes members of two clusters that both serve. Every
+    /// request then fails with kRefused and this text.
     [[nodiscard]] const std::optional<Error>& error() const;
     [[nodiscard]] const Options& options() const;
     /// Returns how many bytes of a file or of the log one of its requests or answers should carry.

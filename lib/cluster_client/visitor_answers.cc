@@ -11,6 +11,8 @@ namespace {
 using cluster::VisitStep;
 
 constexpr std::size_t kFaultTextMax = 1024;
+/// The survey's greetings have a number that no request has, so they cause no login.
+constexpr std::int64_t kGreeting = 0;
 
 /// The text comes from the network, and goes to a terminal.
 std::string printable_line(std::span<const std::byte> bytes) {
@@ -47,19 +49,71 @@ void Visitor::Core::on_message(std::span<const std::byte> message) {
     }
     VisitLink& link = *links_[index];
     link.on_heard(now_);
-    leader_ = answer->get<"leaderId">();
-    switch (static_cast<VisitStep>(answer->get<"step">())) {
+    const auto step = static_cast<VisitStep>(answer->get<"step">());
+    if (step == VisitStep::kHistory) {
+        return on_notice(link.member_id(), answer->data<"bytes">());
+    }
+    if (number == kGreeting) {
+        known_->survey.on_greeted(link.member_id());
+    }
+    if (known_->survey.is_pending() || !known_->survey.conflict().empty()) {
+        if (held_.size() < kRequestsMax) {
+            held_.emplace_back(message.begin(), message.end());
+        }
+        return;
+    }
+    const bool is_shunned = known_->survey.shuns(link.member_id());
+    leader_ = is_shunned ? leader_ : answer->get<"leaderId">();
+    switch (step) {
         case VisitStep::kChallenge: return link.on_challenge(number, answer->data<"bytes">());
         case VisitStep::kTicket: return link.on_ticket(answer->data<"bytes">());
         case VisitStep::kRejected: return on_rejected(index, answer->data<"bytes">());
-        case VisitStep::kMembers: return on_members(answer->data<"bytes">());
+        case VisitStep::kMembers: return is_shunned ? void() : on_members(answer->data<"bytes">());
         case VisitStep::kAnswer:
         case VisitStep::kLoginNeeded: break;
         default: return;
     }
     const auto request = std::ranges::find(requests_, number, &Request::id);
-    if (request != requests_.end() && !request->result) {
+    if (request == requests_.end() || request->result) {
+        return;
+    }
+    if (!is_shunned || request->target.kind == VisitTarget::Kind::kMember) {
         on_answer(*request, index, *answer);
+    } else if (request->link == index) {
+        request->needs_round = true;
+        leave_link(*request, {});
+    }
+}
+
+void Visitor::Core::on_notice(std::int32_t member, std::span<const std::byte> bytes) {
+    std::vector<MemberEndpoint> listed;
+    listed.reserve(links_.size());
+    for (const auto& link : links_) {
+        listed.push_back({link->member_id(), link->endpoint()});
+    }
+    known_->survey.on_notice(member, bytes, listed, now_);
+}
+
+void Visitor::Core::survey() {
+    HistorySurvey& histories = known_->survey;
+    for (const auto& link : links_) {
+        // A stream that was closed while the visitor was idle says nothing about its member.
+        const bool is_reopening = !histories.is_pending() && link->is_connecting(now_);
+        if (!is_reopening && !sender_.endpoint.empty() &&
+            histories.poll(link->member_id(), link->is_connected(), now_)) {
+            (void)link->send(kGreeting,
+                encode_visit<cluster::VisitHello>([](auto&) {}, sbe::header_length<cluster::VisitHello>));
+        }
+    }
+    if (!histories.conflict().empty()) {
+        error_ = {ErrorCode::kGeneric, histories.conflict()};
+        for (Request& request : requests_) {
+            request.result = {VisitFault::kRefused, histories.conflict()};
+        }
+    } else if (!histories.is_pending()) {
+        for (const std::vector<std::byte>& message : std::exchange(held_, {})) {
+            on_message(message);
+        }
     }
 }
 
@@ -146,7 +200,8 @@ void Visitor::Core::on_members(std::span<const std::byte> bytes) {
             members->push_back({link->member_id(), link->endpoint()});
         }
     }
-    *known_ = {known_->changes + 1, told->get<"term">(), told->get<"position">(), *std::move(members)};
+    *known_ = {known_->changes + 1, told->get<"term">(), told->get<"position">(), *std::move(members),
+        std::move(known_->survey)};
 }
 
 void Visitor::Core::on_rejected(std::size_t link, std::span<const std::byte> reason) {

@@ -139,6 +139,7 @@ int Visitor::Core::poll(Instant now, Instant& due_at) {
     for (const auto& link : links_) {
         link->poll(now);
     }
+    survey();
     for (Request& request : requests_) {
         work += request.result ? 0 : advance(request);
     }
@@ -209,7 +210,7 @@ int Visitor::Core::advance(Request& request) {
         request.result = explain(request);
         return 1;
     }
-    if (sender_.endpoint.empty() || now_ < request.round_at) {
+    if (sender_.endpoint.empty() || now_ < request.round_at || !held_.empty()) {
         return 0;
     }
     if (!request.link) {
@@ -241,8 +242,10 @@ int Visitor::Core::advance(Request& request) {
 }
 
 bool Visitor::Core::may_ask(const Request& request, std::size_t link) const {
-    return !request.tried[link] && (request.target.kind != VisitTarget::Kind::kMember ||
-                                       links_[link]->member_id() == request.target.member_id);
+    const std::int32_t member = links_[link]->member_id();
+    return !request.tried[link] &&
+           (request.target.kind == VisitTarget::Kind::kMember ? member == request.target.member_id
+                                                              : !known_->survey.shuns(member));
 }
 
 std::optional<std::size_t> Visitor::Core::choose(const Request& request) const {

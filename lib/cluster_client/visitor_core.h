@@ -94,6 +94,9 @@ class Visitor::Core {
     void on_answer(Request& request, std::size_t link, const sbe::Decoder<cluster::VisitAnswer>& answer);
     void on_not_leader(Request& request, VisitResult fault, const sbe::Decoder<cluster::VisitAnswer>& answer);
     void on_members(std::span<const std::byte> bytes);
+    void on_notice(std::int32_t member, std::span<const std::byte> bytes);
+    /// Greets the members that the survey waits for, and acts on its verdict.
+    void survey();
     void on_rejected(std::size_t link, std::span<const std::byte> reason);
 
     const Options options_;
@@ -111,6 +114,7 @@ class Visitor::Core {
 
     std::vector<Request> requests_;  // in the order of their ids
     VisitId last_id_ = 0;
+    std::vector<std::vector<std::byte>> held_;  // messages that wait for the survey
     std::optional<std::size_t> preferred_;
     std::int32_t leader_ = -1;
     Instant now_;

@@ -20,6 +20,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "fulmar/client.h"
@@ -128,6 +129,10 @@ class ClusterClient {
     [[nodiscard]] std::int64_t cluster_session_id() const;
     /// The last that is known.
     [[nodiscard]] ClusterLeader leader() const;
+    /// The options' members, and those that the cluster has named since. Give this list to the next
+    /// connect(), since the first members may have left. It stays valid after the session's end, and is empty
+    /// if the options' list is.
+    [[nodiscard]] std::string ingress_endpoints() const;
     [[nodiscard]] Client& client() const;
     /// Tells the cluster. Open commands are answered kUnknown. Idempotent.
     void close();

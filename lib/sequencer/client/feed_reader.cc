@@ -32,7 +32,11 @@ std::string feed_endpoint(const std::string& ingress) {
 }  // namespace
 
 FeedReader::FeedReader(Client& client, const Options& options, std::uint64_t seed)
-    : spares_leader_(options.spares_leader),
+    : client_(client),
+      members_(options.members),
+      channel_(options.channel),
+      seed_(seed),
+      spares_leader_(options.spares_leader),
       prefers_leader_(options.prefers_leader),
       own_visitor_(options.visitor != nullptr
                        ? nullptr
@@ -45,20 +49,33 @@ FeedReader::FeedReader(Client& client, const Options& options, std::uint64_t see
       position_(options.position),
       next_frame_(options.position) {
     message_.reserve(kFrameLengthMax);
-    if (const Status opened = open(client, options, seed); !opened) {
+    open(members_);
+}
+
+void FeedReader::open(const std::string& members) {
+    shunned_ = visitor_.known()->survey.shunned();
+    if (const Status opened = make_streams(members); !opened) {
         error_.emplace(EndReason::kInvalidOptions,
             Error{opened.error().code, "cannot follow the feed: " + opened.error().message});
     }
 }
 
-Status FeedReader::open(Client& client, const Options& options, std::uint64_t seed) {
-    FULMAR_TRY(own, config::ChannelUri::parse(options.channel));
+std::vector<cluster_client::MemberEndpoint> FeedReader::unshunned(
+    const std::vector<cluster_client::MemberEndpoint>& members) const {
+    std::vector<cluster_client::MemberEndpoint> left = members;
+    std::erase_if(left, [this](const auto& each) { return visitor_.known()->survey.shuns(each.member_id); });
+    return left.empty() ? members : left;
+}
+
+Status FeedReader::make_streams(const std::string& listed) {
+    FULMAR_TRY(own, config::ChannelUri::parse(channel_));
     if (own.media() != config::Media::kUdp || own.is_spy() || !own.find("endpoint")) {
         return fail(ErrorCode::kInvalidChannel,
-            "channel=" + options.channel +
+            "channel=" + channel_ +
                 " must be aeron:udp?endpoint=host:port, an address that the members can reach");
     }
-    FULMAR_TRY(members, cluster_client::parse_endpoints(options.members));
+    FULMAR_TRY(members, cluster_client::parse_endpoints(listed));
+    members = unshunned(members);
     std::vector<FeedLive::Feed> feeds;
     for (const cluster_client::MemberEndpoint& member : members) {
         feeds.push_back({member.member_id, feed_endpoint(member.endpoint)});
@@ -69,11 +86,11 @@ Status FeedReader::open(Client& client, const Options& options, std::uint64_t se
         }
     }
     ClusterClientOptions to_members;
-    to_members.ingress_endpoints = options.members;
+    to_members.ingress_endpoints = cluster_client::endpoints_text(members);
     to_members.term_length = kRequestTermLength;
-    FULMAR_TRY(ingress, cluster_client::Ingress::create(client, to_members));
-    live_ = std::make_unique<FeedLive>(client, own, feeds, seed);
-    replay_ = std::make_unique<FeedReplay>(client, own, std::move(ingress), seed);
+    FULMAR_TRY(ingress, cluster_client::Ingress::create(client_, to_members));
+    live_ = std::make_unique<FeedLive>(client_, own, feeds, seed_);
+    replay_ = std::make_unique<FeedReplay>(client_, own, std::move(ingress), seed_++);
     replay_->log_in_with(visitor_);
     return Done{};
 }
@@ -133,6 +150,9 @@ int FeedReader::poll(Instant now, const Handler& handler, int messages_max) {
 
 void FeedReader::poll_visits(Instant now) {
     (void)visitor_.poll(now);
+    if (shunned_ != visitor_.known()->survey.shunned()) [[unlikely]] {
+        follow_survey();
+    }
     if (news_.poll(now)) [[unlikely]] {
         follow_members();
     }
@@ -140,6 +160,8 @@ void FeedReader::poll_visits(Instant now) {
     guard_.poll(now, message_.empty() ? position_ : next_frame_);
     if (guard_.error()) {
         error_ = guard_.error();
+    } else if (const std::string& conflict = visitor_.known()->survey.conflict(); !conflict.empty()) {
+        error_.emplace(EndReason::kInvalidOptions, conflict);
     } else if (!replay_->refusal().empty()) {
         error_.emplace(EndReason::kAuthenticationRejected, std::string(replay_->refusal()));
     } else if (oldest_ && (oldest_->poll(now) || now - purged_at_ > kOldestPatience)) {
@@ -147,8 +169,17 @@ void FeedReader::poll_visits(Instant now) {
     }
 }
 
+/// The present streams may hold frames of a member that is shunned now.
+void FeedReader::follow_survey() {
+    const std::vector<cluster_client::MemberEndpoint>& known = visitor_.known()->members;
+    replay_->stop();
+    has_joined_ = is_probing_ = false;
+    leader_mark_ = 0;
+    open(known.empty() ? members_ : cluster_client::endpoints_text(known));
+}
+
 void FeedReader::follow_members() {
-    const std::vector<cluster_client::MemberEndpoint>& members = visitor_.known()->members;
+    const std::vector<cluster_client::MemberEndpoint> members = unshunned(visitor_.known()->members);
     std::vector<FeedLive::Feed> feeds;
     for (const cluster_client::MemberEndpoint& member : members) {
         if (std::string endpoint = feed_endpoint(member.endpoint); !endpoint.empty()) {

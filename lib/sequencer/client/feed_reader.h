@@ -100,7 +100,13 @@ class FeedReader {
     }
 
   private:
-    [[nodiscard]] Status open(Client& client, const Options& options, std::uint64_t seed);
+    /// Makes streams to these members, in place of any earlier ones.
+    void open(const std::string& members);
+    [[nodiscard]] Status make_streams(const std::string& listed);
+    /// Returns those that have the history to follow, or all if none of them has.
+    [[nodiscard]] std::vector<cluster_client::MemberEndpoint> unshunned(
+        const std::vector<cluster_client::MemberEndpoint>& members) const;
+    void follow_survey();
     int read_live(Instant now, const Handler& handler, int messages_max);
     int read_replay(const Handler& handler, int messages_max);
     /// may_change: the image's memory may be overwritten at any time.
@@ -122,6 +128,11 @@ class FeedReader {
     void renew_streams(Instant now);
     void request_replay(Instant now);
 
+    Client& client_;
+    const std::string members_;
+    const std::string channel_;
+    std::uint64_t seed_;
+    std::vector<std::int32_t> shunned_;  // The streams leave these members out.
     const bool spares_leader_;
     const bool prefers_leader_;
     std::int64_t leader_mark_ = 0;  // the latest one seen

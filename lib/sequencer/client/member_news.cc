@@ -13,8 +13,9 @@ constexpr Duration kNewsPatience = milliseconds(500);
 
 void MemberNews::on_entry(std::span<const std::byte> message, std::int64_t position) {
     has_seats_ = has_seats_ || known_.changes > 0 || sbe::Decoder<cluster::MemberSeat>::decode(message);
-    if (has_seats_ && sbe::Decoder<cluster::MembershipMessage>::decode(message)) {
-        changed_at_ = position;
+    if (sbe::Decoder<cluster::MembershipMessage>::decode(message)) {
+        changed_at_ = has_seats_ ? position : changed_at_;
+        owes_greeting_ = true;
     }
 }
 
@@ -24,11 +25,15 @@ void MemberNews::greet(Instant now) {
         return;
     }
     greet_at_ = now + kNewsInterval;
+    const auto hello =
+        cluster::encode_visit<cluster::VisitHello>([](auto&) {}, sbe::header_length<cluster::VisitHello>);
+    if (std::exchange(owes_greeting_, false)) {
+        hello_ = visitor_.ask(cluster_client::VisitTarget::any(), hello);
+        return;
+    }
     const std::vector<std::int32_t> ids = visitor_.member_ids();
     hello_ = ids.empty() ? 0
-                         : visitor_.ask(cluster_client::VisitTarget::member(ids[turn_++ % ids.size()]),
-                               cluster::encode_visit<cluster::VisitHello>(
-                                   [](auto&) {}, sbe::header_length<cluster::VisitHello>),
+                         : visitor_.ask(cluster_client::VisitTarget::member(ids[turn_++ % ids.size()]), hello,
                                kNewsPatience);
 }
 

@@ -2,7 +2,7 @@
 ///
 /// Members tell a visitor of changes only with an answer, and a reader may ask nothing for days. So it greets
 /// them when the log shows a change. It takes no address from the log itself, which may be old or restored
-/// elsewhere.
+/// elsewhere. A superseded cluster logs a membership too, and the greeting then finds the history to follow.
 /// threads: the reader's. The visitor's owner polls it.
 #pragma once
 
@@ -27,7 +27,7 @@ class MemberNews {
     void on_entry(std::span<const std::byte> message, std::int64_t position);
     /// Returns whether the visitor's known members have changed since the last call.
     [[nodiscard]] bool poll(Instant now) {
-        if (known_.position < changed_at_) [[unlikely]] {
+        if (known_.position < changed_at_ || owes_greeting_) [[unlikely]] {
             greet(now);
         }
         return std::exchange(changes_, known_.changes) != known_.changes;
@@ -40,6 +40,7 @@ class MemberNews {
     const cluster_client::KnownMembers& known_;
     std::uint64_t changes_ = 0;
     bool has_seats_ = false;  // Members tell nothing before the first seat.
+    bool owes_greeting_ = false;
     std::int64_t changed_at_ = 0;
     cluster_client::VisitId hello_ = 0;
     std::size_t turn_ = 0;

@@ -136,6 +136,9 @@ int SourceWriter::connect() {
     connector_.reset();
     session_ = std::move(*session);
     session_->set_companion(this);
+    if (known_ != nullptr && !session_->survey().shunned().empty()) {
+        known_->survey = session_->survey();  // The process reads from the cluster that it writes to.
+    }
     unanswered_ = 0;
     if (open_id_ == 0) {
         // Session ids are unique in a cluster, so no other source has the same seed.

@@ -97,9 +97,7 @@ class SourceWriter final : private cluster_client::Companion {
     /// Ends the writer for a reason that its owner has found.
     void end(const Ending& ending);
     /// From now on the writer connects to these members, as soon as there are any.
-    void follow_members(std::shared_ptr<const cluster_client::KnownMembers> known) {
-        known_ = std::move(known);
-    }
+    void follow_members(std::shared_ptr<cluster_client::KnownMembers> known) { known_ = std::move(known); }
 
   private:
     struct Receiver;
@@ -139,7 +137,7 @@ class SourceWriter final : private cluster_client::Companion {
     Instant now_{};
     std::unique_ptr<cluster_client::Connector> connector_;
     std::unique_ptr<cluster_client::Session> session_;
-    std::shared_ptr<const cluster_client::KnownMembers> known_;
+    std::shared_ptr<cluster_client::KnownMembers> known_;
     std::uint64_t open_id_ = 0;
     Instant resend_at_{};
     /// The open requests that this leader has not answered, without confirmations. They are counted because

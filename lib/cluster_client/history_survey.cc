@@ -1,0 +1,130 @@
+#include "cluster_client/history_survey.h"
+
+#include <algorithm>
+
+#include "cluster/history_notice.h"
+#include "cluster_client/endpoints.h"
+#include "fulmar/sbe/decoder.h"
+
+namespace fulmar::cluster_client {
+namespace {
+
+/// A stream to a running member connects within this time, even if its first packet is lost.
+constexpr Duration kSurveyConnectPatience = milliseconds(200);
+constexpr Duration kSurveyAnswerPatience = seconds(1);
+constexpr Duration kSurveyGreetInterval = milliseconds(50);
+/// A member that nobody vouches for is asked again after this time.
+constexpr Duration kNoticeLife = seconds(1);
+
+}  // namespace
+
+void HistorySurvey::on_notice(std::int32_t member, std::span<const std::byte> bytes,
+    const std::vector<MemberEndpoint>& listed, Instant now) {
+    const auto notice = sbe::Decoder<cluster::HistoryNotice>::decode(bytes);
+    if (!notice) {
+        return;
+    }
+    Member told{.rank = notice->get<"isSuperseded">() != 0 ? Rank::kOutdated
+                        : notice->get<"hasLeader">() != 0  ? Rank::kServing
+                                                           : Rank::kIdle,
+        .contact = Contact::kHeard,
+        .since = now};
+    for (const auto history : notice->group<"histories">()) {
+        told.histories.push_back({history.get<"high">(), history.get<"low">()});
+    }
+    const auto alike = parse_endpoints(notice->data<"alike">());
+    for (const MemberEndpoint& each : listed) {
+        const auto [entry, is_new] = members_.try_emplace(each.member_id);
+        Member& known = entry->second;
+        if (each.member_id == member || (alike && std::ranges::count(*alike, each) > 0)) {
+            known = told;
+        } else if (is_new || (known.contact == Contact::kHeard && now - known.since > kNoticeLife)) {
+            known.contact = Contact::kAwaited;
+            known.since = now;
+        }
+    }
+    judge();
+}
+
+void HistorySurvey::on_greeted(std::int32_t member) {
+    if (const auto found = members_.find(member);
+        found != members_.end() && found->second.contact != Contact::kHeard) {
+        found->second = {.contact = Contact::kHeard, .since = found->second.since};
+        judge();
+    }
+}
+
+bool HistorySurvey::poll(std::int32_t member, bool is_connected, Instant now) {
+    const auto found = members_.find(member);
+    if (found == members_.end()) {
+        return false;
+    }
+    Member& known = found->second;
+    const Duration age = now - known.since;
+    if (known.contact != Contact::kAwaited) {
+        if (age > kNoticeLife && (known.contact == Contact::kSilent || shuns(member))) {
+            known.contact = Contact::kAwaited;
+            known.since = now;
+        }
+    } else if (age > (is_connected ? kSurveyAnswerPatience : kSurveyConnectPatience)) {
+        known.contact = Contact::kSilent;
+        known.since = now;
+        if (!is_connected) {
+            known.histories.clear();  // An operator may have stopped that cluster, to go on with the other.
+        }
+        judge();
+    } else if (is_connected && now >= known.greet_at) {
+        known.greet_at = now + kSurveyGreetInterval;
+        return true;
+    }
+    return false;
+}
+
+HistorySurvey::Rank HistorySurvey::rank_of(const cluster::HistoryId& history) const {
+    Rank rank = Rank::kOutdated;
+    for (const auto& [id, member] : members_) {
+        if (!member.has(history)) {
+            continue;
+        }
+        if (member.histories.back() != history || member.rank == Rank::kOutdated) {
+            return Rank::kOutdated;
+        }
+        rank = std::max(rank, member.has(followed_) ? Rank::kFollowed : member.rank);
+    }
+    return rank;
+}
+
+void HistorySurvey::judge() {
+    is_settled_ = is_settled_ || std::ranges::none_of(members_, [](const auto& each) {
+        return each.second.contact == Contact::kAwaited;
+    });
+    if (!is_settled_) {
+        return;
+    }
+    std::map<std::int32_t, Rank> ranks;
+    Rank best = Rank::kOutdated;
+    for (const auto& [id, member] : members_) {
+        if (!member.histories.empty()) {
+            ranks[id] = rank_of(member.histories.back());
+            best = std::max(best, ranks[id]);
+        }
+    }
+    shunned_.clear();
+    std::optional<std::int32_t> chosen;
+    for (const auto& [id, rank] : ranks) {
+        const cluster::HistoryId& history = members_.at(id).histories.back();
+        if (rank < best) {
+            shunned_.push_back(id);
+        } else if (best >= Rank::kServing && !chosen) {
+            chosen = id;
+            followed_ = history;
+        } else if (chosen && history != followed_) {
+            conflict_ = "members " + std::to_string(*chosen) + " and " + std::to_string(id) +
+                        " are of two unrelated clusters that both serve, with the histories " +
+                        to_string(followed_) + " and " + to_string(history) +
+                        ": stop one of them, or list only the members of one";
+        }
+    }
+}
+
+}  // namespace fulmar::cluster_client
