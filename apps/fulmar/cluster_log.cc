@@ -49,8 +49,8 @@ class LogText {
         }
         if (const auto command = sbe::Decoder<cluster::Command>::decode(bytes)) {
             return command_of(position, command->get<"clusterSessionId">(),
-                fmt::format("command {}, {} B", command->get<"sequence">(),
-                    bytes.size() - command->encoded_length()));
+                fmt::format("command {}, ", command->get<"sequence">()),
+                bytes.subspan(command->encoded_length()));
         }
         bool goes_on = true;
         if (sbe::dispatch<cluster::HistoryMessages>(bytes, [&](const auto& entry) {
@@ -59,23 +59,30 @@ class LogText {
             return goes_on;
         }
         const sbe::Error error = sbe::dispatch<cluster::LogMessages>(
-            bytes, [&](const auto& event) { goes_on = on(position, event, bytes.size()); });
+            bytes, [&](const auto& event) { goes_on = on(position, event, bytes); });
         return error.fault == sbe::Fault::kNone ? goes_on
                                                 : say(position, "unknown", fmt::format("{} B", bytes.size()));
     }
 
   private:
-    bool say(std::int64_t position, std::string_view kind, const std::string& text) {
+    bool say(std::int64_t position, std::string_view kind, const std::string& text,
+        std::span<const std::byte> payload = {}) {
         if (options_.json) {
-            print_json({{"position", position}, {"kind", kind}, {"text", text}});
+            nlohmann::ordered_json line{{"position", position}, {"kind", kind}, {"text", text}};
+            if (kind == "message") {
+                line["hex"] = fmt::format("{:02x}", fmt::join(payload, ""));
+            }
+            print_json(line);
         } else {
             fmt::print("{:>14} {:<11} {}\n", position, kind, base::printable(text));
         }
         return options_.count == 0 || ++printed_ < options_.count;
     }
-    bool command_of(std::int64_t position, std::int64_t session, const std::string& text) {
+    bool command_of(std::int64_t position, std::int64_t session, const std::string& text,
+        std::span<const std::byte> payload) {
         return !options_.shows_commands ||
-               say(position, "message", fmt::format("session {}: {}", session, text));
+               say(position, "message", fmt::format("session {}: {}{} B", session, text, payload.size()),
+                   payload);
     }
     static std::string seat_text(const cluster::Seat& seat) {
         const char* const part = seat.part == cluster::SeatPart::kVoter     ? "vote"
@@ -112,7 +119,7 @@ class LogText {
     }
 
     template <class M>
-    bool on(std::int64_t position, const sbe::Decoder<M>& event, std::size_t length) {
+    bool on(std::int64_t position, const sbe::Decoder<M>& event, std::span<const std::byte> bytes) {
         if constexpr (std::is_same_v<M, cluster::NewLeadershipTermEvent>) {
             return say(position, "term",
                 fmt::format("{}: member {} leads", event.template get<"leadershipTermId">(),
@@ -130,10 +137,10 @@ class LogText {
             return say(
                 position, "action", fmt::format("{}", static_cast<int>(event.template get<"action">())));
         } else if constexpr (std::is_same_v<M, cluster::SessionMessageHeader>) {
-            return command_of(position, event.template get<"clusterSessionId">(),
-                fmt::format("{} B", length - event.encoded_length()));
+            return command_of(position, event.template get<"clusterSessionId">(), "",
+                bytes.subspan(event.encoded_length()));
         } else {
-            return say(position, "other", fmt::format("{} B", length));
+            return say(position, "other", fmt::format("{} B", bytes.size()));
         }
     }
 

@@ -15,6 +15,8 @@
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/held_applications.h"
 #include "apps/fulmar/member_line.h"
+#include "backup/utc_text.h"
+#include "cluster/export_advice.h"
 #include "cluster/snapshot_search.h"
 #include "cluster_log/log_opening.h"
 #include "cluster_log/quorum_recovery.h"
@@ -90,7 +92,8 @@ nlohmann::ordered_json json_of(
         {"in_memory", ran_in_memory(survivor)}};
 }
 
-void print_plan(const Survivor& survivor, raft::MemberId own, const std::string& dir) {
+void print_plan(
+    const Survivor& survivor, raft::MemberId own, const std::string& dir, const sequencer::Place& cut) {
     const std::vector<raft::MemberId> lost = others(survivor, own);
     fmt::print("{} belongs to member {}: its log goes from {} to {}, and its last leadership term is {}\n",
         dir, own, survivor.log.start_position, survivor.log_end, survivor.last_term);
@@ -114,13 +117,17 @@ void print_plan(const Survivor& survivor, raft::MemberId own, const std::string&
     }
     fmt::print(
         "If the cluster goes on from here:\n"
+        "  the log is cut after {} of {}\n"
         "  commands after position {} are lost, even if they were acknowledged\n"
         "  all commands in this log count as committed, even unacknowledged ones after position {}\n"
         "  a term of at least {} begins, in which member {} is the only voter\n",
+        cut.index > 0 ? fmt::format("index {}", cut.index) : "its entry", backup::utc_text(cut.time_ns),
         survivor.log_end, survivor.snapshot, survivor.least_next_term(), own);
     if (!lost.empty()) {
-        fmt::print("  the disks of members {} are {}: each member needs an empty directory\n",
-            fmt::join(lost, ", "), ran_in_memory(survivor) ? "given up" : "refused for ever");
+        fmt::print(
+            "  the disks of members {} are {}: if one is still there, {}give its member an empty directory\n",
+            fmt::join(lost, ", "), ran_in_memory(survivor) ? "given up" : "refused for ever",
+            cluster::export_first(cut.position));
     }
     if (survivor.history.id().is_set()) {
         fmt::print(
@@ -153,9 +160,9 @@ void print_next_steps(const Survivor& survivor, raft::MemberId own, const cluste
         return;
     }
     fmt::print(
-        "Done. Start member {0}, which leads alone. Then, for each ID of {1}: empty that member's directory, start "
+        "Done. Start member {0}, which leads alone. For each ID of {1}: {2}empty that member's directory, start "
         "it, and run `fulmar cluster replace ID --dir DIR`, where DIR is the `driver-dir` of member {0}.\n",
-        own, fmt::join(others(survivor, own), ", "));
+        own, fmt::join(others(survivor, own), ", "), cluster::export_first(survivor.log_end));
 }
 
 /// As the log was made.
@@ -225,8 +232,9 @@ Status recover(const RecoverOptions& options) {
                 list_of(named), own, list_of(lost)));
     }
     FULMAR_TRY(stateless, lost_applications(options.dir, survivor));
+    FULMAR_TRY(cut, end_of_order(options.dir, survivor));
     if (!options.json) {
-        print_plan(survivor, own, options.dir);
+        print_plan(survivor, own, options.dir, cut);
         for (const std::string& name : stateless) {
             fmt::print(
                 "  the application {} cannot start, because this directory has no usable snapshot of it: copy the "
@@ -242,6 +250,9 @@ Status recover(const RecoverOptions& options) {
     if (options.json) {
         nlohmann::ordered_json result = json_of(survivor, own, done);
         result["lost_applications"] = stateless;
+        result["last_index"] = cut.index > 0 ? nlohmann::ordered_json(cut.index) : nullptr;
+        result["last_time"] = backup::utc_text(cut.time_ns);
+        result["last_time_ns"] = cut.time_ns;
         print_json(result);
     } else if (done) {
         print_next_steps(survivor, own, *done);
@@ -269,7 +280,7 @@ Run add_cluster_recover(CLI::App& cluster) {
         ->transform(id_or_none());
     verb->footer(
         "Without --give-up it changes nothing, and says what would be lost. Make sure first that the other disks\n"
-        "are lost, and that nobody starts members with them: a quorum of them would go on as a cluster of its own.");
+        "are lost, and that nobody starts members with them: a quorum of them serves until it hears the recovered member.");
     return [options] {
         const Status done = recover(*options);
         return done ? kExitPass : report("cluster recover", done.error());

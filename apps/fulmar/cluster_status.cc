@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "apps/fulmar/cluster_history.h"
+#include "cluster/export_advice.h"
 #include "metrics/units.h"
 #include "raft/types.h"
 
@@ -89,8 +90,9 @@ void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vect
                 : "only if no member leads: too many disks are lost, so stop a member that still has "
                   "its disk, and run `fulmar cluster recover DIR` with the `dir` of its configuration");
         lines.emplace_back(
-            "only if another member leads: this member's directory is old or another cluster's, so stop the "
-            "member, move the directory aside, start with an empty one, and follow the leader's status");
+            "only if another member leads: this member's directory is old or another cluster's, so " +
+            cluster::export_first() +
+            "stop the member, move the directory aside, start with an empty one, and follow the leader's status");
         return;
     }
     const char* const when = status->get<"leaderId">() < 0 ? "once the voters have a leader, " : "";
@@ -112,8 +114,8 @@ void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vect
         const std::string words = fmt::format("cluster replace {}", id);
         lines.push_back(fmt::format(
             "member {} is configured, but not in the membership: to take it in, {}start it with an empty directory "
-            "and run {}; if it has left for good, delete it from [members]",
-            id, when,
+            "and {}run {}; if it has left for good, delete it from [members]",
+            id, cluster::export_first(), when,
             id == status->get<"memberId">() ? fmt::format("`fulmar {}` with another member's --dir", words)
                                             : advice.command(words)));
     }

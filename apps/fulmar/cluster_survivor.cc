@@ -11,14 +11,31 @@
 #include "apps/fulmar/archive_storage.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/member_log.h"
+#include "cluster/command_schema.h"
 #include "cluster/history_scan.h"
 #include "cluster/log_scan.h"
+#include "cluster/messages.h"
+#include "cluster/snapshot_schema.h"
 #include "cluster/snapshot_search.h"
 #include "cluster_log/frame_reader.h"
+#include "fulmar/sbe/dispatch.h"
+#include "wire/frame.h"
 
 namespace fulmar::cli {
 
 namespace {
+
+/// Returns the time of the cluster's entry that begins in this frame, or 0.
+std::int64_t time_in_frame(std::span<const std::byte> frame) {
+    std::int64_t time_ns = 0;
+    if ((std::to_integer<std::uint8_t>(frame[wire::field::kFlags]) & wire::flag::kBegin) != 0) {
+        const auto message = frame.subspan(wire::kDataHeaderLength);
+        const auto take = [&time_ns](const auto& entry) { time_ns = entry.template get<"timestamp">(); };
+        (void)sbe::dispatch<sbe::Messages<cluster::Command>>(message, take);
+        (void)sbe::dispatch<cluster::LogMessages>(message, take);
+    }
+    return time_ns;
+}
 
 /// Scans the frames of a log up to `end`. It is a job for ArchiveStorage::run.
 class SurvivorScan {
@@ -44,6 +61,8 @@ class SurvivorScan {
                 return;
             } else {
                 history_.take(frame.bytes, scan_.position());
+                begun_ns_ = std::max(begun_ns_, time_in_frame(frame.bytes));
+                time_ns_ = scan_.end() == scan_.position() ? begun_ns_ : time_ns_;
             }
             reader_.pass(frame);
         }
@@ -53,12 +72,15 @@ class SurvivorScan {
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
     [[nodiscard]] const cluster::LogScan& found() const { return scan_; }
     [[nodiscard]] const cluster::History& history() const { return history_.lineage().history; }
+    [[nodiscard]] std::int64_t time_ns() const { return time_ns_; }
 
   private:
     MemberFrames reader_;
     cluster::LogScan scan_;
     cluster::HistoryScan history_;
     const std::int64_t end_;
+    std::int64_t time_ns_ = 0;   // of the last whole entry
+    std::int64_t begun_ns_ = 0;  // of the last one that has begun
     std::optional<Error> error_;
     bool is_done_ = false;
 };
@@ -78,11 +100,19 @@ Status read_newest_snapshot(ArchiveStorage& storage, const std::string& dir, Sur
     }
     std::sort(positions.begin(), positions.end());
     for (; !positions.empty() && survivor.snapshot == 0; positions.pop_back()) {
-        cluster::SnapshotInput input(storage.hub(), cluster::snapshot_name(positions.back()));
+        std::int64_t time_ns = 0;
+        cluster::SnapshotInput input(storage.hub(), cluster::snapshot_name(positions.back()),
+            [&time_ns](std::span<const std::byte> record) -> Status {
+                if (const auto begin = sbe::Decoder<cluster::SnapshotBegin>::decode(record)) {
+                    time_ns = begin->get<"timestamp">();
+                }
+                return Done{};
+            });
         storage.run(input);
         if (!input.error()) {
             survivor.snapshot = input.head().position;
             survivor.last_term = input.head().term;
+            survivor.time_ns = time_ns;
             survivor.history = input.history();
             survivor.memberships.push_back({input.head().position, input.head().membership});
         }
@@ -128,6 +158,7 @@ Status read_surviving_log(ArchiveStorage& storage, const std::string& dir, Survi
     const cluster::LogScan& found = scan.found();
     survivor.log_end = found.end();
     survivor.last_term = found.last_term();
+    survivor.time_ns = std::max(survivor.time_ns, scan.time_ns());
     survivor.history = scan.history();
     survivor.memberships.insert(
         survivor.memberships.end(), found.memberships().begin(), found.memberships().end());

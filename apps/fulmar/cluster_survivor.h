@@ -22,6 +22,7 @@ struct Survivor {
     std::int64_t frames_end = 0;  ///< The files hold frames up to here, but those after log_end do not count.
     cluster::RingTail ring;       ///< The segments lack this part of the log.
     raft::Term last_term = 0;
+    std::int64_t time_ns = 0;   ///< of the last entry that is not a layer's, since 1970
     std::int64_t snapshot = 0;  ///< the position of the newest one; 0: none
     std::vector<raft::MembershipEntry> memberships;
     cluster::History history;

@@ -89,4 +89,14 @@ Result<std::vector<HeldApplication>> examine_applications(const std::string& dir
     return applications;
 }
 
+Result<sequencer::Place> end_of_order(const std::string& dir, const Survivor& survivor) {
+    FULMAR_TRY(storage, ArchiveStorage::open(dir, true));
+    sequencer::MemberOrder state;
+    FULMAR_TRY_VOID(read_member_order(storage, survivor, state));
+    const std::uint64_t index = state.order().index();
+    return sequencer::Place{.position = survivor.log_end,
+        .index = index,
+        .time_ns = index > 0 ? state.order().time_ns() : survivor.time_ns};
+}
+
 }  // namespace fulmar::cli

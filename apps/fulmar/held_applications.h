@@ -30,4 +30,7 @@ struct HeldApplication {
 [[nodiscard]] Result<std::vector<HeldApplication>> examine_applications(
     const std::string& dir, const Survivor& survivor);
 
+/// Returns the last index and time of the member's log. The index is 0 in a plain cluster.  errors: the same.
+[[nodiscard]] Result<sequencer::Place> end_of_order(const std::string& dir, const Survivor& survivor);
+
 }  // namespace fulmar::cli

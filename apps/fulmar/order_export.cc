@@ -28,7 +28,7 @@ OrderExport::OrderExport(OrderSelection selection, OrderFormatter& formatter, Po
 void OrderExport::begin(Origin origin, const sequencer::Place& before, std::vector<std::string> names) {
     origin_ = std::move(origin);
     // A source that begins too late has a gap at its start.
-    if (selection_.begins_after(before.index, before.time_ns)) {
+    if (selection_.after_position > 0 || selection_.begins_after(before.index, before.time_ns)) {
         last_index_ = before.index;
         last_time_ns_ = before.time_ns;
     }
@@ -38,6 +38,16 @@ void OrderExport::begin(Origin origin, const sequencer::Place& before, std::vect
 
 void OrderExport::take(std::span<const std::byte> message) {
     if (const Status taken = events_.take(message, taker_); !taken) {
+        fail_with(taken.error());
+    }
+}
+
+void OrderExport::pass(std::span<const std::byte> message) {
+    const Status taken = events_.take(message, [this](const OrderEvent& event) {
+        last_index_ = event.index;
+        last_time_ns_ = event.time_ns;
+    });
+    if (!taken) {
         fail_with(taken.error());
     }
 }

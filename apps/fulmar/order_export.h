@@ -25,6 +25,8 @@ struct OrderSelection {
     std::vector<std::string> sources;  ///< empty: all
     std::uint64_t cause = 0;           ///< 0: any
     std::uint64_t count = 0;           ///< 0: no limit
+    /// Instead of `from`, the selection may begin at a position of the log. 0: it does not.
+    std::int64_t after_position = 0;
 
     /// Returns whether the selection begins after this index, which has this time.
     [[nodiscard]] bool begins_after(std::uint64_t index, std::int64_t time_ns) const;
@@ -53,6 +55,8 @@ class OrderExport {
     void stop_naming() { events_.stop_naming(); }
     /// Takes the next message of the log.
     void take(std::span<const std::byte> message);
+    /// Takes one that lies before OrderSelection::after_position.
+    void pass(std::span<const std::byte> message);
     /// It is false after an error too.
     [[nodiscard]] bool wants_more() const { return !is_complete_ && !error_; }
     /// Returns the time of the last event that was read.

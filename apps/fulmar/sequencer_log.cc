@@ -129,6 +129,11 @@ void add_export_selection(CLI::App& verb, OrderLogOptions& options) {
         "only the events of this gateway or application; it may be repeated");
     verb.add_option("--cause", options.selection.cause, "only the messages that answer this index")
         ->check(drivers::positive());
+    verb.add_option("--after-position", options.selection.after_position,
+            "only what follows this position of the log, such as a recovery's cut")
+        ->check(drivers::non_negative())
+        ->needs("--member-dir")
+        ->excludes("--from");
     verb.add_option("--count", options.selection.count, "stop after this many lines")
         ->check(drivers::positive());
 }
@@ -159,7 +164,10 @@ Status ExportConsole::write(std::string_view lines) {
 }
 
 LogTaker taker_for(OrderExport& out, ExportConsole& console, std::int64_t begin, std::int64_t end) {
-    return {.take = [&out](std::span<const std::byte> message, std::int64_t /*begin*/) { out.take(message); },
+    return {.take =
+                [&out](std::span<const std::byte> message, std::int64_t position) {
+                    position < out.selection().after_position ? out.pass(message) : out.take(message);
+                },
         .wants_more = [&out] { return out.wants_more(); },
         .on_progress =
             [&console, begin, end](std::int64_t position) {

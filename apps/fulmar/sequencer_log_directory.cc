@@ -15,12 +15,18 @@ namespace {
 Result<OrderSources> start_in_directory(
     DirectoryLog& log, const OrderSelection& selection, ExportConsole& console) {
     const std::int64_t log_start = log.recording.start_position;
+    if (selection.after_position > 0 && selection.after_position < log_start) {
+        return fail(ErrorCode::kGeneric,
+            "the log in " + log.dir + " begins at position " + std::to_string(log_start) +
+                ", after --after-position: read the backup with --from, or leave the option out to get what is left");
+    }
     std::optional<OrderSources> oldest;
     for (const std::int64_t position : log.snapshots) {
         auto sources = read_order_sources(log.storage, cluster::snapshot_name(position));
         if (!sources) {
             console.tell(sources.error().message + "; the export does without it");
-        } else if (selection.begins_after(sources->place.index, sources->place.time_ns)) {
+        } else if ((position >= log_start && position <= selection.after_position) ||
+                   selection.begins_after(sources->place.index, sources->place.time_ns)) {
             return sources;
         } else {
             oldest = *std::move(sources);

@@ -3,6 +3,7 @@ with a lost disk are refused. A cluster with the durability `memory` goes on in 
 import json
 import os
 import shutil
+import time
 
 from cluster_nodes import MEMBERS, ClusterTest
 from harness import FULMAR, await_that, main, run
@@ -49,12 +50,15 @@ class ClusterRecovery(ClusterTest):
         await_that(is_voter, f'member {member} votes', 60)
 
     def test_goes_on_from_one_of_three(self):
+        begun = time.time_ns()
         before = self.lose_all_but(1)
         files = self.files(1)
         plan = self.recover(1, '--json')
         self.assertEqual(plan.returncode, 0, plan.output())
         plan = json.loads(plan.stdout)
         self.assertEqual((plan['member'], plan['changed']), (1, False))
+        self.assertIsNone(plan['last_index'])
+        self.assertTrue(begun < plan['last_time_ns'] < time.time_ns(), plan)
         self.assertGreaterEqual(plan['log_end'], before['commit'])
         self.assertEqual([member['id'] for member in plan['members'] if member['given_up']], [0, 2])
         self.assertIn('--give-up 0,2', self.recover(1).stdout)

@@ -220,6 +220,9 @@ class LostDisks(ClusterTest):
         text = run([FULMAR, 'cluster', 'recover', copy]).stdout
         self.assertEqual(follow(text, 'recover').returncode, 0)
         log = map(json.loads, run([FULMAR, 'cluster', 'log', copy, '--json']).stdout.splitlines())
+        advice = text.partition('without a sequencer')[2].replace(' DIR', f' {self.directory(leader)}')
+        lost = map(json.loads, follow(advice, 'log').stdout.splitlines())
+        self.assertEqual([b'between the two' in bytes.fromhex(line['hex']) for line in lost if line['kind'] == 'message'], [True])
         new_term = [line for line in log if line['kind'] == 'term'][-1]
         self.assertGreaterEqual(int(new_term['text'].split(':')[0]), plan['next_term'])
         self.assertEqual(plan['log_end'], new_term['position'])
