@@ -149,7 +149,12 @@ Result<EalMode> start_eal(const EalOptions& options) {
     if (options.file_prefix.empty()) {
         eal.runtime_dir.remove_stale_neighbours();
     }
-    std::atexit([] { state().runtime_dir.remove(); });
+    static const pid_t owner = ::getpid();  // A forked child's exit must leave the directory alone.
+    std::atexit([] {
+        if (::getpid() == owner) {
+            state().runtime_dir.remove();
+        }
+    });
     EalMode mode;
     mode.hugepages = with_hugepages;
     mode.version = ::rte_version();

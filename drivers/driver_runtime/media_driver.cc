@@ -2,11 +2,13 @@
 
 #include <atomic>
 #include <filesystem>
+#include <new>
 #include <random>
 #include <utility>
 
 #include "agent/driver_core.h"
 #include "agent/driver_watch.h"
+#include "base/owning_process.h"
 #include "client/waiter_core.h"
 #include "config/port_spec.h"
 #include "config/settings_loader.h"
@@ -70,11 +72,23 @@ class RunningDriver final : public MediaDriver {
           on_notice_(std::move(callbacks.on_notice)),
           has_resource_thread_(has_resource_thread) {}
     ~RunningDriver() override { close(); }
+    /// A forked child must not run the members' destructors, which join threads, stop devices and delete
+    /// files.
+    void operator delete(RunningDriver* driver, std::destroying_delete_t /*tag*/) {
+        if (!driver->owner_.is_ancestor()) {
+            driver->~RunningDriver();
+            ::operator delete(driver);
+        }
+    }
 
     Status start(DriverSettings settings);
 
     int poll(Instant now) override {
-        return polled_ != nullptr ? polled_->poll_inline(now, !has_resource_thread_) : poll_first(now);
+        if (polled_ == nullptr) {
+            return poll_first(now);
+        }
+        owner_.take_over();
+        return polled_->poll_inline(now, !has_resource_thread_);
     }
     int flush() override { return polled_ != nullptr ? polled_->flush_inline() : poll(); }
     int poll() override { return poll(clock_.now()); }
@@ -108,6 +122,7 @@ class RunningDriver final : public MediaDriver {
         description_.insert(description_.end(), lines.begin(), lines.end());
     }
 
+    base::OwningProcess owner_;
     SystemClock clock_;
     FileMemoryMap memory_;
     WorkerThreads workers_;
@@ -281,6 +296,9 @@ bool RunningDriver::agents_have_polled() {
 }
 
 void RunningDriver::close() {
+    if (owner_.is_ancestor()) {
+        return;
+    }
     for (const auto& runner : runners_) {
         runner->stop();
     }
@@ -394,7 +412,7 @@ Status check_driver(MediaDriverOptions options) {
 
 Result<std::unique_ptr<MediaDriver>> start_driver(
     DriverSettings settings, DriverCallbacks callbacks, bool has_resource_thread) {
-    auto driver = std::make_unique<RunningDriver>(std::move(callbacks), has_resource_thread);
+    std::unique_ptr<RunningDriver> driver(::new RunningDriver(std::move(callbacks), has_resource_thread));
     FULMAR_TRY_VOID(driver->start(std::move(settings)));
     return std::unique_ptr<MediaDriver>(std::move(driver));
 }

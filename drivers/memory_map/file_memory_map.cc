@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <linux/magic.h>
 #include <optional>
+#include <pthread.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -18,6 +19,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/owning_process.h"
 #include "drivers/memory_map/mapped_files.h"
 #include "drivers/memory_map/system_wakeups.h"
 #include "drivers/memory_map/transparent_pages.h"
@@ -30,6 +32,9 @@ namespace {
 constexpr mode_t kFileMode = 0666;
 constexpr mode_t kDirectoryMode = 0777;
 constexpr std::size_t kPageBytes = 4096;  // the smallest
+
+/// It is here because every program that shares memory with a driver links this file.
+[[maybe_unused]] const int fork_handler = ::pthread_atfork(nullptr, nullptr, [] { ++base::fork_depth; });
 
 Unexpected<Error> fail_errno(const char* what, const std::string& path, int error) {
     const auto code = error == ENOSPC || error == EDQUOT ? ErrorCode::kStorageSpace : ErrorCode::kGeneric;

@@ -58,7 +58,12 @@ class StandardStreams {
 /// It is never destroyed, because other threads may print while the program exits.
 StandardStreams& standard_streams() {
     static auto* const streams = [] {
-        (void)std::atexit([] { standard_streams().flush(); });
+        static const pid_t owner = ::getpid();  // A forked child has no thread that writes.
+        (void)std::atexit([] {
+            if (::getpid() == owner) {
+                standard_streams().flush();
+            }
+        });
         return new StandardStreams();
     }();
     return *streams;

@@ -2,6 +2,7 @@
 #include "archive_client/asking.h"
 #include "archive_client/connector.h"
 #include "base/looks.h"
+#include "client/inherited.h"
 #include "fulmar/archive_client.h"
 #include "fulmar/waiter.h"
 
@@ -12,7 +13,9 @@ using archive_client::Session;
 
 AsyncArchiveConnect::AsyncArchiveConnect(std::unique_ptr<Connector> connector)
     : connector_(std::move(connector)) {}
-AsyncArchiveConnect::~AsyncArchiveConnect() = default;
+AsyncArchiveConnect::~AsyncArchiveConnect() {
+    client::leave_if_inherited(connector_);
+}
 
 ArchiveResult<std::unique_ptr<ArchiveClient>> AsyncArchiveConnect::poll() {
     FULMAR_TRY(session, connector_->poll());
@@ -52,7 +55,9 @@ ArchiveResult<std::unique_ptr<ArchiveClient>> archive_client::connect(
 }
 
 ArchiveClient::ArchiveClient(std::unique_ptr<Session> session) : session_(std::move(session)) {}
-ArchiveClient::~ArchiveClient() = default;
+ArchiveClient::~ArchiveClient() {
+    client::leave_if_inherited(session_);
+}
 
 int ArchiveClient::poll() {
     return session_->poll();
@@ -96,7 +101,9 @@ bool ArchiveClient::is_connected() const {
 }
 
 void ArchiveClient::close() {
-    session_->close();
+    if (!client().is_inherited()) {
+        session_->close();
+    }
 }
 
 Client& ArchiveClient::client() const {

@@ -375,7 +375,7 @@ Unexpected<ArchiveError> PersistentSubscription::failure(ArchiveErrorCode code, 
 }
 
 void PersistentSubscription::close() {
-    if (state_ == State::kClosed || state_ == State::kFailed) {
+    if (state_ == State::kClosed || state_ == State::kFailed || archive_.client().is_inherited()) {
         return;
     }
     closed_ = being_read().take();

@@ -309,7 +309,7 @@ void ReplayMerge::remove_replay() {
 }
 
 void ReplayMerge::close() {
-    if (state_ == State::kClosed) {
+    if (state_ == State::kClosed || archive_.client().is_inherited()) {
         return;
     }
     const bool has_replay = state_ != State::kMerged && state_ != State::kFailed;

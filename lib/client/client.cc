@@ -1,6 +1,7 @@
 #include "fulmar/client.h"
 
 #include "client/conductor.h"
+#include "client/inherited.h"
 #include "client/runner.h"
 
 namespace fulmar {
@@ -48,6 +49,9 @@ Client::Client(std::shared_ptr<Conductor> conductor, std::unique_ptr<client::Run
 
 Client::~Client() {
     conductor_->destroy_client();
+    if (is_inherited()) {
+        client::leave_to_parent(runner_);
+    }
     runner_.reset();
 }
 
@@ -188,6 +192,10 @@ std::int64_t Client::next_correlation_id() {
 
 Instant Client::now() const {
     return conductor_->now();
+}
+
+bool Client::is_inherited() const {
+    return conductor_->is_inherited();
 }
 
 bool Client::is_closed() const {

@@ -77,6 +77,7 @@ int Conductor::poll(Instant now) {
     if (is_closed() || handler_depth_ > 0) {
         return 0;
     }
+    owner_.take_over();
     // Once the driver has given up on us it may hand our counters to others: better end than write there.
     const Duration silence = now - std::max(last_poll_, first_request_);
     if (!options_.has_inline_driver && silence > link_.client_liveness_timeout()) {
@@ -187,7 +188,17 @@ bool Conductor::reclaim(Instant now, std::size_t budget) {
     return budget == 0;
 }
 
+bool Conductor::give_up_inherited() {
+    if (is_inherited()) {
+        closed_.store(true, std::memory_order_release);
+    }
+    return is_inherited();
+}
+
 void Conductor::close() {
+    if (give_up_inherited()) {
+        return;
+    }
     const Guard guard(*this);
     if (is_closed()) {
         return;
@@ -199,6 +210,9 @@ void Conductor::close() {
 }
 
 void Conductor::destroy_client() {
+    if (give_up_inherited()) {
+        return;
+    }
     const Guard guard(*this);
     for (auto& [id, entry] : subscriptions_) {
         entry.is_muted = is_quiet(entry.handlers);
@@ -210,6 +224,11 @@ void Conductor::destroy_client() {
 }
 
 void Conductor::destroy_subscription(Subscription& subscription) {
+    if (give_up_inherited()) {
+        // The parent's thread may have been changing the set, so it is replaced without being destroyed.
+        std::construct_at(&subscription.image_set());
+        return;
+    }
     const Guard guard(*this);
     if (const auto at = subscriptions_.find(subscription.registration_id()); at != subscriptions_.end()) {
         at->second.is_muted = is_quiet(at->second.handlers);

@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/owning_process.h"
 #include "client/driver_link.h"
 #include "client/heartbeat.h"
 #include "client/listeners.h"
@@ -103,6 +104,7 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     }
 
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_acquire); }
+    [[nodiscard]] bool is_inherited() const { return owner_.is_ancestor(); }
     [[nodiscard]] std::optional<Error> terminal_error();
     [[nodiscard]] std::int64_t client_id() const { return client_id_; }
     [[nodiscard]] const ClientOptions& options() const { return options_; }
@@ -177,6 +179,10 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     /// Frees up to `budget` things whose linger is over. True: this round has more to free.
     bool reclaim(Instant now, std::size_t budget);
     void terminate(Error error);
+    /// Returns true if the client is inherited, and closes this process's copy of it. The caller must then
+    /// touch nothing: the streams are the parent's, and one of its threads may have held the lock at the
+    /// fork.
+    [[nodiscard]] bool give_up_inherited();
     void close_all();
     /// A subscription that has no handler of its own has the client's, and the client's option decides.
     [[nodiscard]] bool is_quiet(const SubscriptionHandlers& handlers) const {
@@ -197,6 +203,7 @@ class Conductor : public std::enable_shared_from_this<Conductor> {
     std::int64_t client_id_;
     Heartbeat heartbeat_;
     Listeners listeners_;
+    base::OwningProcess owner_;
     bool sleeps_in_waits_ = false;
     std::recursive_mutex mutex_;
     int handler_depth_ = 0;

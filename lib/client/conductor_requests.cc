@@ -234,6 +234,9 @@ bool Conductor::wait_step() {
 }
 
 void Conductor::cancel(std::int64_t id) {
+    if (give_up_inherited()) {
+        return;
+    }
     const Guard guard(*this);
     const auto at = pending_.find(id);
     if (at == pending_.end()) {
@@ -315,6 +318,9 @@ bool Conductor::forget(Subscription& subscription) {
 }
 
 void Conductor::remove_publication(PublicationBase& publication, std::uint64_t flags) {
+    if (give_up_inherited()) {
+        return;
+    }
     const Guard guard(*this);
     if (forget(publication) && !is_closed()) {
         send_removal({layout::CommandType::kRemovePublication, publication.registration_id(), flags});
@@ -322,6 +328,9 @@ void Conductor::remove_publication(PublicationBase& publication, std::uint64_t f
 }
 
 void Conductor::remove_subscription(Subscription& subscription) {
+    if (give_up_inherited()) {
+        return;
+    }
     const Guard guard(*this);
     const std::int64_t id = subscription.registration_id();
     if (forget(subscription) && !is_closed()) {
@@ -360,6 +369,9 @@ Result<std::int64_t> Conductor::remove_subscription_tracked(Subscription& subscr
 }
 
 void Conductor::remove_counter(Counter& counter) {
+    if (give_up_inherited()) {
+        return;
+    }
     const Guard guard(*this);
     counter.mark_closed();
     const bool was_open = counters_.erase(counter.registration_id()) > 0;

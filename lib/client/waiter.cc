@@ -1,7 +1,10 @@
 #include "fulmar/waiter.h"
 
+#include <utility>
+
 #include "client/client_watch.h"
 #include "client/conductor.h"
+#include "client/inherited.h"
 #include "client/waiter_core.h"
 #include "fulmar/client.h"
 #include "fulmar/driver.h"
@@ -19,9 +22,18 @@ Waiter::Waiter(Client& client) : core_(client.conductor_->make_waiter()) {
 }
 
 Waiter::Waiter(std::unique_ptr<Core> core) : core_(std::move(core)) {}
-Waiter::~Waiter() = default;
 Waiter::Waiter(Waiter&& other) noexcept = default;
-Waiter& Waiter::operator=(Waiter&& other) noexcept = default;
+
+Waiter::~Waiter() {
+    if (core_ != nullptr && core_->is_inherited()) {
+        client::leave_to_parent(core_);
+    }
+}
+
+Waiter& Waiter::operator=(Waiter&& other) noexcept {
+    const Waiter former(std::exchange(core_, std::move(other.core_)));
+    return *this;
+}
 
 void Waiter::watch(Client& client) {
     core_->watch(std::make_unique<client::StreamsWatch>(client.conductor_, waker()));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/backoff.h"
+#include "base/owning_process.h"
 #include "fulmar/waiter.h"
 #include "port/clock.h"
 #include "port/wakeups.h"
@@ -47,6 +48,7 @@ class Waiter::Core {
     [[nodiscard]] Waker waker() const { return Waker(shared_); }
     [[nodiscard]] Instant now() const { return clock_.now(); }
     [[nodiscard]] const Counts& counts() const { return counts_; }
+    [[nodiscard]] bool is_inherited() const { return owner_.is_ancestor(); }
 
   private:
     /// Spinning pays when the answer comes sooner than a sleep and a wake-up take. Each failure makes the
@@ -98,6 +100,7 @@ class Waiter::Core {
     Spin spin_;
     Yields yielding_;
     base::Backoff look_;
+    base::OwningProcess owner_;
     Counts counts_;
     std::uint32_t busy_rounds_ = 0;
     std::uint32_t yields_ = 0;

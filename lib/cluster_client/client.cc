@@ -1,4 +1,5 @@
 #include "base/looks.h"
+#include "client/inherited.h"
 #include "cluster_client/connector.h"
 #include "fulmar/cluster_client.h"
 #include "fulmar/waiter.h"
@@ -22,7 +23,9 @@ std::string_view to_string(ClusterErrorCode code) {
 
 AsyncClusterConnect::AsyncClusterConnect(std::unique_ptr<Connector> connector)
     : connector_(std::move(connector)) {}
-AsyncClusterConnect::~AsyncClusterConnect() = default;
+AsyncClusterConnect::~AsyncClusterConnect() {
+    client::leave_if_inherited(connector_);
+}
 
 ClusterResult<std::unique_ptr<ClusterClient>> AsyncClusterConnect::poll() {
     FULMAR_TRY(session, connector_->poll());
@@ -56,7 +59,9 @@ ClusterResult<std::unique_ptr<ClusterClient>> cluster_client::connect(
 }
 
 ClusterClient::ClusterClient(std::unique_ptr<Session> session) : session_(std::move(session)) {}
-ClusterClient::~ClusterClient() = default;
+ClusterClient::~ClusterClient() {
+    client::leave_if_inherited(session_);
+}
 
 int ClusterClient::poll(Instant now) {
     return session_->poll(now);
@@ -127,7 +132,9 @@ Client& ClusterClient::client() const {
 }
 
 void ClusterClient::close() {
-    session_->close();
+    if (!client().is_inherited()) {
+        session_->close();
+    }
 }
 
 }  // namespace fulmar

@@ -197,6 +197,9 @@ class Client {
     /// The clock this client lives by.
     [[nodiscard]] Instant now() const;
 
+    /// True in a forked child, until it polls this client. Closing or destroying an inherited client, or
+    /// anything that was made with it, does not affect the parent.
+    [[nodiscard]] bool is_inherited() const;
     [[nodiscard]] bool is_closed() const;
     /// Why the client ended by itself; nothing while it runs or when it was closed by its owner.
     [[nodiscard]] std::optional<Error> terminal_error() const;

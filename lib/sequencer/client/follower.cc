@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/looks.h"
 #include "base/plant.h"
+#include "client/inherited.h"
 #include "cluster/end_schema.h"
 #include "sequencer/client/ends.h"
 #include "sequencer/client/follower_core.h"
@@ -377,7 +378,9 @@ void Follower::Core::report(const Error& error) const {
 }
 
 Follower::Follower(std::unique_ptr<Core> core) : core_(std::move(core)) {}
-Follower::~Follower() = default;
+Follower::~Follower() {
+    client::leave_if_inherited(core_);
+}
 
 void Follower::add(std::string_view group, std::uint32_t version, Application& application) {
     core_->add(group, version, application);

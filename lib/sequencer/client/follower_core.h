@@ -42,6 +42,7 @@ class Follower::Core {
         FULMAR_ASSERT(
             !options_.canary || (!options_.writes && !has_folder()), "a canary writes and stores nothing");
     }
+    [[nodiscard]] Client& client() const { return client_; }
 
     void add(std::string_view group, std::uint32_t version, Application& application);
     int poll(Instant now);

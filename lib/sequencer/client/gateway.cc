@@ -4,6 +4,7 @@
 
 #include "base/looks.h"
 #include "base/plant.h"
+#include "client/inherited.h"
 #include "fulmar/waiter.h"
 #include "sequencer/client/cluster_wait.h"
 #include "sequencer/client/ends.h"
@@ -156,7 +157,9 @@ Result<Done, Ending> Gateway::Core::await_opening() {
 }
 
 Gateway::Gateway(std::unique_ptr<Core> core) : core_(std::move(core)) {}
-Gateway::~Gateway() = default;
+Gateway::~Gateway() {
+    client::leave_if_inherited(core_);
+}
 
 const Gateway::Previous& Gateway::previous() const {
     return core_->previous();

@@ -21,6 +21,7 @@ namespace fulmar {
 class Gateway::Core {
   public:
     Core(Client& client, GatewayOptions options);
+    [[nodiscard]] Client& client() const { return client_; }
 
     /// Waits until begin() succeeds, for at most connect_timeout.
     [[nodiscard]] Result<Done, sequencer::Ending> await_opening();

@@ -1,0 +1,49 @@
+"""A forked child that destroys what it has inherited leaves its parent's objects working."""
+import os
+import sys
+
+from archive_harness import ArchiveTest
+from harness import main, run
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '..', 'lab'))
+from cluster import Cluster  # noqa: E402
+from network import Loopback  # noqa: E402
+
+
+class Forks(ArchiveTest):
+    def check(self, *args):
+        process = run([os.environ['FORKING'], *args], 90)
+        self.assertEqual(process.returncode, 0, process.output())
+
+    def check_with_member(self, kind, **settings):
+        cluster = Cluster(Loopback(), members=1, settings={
+            'log-term-length': '1m', 'segment-length': '1m', 'idle': 'sleep', 'election-timeout': '1s', **settings})
+        self.addCleanup(cluster.close)
+        cluster.start_all()
+        self.check(kind, cluster.leader(seconds=60).driver_dir, cluster.ingress())
+
+    def test_client(self):
+        self.check('client', self.driver().dir)
+
+    def test_embedded_driver(self):
+        self.check('embedded', self.dir)
+
+    def test_inline_driver(self):
+        self.check('inline', self.dir)
+
+    def test_a_child_that_polls_takes_over(self):
+        self.check('daemon', self.dir)
+
+    def test_client_of_an_archive(self):
+        self.archive()
+        self.check('archive', self.dir)
+
+    def test_client_of_a_cluster(self):
+        self.check_with_member('cluster')
+
+    def test_gateway_and_follower(self):
+        self.check_with_member('sequencer', services=[], sequencer={'enabled': True})
+
+
+if __name__ == '__main__':
+    main()
