@@ -16,8 +16,8 @@ void Member::obey(const raft::Order& order) {
             clients_.sessions().clear();
             has_begun_term_ = false;
         }
-        health_counters_.commit_times().forget();
-        health_counters_.sync_times().forget();
+        health_counters_.commit_times().give_up(now_);
+        health_counters_.sync_times().give_up(now_);
     }
 }
 

@@ -1,8 +1,13 @@
 /// Measures how long one position of the log takes to follow another, such as commit after append. It follows
 /// one position at a time, so a turn costs two comparisons however much the log carries.
+///
+/// No sample begins while one is open, and back pressure soon stops the log itself. A stall would therefore
+/// count once, however many clients it has delayed. So a long sample also counts those that would have begun
+/// meanwhile at the recent pace.
 /// threads: one owner.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 
@@ -24,18 +29,29 @@ class TimeHistogram {
         }
         if (awaited_ == kNothing && leader > follower) {
             awaited_ = leader;
+            interval_ = interval_ + (now - since_ - interval_) / kSmoothing;
             since_ = now;
         }
     }
-    /// The position that is awaited may never come, because the log was stopped.
+    /// The log was stopped, so the position may never come. The wait counts, since it may have been the
+    /// cause.
+    void give_up(Instant now) {
+        if (awaited_ != kNothing) {
+            record(now - since_);
+        }
+    }
+    /// Drops a sample that nobody has watched for a while.
     void forget() { awaited_ = kNothing; }
 
     /// These are not cumulative.
     [[nodiscard]] const std::array<std::int64_t, kBounds.size()>& counts() const { return counts_; }
-    [[nodiscard]] Duration sum() const { return sum_; }
+    /// It wraps around to zero, which Prometheus takes for a restart.
+    [[nodiscard]] Duration sum() const { return {static_cast<std::int64_t>(sum_ns_ & INT64_MAX)}; }
 
   private:
     static constexpr std::int64_t kNothing = INT64_MAX;
+    static constexpr std::int64_t kSmoothing = 8;
+    static constexpr std::int64_t kMissedMax = 100'000;
 
     void record(Duration time) {
         awaited_ = kNothing;
@@ -44,13 +60,30 @@ class TimeHistogram {
             ++bucket;
         }
         ++counts_[bucket];
-        sum_ = sum_ + time;
+        sum_ns_ += static_cast<std::uint64_t>(time.ns);
+        if (time > interval_ * 2) [[unlikely]] {
+            record_missed(time.ns);
+        }
+    }
+
+    /// The missed samples would have taken one step, two steps, and so on.
+    [[gnu::noinline]] void record_missed(std::int64_t time_ns) {
+        const std::int64_t step = std::max(interval_.ns, time_ns / kMissedMax + 1);
+        const std::int64_t missed = time_ns / step - 1;
+        std::int64_t counted = 0;
+        for (std::size_t bucket = 0; counted < missed; ++bucket) {
+            const std::int64_t within = std::min(missed, kBounds[bucket] / step);
+            counts_[bucket] += within - counted;
+            counted = within;
+        }
+        sum_ns_ += static_cast<std::uint64_t>(step) * static_cast<std::uint64_t>(missed * (missed + 1) / 2);
     }
 
     std::int64_t awaited_ = kNothing;
     Instant since_{};
+    Duration interval_ = seconds(10);  ///< between the beginnings of samples, as a moving average
     std::array<std::int64_t, kBounds.size()> counts_{};
-    Duration sum_{};
+    std::uint64_t sum_ns_ = 0;
 };
 
 }  // namespace fulmar::cluster

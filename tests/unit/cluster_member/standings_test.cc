@@ -96,3 +96,37 @@ TEST_CASE("time histogram: it times one position until the follower has reached 
     times.watch(400, 400, begin + seconds(9));
     CHECK(times.sum() == seconds(2));
 }
+
+TEST_CASE("time histogram: a stall counts for all the samples that it has delayed") {
+    TimeHistogram times;
+    Instant now{1000};
+    std::int64_t end = 0;
+    const auto commit = [&](Duration time, Duration pause) {
+        ++end;
+        times.watch(end, end - 1, now);
+        times.watch(end, end, now + time);
+        now = now + time + pause;
+    };
+    const auto above_100_ms = [&] { return times.counts()[11] + times.counts()[12]; };
+    for (int i = 0; i < 800; ++i) {
+        commit(milliseconds(1), milliseconds(1));
+    }
+    CHECK(times.counts()[5] == 800);
+    CHECK(times.sum() == milliseconds(800));
+
+    SUBCASE("the log goes on") {
+        commit(milliseconds(401), {});
+        CHECK(above_100_ms() == doctest::Approx(150).epsilon(0.01));
+        CHECK(times.sum().ns == doctest::Approx(41e9).epsilon(0.01));
+    }
+    SUBCASE("the leader steps down") {
+        times.watch(end + 1, end, now);
+        times.give_up(now + milliseconds(401));
+        CHECK(above_100_ms() == doctest::Approx(150).epsilon(0.01));
+    }
+    SUBCASE("an idle cluster has delayed nobody else") {
+        commit(milliseconds(1), seconds(60));
+        commit(milliseconds(401), {});
+        CHECK(above_100_ms() == 1);
+    }
+}
