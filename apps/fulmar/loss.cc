@@ -1,7 +1,10 @@
-// fulmar loss: which streams lost packets, and how much had to be sent again.
+// fulmar loss: which streams lost packets, and what never arrived.
 #include <fmt/core.h>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
+#include <string_view>
+#include <utility>
 
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
@@ -13,6 +16,29 @@ namespace fulmar::cli {
 
 namespace {
 
+std::string_view kind_of_loss(const layout::LossRecord& record) {
+    namespace mark = layout::loss_mark;
+    for (const auto& [ending, kind] :
+        {std::pair{mark::kForGood, "for_good"}, {mark::kSilence, "silence"}, {mark::kSkipped, "skipped"}}) {
+        if (record.source.ends_with(ending)) {
+            return kind;
+        }
+    }
+    return "on_the_way";
+}
+
+void print_loss_summary(const std::multiset<std::string_view>& kinds) {
+    fmt::print("{} lost packets on the way, which a receiver asks for again unless reliable=false\n",
+        metrics::count_text(kinds.count("on_the_way"), "stream"));
+    if (const std::size_t count = kinds.count("for_good") + kinds.count("skipped"); count > 0) {
+        fmt::print("{} lost data that was not sent again\n", metrics::count_text(count, "stream"));
+    }
+    if (const std::size_t count = kinds.count("silence"); count > 0) {
+        fmt::print(
+            "{} timed out, so the last messages may be missing\n", metrics::count_text(count, "stream"));
+    }
+}
+
 int list_losses(const Common& common) {
     auto mapping = watch::open_file(common.dir, layout::kLossReportFileName);
     if (!mapping) {
@@ -20,15 +46,22 @@ int list_losses(const Common& common) {
     }
     layout::LossReportCursor cursor((*mapping)->bytes());
     layout::LossRecord record;
-    int count = 0;
+    std::multiset<std::string_view> kinds;
     while (cursor.next(record)) {
-        ++count;
+        const std::string_view kind = kind_of_loss(record);
+        kinds.insert(kind);
         if (common.json) {
             const nlohmann::ordered_json line{{"count", record.observation_count},
                 {"bytes_lost", record.total_bytes_lost}, {"first_ms", record.first_observation_ms},
                 {"last_ms", record.last_observation_ms}, {"session_id", record.session_id},
-                {"stream_id", record.stream_id}, {"channel", record.channel}, {"source", record.source}};
+                {"stream_id", record.stream_id}, {"channel", record.channel}, {"source", record.source},
+                {"kind", kind}};
             print_json(line);
+        } else if (kind == "silence") {
+            fmt::print("stream {} from {}: {}, first {}, last {}\n  {}\n", record.stream_id,
+                base::printable(record.source), metrics::count_text(record.observation_count, "time"),
+                time_text(record.first_observation_ms), time_text(record.last_observation_ms),
+                base::printable(record.channel));
         } else {
             fmt::print("session {} stream {} from {}: {} B in {} losses, first {}, last {}\n  {}\n",
                 record.session_id, record.stream_id, base::printable(record.source), record.total_bytes_lost,
@@ -37,8 +70,7 @@ int list_losses(const Common& common) {
         }
     }
     if (!common.json) {
-        fmt::print("{} lost data on the way (all of it was sent again unless reliable=false)\n",
-            metrics::count_text(count, "stream"));
+        print_loss_summary(kinds);
     }
     return kExitPass;
 }
@@ -47,7 +79,8 @@ int list_losses(const Common& common) {
 
 Run add_loss(CLI::App& app) {
     auto common = std::make_shared<Common>();
-    auto* verb = app.add_subcommand("loss", "show the streams that lost packets");
+    auto* verb =
+        app.add_subcommand("loss", "show the streams that lost packets, and the data that never arrived");
     add_common(*verb, *common);
     return [common] { return list_losses(*common); };
 }

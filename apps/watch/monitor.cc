@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <thread>
 
+#include "apps/watch/recent_losses.h"
 #include "config/advice.h"
 #include "drivers/memory_map/system_clock.h"
 #include "metrics/delay_probe.h"
@@ -60,6 +61,7 @@ Overview Monitor::read(const DriverView& driver) {
         });
     watches_.subscriptions.add_to(overview.streams, dir_, look);
     metrics::name_own_streams(overview.streams, look);
+    add_recent_losses(overview, look);
     metrics::sort_by_urgency(overview.streams);
     overview.clusters = watches_.clusters.rows(look);
     overview.sources = metrics::source_rows(look);

@@ -30,6 +30,8 @@ constexpr Family kStreamBacklog{
     "fulmar_stream_backlog_bytes", "Data that is not sent yet, or that the slowest subscriber has not read."};
 constexpr Family kStreamDelay{
     "fulmar_stream_queueing_delay_seconds", "How long a stream's backlog has been waiting."};
+constexpr Family kStreamMissing{"fulmar_stream_missing_bytes",
+    "Data that a stream has lost for good. It is shown for ten minutes after a loss."};
 constexpr Family kMemberLag{"fulmar_cluster_member_lag_bytes", "Committed log that a member lacks."};
 constexpr Family kMemberDelay{
     "fulmar_cluster_member_lag_seconds", "How long a member has lacked a part of the committed log."};
@@ -76,6 +78,9 @@ void add_derived(Exposition& exposition, const Overview& overview) {
                                    label("direction", row.is_receiving ? "in" : "out");
         exposition.add(kStreamBacklog, static_cast<double>(row.backlog), labels);
         exposition.add(kStreamDelay, metrics::in_seconds(row.delay), labels);
+        if (row.missing > 0) {
+            exposition.add(kStreamMissing, row.missing, labels);
+        }
     }
     for (const metrics::MemberRow& row : overview.members) {
         if (row.member && row.position) {

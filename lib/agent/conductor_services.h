@@ -13,6 +13,7 @@
 #include "agent/client_events.h"
 #include "agent/driver_errors.h"
 #include "agent/driver_options.h"
+#include "agent/final_losses.h"
 #include "agent/log_files.h"
 #include "agent/loss_bridge.h"
 #include "agent/outbox.h"
@@ -71,6 +72,7 @@ class ConductorServices {
           to_sender(context.to_sender, system[layout::SystemCounter::kSenderProxyFails]),
           to_receiver(context.to_receiver, system[layout::SystemCounter::kReceiverProxyFails]),
           logs(options, resources, system),
+          final_losses(*context.loss_report, *context.errors, *context.clock),
           prng(context.seed, 1),
           clock_(context.clock),
           counters_(context.counters),
@@ -142,6 +144,7 @@ class ConductorServices {
     Outbox<SenderQueue, SenderCommand> to_sender;
     Outbox<ReceiverQueue, ReceiverCommand> to_receiver;
     LogFiles logs;
+    FinalLosses final_losses;
     base::Prng prng;
 
   private:

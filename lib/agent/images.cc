@@ -225,6 +225,7 @@ void Images::create(Instant now, const PendingImage& pending, LogFile log_file) 
     by_id_.add(image.correlation_id, image);
     active_by_stream_.add({&endpoint, image.stream_id}, image);
     active_by_session_.add({&endpoint, image.stream_id, image.session_id}, image);
+    services_.final_losses.on_begin(image, subscription.registration_id);
     subscriptions_.link_all(image);
 }
 
@@ -314,6 +315,9 @@ bool Images::advance(Instant now, ImageState& image) {
         case ImageState::Phase::kActive:
             services_.report_space(image.log, image.core->lacked_space());
             if (image.core->state() == Image::State::kLinger) {
+                if (const SubscriptionState* reader = links_.oldest_reader(SubscribedStream(image))) {
+                    services_.final_losses.on_end(image, reader->registration_id);
+                }
                 release(image);
                 links_.end_stream(SubscribedStream(image));
             }

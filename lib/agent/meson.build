@@ -13,6 +13,7 @@ agent_sources = files(
     'endpoint_counters.cc',
     'endpoint_table.cc',
     'fast_path.cc',
+    'final_losses.cc',
     'images.cc',
     'ipc_publications.cc',
     'log_files.cc',

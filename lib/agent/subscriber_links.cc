@@ -6,6 +6,7 @@
 
 #include "agent/sweep.h"
 #include "layout/counter_keys.h"
+#include "layout/loss_report.h"
 
 namespace fulmar::agent {
 
@@ -23,6 +24,11 @@ ImageReaders SubscriberLinks::readers_of(const SubscribedStream& stream) const {
         }
     }
     return readers;
+}
+
+const SubscriptionState* SubscriberLinks::oldest_reader(const SubscribedStream& stream) const {
+    const Link* link = by_stream_.oldest(stream.key());
+    return link != nullptr ? link->subscription : nullptr;
 }
 
 void SubscriberLinks::add(SubscriptionState& subscription, const SubscribedStream& stream) {
@@ -201,8 +207,14 @@ void SubscriberLinks::check_active(Instant now, Link& link) {
 /// Where the others are, but not where it has been before. False: there is no room for it at the moment.
 bool SubscriberLinks::come_back(const Link& link) {
     const std::int64_t join = link.stream.join_position(readers_of(link.stream));
-    link.position.set_release(
-        std::clamp(link.position.get_acquire(), join, std::max(join, link.stream.newest_position())));
+    const std::int64_t left_at = std::max<std::int64_t>(link.position.get_acquire(), 0);
+    link.position.set_release(std::clamp(left_at, join, std::max(join, link.stream.newest_position())));
+    if (left_at < join) {
+        const SubscribedStream::Description stream = link.stream.describe();
+        services_.final_losses.record(
+            {stream.session_id, stream.stream_id, link.subscription->channel, stream.source},
+            layout::loss_mark::kSkipped, join - left_at);
+    }
     if (!link.stream.add_reader(services_, link.position)) {
         return false;
     }

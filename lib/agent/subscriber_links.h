@@ -26,6 +26,8 @@ class SubscriberLinks {
     /// The subscription reads the stream from now on. Where the stream has its maximum of readers, or no
     /// counter is free, it waits for its turn, which is logged.
     void add(SubscriptionState& subscription, const SubscribedStream& stream);
+    /// Null: nobody reads the stream.
+    [[nodiscard]] const SubscriptionState* oldest_reader(const SubscribedStream& stream) const;
     /// The stream is over: its readers' clients are told.
     void end_stream(const SubscribedStream& stream);
     /// A part of a subscription is over that lives on, so its client is told which images are.

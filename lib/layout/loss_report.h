@@ -24,6 +24,17 @@ inline constexpr std::size_t kStreamId = 36;       // i32
 inline constexpr std::size_t kChannelLength = 40;  // i32, text from 44, then aligned to 4 the source's
 }  // namespace loss_field
 
+/// An entry of Aeron's counts data that the receiver has asked for again. Ours may also count data that will
+/// not come. The source of such an entry ends with one of these marks, so Aeron's tools show them too.
+namespace loss_mark {
+/// An image ended with a gap, or the next image of its session began after its end.
+inline constexpr std::string_view kForGood = " (lost for good)";
+/// Images of this host timed out, so nobody knows what else they had. The session and the bytes are 0.
+inline constexpr std::string_view kSilence = " (fell silent)";
+/// An untethered subscriber was left behind, and joined again.
+inline constexpr std::string_view kSkipped = " (skipped by an untethered subscriber)";
+}  // namespace loss_mark
+
 /// units: timestamps in ms since the epoch
 struct LossRecord {
     std::int64_t observation_count = 0;

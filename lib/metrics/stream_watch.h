@@ -38,6 +38,7 @@ struct StreamRow {
     Severity severity = Severity::kNone;
     std::string matter;
     std::string_view purpose{};  ///< It names one of Fulmar's own streams, and is empty for a user's.
+    double missing = 0;          ///< Data that is lost for good, if some was lost recently.  units: bytes
 };
 
 /// Puts the most severe rows first, and among them those whose matter is rare.

@@ -136,6 +136,18 @@ tests:
               description: "`fulmar loss` tells on which streams. Look at the ports' dropped and missed packets, then at the network."
   - interval: 5s
     input_series:
+      - {series: 'fulmar_stream_missing_bytes{channel="c",stream="1"}', values: '_x13 6400x24'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarDataMissing}
+      - eval_time: 2m
+        alertname: FulmarDataMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, channel: c, stream: "1"}
+            exp_annotations:
+              summary: Stream 1 of c has lost data for good.
+              description: "Its subscribers and recordings on this driver have a gap. `fulmar loss` says when it happened."
+  - interval: 5s
+    input_series:
       - {series: 'fulmar_port_link{port="p"}', values: '1x12 0x24'}
     alert_rule_test:
       - {eval_time: 1m, alertname: FulmarPortWithoutLink}

@@ -77,6 +77,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} asks for lost data {{ $value | humanize }} times a second."
           description: "`fulmar loss` tells on which streams. Look at the ports' dropped and missed packets, then at the network."
+      - alert: FulmarDataMissing
+        expr: fulmar_stream_missing_bytes > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Stream {{ $labels.stream }} of {{ $labels.channel }} has lost data for good.
+          description: "Its subscribers and recordings on this driver have a gap. `fulmar loss` says when it happened."
       - alert: FulmarPortWithoutLink
         expr: fulmar_port_link == 0
         for: 5s

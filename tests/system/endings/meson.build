@@ -8,3 +8,6 @@ system_env.set('FORKING', forking.full_path())
 test('system forks', system_python, args: files('forks.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, forking],
     suite: ['system', 'patient'], timeout: 600, is_parallel: true)
+# Images and recordings that an outage could end.
+test('system outages', system_python, args: files('outages.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe], suite: ['system', 'patient'], timeout: 300, is_parallel: true)

@@ -19,6 +19,7 @@
 #include "layout/error_log.h"
 #include "layout/events.h"
 #include "layout/log_buffer.h"
+#include "layout/loss_report.h"
 
 namespace fulmar::agent {
 
@@ -277,6 +278,19 @@ struct ClientLog {
         return {std::move(mapping).value(), *log};
     }
 };
+
+/// Returns the bytes of each entry of the driver's loss report that has this mark.
+inline std::vector<std::int64_t> losses_in(World& world, const std::string& dir, std::string_view mark) {
+    const auto file = world.memory.open(dir + "/" + std::string(layout::kLossReportFileName), false).value();
+    layout::LossReportCursor cursor(file->bytes());
+    std::vector<std::int64_t> bytes;
+    for (layout::LossRecord record; cursor.next(record);) {
+        if (record.source.ends_with(mark)) {
+            bytes.push_back(record.total_bytes_lost);
+        }
+    }
+    return bytes;
+}
 
 inline observe::Counter counter_at(const DriverCore& driver, std::int32_t id) {
     return {id,

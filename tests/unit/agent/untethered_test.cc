@@ -204,4 +204,12 @@ TEST_CASE("agent: a tethered subscriber holds its stream for as long as it lags"
     }
 }
 
+TEST_CASE("agent: the loss report has what an untethered subscriber has skipped") {
+    Stage stage({"aeron:ipc?term-length=64k" + kTimeouts, "aeron:ipc?alias=reader"});
+    stage.slow_reads = false;
+    stage.run(seconds(18));
+    CHECK(losses_in(stage.world, "/driver0", layout::loss_mark::kSkipped) ==
+          std::vector{stage.slow.position.get_acquire()});
+}
+
 }  // namespace fulmar::agent
