@@ -27,9 +27,9 @@ bool take_first_pages(ResourceTask& task) {
 void make_file(port::MemoryMap& memory, ResourceTask& task) {
     const std::int64_t usable = memory.usable_space(task.path);
     if (task.check_space && usable < task.length) {
-        task.error = Error{ErrorCode::kStorageSpace, "insufficient space for " + task.path + ": " +
-                                                         std::to_string(task.length) + " bytes needed, " +
-                                                         std::to_string(usable) + " usable"};
+        task.error = Error{ErrorCode::kStorageSpace,
+            "insufficient space for " + task.path + ": " + std::to_string(task.length) +
+                " bytes needed; free some space there, or lower the publication's term-length"};
         return;
     }
     task.space_is_low = usable - task.length < task.low_space;
@@ -44,6 +44,13 @@ void make_file(port::MemoryMap& memory, ResourceTask& task) {
         task.error = Error{ErrorCode::kStorageSpace, "insufficient space for " + task.path};
         task.mapping.reset();
         (void)memory.remove(task.path);
+    }
+}
+
+/// Each attempt has a new file name. Without it, one cause is one entry of the error log.
+void drop_file_name(std::string& message, const std::string& path) {
+    if (const std::size_t at = message.find(path); at != std::string::npos) {
+        message.replace(at, path.size(), "a log in " + path.substr(0, path.rfind('/')));
     }
 }
 
@@ -65,6 +72,9 @@ bool needs_worker(const ResourceTask& task) {
 void execute_file(port::MemoryMap& memory, ResourceTask& task) {
     if (task.kind == ResourceTask::Kind::kCreateLog) {
         make_file(memory, task);
+        if (task.error) {
+            drop_file_name(task.error->message, task.path);
+        }
     } else {
         delete_file(memory, task);
     }

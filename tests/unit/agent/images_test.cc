@@ -164,10 +164,16 @@ TEST_CASE("agent: without space no image comes, and it is logged and tried again
     Pair pair;
     pair.subscribe();
     pair.publish();
-    pair.world.memory.set_space_max(0);
+    const std::int64_t used = INT64_MAX - pair.world.memory.usable_space("/");
+    pair.world.memory.set_space_max(used + 2 * kTermLength);  // enough for the error log
     pair.run(seconds(2));
     CHECK(pair.subscriber.count(layout::EventType::kAvailableImage) == 0);
     CHECK(pair.receiver->system_counters()[layout::SystemCounter::kErrors].get_relaxed() > 0);
+    layout::ErrorLogCursor errors(pair.receiver->cnc().error_log());
+    layout::ErrorRecord error;
+    REQUIRE(errors.next(error));
+    CHECK(error.observation_count > 1);
+    CHECK_FALSE(errors.next(error));
     pair.world.memory.set_space_max(INT64_MAX);
     (void)pair.await_image();
 }
