@@ -58,10 +58,11 @@ int show(const FaultOptions& options) {
         }
     });
     if (!any) {
-        return report("fault", {ErrorCode::kNotSupported,
-                                   fmt::format("no port of the driver in {} injects faults; start it with: "
-                                               "fulmard --dir {} --port udp,fault=none",
-                                       options.common.dir, options.common.dir)});
+        return report("fault",
+            {ErrorCode::kNotSupported,
+                fmt::format("no port of the driver in {} injects faults; restart the program that runs it "
+                            "with a port such as udp,fault=none",
+                    options.common.dir)});
     }
     return kExitPass;
 }

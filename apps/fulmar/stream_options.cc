@@ -43,7 +43,7 @@ Status check_driver(const std::string& dir) {
     FULMAR_TRY(driver, watch::DriverView::open(dir));
     if (driver.heartbeat_age_ms() < 0) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
-            fmt::format("the driver in {} has shut down; start one with: fulmard --dir {}", dir, dir));
+            fmt::format("the driver in {} has shut down; {}", dir, watch::how_to_start_driver(dir)));
     }
     return Done{};
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/core.h>
 
+#include "client/driver_advice.h"
+#include "cluster/error_file.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "ring/shm_mpsc_ring.h"
@@ -14,6 +16,12 @@ Result<std::unique_ptr<port::Mapping>> open_file(const std::string& dir, std::st
     return files.open(fmt::format("{}/{}", dir, name), false);
 }
 
+std::string how_to_start_driver(const std::string& dir) {
+    static_assert(client::kMembersFileName == cluster::kErrorFileName);
+    drivers::FileMemoryMap memory;
+    return client::how_to_start_driver(memory, dir);
+}
+
 Result<DriverView> DriverView::open(const std::string& dir) {
     auto mapping = open_file(dir, layout::kCncFileName);
     if (!mapping && drivers::FileMemoryMap().exists(fmt::format("{}/{}", dir, layout::kCncFileName))) {
@@ -23,8 +31,7 @@ Result<DriverView> DriverView::open(const std::string& dir) {
     }
     if (!mapping) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,
-            fmt::format(
-                "no driver in {} ({}); start one with: fulmard --dir {}", dir, mapping.error().message, dir));
+            fmt::format("no driver in {} ({}); {}", dir, mapping.error().message, how_to_start_driver(dir)));
     }
     DriverView view;
     view.dir_ = dir;
@@ -35,9 +42,9 @@ Result<DriverView> DriverView::open(const std::string& dir) {
     }
     auto cnc = layout::CncFile::open(view.mapping_->bytes());
     if (!cnc) {
-        return fail(cnc.error().code, fmt::format("{}/{} cannot be read: {}; restart the driver with: "
-                                                  "fulmard --dir {}",
-                                          dir, layout::kCncFileName, cnc.error().message, dir));
+        return fail(
+            cnc.error().code, fmt::format("{}/{} cannot be read: {}; stop its driver, and {}", dir,
+                                  layout::kCncFileName, cnc.error().message, how_to_start_driver(dir)));
     }
     view.cnc_ = *cnc;
     return view;

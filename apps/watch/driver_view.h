@@ -33,6 +33,9 @@ class DriverView {
     layout::CncFile cnc_;
 };
 
+/// The advice for a directory whose driver does not run.
+[[nodiscard]] std::string how_to_start_driver(const std::string& dir);
+
 /// Another file of the directory, mapped for reading.
 [[nodiscard]] Result<std::unique_ptr<port::Mapping>> open_file(const std::string& dir, std::string_view name);
 

@@ -1,5 +1,7 @@
 #include "client/driver_link.h"
 
+#include "client/driver_advice.h"
+
 namespace fulmar::client {
 
 namespace {
@@ -7,9 +9,9 @@ namespace {
 constexpr std::int64_t kHeartbeatOfDriverThatLeft = -1;
 constexpr const char* kHasShutDown = "the media driver has shut down";
 
-Unexpected<Error> not_yet(const std::string& dir, const std::string& why) {
+Unexpected<Error> not_yet(port::MemoryMap& memory, const std::string& dir, const std::string& why) {
     return fail(ErrorCode::kResourceTemporarilyUnavailable,
-        "no media driver in " + dir + ": " + why + "; start one with: fulmard --dir " + dir);
+        "no media driver in " + dir + ": " + why + "; " + how_to_start_driver(memory, dir));
 }
 
 /// One attempt has no time to wait for a change, so a recent heartbeat is believed; if its driver is dead,
@@ -32,7 +34,7 @@ Status check_first_sight(std::int64_t heartbeat_ms, FirstSight& sight) {
 Result<DriverLink> DriverLink::open(const std::string& dir, port::MemoryMap& memory_map, FirstSight& sight) {
     const std::string path = dir + "/" + std::string(layout::kCncFileName);
     if (!memory_map.exists(path)) {
-        return not_yet(dir, "there is no " + std::string(layout::kCncFileName));
+        return not_yet(memory_map, dir, "there is no " + std::string(layout::kCncFileName));
     }
     auto opened = memory_map.open(path, true);
     if (!opened) {
@@ -51,7 +53,7 @@ Result<DriverLink> DriverLink::open(const std::string& dir, port::MemoryMap& mem
     link.events_ = std::move(events);
     link.counters_ = CountersReader(cnc.counter_metadata(), cnc.counter_values());
     if (const auto alive = check_first_sight(ring.consumer_heartbeat_ms(), sight); !alive) {
-        return not_yet(dir, alive.error().message);
+        return not_yet(memory_map, dir, alive.error().message);
     }
     link.watch_ = sight.watch;
     if (cnc.has_bells() && memory_map.wakeups() != nullptr) {

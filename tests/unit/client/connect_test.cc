@@ -33,6 +33,16 @@ TEST_CASE("client: without a directory the error names it and may be tried again
     CHECK(client.error().message.find("fulmard --dir") != std::string::npos);
 }
 
+TEST_CASE("client: the advice for a member's directory is to start the member") {
+    FakeDriver driver;
+    driver.ring.set_consumer_heartbeat_ms(-1);
+    REQUIRE(driver.memory.create(std::string(kDir) + "/member-errors.dat", 4096, false));
+    const auto client = Client::try_connect(driver.options(), driver.ports());
+    REQUIRE_FALSE(client);
+    CHECK(client.error().message.find("start the fulmar-node") != std::string::npos);
+    CHECK(client.error().message.find("fulmard") == std::string::npos);
+}
+
 TEST_CASE("client: a driver that is still starting may be tried again") {
     FakeDriver driver;
     auto cnc = driver.memory.open(FakeDriver::cnc_path(), true).value();
