@@ -311,6 +311,10 @@ void DriverCore::close(Instant now) {
     (void)take_back();
     port_counters_.update();
     commands_.set_consumer_heartbeat_ms(-1);
+    if (files_.bells != nullptr) {
+        // A program that copies the directory by reading each file would block on a pipe.
+        (void)parts_.memory->remove_directory(wake::Bells::folder_of(parts_.options.dir));
+    }
     if (parts_.options.dir_delete_on_shutdown) {
         DriverOptions options = parts_.options;
         (void)parts_.memory->remove_directory(options.log_dir);

@@ -63,6 +63,7 @@ class WithClients(ArchiveTest):
             self.start([FULMAR, 'sub', '--dir', driver.dir, '--channel', channel, '--stream', 1001])
             self.send_long(driver.dir, channel, 1001)
         self.assert_ends(driver)
+        self.assertFalse(os.path.exists(f'{driver.dir}/bells'), 'no pipe blocks a program that copies the directory')
 
     def test_archive(self):
         archive = self.archive()
