@@ -4,7 +4,9 @@
 #include <array>
 
 #include "cluster_member/member_addresses.h"
+#include "config/duration.h"
 #include "config/protocol_limits.h"
+#include "config/size.h"
 #include "config/text.h"
 #include "drivers/memory_map/user_path.h"
 
@@ -53,39 +55,28 @@ struct LogAmount : Bytes {
     LogAmount() : Bytes{0, INT64_MAX} {}
 
     [[nodiscard]] std::string doubt(std::string_view text, bool /*is_aerons*/) const {
-        const std::int64_t bytes = config::parse_int64(text).value_or(0);
-        return bytes > 0 && bytes < 4096 ? "this counts bytes of log; write it with k, m or g" : "";
+        return config::ambiguity_of_large_size(text).empty()
+                   ? ""
+                   : "this counts bytes of log; write it with k, m or g";
     }
 };
 
-/// A long time, which may also be written in minutes, hours or days. It needs a unit unless it is 0.
+/// How long something is kept. It needs a unit unless it is 0.
 struct Age {
-    static constexpr std::array<std::pair<std::string_view, Duration>, 4> kUnits{
-        {{"d", seconds(86'400)}, {"h", seconds(3600)}, {"min", seconds(60)}, {"m", seconds(60)}}};
     static constexpr Duration kMax = seconds(std::int64_t{36'500} * 86'400);
 
     [[nodiscard]] Result<Duration> parse(std::string_view text) const {
-        const auto refusal = fail(ErrorCode::kGeneric,
-            "must be a time of up to 100 years with a unit, such as 90s, 30min, 24h or 7d");
-        for (const auto& [unit, length] : kUnits) {
-            if (text.ends_with(unit)) {
-                const std::int64_t count =
-                    config::parse_int64(text.substr(0, text.size() - unit.size())).value_or(-1);
-                return count >= 0 && count <= kMax.ns / length.ns ? Result<Duration>(length * count)
-                                                                  : refusal;
-            }
+        Result<Duration> value = config::parse_duration(text);
+        if (!value || *value > kMax || config::parse_int64(text).value_or(0) != 0) {
+            return fail(ErrorCode::kGeneric,
+                "must be a time of up to 100 years with a unit, such as 90s, 30min, 24h or 7d");
         }
-        const Result<Duration> value = Time{Duration{}, kMax}.parse(text);
-        return value && config::parse_int64(text).value_or(0) == 0 ? value : refusal;
+        return value;
     }
-    [[nodiscard]] std::string show(Duration value) const {
-        for (const auto& [unit, length] : kUnits) {
-            if (value.ns > 0 && value.ns % length.ns == 0) {
-                return std::to_string(value.ns / length.ns) + std::string(unit);
-            }
-        }
-        return kInterval.show(value);
+    [[nodiscard]] std::string doubt(std::string_view text, bool /*is_aerons*/) const {
+        return config::ambiguity_of_duration(text);
     }
+    [[nodiscard]] std::string show(Duration value) const { return config::format_long_duration(value); }
     [[nodiscard]] std::string limits() const { return {}; }
 };
 

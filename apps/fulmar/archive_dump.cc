@@ -160,7 +160,8 @@ Run add_archive_dump(CLI::App& archive) {
     add_archive_options(*verb, *options);
     verb->add_option("--from", options->from, "begin at this position")->check(drivers::non_negative());
     verb->add_option("--count", options->count, "frames to print; 0: all of them")->capture_default_str();
-    verb->add_option("--bytes", options->bytes, "bytes to print of each payload")->capture_default_str();
+    drivers::add_size(*verb, "--bytes", options->bytes, "bytes to print of each payload")
+        ->capture_default_str();
     verb->footer(
         "Frames after an invalid one are not printed; `fulmar archive verify` says what is wrong.\n"
         "`fulmar sbe decode --schema FILE.xml SEGMENT` prints typed messages.");

@@ -173,8 +173,9 @@ Run add_archive_replay(CLI::App& archive) {
     verb->add_option("ID", options->id, "recording")->required()->check(drivers::non_negative());
     verb->add_option("--from", options->from, "position to begin at [the recording's start]")
         ->check(drivers::non_negative());
-    auto* length = verb->add_option("--length", options->length, "bytes to replay [all that is there now]")
-                       ->check(drivers::positive());
+    auto* length =
+        drivers::add_size(*verb, "--length", options->length, "bytes to replay [all that is there now]")
+            ->check(drivers::positive());
     verb->add_flag("--follow", options->follow, "keep following an active recording")->excludes(length);
     auto* count = verb->add_option("--count", options->count, "stop after this many messages")
                       ->check(drivers::positive());

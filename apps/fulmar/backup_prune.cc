@@ -16,9 +16,9 @@
 #include "backup/prune.h"
 #include "base/printable.h"
 #include "config/advice.h"
-#include "config/text.h"
+#include "config/duration.h"
+#include "config/size.h"
 #include "drivers/archive_runtime/directory_lock.h"
-#include "drivers/flags/number_flags.h"
 #include "metrics/units.h"
 
 namespace fulmar::cli {
@@ -32,17 +32,6 @@ struct BackupPruneOptions {
     bool is_confirmed = false;
     std::uint64_t first_manifest = 1;
 };
-
-/// Takes the times of other flags, and also hours and days.
-std::optional<Duration> parse_age(const std::string& text) {
-    const std::int64_t unit_s = text.ends_with('d') ? 86'400 : text.ends_with('h') ? 3600 : 0;
-    if (unit_s == 0) {
-        return drivers::parse_flag_time(text);
-    }
-    const auto count = config::parse_int64(text.substr(0, text.size() - 1));
-    const bool is_sound = count && *count >= 0 && *count <= INT64_MAX / seconds(unit_s).ns;
-    return is_sound ? std::optional(seconds(*count * unit_s)) : std::nullopt;
-}
 
 /// Says why an application keeps a pruning from going further, and what helps.
 std::string holder_text(const backup::Catalog& catalog, const std::string& name) {
@@ -226,7 +215,7 @@ Status prune_backup(const BackupPruneOptions& options) {
                 ", so it is not known which snapshots are usable: fetch it from a copy of the backup, or run `fulmar cluster snapshot` and let the backup copy that");
     }
     backup::PruneLimits limits{.length_max = options.length_max};
-    if (const auto age = parse_age(options.age)) {
+    if (const auto age = config::parse_duration(options.age)) {
         limits.keep_from_ns = drivers::SystemClock().epoch_ns() - age->ns;
     }
     const backup::PrunePlan plan = backup::plan_prune(directory.catalog(), limits);
@@ -252,16 +241,17 @@ Run add_backup_prune(CLI::App& backup) {
         "show which old part of a backup can go, and remove it with --yes; the backup may be running");
     add_backup_directory(*verb, options->dir, options->json);
     const auto check_age = [](const std::string& text) -> std::string {
-        return parse_age(text)
-                   ? ""
-                   : config::quoted(text) + " is not an age: write a whole number with s, m, h or d";
+        const auto age = config::parse_duration(text);
+        return age ? config::ambiguity_of_duration(text) : age.error().message;
     };
     verb->add_option("--keep", options->age, "every place of this age or less stays restorable, such as 30d")
         ->type_name("AGE")
         ->check(CLI::Validator(check_age, ""));
     verb->add_option("--max-size", options->length_max, "remove until the backup is no larger, such as 500g")
         ->type_name("SIZE")
-        ->transform(size_within(0, INT64_MAX));
+        ->transform(size_within(0, INT64_MAX))
+        // The last transformation runs first, and so sees the text as it was typed.
+        ->transform(CLI::Validator(config::ambiguity_of_large_size, ""));
     add_first_manifest(*verb, options->first_manifest);
     verb->get_option("--first-manifest")
         ->description(

@@ -7,6 +7,7 @@
 #include "apps/fulmar/backup_verbs.h"
 #include "apps/fulmar/command.h"
 #include "config/text.h"
+#include "drivers/flags/number_flags.h"
 #include "drivers/memory_map/user_path.h"
 
 namespace fulmar::cli {
@@ -98,6 +99,7 @@ int main(int argc, char** argv) {
         {"sbe", add_sbe(app)}, {"archive", add_archive(app)}, {"cluster", add_cluster(app)},
         {"sequencer", add_sequencer(app)}, {"backup", add_backup(app)}};
     expand_home_in_paths(app);
+    fulmar::drivers::read_counts_alike(app);
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {

@@ -1,7 +1,8 @@
 #include "apps/fulmar/order_bound.h"
 
-#include <charconv>
 #include <fmt/core.h>
+
+#include "config/count.h"
 
 namespace fulmar::cli {
 
@@ -14,10 +15,8 @@ Result<Bound> parse_bound(std::string_view option, std::string_view text) {
     if (const auto time_ns = backup::parse_utc(text)) {
         return Bound{.kind = Bound::Kind::kTime, .time_ns = *time_ns};
     }
-    std::uint64_t number = 0;
-    const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (parsed.ec == std::errc{} && parsed.ptr == text.data() + text.size()) {
-        return Bound{.kind = Bound::Kind::kNumber, .number = number};
+    if (const auto number = config::parse_count(text)) {
+        return Bound{.kind = Bound::Kind::kNumber, .number = *number};
     }
     return fail(ErrorCode::kGeneric,
         fmt::format("{}: '{}' is neither a whole number nor a time: write a time as 2026-01-31T12:34:56Z or "

@@ -7,6 +7,7 @@
 
 #include "config/duration.h"
 #include "config/size.h"
+#include "config/text.h"
 
 namespace fulmar::drivers {
 
@@ -72,7 +73,7 @@ Status parse_value(
     if (name == "delay") {
         const auto delay = config::parse_duration(value);
         // Without a unit it would be nanoseconds, which nobody means.
-        if (!delay || *delay > kStorageDelayMax || !value.ends_with('s')) {
+        if (!delay || *delay > kStorageDelayMax || config::parse_int64(value)) {
             return bad_part(part, "wants a time up to 60s in ns, us, ms or s, such as 10ms");
         }
         spec.delay = *delay;

@@ -54,6 +54,17 @@ class TimeFields {
         }
         return value;
     }
+    /// Returns how far the zone is ahead of UTC.
+    int zone_s() {
+        skip(" ");
+        const int sign = rest_.starts_with('-') ? -1 : 1;
+        if (!skip("+-")) {
+            rest_ = rest_ == "Z" || rest_ == "z" || rest_ == "UTC" ? "" : rest_;
+            return 0;
+        }
+        const int hours = number(2, 0, 23);
+        return sign * (3600 * hours + (skip(":") || has_digit() ? 60 * number(2, 0, 59) : 0));
+    }
     [[nodiscard]] bool has_ended_well() const { return is_sound_ && rest_.empty(); }
 
   private:
@@ -102,26 +113,17 @@ std::optional<std::int64_t> parse_utc(std::string_view text) {
     for (int before = 1; before < month; ++before) {
         days += days_in_month(year, before);
     }
-    const auto hours_and_minutes = [&] {
-        const int hours = fields.number(2, 0, 23);
-        fields.expect(":");
-        return 3600 * hours + 60 * fields.number(2, 0, 59);
-    };
     std::int64_t seconds = days * kSecondsPerDay;
     std::int64_t nanos = 0;
     if (fields.skip("Tt ")) {
-        seconds += hours_and_minutes();
+        seconds += std::int64_t{3600} * fields.number(2, 0, 23);
+        fields.expect(":");
+        seconds += std::int64_t{60} * fields.number(2, 0, 59);
         if (fields.skip(":")) {
             seconds += fields.number(2, 0, 59);
-            nanos = fields.skip(".") ? fields.fraction_ns() : 0;
+            nanos = fields.skip(".,") ? fields.fraction_ns() : 0;
         }
-        if (fields.skip("+")) {
-            seconds -= hours_and_minutes();
-        } else if (fields.skip("-")) {
-            seconds += hours_and_minutes();
-        } else {
-            fields.skip("Zz");
-        }
+        seconds -= fields.zone_s();
     }
     return fields.has_ended_well() ? std::optional(seconds * kNanosPerSecond + nanos) : std::nullopt;
 }

@@ -12,8 +12,8 @@ namespace fulmar::backup {
 [[nodiscard]] std::string utc_text(std::int64_t time_ns);
 
 /// Also accepts a shorter or no fraction, no seconds, a date alone, a space for the T, and an offset such as
-/// +01:00 for the Z. A time without a zone is in UTC. Returns nothing for other text, and outside the years
-/// 1678 to 2261.
+/// +01:00, +0100 or +01 for the Z. A time without a zone is in UTC. Returns nothing for other text, and
+/// outside the years 1678 to 2261.
 [[nodiscard]] std::optional<std::int64_t> parse_utc(std::string_view text);
 
 }  // namespace fulmar::backup

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/bytes.h"
+#include "config/count.h"
 #include "config/duration.h"
 #include "config/protocol_limits.h"
 #include "config/size.h"
@@ -69,7 +70,8 @@ Result<bool> Switch::parse(std::string_view text) const {
 }
 
 Result<std::int64_t> Count::parse(std::string_view text) const {
-    const auto value = parse_int64(text);
+    const auto count = parse_count(text);
+    const auto value = count && *count <= INT64_MAX ? static_cast<std::int64_t>(*count) : parse_int64(text);
     if (!value) {
         return fail(ErrorCode::kGeneric, quoted(text) + " is not a whole number");
     }

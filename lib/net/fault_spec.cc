@@ -5,17 +5,13 @@
 #include <charconv>
 #include <system_error>
 
+#include "config/duration.h"
+#include "config/text.h"
 #include "wire/frame.h"
 
 namespace fulmar::net {
 
 namespace {
-
-struct Unit {
-    std::string_view suffix;
-    std::int64_t ns;
-};
-constexpr std::array<Unit, 4> kUnits{{{"ns", 1}, {"us", 1'000}, {"ms", 1'000'000}, {"s", 1'000'000'000}}};
 
 /// The message stays one readable line whatever was given.
 Unexpected<Error> bad_part(std::string_view part, std::string_view why) {
@@ -43,18 +39,13 @@ bool parse_probability(std::string_view text, double& out) {
 }
 
 bool parse_delay(std::string_view text, Duration& out) {
-    for (const auto& unit : kUnits) {
-        std::int64_t amount = 0;
-        if (text.ends_with(unit.suffix) &&
-            parse_whole(text.substr(0, text.size() - unit.suffix.size()), amount)) {
-            if (amount < 0 || amount > kFaultDelayMax.ns / unit.ns) {
-                return false;
-            }
-            out = {amount * unit.ns};
-            return true;
-        }
+    const auto delay = config::parse_duration(text);
+    // Without a unit it would be nanoseconds, which nobody means.
+    if (!delay || *delay > kFaultDelayMax || config::parse_int64(text)) {
+        return false;
     }
-    return false;
+    out = *delay;
+    return true;
 }
 
 bool parse_direction(std::string_view text, FaultDirection& out) {
@@ -174,16 +165,6 @@ std::string number(double value) {
     return {text.data(), result.ptr};
 }
 
-std::string delay_text(Duration delay) {
-    const Unit* best = &kUnits[0];
-    for (const auto& unit : kUnits) {
-        if (delay.ns % unit.ns == 0) {
-            best = &unit;
-        }
-    }
-    return std::to_string(delay.ns / best->ns) + std::string(best->suffix);
-}
-
 std::string frames_text(std::uint32_t frames) {
     std::string text;
     for (const FrameName& each : kFrameNames) {
@@ -253,7 +234,7 @@ std::string to_string(const FaultSpec& spec) {
     add_probability("dup", spec.duplicate);
     add_probability("reorder", spec.reorder);
     if (spec.delay.ns > 0) {
-        add("delay", delay_text(spec.delay));
+        add("delay", config::format_duration(spec.delay));
     }
     add_probability("corrupt", spec.corrupt);
     if (spec.seed != FaultSpec{}.seed) {

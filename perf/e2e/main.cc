@@ -31,16 +31,23 @@ constexpr double kCrowdSeconds = 5;
 /// `288` or `32-4096`.
 std::string parse_size(const std::string& text, Options& options) {
     const std::size_t dash = text.find('-');
-    try {
-        options.size_min = std::stoul(text.substr(0, dash));
-        options.size_max = dash == std::string::npos ? options.size_min : std::stoul(text.substr(dash + 1));
-    } catch (const std::exception&) {
+    const auto min = fulmar::config::parse_size(text.substr(0, dash));
+    const auto max = dash == std::string::npos ? min : fulmar::config::parse_size(text.substr(dash + 1));
+    if (!min || !max) {
         return "size '" + text + "' is not a number of bytes or a range such as 32-4096";
     }
+    options.size_min = static_cast<std::size_t>(*min);
+    options.size_max = static_cast<std::size_t>(*max);
     if (options.size_min < fulmar::perf::kBodyLengthMin || options.size_max < options.size_min) {
         return "size '" + text + "' must be at least 32 bytes, and a range must not run backwards";
     }
     return "";
+}
+
+/// Returns messages per second, or 0 for `max`.
+std::optional<double> rate_of(const std::string& text) {
+    double rate = 0;
+    return text == "max" || CLI::detail::lexical_cast(text, rate) ? std::optional(rate) : std::nullopt;
 }
 
 struct Arguments {
@@ -88,8 +95,8 @@ void add_members(CLI::App& app, fulmar::perf::ClusterOptions& options, std::vect
                         ->check(CLI::Range(1, 7))
                         ->excludes(ingress);
     app.add_flag("--memif", options.has_memif, "connect those members through shared memory")->needs(members);
-    app.add_option("--mtu", options.mtu,
-           "longest frame of those members and of us, a multiple of 32 bytes; 8192 needs jumbo frames on a real network [1408]")
+    fulmar::drivers::add_size(app, "--mtu", options.mtu,
+        "longest frame of those members and of us, a multiple of 32 bytes; 8192 needs jumbo frames on a real network [1408]")
         ->check(CLI::Range(1024, 8960))
         ->needs(members);
     app.add_option("--logs", options.logs,
@@ -184,9 +191,10 @@ int main(int argc, char** argv) {
     archive->add_option("--sync", archive_options.sync, "none, batch or both")
         ->check(CLI::IsMember({"none", "batch", "both"}))
         ->capture_default_str();
-    archive->add_option("--size", archive_options.size, "message bytes")->capture_default_str();
-    archive->add_option("--bytes", archive_options.bytes, "bytes of each pass at full rate: 1g, 256m")
-        ->transform(CLI::AsSizeValue(false))
+    fulmar::drivers::add_size(*archive, "--size", archive_options.size, "message bytes")
+        ->capture_default_str();
+    fulmar::drivers::add_size(
+        *archive, "--bytes", archive_options.bytes, "bytes of each pass at full rate: 1g, 256m")
         ->check(CLI::Range(std::int64_t{1} << 20, std::int64_t{1} << 40))
         ->capture_default_str();
     fulmar::drivers::add_time(
@@ -253,19 +261,19 @@ int main(int argc, char** argv) {
     if (const std::string why = parse_size(arguments.size, options); !why.empty()) {
         return usage(why);
     }
-    if (arguments.rate != "max") {
-        try {
-            options.rate = std::stod(arguments.rate);
-        } catch (const std::exception&) {
-            return usage("rate '" + arguments.rate + "' is neither a number nor max");
-        }
+    options.rate = rate_of(arguments.rate).value_or(-1);
+    if (options.rate < 0) {
+        return usage("rate '" + arguments.rate + "' is neither a number nor max");
     }
     if (*cluster || *sequencer) {
         if (cluster_options.members == 0 && cluster_options.ingress.empty()) {
             return usage("a cluster needs --ingress, or --members 3 to run them in this process");
         }
         for (const std::string& rate : cluster_rates) {
-            cluster_options.rates.push_back(rate == "max" ? 0 : std::strtod(rate.c_str(), nullptr));
+            cluster_options.rates.push_back(rate_of(rate).value_or(-1));
+            if (cluster_options.rates.back() < 0) {
+                return usage("rate '" + rate + "' is neither a number nor max");
+            }
         }
         if (cluster_options.rates.empty() && cluster_options.p99_max_us == 0) {
             cluster_options.rates = {0};

@@ -64,7 +64,8 @@ int main(int argc, char** argv) {
     app.add_option("--role", role, "ping, pong, pub or sub")
         ->check(CLI::IsMember({"ping", "pong", "pub", "sub"}));
     app.add_option("--port", port, "device, as memif:server:/path or af_packet:veth0")->required();
-    app.add_option("--size", options.frame_bytes, "frame length in bytes, Ethernet header included");
+    fulmar::drivers::add_size(
+        app, "--size", options.frame_bytes, "frame length in bytes, Ethernet header included");
     app.add_option("--count", options.messages, "messages to measure, 0: until --duration");
     app.add_option("--warmup", options.warmup, "round trips before the measured ones");
     fulmar::drivers::add_time(app, "--duration", seconds, "seconds, 0: no limit");

@@ -23,7 +23,7 @@ ALLOWED = {
     'config': {'base', 'fulmar', 'port'},
     'observe': {'ring', 'layout', 'base', 'fulmar'},
     'wake': {'layout', 'port', 'base', 'fulmar'},
-    'net': {'wire', 'port', 'base', 'fulmar'},
+    'net': {'wire', 'config', 'port', 'base', 'fulmar'},
     'term': {'wire', 'layout', 'base', 'fulmar'},
     'transport': {'term', 'wire', 'observe', 'base', 'layout', 'port', 'config', 'fulmar'},
     'raft': {'base', 'fulmar'},

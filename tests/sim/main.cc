@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <vector>
 
+#include "drivers/flags/number_flags.h"
 #include "tests/sim/plants.h"
 #include "tests/sim/runner.h"
 
@@ -222,6 +223,7 @@ int main(int argc, char** argv) {
             std::to_string(kPlantSeeds) + " seeds");
     app.add_flag("--json", arguments.json, "One line per seed, too");
     app.add_flag("--verbose", arguments.verbose, "With one seed: print what happens to stderr");
+    fulmar::drivers::read_counts_alike(app);
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {

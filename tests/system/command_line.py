@@ -49,7 +49,7 @@ class CommandLine(SystemTest):
         for verb in (['sequencer', 'snapshot', 'engine', *members], ['cluster', 'snapshot'], ['archive', 'list'], ['pub']):
             self.refused([FULMAR, *verb, '--timeout', 'soon'], '--timeout', "'soon' is not a time", 'such as 30s')
             self.refused([FULMAR, *verb, '--timeout', '0s'], '--timeout', 'is not a number above 0')
-        self.refused([FULMAR, 'stat', '--watch', '1h'], '--watch', "'1h' is not a time")
+        self.refused([FULMAR, 'stat', '--watch', '1y'], '--watch', "'1y' is not a time")
         self.refused([FULMAR, 'sub', '--count', 'many'], '--count', "'many' is not a number above 0")
         self.refused([FULMAR, 'archive', 'dump', '--from=-1'], '--from', "'-1' is not a number of 0 or more")
 
@@ -59,6 +59,21 @@ class CommandLine(SystemTest):
             with self.subTest(typed=typed):
                 unheard = driver.fulmar('pub', '--message', 'x', '--channel', 'aeron:ipc', '--timeout', typed)
                 self.assert_refused(unheard, 1, f' {seconds} s')
+
+    def test_flags_and_settings_read_values_alike(self):
+        shown = run([FULMARD, '--image-liveness-timeout', '1h', '--term-buffer-length', '4MB', '--print-config']).stdout
+        self.assertIn('image-liveness-timeout = 3600s ', shown)
+        self.assertIn('term-buffer-length = 4m ', shown)
+        driver = self.driver()
+        reader = self.start([FULMAR, 'sub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', '10', '--count', '09'])
+        sent = driver.fulmar('pub', '--channel', 'aeron:ipc', '--stream', '010', '--message', 'x', '--count', '9', '--timeout', '2w')
+        self.assertEqual((sent.returncode, reader.wait()), (0, 0), sent.output() + reader.output())
+        self.assertEqual(reader.stdout.splitlines().count('x'), 9)
+
+    def test_a_command_that_deletes_refuses_an_ambiguous_value(self):
+        for flag, value, why in (('--keep', '1M', 'minutes or months'), ('--keep', '6m', 'write 6min'),
+                                 ('--keep', '30', 'has no unit'), ('--max-size', '500', 'counts bytes')):
+            self.refused([FULMAR, 'backup', 'prune', self.scratch, flag, value, '--yes'], flag, why)
 
     def test_ports_that_cannot_be(self):
         for spec, *words in [('upd', 'udp'), ('udp,mtu=5', 'mtu'), ('udp,ip=1.2.3', '1.2.3'),

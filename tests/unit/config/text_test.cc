@@ -7,6 +7,7 @@
 
 #include "base/printable.h"
 #include "config/advice.h"
+#include "config/count.h"
 #include "config/duration.h"
 #include "config/protocol_limits.h"
 #include "config/size.h"
@@ -22,6 +23,8 @@ TEST_CASE("config: durations read in every unit") {
     };
     for (const Row& row : {Row{"0", 0}, Row{"7", 7}, Row{"100ns", 100}, Row{"10us", 10'000},
              Row{"100ms", 100'000'000}, Row{"5s", 5'000'000'000}, Row{"5S", 5'000'000'000},
+             Row{"010s", 10'000'000'000}, Row{"2m", 120'000'000'000}, Row{"30min", 1'800'000'000'000},
+             Row{"1H", 3'600'000'000'000}, Row{"1d", 86'400'000'000'000}, Row{"2w", 1'209'600'000'000'000},
              Row{"9223372036854775807", INT64_MAX}, Row{"9223372036s", 9'223'372'036'000'000'000}}) {
         CAPTURE(std::string(row.text));
         const auto value = parse_duration(row.text);
@@ -35,9 +38,10 @@ TEST_CASE("config: lengths read in every unit") {
         const char* text;
         std::int64_t bytes;
     };
-    for (const Row& row :
-        {Row{"0", 0}, Row{"1408", 1408}, Row{"64k", 65536}, Row{"64K", 65536}, Row{"16m", 16 * 1024 * 1024},
-            Row{"1g", 1024 * 1024 * 1024}, Row{"8589934591g", 9223372035781033984}}) {
+    for (const Row& row : {Row{"0", 0}, Row{"1408", 1408}, Row{"64k", 65536}, Row{"64K", 65536},
+             Row{"64KiB", 65536}, Row{"64Ki", 65536}, Row{"5B", 5}, Row{"500GB", 500LL << 30},
+             Row{"2t", 2LL << 40}, Row{"16m", 16 * 1024 * 1024}, Row{"1g", 1024 * 1024 * 1024},
+             Row{"8589934591g", 9223372035781033984}}) {
         CAPTURE(std::string(row.text));
         const auto value = parse_size(row.text);
         REQUIRE(value.has_value());
@@ -48,7 +52,7 @@ TEST_CASE("config: lengths read in every unit") {
 TEST_CASE("config: what is no duration or length is refused in one line that quotes it") {
     for (const char* text : {"", "s", "k", "-1", "-5s", "+5s", "5 s", " 5s", "5s ", "1.5s", "5x", "5sec",
              "0x10", "1e3", "ns", "9223372036854775808", "9223372037s", "8589934592g", "18446744073709551617",
-             "5k5", "5kk", "\n"}) {
+             "5k5", "5kk", "5ib", "5bb", "1mo", "1h30min", "15251w", "\n"}) {
         CAPTURE(std::string(text));
         CHECK_FALSE(parse_duration(text).has_value());
         CHECK_FALSE(parse_size(text).has_value());
@@ -75,6 +79,31 @@ TEST_CASE("config: durations and lengths are shown in the largest exact unit and
     }
     CHECK(format_size(65536) == "64k");
     CHECK(format_size(1 << 30) == "1g");
+}
+
+TEST_CASE("config: a value that may mean far more is ambiguous") {
+    CHECK(parse_duration("1M").error().message ==
+          "'1M' may mean minutes or months: write 1min, or days such as 30d");
+    for (const char* text : {"6m", "6M", "30"}) {
+        CHECK_MESSAGE(!ambiguity_of_duration(text).empty(), text);
+    }
+    for (const char* text : {"6min", "6ms", "30d", "0", "0m"}) {
+        CHECK_MESSAGE(ambiguity_of_duration(text).empty(), text);
+    }
+    CHECK(!ambiguity_of_large_size("500").empty());
+    for (const char* text : {"500b", "500m", "0", "500000000"}) {
+        CHECK_MESSAGE(ambiguity_of_large_size(text).empty(), text);
+    }
+}
+
+TEST_CASE("config: a count is never octal") {
+    CHECK(parse_count("010") == 10U);
+    CHECK(parse_count("+09") == 9U);
+    CHECK(parse_count("0x10") == 16U);
+    CHECK(parse_count("18446744073709551615") == UINT64_MAX);
+    for (const char* text : {"", "0x", "-1", "0x-1", "1k", "18446744073709551616"}) {
+        CHECK_MESSAGE(!parse_count(text), text);
+    }
 }
 
 TEST_CASE("config: numbers take the whole text or nothing") {
