@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <ctime>
+#include <iomanip>
+#include <sstream>
 
 namespace fulmar::drivers {
 namespace {
@@ -24,6 +27,27 @@ bool is_keyword(std::string_view text, std::string_view lower_case) {
         [](char one, char other) { return std::tolower(static_cast<unsigned char>(one)) == other; });
 }
 
+/// Returns the path of a target such as `/metrics?a` or `http://host/metrics`.
+std::string_view path_of(std::string_view target) {
+    target = take_until(target, '?');
+    const std::size_t scheme = target.find("://");
+    if (target.starts_with('/') || scheme == std::string_view::npos) {
+        return target;
+    }
+    const std::size_t path = target.find('/', scheme + 3);
+    return path == std::string_view::npos ? "/" : target.substr(path);
+}
+
+/// A program's locale must not change the names of days and months.
+std::string http_date() {
+    const std::time_t now = std::time(nullptr);
+    std::tm utc{};
+    std::ostringstream text;
+    text.imbue(std::locale::classic());
+    text << std::put_time(::gmtime_r(&now, &utc), "%a, %d %b %Y %H:%M:%S GMT");
+    return text.str();
+}
+
 std::string_view reason_phrase(int status) {
     switch (status) {
         case 200: return "OK";
@@ -44,27 +68,40 @@ bool has_whole_head(std::string_view text) {
     return text.find("\n\r\n") != std::string_view::npos || text.find("\n\n") != std::string_view::npos;
 }
 
-std::optional<HttpRequest> parse_request(std::string_view text) {
+Result<HttpRequest> parse_request(std::string_view text) {
     std::string_view line = take_until(text, '\n');
+    if (without_blanks(line).empty()) {
+        line = take_until(text, '\n');
+    }
     HttpRequest request;
     request.method = take_until(line, ' ');
-    std::string_view target = take_until(line, ' ');
-    request.path = take_until(target, '?');
+    request.path = path_of(take_until(line, ' '));
     if (request.path.empty() || !line.starts_with("HTTP/1.")) {
-        return std::nullopt;
+        return fail(ErrorCode::kGeneric, "This is not an HTTP/1 request.");
     }
-    while (!(line = without_blanks(take_until(text, '\n'))).empty()) {
-        if (is_keyword(take_until(line, ':'), "authorization")) {
+    const bool needs_host = !line.starts_with("HTTP/1.0");
+    int hosts = 0;
+    while (!without_blanks(line = take_until(text, '\n')).empty()) {
+        const bool has_colon = line.find(':') != std::string_view::npos;
+        const std::string_view name = take_until(line, ':');
+        if (!has_colon || name.empty() || name.find_first_of(" \t\r") != std::string_view::npos) {
+            return fail(ErrorCode::kGeneric, "A header is malformed: write `Name: value` on one line.");
+        }
+        hosts += is_keyword(name, "host") ? 1 : 0;
+        if (is_keyword(name, "authorization")) {
             line = without_blanks(line);
             request.token = is_keyword(take_until(line, ' '), "bearer") ? without_blanks(line) : "";
         }
+    }
+    if (hosts > 1 || (hosts == 0 && needs_host)) {
+        return fail(ErrorCode::kGeneric, "HTTP/1.1 needs exactly one Host header.");
     }
     return request;
 }
 
 std::string http_answer(const StatusPage& page, bool has_body) {
     std::string text = "HTTP/1.1 " + std::to_string(page.status) + " " +
-                       std::string(reason_phrase(page.status)) +
+                       std::string(reason_phrase(page.status)) + "\r\nDate: " + http_date() +
                        "\r\nConnection: close\r\nContent-Type: " + page.type +
                        "\r\nContent-Length: " + std::to_string(page.text.size()) + "\r\n";
     text += page.status == 401   ? "WWW-Authenticate: Bearer\r\n"

@@ -1,10 +1,11 @@
 /// Reads the head of an HTTP/1 request, and writes an answer after which the connection closes.
-/// threads: pure functions.  source: RFC 9112.
+/// threads: any.  source: RFC 9110 and 9112.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
+
+#include "fulmar/result.h"
 
 namespace fulmar::drivers {
 
@@ -23,8 +24,8 @@ struct HttpRequest {
 
 /// Returns whether the text contains the empty line that ends the head of a request.
 [[nodiscard]] bool has_whole_head(std::string_view text);
-/// Returns nothing if the text does not begin with a request line.
-[[nodiscard]] std::optional<HttpRequest> parse_request(std::string_view text);
+/// errors: kGeneric, with a sentence for the client.
+[[nodiscard]] Result<HttpRequest> parse_request(std::string_view text);
 /// The answer to a HEAD request has no body.
 [[nodiscard]] std::string http_answer(const StatusPage& page, bool has_body = true);
 

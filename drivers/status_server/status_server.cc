@@ -63,7 +63,7 @@ class StatusServer::Core {
     std::optional<std::string> on_request(Connections::Id connection, std::string_view text) {
         const auto request = parse_request(text);
         if (!request) {
-            return http_answer({.status = 400, .text = "This is not an HTTP/1 request.\n"});
+            return http_answer({.status = 400, .text = request.error().message + "\n"});
         }
         const auto page = page_for(connection, *request);
         return page ? std::optional(http_answer(*page, request->method != "HEAD")) : std::nullopt;
