@@ -45,8 +45,8 @@ bool steers_display(std::uint32_t code) {
            (code >= 0x2066 && code <= 0x2069);
 }
 
-bool looks_like_formula(std::string_view text) {
-    text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
+bool looks_like_formula(std::string_view text, std::string_view ignored = " ") {
+    text.remove_prefix(std::min(text.find_first_not_of(ignored), text.size()));
     // Some spreadsheets also accept the full-width forms of the four signs.
     constexpr std::array<std::string_view, 8> kSigns{
         "=", "+", "-", "@", "\uff1d", "\uff0b", "\uff0d", "\uff20"};
@@ -104,10 +104,12 @@ void append_csv_text(std::string_view bytes, std::string& out) {
         return;
     }
     out += looks_like_formula(bytes) || bytes.front() == '\'' ? "\"'" : "\"";
-    for (std::size_t quote = bytes.find('"'); quote != std::string_view::npos; quote = bytes.find('"')) {
-        append_escaped(bytes.substr(0, quote), out);
-        out += "\"\"";
-        bytes.remove_prefix(quote + 1);
+    for (std::size_t at = 0; (at = bytes.find_first_of("\";")) != std::string_view::npos;) {
+        append_escaped(bytes.substr(0, at), out);
+        const bool is_quote = bytes[at] == '"';
+        bytes.remove_prefix(at + 1);
+        // A spreadsheet that splits at semicolons begins a cell after each one, whatever our quotes say.
+        out += is_quote ? "\"\"" : looks_like_formula(bytes, " \"") ? "\\x3b" : ";";
     }
     append_escaped(bytes, out);
     out += '"';

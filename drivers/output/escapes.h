@@ -18,7 +18,8 @@ void append_escaped(std::string_view bytes, std::string& out);
 void append_json_string(std::string_view bytes, std::string& out);
 
 /// A CSV field of escaped text, in quotes unless it is empty. Text that a spreadsheet would take for a
-/// formula gets an apostrophe in front, and so does text that begins with one.
+/// formula gets an apostrophe in front, and so does text that begins with one. A semicolon before a formula
+/// is escaped.
 void append_csv_text(std::string_view bytes, std::string& out);
 
 }  // namespace fulmar::drivers

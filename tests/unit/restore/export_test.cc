@@ -170,6 +170,7 @@ TEST_CASE("text that a spreadsheet or a terminal would obey stays text") {
         CHECK(escaped(drivers::append_csv_text, formula) == "\"'" + formula + "\"");
     }
     CHECK(escaped(drivers::append_csv_text, "\t=1") == R"("\x09=1")");
+    CHECK(escaped(drivers::append_csv_text, R"(a;=1;b; "@c;)") == R"("a\x3b=1;b\x3b ""@c;")");
     CHECK(escaped(drivers::append_csv_text, "1=1") == "\"1=1\"");
     CHECK(escaped(drivers::append_escaped, "\u00e4\x1b\xc2\x9b\xe2\x80\xa8\xc0\xaf") ==
           "\u00e4"
