@@ -9,6 +9,7 @@
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/member_log.h"
+#include "apps/fulmar/order_notes.h"
 #include "apps/fulmar/recording_file.h"
 #include "archive/segment.h"
 #include "base/printable.h"
@@ -19,6 +20,7 @@
 #include "cluster/seat.h"
 #include "drivers/flags/number_flags.h"
 #include "fulmar/sbe/dispatch.h"
+#include "sequencer/order/schema.h"
 
 namespace fulmar::cli {
 
@@ -55,6 +57,14 @@ class LogText {
         bool goes_on = true;
         if (sbe::dispatch<cluster::HistoryMessages>(bytes, [&](const auto& entry) {
                 goes_on = on_history(position, entry);
+            }).fault == sbe::Fault::kNone) {
+            return goes_on;
+        }
+        if (const std::string note = note_of_entry(bytes); !note.empty()) {
+            return say(position, "note", note);
+        }
+        if (sbe::dispatch<sequencer::LogEvents>(bytes, [&](const auto& event) {
+                goes_on = on_order(position, event, bytes.size());
             }).fault == sbe::Fault::kNone) {
             return goes_on;
         }
@@ -116,6 +126,14 @@ class LogText {
     }
     bool on_history(std::int64_t position, const sbe::Decoder<cluster::LevelRises>& rise) {
         return say(position, "level", fmt::format("rises to {}", rise.get<"level">()));
+    }
+
+    /// `fulmar sequencer log` shows what these events hold.
+    template <class M>
+    bool on_order(std::int64_t position, const sbe::Decoder<M>& event, std::size_t length) {
+        return !options_.shows_commands ||
+               say(position, "order",
+                   fmt::format("{} at index {}, {} B", M::kName, event.template get<"index">(), length));
     }
 
     template <class M>
@@ -198,7 +216,8 @@ Run add_cluster_log(CLI::App& cluster) {
     add_member_directory(*verb, options->dir, options->json);
     verb->add_option("--from", options->from, "begin at this position")->check(drivers::non_negative());
     verb->add_option("--count", options->count, "lines to print; 0: all of them")->capture_default_str();
-    verb->add_flag("--commands", options->shows_commands, "also print clients' messages");
+    verb->add_flag(
+        "--commands", options->shows_commands, "also print clients' messages and a sequencer's events");
     return [options] {
         const Status done = read_log(*options);
         return done ? kExitPass : report("cluster log", done.error());

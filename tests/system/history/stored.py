@@ -41,6 +41,12 @@ class StoredHistory(HistoryTest):
         del known['facts']
         self.assertEqual(self.messages(self.stored), known)
 
+    def test_the_members_log_has_no_unknown_entry(self):
+        self.unpack('history')
+        for flags in ([], ['--commands']):
+            kinds = {line.split()[1] for line in self.tool('cluster', 'log', f'{self.stored}/node0', *flags).splitlines()}
+            self.assertEqual(kinds & {'unknown', 'other', 'note', 'order'}, {'note', 'order'} if flags else {'note'})
+
     def test_a_member_and_replicas_go_on_from_there(self):
         facts, = self.unpack('history')['facts']
         self.start_from('node0')
