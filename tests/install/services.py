@@ -1,4 +1,5 @@
 """Programs as services of systemd: each says when it is ready, that it is alive, and that it ends."""
+import configparser
 import ctypes
 import glob
 import os
@@ -87,6 +88,15 @@ class Services(SystemTest):
             file.write(f'id = 0\ndir = "{self.scratch}/node"\ndriver-dir = "{self.dir}"\n'
                        f'[members]\n0 = "127.0.0.1:{udp_ports(4)}"\n')
         self.follow([os.environ['FULMAR_NODE'], '--config', f'{self.scratch}/node.toml'])
+
+    def test_units_wait_for_disks_and_never_give_up(self):
+        for name in ('fulmard', 'fulmar-archive', 'fulmar-node', 'fulmar-backup'):
+            unit = configparser.ConfigParser(interpolation=None)
+            unit.read(f'{UNITS}/{name}@.service')
+            with self.subTest(name):
+                self.assertEqual(unit['Unit'].get('StartLimitIntervalSec'), '0')
+                self.assertGreaterEqual(unit['Service'].getfloat('RestartSec', 0.1), 1)
+                self.assertEqual('remote-fs.target' in unit['Unit']['After'], 'StateDirectory' in unit['Service'])
 
     @unittest.skipUnless(shutil.which('systemd-analyze'), 'systemd-analyze is missing')
     def test_units(self):
