@@ -102,6 +102,7 @@ class Part:
             if broken == 'the sequence is written rightly':
                 raise Failed(f'the sequence for {plant} does not reach its goal')
             self.report.append(f'the planted bug {plant} breaks "{broken}"')
+        self.report += run(self.beside_code(text, configurations.SEQUENCE_SOURCES, '-O0'))
 
     def search(self, search):
         self.report.append(search.describe())
@@ -136,18 +137,25 @@ class Part:
             raise Failed(f"Rumur's verifier does not agree with {states} states:\n{output[-3000:]}")
         self.report.append("Rumur's verifier counts the same")
 
-    def lockstep(self):
-        text = translate.model_text(configurations.LOCKSTEP, configurations.LOCKSTEP_CONSTANTS)
-        folder = self.built('model.h', [text], lambda path: path.write_text(translate.struct(text, 'int'), 'utf-8')).parent
-        sources = [source for pattern in configurations.LOCKSTEP_SOURCES for source in sorted(ROOT.glob(pattern))]
+    def beside_code(self, text, patterns, optimization):
+        """Returns a program of the model and these sources. They may override the model's procedure `mirror`."""
+        def build(header):
+            header.write_text(translate.struct(text, 'int').replace('\nvoid mirror(', '\nvirtual void mirror('), 'utf-8')
+        folder = self.built('model.h', [text], build).parent
+        sources = [source for pattern in patterns for source in sorted(ROOT.glob(pattern))]
         (folder / 'unit.cc').write_text(''.join(f'#include "{source}"\n' for source in sources), encoding='utf-8')
         cache = ['ccache'] if shutil.which('ccache') else []
-        run(*cache, *COMPILE, '-O1', '-DFULMAR_PLANT', '-fno-access-control', '-I', ROOT / 'lib', '-I', ROOT, '-I', folder,
+        run(*cache, *COMPILE, optimization, '-DFULMAR_PLANT', '-fno-access-control', '-I', ROOT / 'lib', '-I', ROOT, '-I', folder,
             '-c', '-o', folder / 'unit.o', folder / 'unit.cc')
         run('g++', '-o', folder / 'lockstep', folder / 'unit.o')
-        self.report += run(folder / 'lockstep', 'plants')
+        return folder / 'lockstep'
+
+    def lockstep(self):
+        text = translate.model_text(configurations.LOCKSTEP, configurations.LOCKSTEP_CONSTANTS)
+        program = self.beside_code(text, configurations.LOCKSTEP_SOURCES, '-O1')
+        self.report += run(program, 'plants')
         seeds = self.options.seeds or configurations.LOCKSTEP_SEEDS[self.options.size]
-        self.report += run(folder / 'lockstep', self.options.seed, seeds)
+        self.report += run(program, self.options.seed, seeds)
 
     def induction(self):
         self.report += run(PYTHON_WITH_Z3, '-B', translate.HERE / 'raft_proof.py')

@@ -162,6 +162,7 @@ SEARCHES = [
 
 SEQUENCES = ('raft/state.m', 'raft/post.m', 'raft/node.m', 'raft/owner.m', 'raft/sequences.m')
 SEQUENCE_CONSTANTS = {'MEMBERS': 6, 'TERMS': 4, 'ENTRIES': 4, 'CHANGES': 1, 'DISKS': 2, 'READS': 1, 'ROUNDS': 30, 'QUESTIONS': 4}
+SEQUENCE_SOURCES = ['lib/raft/*.cc', 'lib/base/assert.cc', 'tests/sim/plants.cc', 'tests/proof/lockstep/sequences.cc']
 
 LOCKSTEP = ('raft/state.m', 'raft/outbox.m', 'raft/node.m', 'raft/owner.m')
 LOCKSTEP_CONSTANTS = {'MEMBERS': 6, 'TERMS': 1000, 'ENTRIES': 10**6, 'CHANGES': 1000, 'DISKS': 10**6, 'READS': 10**4,

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 #include <map>
 #include <string>
 #include <variant>
@@ -23,6 +24,17 @@ struct Objection {
     throw Objection{std::string("the model's invariant breaks: ") + what};
 }
 inline void cover(const char* /*what*/) {}
+
+[[noreturn]] inline void differ(const char* field, std::int64_t real, std::int64_t modelled) {
+    throw Objection{std::string(field) + " is " + std::to_string(real) + " in the code and " +
+                    std::to_string(modelled) + " in the model"};
+}
+template <class Real, class Modelled>
+void same(const char* field, Real real, Modelled modelled) {
+    if (static_cast<std::int64_t>(real) != static_cast<std::int64_t>(modelled)) [[unlikely]] {
+        differ(field, static_cast<std::int64_t>(real), static_cast<std::int64_t>(modelled));
+    }
+}
 
 #include "model.h"
 

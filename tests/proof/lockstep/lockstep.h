@@ -168,16 +168,6 @@ class Lockstep : public sim::RaftWatcher {
             throw Objection{std::string("the model does not allow this step: ") + guard};
         }
     }
-    template <class Real, class Modelled>
-    static void same(const char* field, Real real, Modelled modelled) {
-        if (static_cast<std::int64_t>(real) != static_cast<std::int64_t>(modelled)) [[unlikely]] {
-            differ(field, static_cast<std::int64_t>(real), static_cast<std::int64_t>(modelled));
-        }
-    }
-    [[noreturn]] static void differ(const char* field, std::int64_t real, std::int64_t modelled) {
-        throw Objection{std::string(field) + " is " + std::to_string(real) + " in the code and " +
-                        std::to_string(modelled) + " in the model"};
-    }
 
     void count_input(const char* input, const Host& host) {
         ++inputs_;

@@ -438,6 +438,9 @@ begin
   n.role := IsCandidate;
   n.leader := NOBODY;
   send_request(n, is_transfer);
+  if plant = OwnVoteNotStored then
+    if add_vote(n, n.id) then become_leader(n); end;
+  end;
 end;
 
 procedure count_vote(var n: Node; j: Id);

@@ -2,11 +2,22 @@
 -- step whose guard is false, or whose message was never sent, is left out.
 
 type Delay: enum { OfState, OfRecording, OfSync, OfCut };
+type Input: enum { Started, Stored, Collected, Recorded, Stopped, Cut, Took, Resigned, Campaigned, Beat, WasAsked };
 
 var
   is_played: boolean;
   is_slow: array [Id] of array [Delay] of boolean;
   delayed: Message;
+  taken: Message;
+
+-- Member i has had this input. lockstep/sequences.cc gives it to a raft::Node too, and compares the two.
+procedure mirror(input: Input; i: Id); begin end;
+
+procedure start_cluster(count: Id; is_named: boolean);
+begin
+  found_cluster(count, is_named);
+  for i: Id do mirror(Started, i); end;
+end;
 
 -- The owner of member i does all that it can, and is not slow at.
 procedure settle(i: Id);
@@ -17,16 +28,16 @@ begin
       for j: Somebody do
         for kind: Kind do post[i][j][kind].waits := false; end;
       end;
-      on_state_durable(node[i], node[i].state);
+      on_state_durable(node[i], node[i].state); mirror(Stored, i);
     end;
-    collect(node[i], false);
+    collect(node[i], false); mirror(Collected, i);
     obey(node[i]);
     published := stream[node[i].source].length;
     if node[i].publishes & !is_slow[i][OfRecording] then
-      record_log(node[i], published, is_slow[i][OfSync] ? node[i].durable : published);
+      record_log(node[i], published, is_slow[i][OfSync] ? node[i].durable : published); mirror(Recorded, i);
     end;
-    if may_finish_stop(node[i]) then finish_stop(node[i]); end;
-    if may_finish_cut(node[i]) & !is_slow[i][OfCut] then on_truncated(node[i]); end;
+    if may_finish_stop(node[i]) then finish_stop(node[i]); mirror(Stopped, i); end;
+    if may_finish_cut(node[i]) & !is_slow[i][OfCut] then on_truncated(node[i]); mirror(Cut, i); end;
     assert leaders_have_what_is_committed() "each later leader has what is committed";
     assert commit_is_on_a_quorum() "what is committed is durable on a quorum";
   end;
@@ -36,7 +47,8 @@ procedure take(i: Id; m: Message);
 begin
   if m.kind = NoMessage | m.waits then return; end;
   check_leaving(m);
-  step(node[i], m, false, false);
+  taken := m;
+  step(node[i], m, false, false); mirror(Took, i);
   settle(i);
 end;
 
@@ -47,8 +59,8 @@ end;
 
 procedure campaign(i: Id; term: Term);
 begin
-  if node[i].role = IsLeader then step_down(node[i], NOBODY); end;
-  while node[i].state.term < term & may_time_out(node[i]) do ask_for_votes(node[i], true); end;
+  if node[i].role = IsLeader then step_down(node[i], NOBODY); mirror(Resigned, i); end;
+  while node[i].state.term < term & may_time_out(node[i]) do ask_for_votes(node[i], true); mirror(Campaigned, i); end;
   settle(i);
 end;
 
@@ -63,7 +75,7 @@ procedure join(follower: Id; leader: Id);
 begin
   -- The first heartbeat may only stop its log.
   for beat := 1 to 2 do
-    if node[leader].role = IsLeader then send_heartbeats(node[leader]); end;
+    if node[leader].role = IsLeader then send_heartbeats(node[leader]); mirror(Beat, leader); end;
     pass(Heartbeat, leader, follower);
   end;
   if !node[follower].is_matched then
@@ -74,7 +86,7 @@ end;
 
 procedure copy(follower: Id; length: Position);
 begin
-  if may_record(node[follower], length, length) then record_log(node[follower], length, length); end;
+  if may_record(node[follower], length, length) then record_log(node[follower], length, length); mirror(Recorded, follower); end;
   settle(follower);
 end;
 
@@ -104,14 +116,14 @@ end;
 
 procedure read_at(i: Id);
 begin
-  if node[i].role = IsLeader then ask_read(node[i]); end;
+  if node[i].role = IsLeader then ask_read(node[i]); mirror(WasAsked, i); end;
   settle(i);
 end;
 
 -- Member 1 leads term 1, and all voters have committed its first entry.
 procedure warm_up(count: Id);
 begin
-  found_cluster(count, true);
+  start_cluster(count, true);
   campaign(1, 1);
   for j := 2 to count do vote(j, 1); end;
   for j := 2 to count do follow(j, 1, 1); end;
@@ -144,6 +156,7 @@ begin
   is_played := true;
   durability := d;
   followers_commit := do_followers_commit;
+  start_cluster(3, true);
 end;
 
 startstate "start"
@@ -154,7 +167,7 @@ begin
   clear post;
   clear is_slow;
   clear delayed;
-  found_cluster(3, true);
+  clear taken;
 end;
 
 rule "a vote leaves before it is stored" plays(VoteNotPersisted) ==>
@@ -162,6 +175,18 @@ begin
   begin_with(AtQuorum, false);
   is_slow[2][OfState] := true;
   campaign(1, 1); vote(2, 1);
+end;
+
+rule "the only voter crashes before its own vote is stored" plays(OwnVoteNotStored) ==>
+begin
+  begin_with(AtQuorum, false);
+  start_cluster(1, true);
+  is_slow[1][OfState] := true;
+  is_slow[1][OfRecording] := true;
+  campaign(1, 1);
+  restart(node[1], node[1].kept, 0); mirror(Started, 1);
+  is_slow[1][OfState] := false;
+  campaign(1, 1);
 end;
 
 -- Figure 8 of the paper on Raft.
@@ -206,18 +231,18 @@ end;
 rule "a voter loses its disk before the log names it" plays(EarlyQuorum) ==>
 begin
   begin_with(AtQuorum, false);
-  found_cluster(3, false);
+  start_cluster(3, false);
   campaign(1, 1); vote(2, 1);
-  lose_disk(node[2]);
+  lose_disk(node[2]); mirror(Started, 2);
   campaign(3, 1); vote(2, 3);
 end;
 
 rule "a leader loses its disk and asks for the same term again" plays(VoteGrantedAgain) ==>
 begin
   begin_with(AtQuorum, false);
-  found_cluster(3, false);
+  start_cluster(3, false);
   campaign(1, 1); vote(2, 1); vote(3, 1);
-  lose_disk(node[1]);
+  lose_disk(node[1]); mirror(Started, 1);
   campaign(1, 1); vote(2, 1); vote(3, 1);
 end;
 
@@ -248,7 +273,7 @@ begin
   begin_with(AtQuorum, false);
   overtake_leader();
   delayed := post[2][1][Ack];
-  restart(node[2], node[2].kept, 2);
+  restart(node[2], node[2].kept, 2); mirror(Started, 2);
   join(2, 1);
   is_slow[1][OfRecording] := false;
   take(1, delayed);

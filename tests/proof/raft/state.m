@@ -28,7 +28,7 @@ type
   Plant: enum {
     NoPlant, VoteNotPersisted, CommitOfEarlierTerm, ApplyBeyondLog, LostTruncation, StaleRead, StaleLeaderTrusted, EarlyQuorum,
     TwoOfFiveCommit, TwoOfAllCommit, PledgedBeforeSync, TailNotRecorded, VoteBeforeTail, ReadBehindFollower,
-    VotesOutliveMembership, CutInOwnTerm, VoteGrantedAgain, QuorumTooSmall, LearnerCommits
+    VotesOutliveMembership, CutInOwnTerm, VoteGrantedAgain, QuorumTooSmall, LearnerCommits, OwnVoteNotStored
   };
 
   Log: record
