@@ -29,3 +29,5 @@ test('system history backup', system_python, args: files('backup.py'), env: syst
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
 test('system history stored', system_python, args: files('stored.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer], suite: 'system', timeout: 300, is_parallel: true)
+test('system history joining', system_python, args: files('joining.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe], suite: 'system', timeout: 300, is_parallel: true)

@@ -130,6 +130,24 @@ TEST_CASE("seats: members find each other after a restart by what they have stor
     CHECK(scene.leading().membership().voters() == 2);
 }
 
+TEST_CASE("seats: a member is apart as soon as a new membership gives other services a quorum") {
+    ChangingScene scene(4, 0);
+    for (int id = 0; id < 4; ++id) {
+        scene.shut_down(id);
+    }
+    for (int id = 0; id < 4; ++id) {
+        scene.options.services = id < 2 ? "these" : "those";
+        scene.start(id);
+    }
+    const int leader = scene.await_leader();
+    const int alike = leader ^ 1;
+    scene.run(milliseconds(1100));
+    REQUIRE_FALSE(scene.member(leader).is_apart());
+    scene.await([&] { return scene.ask(OperatorVerb::kRemove, alike).has_value(); });
+    scene.await([&] { return scene.member(leader).consensus().membership().voters() == 3; });
+    CHECK(scene.await([&] { return scene.member(leader).is_apart(); }) <= scene.turn_time * 2);
+}
+
 TEST_CASE("seats: a leader hands over before it is removed") {
     ChangingScene scene(3, 0);
     const int leader = scene.serving();
