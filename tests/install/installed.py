@@ -12,7 +12,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 USER = os.path.join(HERE, 'user')
 BUILD = os.environ['FULMAR_BUILD']
 # What the releases installed.
-RELEASES = [os.path.join(HERE, f'../golden/{name}/installed_headers.txt') for name in ('release', 'release-579fdcf')]
+RELEASES = [os.path.join(HERE, f'../golden/{name}/installed_headers.txt')
+            for name in ('release', 'release-579fdcf', 'release-f94f2fc1')]
 
 
 class Installed(SystemTest):

@@ -1,10 +1,10 @@
 # What users of the release have keeps working: directories, programs, a service, flags, settings and JSON keys. The samples
-# are in tests/golden/release and release-579fdcf.
+# are in tests/golden/release and release-COMMIT.
 release_samples = meson.project_source_root() / 'tests/golden/release'
 second_samples = meson.project_source_root() / 'tests/golden/release-579fdcf'
 release_programs_exe = executable('release_programs',
     release_samples / 'programs/archive.cc', release_samples / 'programs/cluster.cc', release_samples / 'programs/state.cc', release_samples / 'programs/streams.cc',
-    second_samples / 'programs/sequencer.cc',
+    second_samples / 'programs/sequencer.cc', '../golden/release-f94f2fc1/programs/versions.cc',
     dependencies: [unit_dep, archive_client_dep, cluster_client_dep, driver_runtime_dep, client_runtime_dep, sequencer_runtime_dep,
         sequencer_bench_dep])
 release_service = shared_module('release_service', release_samples / 'programs/service.cc', include_directories: lib_inc)
@@ -29,7 +29,7 @@ release_env = environment({
     # Members, drivers and archives at once, on a machine that may have other work.
     'FULMAR_TEST_SLOW': get_option('b_sanitize') == 'none' ? '3' : '10',
 })
-foreach name : ['names', 'programs', 'settings', 'stored', 'stored_sequencer']
+foreach name : ['names', 'programs', 'settings', 'stored', 'stored_sequencer', 'stored_versions']
     # The test of the names runs fulmar-perf, which spins.
     is_shared = has_namespaces and name != 'names'
     test('release ' + name.replace('_', ' '), isolated, args: files(name + '.py'), env: release_env,

@@ -43,14 +43,17 @@ class Programs(SystemTest):
         self.cases('archive', {'FULMAR_DIR': f'{self.dir}-archive', 'ARCHIVE_CHANNEL': channels[0],
                                'ARCHIVE_COPY': channels[1], 'FREE_PORT': str(udp_port())})
 
-    def test_sequencer(self):
+    def test_versions(self):
+        self.test_sequencer('versions')
+
+    def test_sequencer(self, file='sequencer'):
         members = f'0=127.0.0.1:{udp_ports(5)}'
         member = self.start([NODE, '--id', 0, '--dir', os.path.join(self.scratch, 'node'), '--driver-dir', self.dir,
                              '--members', members, '--sequencer.enabled', 'true', '--log-term-length', '1m',
                              '--segment-length', '1m'])
         member.await_line('leads in term')
-        self.cases('sequencer', {'FULMAR_DIR': self.dir, 'SEQUENCER_MEMBERS': members,
-                                 'SNAPSHOTS': os.path.join(self.scratch, 'snapshots')})
+        self.cases(file, {'FULMAR_DIR': self.dir, 'SEQUENCER_MEMBERS': members,
+                          'SNAPSHOTS': os.path.join(self.scratch, 'snapshots')})
 
     def test_cluster(self):
         for built, service in SERVICES.items():

@@ -96,6 +96,10 @@ class SecondSettings(Settings):
         self.write_secrets()
         self.assertNotIn('unused setting', self.start_archive('--config', self.file('fulmar-archive.toml')))
 
+    def test_the_keys_of_the_third_release(self):
+        self.golden = RELEASES['f94f2fc1']
+        self.test_every_key_of_a_member()
+
 
 if __name__ == '__main__':
     main()

@@ -107,5 +107,13 @@ class SecondCluster(StoredCluster):
     golden = RELEASES['579fdcf']
 
 
+class ThirdArchive(StoredArchive):
+    golden = RELEASES['f94f2fc1']
+
+
+class ThirdCluster(StoredCluster):
+    golden = RELEASES['f94f2fc1']
+
+
 if __name__ == '__main__':
     main()

@@ -116,5 +116,22 @@ class Watched:
         self.outputs.run('sequencer promote', 'counter', 'b', *at)
         self.outputs.run('sequencer halt', 'idle', *at)
         self.outputs.run('sequencer log', '--end', '--dir', driver, '--members', addresses)
+        self.outputs.run('sequencer switch', 'counter', '--to', 1, '--dry-run', '--dir', driver)
+        self.backup(at, driver)
+        for verb, *words in (('members',), ('demote', (leader + 1) % 3), ('promote', (leader + 1) % 3), ('suspend',), ('resume',)):
+            self.outputs.run(f'cluster {verb}', *words, '--timeout', 30, '--dir', driver)
         for process in [gateway, *replicas, *members]:
             process.stop()
+
+    def backup(self, at, driver):
+        saved = f'{self.scratch}/saved'
+        self.outputs.run('sequencer snapshot', 'counter', '--dir', driver)
+        self.outputs.run('backup run', saved, '--once', '--name', 'nightly', *at)
+        self.outputs.run('backup list', saved)
+        self.outputs.run('backup verify', saved, *at)
+        self.outputs.run('backup prune', saved, '--keep', '30d')
+        self.outputs.run('backup restore', saved, '--to', 'end', '--member', f'0={self.scratch}/restored')
+        for layer in ('cluster', 'sequencer'):
+            self.outputs.run(f'{layer} status', '--dir', driver)
+        self.outputs.run('backup retire', 'nightly', *at)
+        self.outputs.run('sequencer retire', 'idle', '--dir', driver)
