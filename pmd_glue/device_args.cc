@@ -8,7 +8,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <filesystem>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fstream>
 #include <linux/if_tun.h>
 #include <net/if.h>

@@ -1,6 +1,6 @@
 // The control calls of a running device, and what other threads read of their answers.
 #include <array>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <rte_ethdev.h>
 
 #include "base/statistic.h"

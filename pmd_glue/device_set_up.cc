@@ -1,6 +1,6 @@
 // From a device that nobody has configured to one that runs: when it is opened, and after a reset.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <rte_errno.h>
 #include <rte_ethdev.h>
 #include <rte_version.h>

@@ -2,7 +2,7 @@
 
 #include <atomic>
 #include <cstdlib>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <optional>
 #include <pthread.h>
 #include <rte_eal.h>

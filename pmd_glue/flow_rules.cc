@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <rte_byteorder.h>
 #include <rte_errno.h>
 #include <rte_flow.h>

@@ -4,7 +4,7 @@
 #include <cinttypes>
 #include <cstdio>
 #include <filesystem>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fstream>
 #include <sstream>
 #include <tuple>

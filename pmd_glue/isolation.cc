@@ -1,7 +1,7 @@
 #include "pmd_glue/isolation.h"
 
 #include <array>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <net/if.h>
 #include <rte_errno.h>
 #include <rte_flow.h>

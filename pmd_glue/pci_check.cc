@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fstream>
 #include <set>
 #include <sstream>

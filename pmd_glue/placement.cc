@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fstream>
 #include <hwloc.h>
 #include <memory>

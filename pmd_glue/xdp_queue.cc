@@ -3,7 +3,7 @@
 #include <cerrno>
 #include <chrono>
 #include <fcntl.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <linux/if_xdp.h>
 #include <net/if.h>
 #include <sys/mman.h>

@@ -1,6 +1,6 @@
 // fulmar archive truncate and purge: have a running archive delete what it recorded.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <dirent.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <system_error>
 

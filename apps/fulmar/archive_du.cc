@@ -1,5 +1,5 @@
 // fulmar archive du: what recordings take on disk.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 

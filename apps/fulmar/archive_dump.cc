@@ -1,6 +1,6 @@
 // fulmar archive dump: the frames of recordings.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>

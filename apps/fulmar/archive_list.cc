@@ -1,5 +1,5 @@
 // fulmar archive list: the recordings of a running archive.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 

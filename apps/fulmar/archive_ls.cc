@@ -1,5 +1,5 @@
 // fulmar archive ls and describe: the recordings of a catalog.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 

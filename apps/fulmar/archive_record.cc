@@ -1,5 +1,5 @@
 // fulmar archive record and stop: begin recordings, watch them, end them.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>

@@ -1,7 +1,7 @@
 // fulmar archive repair: mends damaged blocks of a recording from another copy of it, and makes segments that
 // are gone again.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>

@@ -1,5 +1,5 @@
 // fulmar archive replay: the messages of a recording, printed or published once more.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <mutex>
 #include <nlohmann/json.hpp>

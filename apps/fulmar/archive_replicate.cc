@@ -1,6 +1,6 @@
 // fulmar archive replicate: have one running archive copy a recording from another.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>

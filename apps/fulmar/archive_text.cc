@@ -1,6 +1,6 @@
 #include "apps/fulmar/archive_text.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "apps/fulmar/archive_directory.h"

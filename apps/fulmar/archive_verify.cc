@@ -1,6 +1,6 @@
 // fulmar archive verify: whether the segments hold what the catalog and their checksums say, frame by frame.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <vector>

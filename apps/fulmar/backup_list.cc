@@ -1,5 +1,5 @@
 // fulmar backup list: what can be restored from a backup.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>

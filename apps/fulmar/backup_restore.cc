@@ -3,7 +3,7 @@
 #include <cerrno>
 #include <charconv>
 #include <filesystem>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <map>
 #include <memory>
 #include <random>

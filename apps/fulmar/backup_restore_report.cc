@@ -1,7 +1,7 @@
 #include "apps/fulmar/backup_restore_report.h"
 
 #include <cstdio>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 

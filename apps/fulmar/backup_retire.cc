@@ -1,5 +1,5 @@
 // fulmar backup retire: ends a backup's claim on the log.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>

@@ -1,7 +1,7 @@
 // fulmar backup verify: reads a whole backup, and checks it against its chain and a head.
 #include <algorithm>
 #include <csignal>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>

@@ -1,7 +1,7 @@
 // fulmar cluster: the commands that operators give a running member, over the directory of its media driver.
 #include <algorithm>
 #include <array>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>

@@ -1,7 +1,7 @@
 // fulmar cluster put, get and delete: the key-value store that every member has.
 #include "fulmar/cluster_kv.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>

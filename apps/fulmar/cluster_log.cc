@@ -1,5 +1,5 @@
 // fulmar cluster log: what a member's log says, read from its directory.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <memory>
 #include <nlohmann/json.hpp>

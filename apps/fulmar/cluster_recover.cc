@@ -1,7 +1,7 @@
 // fulmar cluster recover: lets a cluster go on from one member that is left after a quorum of disks was lost,
 // or after a quorum has restarted under durability `memory`.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <memory>
 #include <nlohmann/json.hpp>

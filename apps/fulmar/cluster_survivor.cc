@@ -1,7 +1,7 @@
 #include "apps/fulmar/cluster_survivor.h"
 
 #include <filesystem>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fstream>
 #include <iterator>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "apps/fulmar/command.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <poll.h>
 #include <signal.h>

@@ -1,7 +1,7 @@
 // fulmar errors: what went wrong in a driver, each distinct error once, with its count.
 #include <algorithm>
 #include <filesystem>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>

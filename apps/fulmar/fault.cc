@@ -1,5 +1,5 @@
 // fulmar fault: what the ports of a running driver do wrong on purpose, shown or changed.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 

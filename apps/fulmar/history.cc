@@ -2,7 +2,7 @@
 // died.
 #include "apps/fulmar/history.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 
 #include "apps/watch/history_cursor.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <filesystem>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <vector>

@@ -1,5 +1,5 @@
 // fulmar loss: which streams lost packets, and what never arrived.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>

@@ -1,6 +1,6 @@
 // fulmar: looks into running drivers and talks to them.
 #include <CLI/CLI.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <utility>
 #include <vector>
 

@@ -1,7 +1,7 @@
 #include "apps/fulmar/member_line.h"
 
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "apps/fulmar/operator_line.h"

@@ -1,7 +1,7 @@
 #include "apps/fulmar/member_log.h"
 
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <utility>
 
 #include "archive/recording_recovery.h"

@@ -1,6 +1,6 @@
 #include "apps/fulmar/message_text.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>

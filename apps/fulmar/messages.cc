@@ -1,5 +1,5 @@
 // fulmar pub and sub: the messages of a stream, by hand.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>

@@ -1,5 +1,5 @@
 // fulmar metrics: the counters of a driver as Prometheus reads them, once or over HTTP.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <string>
 

@@ -1,6 +1,6 @@
 #include "apps/fulmar/order_bound.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "config/count.h"
 

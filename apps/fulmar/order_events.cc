@@ -1,7 +1,7 @@
 #include "apps/fulmar/order_events.h"
 
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <utility>
 
 #include "apps/fulmar/order_notes.h"

@@ -1,7 +1,7 @@
 #include "apps/fulmar/order_export.h"
 
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <utility>
 
 #include "backup/utc_text.h"

@@ -1,6 +1,6 @@
 #include "apps/fulmar/order_notes.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "cluster/history_entries.h"
 #include "fulmar/sbe/dispatch.h"

@@ -1,5 +1,5 @@
 // fulmar ping and pong: round trips through two streams.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>

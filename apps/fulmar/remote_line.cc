@@ -1,7 +1,7 @@
 #include "apps/fulmar/remote_line.h"
 
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <map>
 #include <tuple>
 #include <utility>

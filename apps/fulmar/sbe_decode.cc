@@ -1,7 +1,7 @@
 // fulmar sbe decode: messages as JSON by a schema that is read when the program runs.
 #include <charconv>
 #include <filesystem>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>

@@ -1,6 +1,6 @@
 // fulmar sequencer log --members: asks the members for a place, and reads their feed from there.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <optional>
 #include <utility>
 

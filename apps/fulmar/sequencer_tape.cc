@@ -1,6 +1,6 @@
 // fulmar sequencer tape: writes a snapshot and the log after it, for a program's --replay.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fstream>
 #include <memory>
 #include <tuple>

@@ -1,5 +1,5 @@
 // fulmar stat: the counters of a driver, once or as they change.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <unistd.h>

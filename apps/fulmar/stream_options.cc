@@ -1,6 +1,6 @@
 #include "apps/fulmar/stream_options.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include "apps/watch/driver_view.h"

@@ -1,7 +1,7 @@
 #include "apps/fulmar/table.h"
 
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <span>
 #include <utility>
 

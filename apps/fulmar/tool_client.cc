@@ -1,6 +1,6 @@
 #include "apps/fulmar/tool_client.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 #include <utility>
 

@@ -2,7 +2,7 @@
 
 #include <cerrno>
 #include <chrono>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <system_error>
 #include <utility>
 

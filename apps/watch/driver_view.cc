@@ -1,7 +1,7 @@
 #include "apps/watch/driver_view.h"
 
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "client/driver_advice.h"
 #include "cluster/error_file.h"

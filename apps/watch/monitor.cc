@@ -1,7 +1,7 @@
 #include "apps/watch/monitor.h"
 
 #include <chrono>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <thread>
 
 #include "apps/watch/recent_losses.h"

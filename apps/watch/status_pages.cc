@@ -1,6 +1,6 @@
 #include "apps/watch/status_pages.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <utility>
 

@@ -1,7 +1,7 @@
 #include "drivers/packet_dpdk/dpdk_port.h"
 
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <utility>
 
 #include "base/statistic.h"

@@ -1,6 +1,6 @@
 #include "perf/e2e/channels.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace fulmar::perf {
 

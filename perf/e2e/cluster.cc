@@ -1,7 +1,7 @@
 #include "perf/e2e/cluster.h"
 
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "fulmar/cluster_client.h"

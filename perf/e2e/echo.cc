@@ -1,6 +1,6 @@
 #include "perf/e2e/echo.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "base/histogram.h"

@@ -3,7 +3,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <vector>
 #include <zlib.h>
 

@@ -1,6 +1,6 @@
 // fulmar-perf: what the stack costs, beside the floor of the device it runs on.
 #include <CLI/CLI.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <map>
 #include <string>
 

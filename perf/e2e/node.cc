@@ -2,7 +2,7 @@
 
 #include <atomic>
 #include <ctime>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <thread>
 #include <unistd.h>
 #include <utility>

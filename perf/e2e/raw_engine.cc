@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <time.h>
 #include <vector>

@@ -4,7 +4,7 @@
 #include <atomic>
 #include <csignal>
 #include <cstdio>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <string>
 #include <vector>
 

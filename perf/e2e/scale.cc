@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <ctime>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fstream>
 #include <malloc.h>
 #include <nlohmann/json.hpp>

@@ -1,6 +1,6 @@
 // Fills an archive with stopped recordings of one message each.
 #include <array>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "drivers/archive_runtime/archive.h"
 #include "fulmar/archive_client.h"

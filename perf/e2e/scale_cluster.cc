@@ -1,7 +1,7 @@
 // Fills a cluster of one member with client sessions, each with a stream to the member and one back. The idle
 // sessions speak the protocol without a ClusterClient, whose buffers would count as the member's memory.
 #include <array>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "cluster/client_messages.h"
 #include "drivers/node_runtime/node.h"

@@ -2,7 +2,7 @@
 
 #include <chrono>
 #include <filesystem>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <thread>
 #include <unistd.h>
 

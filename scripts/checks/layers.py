@@ -80,6 +80,8 @@ def violations(root: pathlib.Path):
                 yield f'{relative}: includes {header}; only {", ".join(DPDK_ROOMS[:2])} may'
             if header == 'liburing.h' and not relative.startswith(URING_ROOMS):
                 yield f'{relative}: includes {header}; only {URING_ROOMS[0]} may'
+            if header == 'fmt/core.h':
+                yield f'{relative}: includes {header}, which lacks fmt::format in fmt 12; include fmt/format.h'
             if parts[0] != 'lib':
                 continue
             if header == 'base/plant.h' and path.suffix == '.h':

@@ -3,7 +3,7 @@
 // FULMAR_TEST_LINK names the device. FULMAR_TEST_QUEUES is "one pair", "two pairs" or "two threads".
 #include <algorithm>
 #include <cstdlib>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <string>
 #include <string_view>
 #include <unistd.h>

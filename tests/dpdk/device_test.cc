@@ -1,6 +1,6 @@
 #include <array>
 #include <cstring>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <doctest/doctest.h>

@@ -1,5 +1,5 @@
 #include <chrono>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sched.h>
 #include <thread>
 #include <unistd.h>

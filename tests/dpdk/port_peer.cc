@@ -6,7 +6,7 @@
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "pmd_glue/eal.h"
 #include "tests/dpdk/echo.h"

@@ -1,7 +1,7 @@
 // Ports whose sender and receiver are polled by threads of their own, at both ends of a memif: with a queue
 // pair for each, and where the port or its peer has one.
 #include <atomic>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <thread>
 #include <unistd.h>
 

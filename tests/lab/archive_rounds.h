@@ -4,7 +4,7 @@
 #pragma once
 
 #include <cstdint>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <optional>
 #include <span>

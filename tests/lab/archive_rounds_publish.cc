@@ -1,6 +1,6 @@
 // Streams, their recordings, and what the archive says of them.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "base/bytes.h"
 #include "fulmar/archive/recording_position.h"

@@ -1,6 +1,6 @@
 // What must hold when the archive is back.
 #include <algorithm>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "fulmar/fragment_assembler.h"
 #include "tests/lab/archive_rounds.h"

@@ -2,7 +2,7 @@
 // leader, and leave a history that others can judge (tests/history).
 #include <CLI/CLI.hpp>
 #include <csignal>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
