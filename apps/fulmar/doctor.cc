@@ -1,5 +1,6 @@
 // fulmar doctor: what this machine offers a driver, what is missing, and the command that mends it.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <set>

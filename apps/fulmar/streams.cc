@@ -1,5 +1,6 @@
 // fulmar streams and fulmar channels: counters joined by what they belong to.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>

@@ -1,6 +1,7 @@
 // fulmar top shows the service and the streams of a driver, and what is the matter with each part.
 #include <chrono>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>

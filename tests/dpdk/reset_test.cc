@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <mutex>
 #include <rte_ethdev.h>
 #include <rte_flow.h>
