@@ -54,7 +54,9 @@ bool ClientService::on_visit(Visit& visit) {
     if (!sbe::Decoder<ConfirmEnd>::decode(visit.request())) {
         return false;
     }
-    if (!leadership_.is_ours) {
+    if (health_.health().is_superseded) {
+        visit.refuse(VisitFault::kNotLeader, kSupersededText);
+    } else if (!leadership_.is_ours) {
         visit.refuse(VisitFault::kNotLeader, "member " + std::to_string(options_.id) + " does not lead");
     } else if (reads_.is_full()) {
         visit.refuse(VisitFault::kAgain, "too many queries wait at the leader");
