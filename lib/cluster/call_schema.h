@@ -1,4 +1,4 @@
-/// How a member reaches another one that does not know its address (lib/decisions/0075).
+/// The messages by which members find out that there are two clusters (lib/decisions/0075).
 /// threads: values.
 #pragma once
 
@@ -8,7 +8,7 @@
 namespace fulmar::cluster {
 
 struct CallSchema : sbe::Schema<"fulmar.cluster.calls", 7175, 1,
-                        sbe::Description<"What a member sends to another one that does not answer.">> {
+                        sbe::Description<"How members find out that there are two clusters.">> {
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kCalls;
 };
 
@@ -20,5 +20,10 @@ struct MemberCall
           sbe::Field<"firstHigh", 4, std::uint64_t>, sbe::Field<"firstLow", 5, std::uint64_t>,
           sbe::Field<"historyHigh", 6, std::uint64_t>, sbe::Field<"historyLow", 7, std::uint64_t>,
           sbe::Field<"foundedAt", 8, std::int64_t>, sbe::Data<"seat", 9, sbe::VarBytes>> {};
+
+/// A follower repeats this to its leader while it hears a cluster that has taken their place.
+/// branch: the position of the recovery, 0 at level 1, or -1 if that cluster is an older one.
+struct RivalHeard : sbe::Message<CallSchema, "RivalHeard", 2, ClusterIdField, FromField, ToField,
+                        sbe::Field<"branch", 4, std::int64_t>> {};
 
 }  // namespace fulmar::cluster

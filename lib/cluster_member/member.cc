@@ -116,7 +116,8 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
                        visits_.tickets(), seed_of(derive(init.draw, "layer"))})
                  : nullptr),
       membership_({options_, node_, state_, health_.health(), appender_}),
-      supersession_({options_, node_, state_, former_, histories_, founding_, membership_, appender_}),
+      supersession_(
+          {options_, node_, state_, links_, former_, histories_, founding_, membership_, appender_}),
       seats_({options_, node_, state_, health_.health(), former_, histories_, levels_, comparison_, book_,
           membership_}),
       desk_(client_, {options_, links_, clients_.leadership(), layer_.get()}),
@@ -402,7 +403,8 @@ bool Member::on_comparison(const Direction& way, std::span<const std::byte> mess
     if (former_.on_message(way, message) || histories_.on_message(way, message, now_) ||
         comparison_.on_message(way, message) || health_.on_message(way, message) ||
         desk_.on_message(way, message) || succession_.on_message(way, message) ||
-        (hears(way.from) && (snapshots_.on_message(way, message) || book_.on_message(way, message, now_)))) {
+        (hears(way.from) && (snapshots_.on_message(way, message) || book_.on_message(way, message, now_) ||
+                                supersession_.on_message(way, message)))) {
         return true;
     }
     return layer_ && message.size() >= sbe::header_length<Command> && hears(way.from) &&

@@ -8,6 +8,11 @@
 #include "raft/given_up_disks.h"
 
 namespace fulmar::cluster {
+namespace {
+
+constexpr Duration kRivalReportInterval = milliseconds(50);
+
+}  // namespace
 
 void Supersession::poll(Instant now, bool is_serving) {
     had_leader_ = had_leader_ || parts_.node.leader() != raft::kNobody;
@@ -25,7 +30,25 @@ void Supersession::poll(Instant now, bool is_serving) {
         note_resumption(*suspended);
     } else if (is_serving && rival) {
         suspend(*rival);
+    } else if (rival && now >= report_at_) {
+        report_at_ = now + kRivalReportInterval;
+        parts_.links.send<RivalHeard>(parts_.node.leader(),
+            [branch = *rival](sbe::Encoder<RivalHeard>& heard) { heard.set<"branch">(branch); });
     }
+}
+
+bool Supersession::on_message(const Direction& way, std::span<const std::byte> message) {
+    const auto heard = sbe::Decoder<RivalHeard>::decode(message);
+    if (!heard || direction_of(*heard) != way) {
+        return false;
+    }
+    // A sender with an earlier history may mean this very cluster.
+    const PeerHistories::Report* sender = parts_.histories.report_of(way.from);
+    if (sender != nullptr && sender->lineage.history.id() == parts_.histories.own_history().id() &&
+        parts_.node.acknowledged_by(way.from) >= 0) {
+        reported_ = heard->get<"branch">();
+    }
+    return true;
 }
 
 /// A recovery or a restore keeps the disks that were given up, but must not inherit a note.
@@ -67,6 +90,9 @@ std::optional<std::int64_t> Supersession::find_rival(Instant now) const {
         return !raft::is_given_up(parts_.node.membership(), name_of(Note::kSuspended, branch)) &&
                !raft::is_given_up(parts_.node.membership(), name_of(Note::kResumed, branch));
     };
+    if (reported_ && is_news(*reported_)) {
+        return reported_;
+    }
     for (const MemberAddress& member : parts_.options.members) {
         if (const auto branch = recovery_of(member.id); branch && is_news(*branch)) {
             return branch;

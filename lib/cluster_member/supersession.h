@@ -23,6 +23,7 @@ class Supersession {
         const MemberOptions& options;
         const raft::Node& node;
         const StateMachine& state;
+        ConsensusLinks& links;
         FormerMembers& former;
         const PeerHistories& histories;
         const Founding& founding;
@@ -32,6 +33,8 @@ class Supersession {
     explicit Supersession(const Parts& parts) : parts_(parts) {}
 
     void poll(Instant now, bool is_serving);
+    /// Returns false if the message is no RivalHeard.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
     [[nodiscard]] bool is_superseded() const { return branch_.has_value(); }
     /// Says what has happened and what helps. It is empty unless the cluster is superseded.
@@ -59,6 +62,8 @@ class Supersession {
 
     const Parts parts_;
     std::optional<std::int64_t> branch_;
+    std::optional<std::int64_t> reported_;  // by a follower
+    Instant report_at_{};
     bool had_leader_ = false;
     raft::Term suspended_in_ = -1;    // the last order to suspend: its term
     std::int64_t suspended_end_ = 0;  // and where it ends in the log

@@ -151,6 +151,16 @@ class ClusterScene {
         await([&] { return (session_ = connecting->poll().value()) != nullptr; });
         await_answer();
     }
+    /// Returns the client of the last host. It is not for a scene that calls connect().
+    Client& client() {
+        if (client_ == nullptr) {
+            make_client(static_cast<int>(hosts_.size()), client_driver_, client_);
+        }
+        return *client_;
+    }
+    [[nodiscard]] std::string client_channel() const {
+        return "aeron:udp?endpoint=" + address(static_cast<int>(hosts_.size())) + ":0";
+    }
     /// Returns how long it takes until a command that is sent after this call has its answer.
     Duration await_answer() {
         const std::uint64_t wanted = sent_ + 1;

@@ -58,6 +58,8 @@ TEST_CASE("cluster watch: a short hold is normal, and a long one, a refusal and 
     CHECK(cluster_matter({{sequencer::counter_type::kInputs, 2}}) == "it refuses the gateways' messages");
     CHECK(cluster_matter({{sequencer::counter_type::kInputs, -1}, {kSuspended, 1}})
               .ends_with("`fulmar cluster resume`"));
+    CHECK(cluster_matter({{kSuspended, 1}, {kSuperseded, 1}})
+              .starts_with("another cluster has taken its place"));
 }
 
 TEST_CASE("cluster watch: it warns of time that is ahead, and of log that an application will lose") {

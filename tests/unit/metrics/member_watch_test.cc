@@ -71,6 +71,7 @@ TEST_CASE("member watch: it names a lost disk, a full disk, a failed snapshot an
         with({{kInMemory, 1}, {kStanding, static_cast<int>(cluster::Standing::kOtherDisk)}})[1];
     CHECK(restarted.standing == "restarted");
     CHECK(restarted.matter == "it has restarted, and has no vote until a leader takes it in");
+    CHECK(with({{kMayFoundAlone, 1}})[1].matter.ends_with("`may-found = false`"));
     CHECK(with({{kRingMissing, 1}})[1].matter.starts_with("it cannot make its ring"));
     const auto removed = with({{kStanding, static_cast<int>(cluster::Standing::kRemoved)}});
     REQUIRE(removed.size() == 1);
