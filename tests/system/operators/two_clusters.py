@@ -46,7 +46,8 @@ class TwoClusters(SequencerTest):
 
     def test_the_old_quorum_suspends_itself_and_its_advice_exports_what_was_lost(self):
         last = self.stored(self.alone)[-1]
-        self.assertIn(f'cut after index {last["index"]} of {last["time"]}', run([FULMAR, 'cluster', 'recover', self.alone.dir]).stdout)
+        plan = run([FULMAR, 'cluster', 'recover', self.alone.dir])
+        self.assertIn(f'cut after index {last["index"]} of {last["time"]}', plan.stdout)
         cut = self.recover()
         self.assertEqual((cut['last_index'], cut['last_time']), (last['index'], last['time']))
         self.cluster.start(self.alone)
