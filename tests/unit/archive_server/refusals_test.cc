@@ -130,3 +130,19 @@ TEST_CASE("archive refusals: replications are bounded") {
     CHECK(refused.error().archive_code == ArchiveErrorCode::kMaxRecordings);
     CHECK(at.try_connect(at.session_options()));
 }
+
+TEST_CASE("archive refusals: a wrong position beyond a replay's limit is not taken for damage") {
+    RecordedRig at;
+    const std::int64_t id = at.record(0, 4 * RecordedRig::kFrame);
+    const auto limit = at.client->add_counter({.type_id = 1001, .label = "limit"}).value();
+    ReplayParams params;
+    params.position = RecordedRig::kFrame + 64;
+    params.bounding_limit_counter_id = limit->id();
+    limit->set(params.position);
+    const auto replay = at.session->replay(id, "aeron:ipc", kStream + 1, params);
+    REQUIRE(replay);
+    limit->set(4 * RecordedRig::kFrame);
+    REQUIRE(at.run_until([&] { return !at.errors.empty(); }));
+    CHECK(at.errors[0].archive_code == ArchiveErrorCode::kInvalidPosition);
+    CHECK(at.errors[0].message.find("the nearest positions are 1024 and 2048") != std::string::npos);
+}

@@ -292,3 +292,17 @@ TEST_CASE("log store: a catch-up gets its window back although nothing of it is 
     CHECK(kept_in_image(1) == 128 * 1024);  // a leader's live log
     CHECK(kept_in_image(-1) == 32 * 1024);
 }
+
+TEST_CASE("log store: a reader that begins within a message is told that its position is wrong") {
+    LogRig at;
+    REQUIRE(at.start());
+    at.lead(1);
+    at.offer(1'000);
+    const std::int64_t end = at.sync();
+    FrameReader reader(at.hub(), {.shape = at.store->shape(), .position = end - 64, .read_length = 4096});
+    REQUIRE(at.turn_until([&] {
+        (void)reader.poll(at.now, {.until = end, .recorded = end});
+        return reader.peek(end).bytes.empty() && reader.error();
+    }));
+    CHECK(reader.error()->message.find("the position is wrong") != std::string::npos);
+}
