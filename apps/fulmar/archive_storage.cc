@@ -1,8 +1,31 @@
 #include "apps/fulmar/archive_storage.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace fulmar::cli {
+namespace {
+
+class CacheDrop final : public archive::StorageTask {
+  public:
+    CacheDrop(archive::StorageHub& hub, std::string name) : StorageTask(hub), name_(std::move(name)) {}
+
+  private:
+    void step() override { open_from_disk(name_); }
+    void on_answer(port::StorageCompletion& completion) override {
+        using enum port::StorageRequest::Op;
+        completion.op == kOpen&& completion.ok() ? ask({.op = kClose, .file = completion.file}) : finish();
+    }
+
+    const std::string name_;
+};
+
+}  // namespace
+
+void ArchiveStorage::drop_cached(const std::string& name) {
+    CacheDrop drop(*hub_, name);
+    run(drop);
+}
 
 Waiter& ArchiveStorage::waiter() {
     thread_local Waiter waiter;
@@ -16,9 +39,9 @@ void ArchiveStorage::idle(int completions) {
     waiter().idle(is_waiting ? completions : 1, waiter().now() + microseconds(50));
 }
 
-Result<ArchiveStorage> ArchiveStorage::open(const std::string& dir, bool read_only) {
-    FULMAR_TRY(storage,
-        drivers::FileStorage::create({.directory = dir, .read_only = read_only, .owner = waiter().waker()}));
+Result<ArchiveStorage> ArchiveStorage::open(const std::string& dir, Use use) {
+    FULMAR_TRY(
+        storage, drivers::FileStorage::create({.directory = dir, .use = use, .owner = waiter().waker()}));
     return ArchiveStorage(std::move(storage));
 }
 

@@ -16,8 +16,13 @@ namespace fulmar::cli {
 
 class ArchiveStorage {
   public:
+    using Use = drivers::Directory::Use;
+
     /// errors: the directory cannot be opened.
-    [[nodiscard]] static Result<ArchiveStorage> open(const std::string& dir, bool read_only);
+    [[nodiscard]] static Result<ArchiveStorage> open(const std::string& dir, Use use);
+    [[nodiscard]] static Result<ArchiveStorage> open(const std::string& dir, bool read_only) {
+        return open(dir, read_only ? Use::kRead : Use::kChange);
+    }
 
     [[nodiscard]] archive::StorageHub& hub() { return *hub_; }
     /// The storages of a thread share one waiter, which their completions wake.
@@ -25,6 +30,8 @@ class ArchiveStorage {
     /// Follows a round that has taken so many completions. A job with no request under way here may be
     /// computing, so it gets many rounds before the thread sleeps.
     void idle(int completions);
+    /// After this, a mapping of the file shows what the disk has. Whoever maps it reports its errors.
+    void drop_cached(const std::string& name);
     /// Polls a job until it is done. A job that also reads another directory names that one as `other`.
     template <class Job>
     void run(Job& job, ArchiveStorage* other = nullptr) {

@@ -178,16 +178,24 @@ int run_verify(const ArchiveOptions& options) {
 }  // namespace
 
 Result<VerifyCounts> verify_recordings(const ArchiveOptions& options, std::string_view advice) {
+    auto opened = ArchiveStorage::open(options.dir, true);
+    if (opened) {
+        opened->drop_cached(archive::kCatalogFileName);
+    }
     FULMAR_TRY(directory, ArchiveDirectory::open(options.dir, advice));
     FULMAR_TRY(selected, directory.select(options.ids));
-    FULMAR_TRY(storage, ArchiveStorage::open(options.dir, true));
+    FULMAR_TRY(storage, std::move(opened));
     VerifyCounts counts{.recordings = selected.size()};
     for (const std::size_t index : selected) {
         const Recording recording = directory.catalog().at(index);
-        Verdict verdict = verify(directory, recording);
+        // The checksums come first, since their check replaces the cached pages with the disk's.
+        Verdict of_checksums;
         if (const auto shape = archive::SegmentShape::of(recording)) {
-            verify_checksums(storage, directory, recording, *shape, verdict);
+            verify_checksums(storage, directory, recording, *shape, of_checksums);
         }
+        Verdict verdict = verify(directory, recording);
+        verdict.sidecars = of_checksums.sidecars;
+        verdict.faults.insert(verdict.faults.end(), of_checksums.faults.begin(), of_checksums.faults.end());
         if (std::string fault = directory.entry_fault(index); !fault.empty()) {
             verdict.faults.push_back(std::move(fault));
         }

@@ -31,10 +31,14 @@ Result<BackupDirectory> BackupDirectory::open(
         return fail(ErrorCode::kGeneric,
             "cannot open " + dir + " (" + (failed ? failed.message() : "it is no directory") + ")" + advice);
     }
-    const bool reads_all = access == Access::kRead || access == Access::kExport;
-    FULMAR_TRY(storage, ArchiveStorage::open(dir, reads_all || access == Access::kPlan));
+    const bool writes = access == Access::kChange || access == Access::kFill;
+    FULMAR_TRY(
+        storage, ArchiveStorage::open(dir, writes ? ArchiveStorage::Use::kAdd : ArchiveStorage::Use::kRead));
+    if (access == Access::kVerify) {
+        storage.hub().distrust_cache();
+    }
     BackupDirectory directory(dir, std::move(storage));
-    const backup::LoadOptions options{.keeps_pruned = reads_all,
+    const backup::LoadOptions options{.keeps_pruned = !writes && access != Access::kPlan,
         .first_manifest = first_manifest,
         .reads_rules = access != Access::kExport && access != Access::kFill};
     directory.read_manifests(options);

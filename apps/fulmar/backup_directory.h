@@ -15,6 +15,7 @@ class BackupDirectory {
     enum class Access : std::uint8_t {
         kRead,    ///< It also takes the pruned files that are still there.
         kExport,  ///< It is like kRead, but does without the applications' rules.
+        kVerify,  ///< It is like kRead, but reads the disk and not the cache.
         kPlan,    ///< It only reads, and sees what kChange sees.
         kChange,
         kFill,  ///< It may also be empty.

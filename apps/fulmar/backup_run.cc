@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <system_error>
+#include <vector>
 
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmar/backup_directory.h"
@@ -15,6 +16,7 @@
 #include "apps/fulmar/backup_verbs.h"
 #include "apps/fulmar/stream_options.h"
 #include "archive/catalog.h"
+#include "backup/prune.h"
 #include "base/looks.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
@@ -23,6 +25,7 @@ namespace fulmar::cli {
 namespace {
 
 constexpr const char* kRunVerb = "backup run";
+constexpr const char* kRunLockName = "backup.lock";
 
 struct BackupRunFlags {
     std::string dir;
@@ -33,6 +36,31 @@ struct BackupRunFlags {
     double status_interval_s = 60;
     watch::HttpOptions http;
 };
+
+bool may_lack_mount(const backup::BackupRun& run) {
+    const std::optional<Error>& error = run.error();
+    return error && error->code == ErrorCode::kResourceTemporarilyUnavailable && run.catalog().is_empty();
+}
+
+/// Returns the directory and those above it, as far as they do not exist.
+std::vector<std::filesystem::path> missing_directories(std::filesystem::path dir) {
+    std::vector<std::filesystem::path> missing;
+    for (std::error_code failed; dir.has_relative_path() && !std::filesystem::exists(dir, failed);
+         dir = dir.parent_path()) {
+        missing.push_back(dir);
+    }
+    return missing;
+}
+
+/// Some file systems cannot be mounted on a directory that has entries.
+void clear_mount_point(const std::filesystem::path& dir, const std::vector<std::filesystem::path>& created) {
+    std::error_code ignored;
+    std::filesystem::remove(dir / backup::kReserveName, ignored);
+    std::filesystem::remove(dir / kRunLockName, ignored);
+    for (const std::filesystem::path& each : created) {
+        std::filesystem::remove(each, ignored);
+    }
+}
 
 /// Polls a backup until it is done, and watches what it stands on.
 class BackupLoop {
@@ -65,7 +93,7 @@ class BackupLoop {
         supervisor_.tell_ending();
         const backup::RunStatus status = parts_.run.status(clock_.now());
         if (const auto& error = parts_.run.error()) {
-            return report(kRunVerb, *error, kExitUsage);
+            return report(kRunVerb, *error, may_lack_mount(parts_.run) ? kExitFailed : kExitUsage);
         }
         if (failure_) {
             return report(kRunVerb, *failure_);
@@ -123,15 +151,20 @@ Result<drivers::DirectoryLock> lock_backup(const std::string& dir) {
         return fail(ErrorCode::kGeneric,
             "cannot create " + dir + ": " + failed.message() + ": name a directory that this user may write");
     }
-    return drivers::DirectoryLock::take(dir, "backup.lock");
+    return drivers::DirectoryLock::take(dir, kRunLockName);
 }
 
 Result<int> run_backup(BackupRunFlags& flags) {
     watch_signals();
     FULMAR_TRY_VOID(watch::read_token(flags.http));
+    const auto created = missing_directories(flags.dir);
     FULMAR_TRY(lock, lock_backup(flags.dir));
     FULMAR_TRY(directory, BackupDirectory::open(flags.dir, BackupDirectory::Access::kFill));
     if (const auto& fault = directory.fault()) {
+        if (directory.storage().hub().disk_failures() > 0) {
+            return fail(fault->code, fault->message + ": check the disk and the permissions of " + flags.dir +
+                                         ", and start the backup again");
+        }
         return report(
             kRunVerb, {fault->code, fault->message + ", or run the backup into a new directory"}, kExitUsage);
     }
@@ -155,6 +188,9 @@ Result<int> run_backup(BackupRunFlags& flags) {
     backup::BackupRun run(std::move(options), {members.visitor(), directory.storage().hub(), clock},
         std::move(directory.catalog()));
     const int status = BackupLoop({flags, lock, members.client(), reporter, run}).run();
+    if (may_lack_mount(run) && !lock.is_lost()) {
+        clear_mount_point(flags.dir, created);
+    }
     if (status != kExitPass || !flags.run.is_once) {
         return status;
     }

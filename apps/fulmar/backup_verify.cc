@@ -217,7 +217,7 @@ Status verify_backup(const BackupVerifyOptions& options) {
     std::signal(SIGINT, SIG_DFL);
     std::signal(SIGTERM, SIG_DFL);
     FULMAR_TRY(directory,
-        BackupDirectory::open(options.dir, BackupDirectory::Access::kRead, options.first_manifest));
+        BackupDirectory::open(options.dir, BackupDirectory::Access::kVerify, options.first_manifest));
     const Verdict verdict = examine(directory, options, claims);
     (options.common.json ? print_verdict_json : print_verdict_text)(directory.catalog(), verdict);
     if (!verdict.damage.empty()) {

@@ -91,6 +91,7 @@ void print(
 
 Result<SnapshotCounts> verify_snapshots(const ArchiveOptions& options) {
     FULMAR_TRY(storage, ArchiveStorage::open(options.dir, true));
+    storage.hub().distrust_cache();
     Listing listing(storage.hub());
     storage.run(listing);
     if (listing.error()) {

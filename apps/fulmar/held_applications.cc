@@ -71,6 +71,7 @@ Result<std::vector<HeldApplication>> examine_applications(const std::string& dir
         return applications;
     }
     FULMAR_TRY(storage, ArchiveStorage::open(dir, true));
+    storage.hub().distrust_cache();
     sequencer::MemberOrder state;
     FULMAR_TRY_VOID(read_member_order(storage, survivor, state));
     const std::int64_t log_begin = survivor.log.start_position;

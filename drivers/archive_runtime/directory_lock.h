@@ -13,7 +13,7 @@ class DirectoryLock {
   public:
     static constexpr const char* kFileName = "archive.lock";
 
-    /// errors: kGeneric when another process has it, naming it, or when the directory cannot be written.
+    /// errors: kGeneric when another process has it, naming it, or when the directory cannot be written or locked.
     [[nodiscard]] static Result<DirectoryLock> take(
         const std::string& directory, const std::string& file_name = kFileName);
     ~DirectoryLock();

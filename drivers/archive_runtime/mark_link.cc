@@ -30,6 +30,7 @@ Status write_mark_link(const std::string& archive_dir, const std::string& mark_d
     if (failed) {
         return fail(ErrorCode::kGeneric, mark_dir + ": " + failed.message());
     }
+    fs::remove(link, failed);  // It may be another user's.
     std::ofstream file(link, std::ios::trunc);
     file << target.string();
     file.close();

@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <memory>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <system_error>
@@ -44,13 +45,18 @@ int error_of(Call&& call) {
     return 0;
 }
 
-int allocate(int fd, std::uint64_t length) {
+/// Without the file system's help, allocating means writing to each block. Object mounts take writes only in
+/// order.
+int allocate(int fd, std::uint64_t length, Directory::Use use) {
     if (length == 0) {
         return 0;
     }
     const auto size = static_cast<off_t>(length);
     const int error = error_of([fd, size] { return ::fallocate(fd, 0, 0, size); });
-    return error == EOPNOTSUPP ? ::posix_fallocate(fd, 0, size) : error;
+    if (error != EOPNOTSUPP) {
+        return error;
+    }
+    return use == Directory::Use::kAdd ? 0 : ::posix_fallocate(fd, 0, size);
 }
 
 int write_zeros(int fd, std::uint64_t offset, std::uint64_t length) {
@@ -80,6 +86,24 @@ bool has_room(int fd, std::uint64_t length) {
            length <= std::uint64_t{facts.f_bavail} * facts.f_frsize;
 }
 
+/// Renames without replacing where RENAME_NOREPLACE is unknown. Returns 0 or the errno.
+int rename_in_steps(int directory, const char* from, const char* to) {
+    if (::linkat(directory, from, directory, to, 0) == 0) {
+        return ::unlinkat(directory, from, 0) != 0 ? errno : 0;
+    }
+    // Object mounts have no links either. The lock keeps other processes from taking the name in between.
+    if (errno == EEXIST || ::flock(directory, LOCK_EX | LOCK_NB) != 0) {
+        return errno;
+    }
+    struct stat facts {};
+    int error = ::fstatat(directory, to, &facts, AT_SYMLINK_NOFOLLOW) == 0 ? EEXIST : errno;
+    if (error == ENOENT) {
+        error = ::renameat(directory, from, directory, to) != 0 ? errno : 0;
+    }
+    (void)::flock(directory, LOCK_UN);
+    return error;
+}
+
 }  // namespace
 
 SystemOutcome SystemOutcome::failed(const std::string& what, int error) {
@@ -87,17 +111,16 @@ SystemOutcome SystemOutcome::failed(const std::string& what, int error) {
         error == EMFILE || error == ENFILE};
 }
 
-Result<Directory> Directory::open(const std::string& path, bool read_only) {
+Result<Directory> Directory::open(const std::string& path, Use use) {
     const int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
         return fail(ErrorCode::kGeneric,
             "cannot open directory " + path + ": " + std::generic_category().message(errno));
     }
-    return Directory(fd, read_only);
+    return Directory(fd, use);
 }
 
-Directory::Directory(Directory&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)), read_only_(other.read_only_) {}
+Directory::Directory(Directory&& other) noexcept : fd_(std::exchange(other.fd_, -1)), use_(other.use_) {}
 
 Directory::~Directory() {
     if (fd_ >= 0) {
@@ -107,7 +130,7 @@ Directory::~Directory() {
 
 SystemOutcome Directory::open_file(const std::string& name, OpenFile& out) const {
     // O_NONBLOCK: a pipe of that name shall not hold us up. It means nothing for a file.
-    const int access = read_only_ ? O_RDONLY : O_RDWR;
+    const int access = use_ == Use::kChange ? O_RDWR : O_RDONLY;
     const int fd = ::openat(fd_, name.c_str(), access | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0) {
         return SystemOutcome::failed("cannot open " + name, errno);
@@ -128,10 +151,11 @@ SystemOutcome Directory::create_file(const std::string& name, std::uint64_t leng
     if (fd < 0) {
         return SystemOutcome::failed("cannot create " + name, errno);
     }
+    give_to_owner(fd_, fd);
     struct stat facts {};
     // Asked before it is tried: a file system takes all that is left before it says that it does not suffice,
     // and whoever else writes there fails meanwhile.
-    int error = has_room(fd, length) ? allocate(fd, length) : ENOSPC;
+    int error = has_room(fd, length) ? allocate(fd, length, use_) : ENOSPC;
     if (error == 0 && ::fstat(fd, &facts) != 0) {
         error = errno;
     }
@@ -149,9 +173,8 @@ SystemOutcome Directory::rename(const std::string& name, const std::string& new_
     const char* from = name.c_str();
     const char* to = new_name.c_str();
     int error = ::renameat2(fd_, from, fd_, to, RENAME_NOREPLACE) != 0 ? errno : 0;
-    if (error == EINVAL || error == ENOSYS) {
-        // A file system that cannot tell "and replace nothing": a link does not replace either.
-        error = ::linkat(fd_, from, fd_, to, 0) != 0 || ::unlinkat(fd_, from, 0) != 0 ? errno : 0;
+    if (error == EINVAL || error == ENOSYS || error == EOPNOTSUPP) {
+        error = rename_in_steps(fd_, from, to);
     }
     return error == 0 ? SystemOutcome{}
                       : SystemOutcome::failed("cannot rename " + name + " to " + new_name, error);
@@ -206,6 +229,14 @@ SystemOutcome Directory::free_space(std::uint64_t& out) const {
     }
     out = std::uint64_t{facts.f_bavail} * facts.f_frsize;
     return {};
+}
+
+void give_to_owner(int directory_fd, int fd) {
+    struct stat directory {};
+    if (::geteuid() == 0 && ::fstat(directory_fd, &directory) == 0 && directory.st_uid != 0) {
+        // A file system that refuses this chooses the owners itself.
+        [[maybe_unused]] const int refused = ::fchown(fd, directory.st_uid, directory.st_gid);
+    }
 }
 
 SystemOutcome zero_range(int fd, std::uint64_t offset, std::uint64_t length) {

@@ -30,15 +30,22 @@ class Directory {
         std::uint64_t length = 0;
     };
 
-    /// Files of a `read_only` one are opened for reading alone.
+    enum class Use : std::uint8_t {
+        kChange,
+        kRead,
+        /// Each file is written once, in order, and all steps are repeated after a failure. Existing files
+        /// are opened only for reading, and a failed sync of the directory does not stick.
+        kAdd,
+    };
+
     /// errors: kGeneric when it is not there or not a directory.
-    [[nodiscard]] static Result<Directory> open(const std::string& path, bool read_only = false);
+    [[nodiscard]] static Result<Directory> open(const std::string& path, Use use = Use::kChange);
     Directory(Directory&& other) noexcept;
     Directory& operator=(Directory&&) = delete;
     ~Directory();
 
     [[nodiscard]] int fd() const { return fd_; }
-    [[nodiscard]] bool is_read_only() const { return read_only_; }
+    [[nodiscard]] Use use() const { return use_; }
     [[nodiscard]] SystemOutcome open_file(const std::string& name, OpenFile& out) const;
     /// Leaves nothing behind when there is no room for `length`.
     [[nodiscard]] SystemOutcome create_file(
@@ -51,11 +58,14 @@ class Directory {
     [[nodiscard]] SystemOutcome free_space(std::uint64_t& out) const;
 
   private:
-    Directory(int fd, bool read_only) : fd_(fd), read_only_(read_only) {}
+    Directory(int fd, Use use) : fd_(fd), use_(use) {}
     int fd_;
-    bool read_only_;
+    Use use_;
 };
 
+/// If root has just created the file in another user's directory, it becomes that user's. Their service could
+/// not open it otherwise.
+void give_to_owner(int directory_fd, int fd);
 [[nodiscard]] SystemOutcome zero_range(int fd, std::uint64_t offset, std::uint64_t length);
 [[nodiscard]] SystemOutcome resize_file(int fd, std::uint64_t length);
 /// Drops the file's clean pages from the kernel's cache.

@@ -30,8 +30,8 @@ class FileStorage final : public port::Storage {
         kCalls,
     };
     struct Options {
-        std::string directory;       ///< it must exist
-        bool read_only = false;      ///< files are opened for reading alone
+        std::string directory;  ///< it must exist
+        Directory::Use use = Directory::Use::kChange;
         std::size_t capacity = 256;  ///< requests under way; a power of two
         Engine engine = Engine::kBest;
         /// Of the thread, when nothing is asked of it.

@@ -218,9 +218,10 @@ void Writer::close_if_asked(File& file) {
     StorageSlot* const first = file.closes.first;
     StorageSlot* const others = first->next;
     SlotList twice{others, others == nullptr ? nullptr : file.closes.last};
-    (void)::close(file.fd);
+    // An object mount may upload the file only now.
+    const int error = ::close(file.fd) != 0 && directory_.use() == Directory::Use::kAdd ? errno : 0;
     files_.erase(file.handle);
-    finish(*first);
+    finish(*first, error == 0 ? SystemOutcome{} : SystemOutcome::failed("cannot close", error));
     finish_all(twice, {Code::kInvalid, "not an open file"});
 }
 
@@ -291,10 +292,10 @@ void Writer::on_synced(IoJob& job, int error) {
     Sync& sync = of_directory ? directory_sync_ : file->sync;
     SystemOutcome outcome;
     // A reader has nothing to lose, and must be able to save what is left on a failed or read-only disk.
-    if (error != 0 && !directory_.is_read_only()) {
+    if (error != 0 && directory_.use() != Directory::Use::kRead) {
         outcome = not_synced(error);
         if (of_directory) {
-            directory_unknown_ = true;
+            directory_unknown_ = directory_.use() != Directory::Use::kAdd;
         } else {
             unknown_inodes_.insert(file->inode);
         }

@@ -3,7 +3,8 @@
 ///
 /// threads: one owner. It polls the visitor and the hub; the owner polls the visitor's client.
 /// errors: it outlasts absent members and a failing disk, and status() says what the trouble is. It ends with an
-/// error() only where an operator must act.
+/// error() only where an operator must act, or with kResourceTemporarilyUnavailable if its disk may not be
+/// mounted.
 #pragma once
 
 #include <cstdint>

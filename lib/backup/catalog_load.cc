@@ -28,7 +28,11 @@ class CatalogLoad::Listing final : public archive::StorageTask {
   private:
     void step() override { ask({.op = port::StorageRequest::Op::kList}); }
     void on_answer(port::StorageCompletion& completion) override {
-        entries_ = std::move(completion.entries);
+        if (completion.op == port::StorageRequest::Op::kList && completion.ok()) {
+            entries_ = std::move(completion.entries);
+            // The last process may have ended before its manifest's name was durable.
+            return ask({.op = port::StorageRequest::Op::kSyncDirectory});
+        }
         return completion.ok() ? finish()
                                : fail(archive::storage_error(completion, "cannot list the backup"));
     }

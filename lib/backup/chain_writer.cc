@@ -61,7 +61,8 @@ void ChainWriter::take_look(Instant now) {
     }
     const std::string_view text(reinterpret_cast<const char*>(look->bytes().data()), look->bytes().size());
     if (!text_.empty() && text == text_) {
-        return add_own();  // The last attempt failed after the file had its name.
+        is_rewrite_ = true;  // The last attempt gave the file its name, but could not sync that.
+        return write_text();
     }
     const std::string name = manifest_name(catalog_.head().number + 1);
     const Result<Manifest> other = decode_manifest(text);
@@ -83,9 +84,14 @@ void ChainWriter::begin_write() {
         manifest.cluster = facts_;
     }
     text_ = encode_manifest(manifest);
-    write_ = std::make_unique<NewFile>(
-        hub_, role_ == Role::kRun ? "manifest.new" : "prune.new", text_.size(), NewFile::IfExists::kKeep);
-    write_->complete(manifest_name(manifest.number), std::as_bytes(std::span(text_)));
+    is_rewrite_ = false;
+    write_text();
+}
+
+void ChainWriter::write_text() {
+    write_ = std::make_unique<NewFile>(hub_, role_ == Role::kRun ? "manifest.new" : "prune.new", text_.size(),
+        is_rewrite_ ? NewFile::IfExists::kReplace : NewFile::IfExists::kKeep);
+    write_->complete(manifest_name(waiting_.front().number), std::as_bytes(std::span(text_)));
 }
 
 void ChainWriter::take_write(Instant now) {
@@ -93,7 +99,7 @@ void ChainWriter::take_write(Instant now) {
     if (write->error()) {
         trouble_ = write->error();
         retry_at_ = now + kRetryDelay;
-    } else if (!write->has_existed()) {
+    } else if (is_rewrite_ || !write->has_existed()) {
         add_own();
     }
 }

@@ -55,6 +55,7 @@ class ChainWriter {
   private:
     void take_look(Instant now);
     void begin_write();
+    void write_text();
     void take_write(Instant now);
     void add_own();
 
@@ -66,6 +67,7 @@ class ChainWriter {
     std::string text_;                // of the first that waits, at its last attempt
     std::unique_ptr<FileRead> look_;  // Has somebody written the next manifest?
     std::unique_ptr<NewFile> write_;
+    bool is_rewrite_ = false;
     Ticket written_ = 0;
     Instant retry_at_{};
     std::optional<Error> trouble_;

@@ -91,11 +91,12 @@ void ClaimReport::take(const ClaimList& list) {
     const bool is_inherited = !is_registered_ && branch_.has_cut() && claim->time_ns <= branch_.time_ns;
     const bool is_known = (logged_ && logged_->head == claim->head) || is_own(*claim);
     if (!is_known && !is_inherited) {
-        error_ = Error{ErrorCode::kGeneric,
+        const bool is_empty = parts_.chain.catalog().is_empty();
+        error_ = Error{is_empty ? ErrorCode::kResourceTemporarilyUnavailable : ErrorCode::kGeneric,
             "the members know a backup '" + name + "' whose head " + to_hex(claim->head) +
-                " is not in this directory, so it is another backup or this one has lost its end: choose another "
-                "--name, or end that claim with `fulmar backup retire " +
-                name + "`"};
+                " is not in this directory, so it is another backup or " +
+                (is_empty ? "its disk is not mounted yet: mount it, " : "this one has lost its end: ") +
+                "choose another --name, or end that claim with `fulmar backup retire " + name + "`"};
         return;
     }
     logged_ = *claim;

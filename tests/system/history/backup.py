@@ -253,7 +253,7 @@ class PlainCluster(BackupTest):
         self.members(3, **{'serve-backups': True})
         running = self.backup('--json', '--status-interval', '500ms')
         self.await_claim(self.put)
-        self.assert_refused(self.backup(directory=f'{self.saved}2'), 2, 'another backup', '--name')
+        self.assert_refused(self.backup(directory=f'{self.saved}2'), 1, 'another backup', '--name')
         self.leader.kill()
         self.leader = self.cluster.leader()
         self.put(20000)

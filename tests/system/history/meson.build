@@ -27,6 +27,10 @@ test('system history restore points', system_python, args: [files('../../lab/res
     suite: 'system', timeout: 300, is_parallel: false)
 test('system history backup', system_python, args: files('backup.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, state_peer], suite: 'system', timeout: 300, is_parallel: false)
+disk_faults = shared_module('disk_faults', 'disk_faults.cc', name_prefix: '', build_by_default: false)
+system_env.set('DISK_FAULTS_LIBRARY', disk_faults.full_path())
+test('system history disks', system_python, args: files('disks.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, disk_faults], suite: 'system', timeout: 300, is_parallel: false)
 test('system history stored', system_python, args: files('stored.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer], suite: 'system', timeout: 300, is_parallel: true)
 test('system history joining', system_python, args: files('joining.py'), env: system_env,

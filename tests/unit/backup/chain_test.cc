@@ -14,6 +14,51 @@ std::vector<Damage> damage_in(BackupRig& rig) {
 
 }  // namespace
 
+TEST_CASE("the head that a restart finds is durable, so the members may be told of it") {
+    for (int turns = 0; turns < 30; ++turns) {
+        BackupRig rig;
+        (void)rig.chain->append(rig.store_piece(2), 0);
+        for (int turn = 0; turn < turns; ++turn) {
+            rig.chain->poll({});
+            rig.hub->poll(1);
+        }
+        rig.restart();
+        CHECK(rig.disk.unsynced_names() == 0);
+    }
+}
+
+TEST_CASE("a manifest counts only after a sync of its name has succeeded") {
+    struct FailsOnce final : port::Storage {
+        explicit FailsOnce(drivers::MemoryDisk& disk) : inner(disk, {}) {}
+        bool submit(port::StorageRequest& request) override {
+            if (request.op == port::StorageRequest::Op::kSyncDirectory && !std::exchange(has_failed, true)) {
+                request.op = port::StorageRequest::Op::kSync;  // of no file
+            }
+            return inner.submit(request);
+        }
+        int poll(std::vector<port::StorageCompletion>& done, int limit) override {
+            return inner.poll(done, limit);
+        }
+        [[nodiscard]] std::size_t under_way() const override { return inner.under_way(); }
+
+        drivers::MemoryStorage inner;
+        bool has_failed = false;
+    };
+    BackupRig rig;
+    FailsOnce storage(rig.disk);
+    archive::StorageHub hub(storage);
+    ChainWriter chain(hub, rig.catalog, ChainWriter::Role::kRun);
+    chain.set_facts(rig.facts);
+    const auto ticket = chain.append(rig.store_piece(2), 0);
+    for (Instant now; !chain.is_written(ticket); now = now + kRetryDelay) {
+        REQUIRE(now < Instant{} + seconds(1000));
+        chain.poll(now);
+        hub.poll(1);
+    }
+    CHECK(storage.has_failed);
+    CHECK(rig.disk.unsynced_names() == 0);
+}
+
 TEST_CASE("a power cut at any moment leaves a sound chain with every manifest that was written") {
     for (std::uint64_t turns = 0; turns < 60; ++turns) {
         BackupRig rig(UINT64_MAX, turns);

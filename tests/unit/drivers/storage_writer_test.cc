@@ -108,11 +108,12 @@ class ScriptedEngine final : public IoEngine {
 
 class Batches {
   public:
-    explicit Batches(const test::TemporaryDirectory& directory, port::Workers* workers = nullptr)
+    explicit Batches(const test::TemporaryDirectory& directory, port::Workers* workers = nullptr,
+        Directory::Use use = Directory::Use::kChange)
         : slots_(64),
           finished_(64),
           engine_(new ScriptedEngine),
-          writer_(*Directory::open(directory.path()), std::unique_ptr<IoEngine>(engine_), 64, finished_,
+          writer_(*Directory::open(directory.path(), use), std::unique_ptr<IoEngine>(engine_), 64, finished_,
               workers) {}
 
     [[nodiscard]] ScriptedEngine& engine() { return *engine_; }
@@ -309,6 +310,21 @@ TEST_CASE("storage_file: a failed sync sticks to the file, by whatever handle or
     batches.engine().answers = {-EIO};
     CHECK(batches.code({.op = Op::kSyncDirectory}) == Code::kIo);
     CHECK(batches.code({.op = Op::kSyncDirectory}) == Code::kIo);
+}
+
+TEST_CASE("storage_file: a backup's directory can be synced again after a failure") {
+    const test::TemporaryDirectory directory;
+    Batches batches(directory, nullptr, Directory::Use::kAdd);
+    batches.engine().answers = {-EIO};
+    CHECK(batches.code({.op = Op::kSyncDirectory}) == Code::kIo);
+    CHECK(batches.code({.op = Op::kSyncDirectory}) == Code::kOk);
+}
+
+TEST_CASE("storage_file: a reader goes on where nothing can be synced") {
+    const test::TemporaryDirectory directory;
+    Batches batches(directory, nullptr, Directory::Use::kRead);
+    batches.engine().answers = {-EROFS};
+    CHECK(batches.code({.op = Op::kSyncDirectory}) == Code::kOk);
 }
 
 TEST_CASE("storage_file: transfers go on while a file is synced, and one sync serves all who ask meanwhile") {
