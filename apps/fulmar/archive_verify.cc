@@ -60,7 +60,7 @@ void verify_checksums(ArchiveStorage& storage, const ArchiveDirectory& directory
         }
         durable = std::max(durable, check->durable());
         verdict.sidecars += check->has_sidecar() ? 1 : 0;
-        if (check->has_sidecar()) {  // the frames alone were judged already
+        if (check->has_sidecar()) {  // verify() judges the frames alone
             faults.insert(faults.end(), check->faults().begin(), check->faults().end());
         }
     }

@@ -39,7 +39,7 @@ std::optional<NameQueue::Answer> NameQueue::next() {
     return std::nullopt;
 }
 
-/// All requests share the pauses, so they fail at once while a lack lasts.
+/// All requests share the pauses, so they fail immediately once a shortage has used them up.
 NameQueue::Answer NameQueue::carry_out_patiently(StorageSlot& slot) {
     constexpr std::chrono::milliseconds kPause(20);
     constexpr int kPausesMax = 500;

@@ -55,7 +55,7 @@ class MemoryDisk {
     /// A sync fails as on Linux. None or some of its pages reach the disk. The others stay readable until
     /// they are evicted, but no later sync writes them.
     void lose_sync(FileId file, base::Prng& draws);
-    /// The file, or every file, shows no more what lost syncs have left in the cache.
+    /// These drop what lost syncs have left in the cache, of one file or of all.
     void evict(FileId file);
     void evict_all();
 

@@ -165,7 +165,7 @@ int Recordings::await_counters(Active& active) {
     }
     ++active.counter_attempts;
     active.next_attempt = context_.now + kPause;
-    // Who sees the counter knows of the recording, and will find it from now on.
+    // Whoever sees the counter knows of the recording, and will find it from now on.
     const Catalog& catalog = context_.catalog.catalog();
     const Recording recording = catalog.at(catalog.find(active.id));
     if (active.recorded.get() == nullptr) {

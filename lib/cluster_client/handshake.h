@@ -1,6 +1,6 @@
 /// The steps by which connecting::Connector opens a session with a cluster: it makes streams to all members,
 /// asks one that is there, follows a redirect to the leader, and answers a challenge if one comes.
-/// If the leader does not vouch for all listed members, it asks those for their histories (history_survey.h).
+/// It asks each listed member that the leader's notice leaves out for its history (history_survey.h).
 /// threads: the client's.
 /// source: Aeron cluster client protocol, client side of connecting.
 #pragma once

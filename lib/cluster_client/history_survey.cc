@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kSurveyConnectPatience = milliseconds(200);
 constexpr Duration kSurveyAnswerPatience = seconds(1);
 constexpr Duration kSurveyGreetInterval = milliseconds(50);
-/// A member that nobody vouches for is asked again after this time.
+/// A member that no notice names is asked again after this time.
 constexpr Duration kNoticeLife = seconds(1);
 
 }  // namespace

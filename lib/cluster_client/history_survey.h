@@ -2,7 +2,7 @@
 /// (lib/decisions/0076).
 ///
 /// A history wins over those that it descends from. Among unrelated ones a program stays with the one that it
-/// follows, and otherwise takes the one that serves. A member vouches for those that have its history, so
+/// follows, and otherwise takes the one that serves. A member names the others that have its history, so
 /// nobody else is asked in a sound cluster.
 /// threads: one owner.
 #pragma once
@@ -48,7 +48,7 @@ class HistorySurvey {
     enum class Contact : std::uint8_t { kSilent, kAwaited, kHeard };
     struct Member {
         std::vector<cluster::HistoryId> histories{};  ///< The last one is its present one. Empty: unknown.
-        Rank rank = Rank::kIdle;                      ///< by its own word
+        Rank rank = Rank::kIdle;                      ///< as it reports itself
         Contact contact = Contact::kSilent;
         Instant since{};  ///< of `contact`
         Instant greet_at{};

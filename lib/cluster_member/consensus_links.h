@@ -86,7 +86,7 @@ class ConsensusLinks {
         }
     }
 
-    /// Sends a datagram that vouches for itself, and so needs no session.
+    /// Sends a datagram that has its own MAC, and so needs no session.
     void send_unsealed(raft::MemberId to, std::span<const std::byte> datagram);
 
     /// Whether a message to this member would go out now.

@@ -21,7 +21,7 @@ constexpr Duration kLevelReportLife = seconds(2);
 /// A member that others have given up hears so within this time, and ends with that advice instead.
 constexpr Duration kOutnumberedMax = seconds(1);
 /// A member cannot found another cluster so soon after its last report.
-constexpr Duration kVouchedFor = milliseconds(350);
+constexpr Duration kReportFreshFor = milliseconds(350);
 /// So many fit into a message between members.
 constexpr std::size_t kReportedBranchesMax = 32;
 
@@ -91,7 +91,7 @@ std::vector<std::byte> PeerHistories::notice(bool has_leader, bool is_superseded
     std::string alike;
     for (const MemberAddress& member : parts_.options.members) {
         const Report* report = report_of(member.id);
-        if (has_leader && report != nullptr && now - report->heard <= kVouchedFor &&
+        if (has_leader && report != nullptr && now - report->heard <= kReportFreshFor &&
             report->lineage.history.id() == lineage.history.id()) {
             alike += (alike.empty() ? "" : ",") + std::to_string(member.id) + "=" + member.ingress;
         }

@@ -1,4 +1,4 @@
-/// Finds where the order ends now, by the word of a leader with a quorum (lib/decisions/0078).
+/// Asks a leader with a quorum where the order ends now (lib/decisions/0078).
 ///
 /// It asks again for as long as no such leader answers. Its owner decides when to give up.
 /// threads: one.
