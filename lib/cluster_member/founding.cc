@@ -135,7 +135,8 @@ std::string Founding::trouble() const {
                " knows it from an existing cluster, so it founds none: " +
                (parts_.options.find(*caller_) == nullptr ? "restart it with that cluster's [members], and "
                                                          : "") +
-               "follow `fulmar cluster status` on that member's host";
+               "follow `fulmar cluster status` on that member's host; if that cluster is no longer wanted, stop "
+               "its members and restart this one";
     }
     return parts_.options.may_found
                ? ""
