@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <dirent.h>
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <system_error>
+#include <unistd.h>
 
 #include "archive/mark_file.h"
 #include "archive_server/mark_file.h"
@@ -32,6 +35,27 @@ std::int64_t last_start(const std::string& dir) {
         return INT64_MAX;
     }
     return base::load_le<std::int64_t>((*mapping)->bytes().data(), kStartAt);
+}
+
+/// Returns false if the disk refuses a page of the file's data. Touching that would end the process with
+/// SIGBUS.
+bool load_pages(const std::string& path, std::span<std::byte> mapped) {
+    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    const off_t page = ::sysconf(_SC_PAGESIZE);
+    bool is_readable = true;
+    for (off_t at = ::lseek(fd, 0, SEEK_DATA); is_readable && at >= 0 && at < std::ssize(mapped);) {
+        const off_t begin = at / page * page;
+        const off_t end = std::min<off_t>(::lseek(fd, at, SEEK_HOLE), std::ssize(mapped));
+        if (end <= at) {
+            break;
+        }
+        is_readable = ::madvise(mapped.data() + begin, static_cast<std::size_t>(end - begin),
+                          MADV_POPULATE_READ) == 0 ||
+                      errno != EFAULT;
+        at = ::lseek(fd, end, SEEK_DATA);
+    }
+    (void)::close(fd);
+    return is_readable;
 }
 
 }  // namespace
@@ -99,7 +123,14 @@ const std::vector<SegmentFile>& ArchiveDirectory::segments(std::int64_t recordin
 
 Result<std::unique_ptr<port::Mapping>> ArchiveDirectory::map(
     std::int64_t recording_id, std::int64_t base) const {
-    return drivers::FileMemoryMap().open(dir_ + "/" + archive::segment_name(recording_id, base), false);
+    const std::string path = dir_ + "/" + archive::segment_name(recording_id, base);
+    auto mapping = drivers::FileMemoryMap().open(path, false);
+    if (mapping && !load_pages(path, (*mapping)->bytes())) {
+        return fail(
+            ErrorCode::kGeneric, "the disk cannot read a part of " + path +
+                                     ": keep the directory, fix the disk, and restart its member or archive");
+    }
+    return mapping;
 }
 
 std::int64_t ArchiveDirectory::end_position(const archive::Recording& recording) const {

@@ -1,10 +1,12 @@
 #include "drivers/storage_file/writer.h"
 
 #include <cerrno>
+#include <cstring>
 #include <unistd.h>
 #include <utility>
 
 #include "base/assert.h"
+#include "drivers/storage_file/unwritten.h"
 
 namespace fulmar::drivers {
 
@@ -277,6 +279,14 @@ void Writer::on_written(IoJob& job, std::uint64_t count) {
 }
 
 void Writer::on_transfer_failed(IoJob& job, int error) {
+    if (job.kind == IoJob::Kind::kRead && error == EIO) {
+        // ext4 may refuse to read new blocks whose sync has failed. After the next mount they are zeros.
+        const iovec& part = job.parts[0];
+        if (const std::uint64_t count = unwritten_length(job.fd, job.offset, part.iov_len); count > 0) {
+            std::memset(part.iov_base, 0, count);
+            return on_read(job, count);
+        }
+    }
     StorageSlot* slot = firsts_[job.cookie];
     for (std::size_t i = 0; i < job.parts.size(); ++i) {
         StorageSlot* next = slot->next;

@@ -5,7 +5,7 @@ import shutil
 import unittest
 
 from backup import BackupTest
-from harness import FULMAR, IS_ROOT, await_that, main, run
+from harness import FULMAR, IS_ROOT, SLOW, await_that, main, run
 
 NOBODY = 65534
 
@@ -23,6 +23,7 @@ class Disks(BackupTest):
         return run([FULMAR, 'backup', 'run', self.saved, *self.at, '--once'],
                    env={'LD_PRELOAD': os.environ['DISK_FAULTS_LIBRARY'], 'DISK_FAULTS': calls})
 
+    @unittest.skipIf(SLOW > 1, 'a sanitizer wants to be preloaded first')
     def test_a_backup_needs_locks_but_no_links(self):
         self.assert_refused(self.once_without('flock'), 1, 'cannot lock', 'No locks available')
         for _ in range(2):
@@ -63,6 +64,13 @@ class Disks(BackupTest):
 
     @unittest.skipUnless(IS_ROOT, 'needs root')
     def test_a_command_survives_a_restart_after_a_failed_sync(self):
+        self.restart_after_failed_sync(is_verified=False)
+
+    @unittest.skipUnless(IS_ROOT, 'needs root')
+    def test_verify_harms_nothing_after_a_failed_sync(self):
+        self.restart_after_failed_sync(is_verified=True)
+
+    def restart_after_failed_sync(self, is_verified):
         pool, disk = pathlib.Path(self.scratch, 'pool'), pathlib.Path(self.scratch, 'disk')
         self.mount('-t', 'tmpfs', '-o', 'size=48m', 'pool', pool)
         self.needs('mkfs.ext4', '-qb', 4096, '-E', 'lazy_itable_init=0,lazy_journal_init=0', pool / 'image', '32m')
@@ -83,6 +91,9 @@ class Disks(BackupTest):
             self.skipTest('the sync failed before the command was acknowledged')
         self.assertEqual(member.process.wait(), 1, member.output())
         (pool / 'others').unlink()
+        if is_verified:
+            verdict = run([FULMAR, 'cluster', 'verify', member.dir])
+            self.assertTrue(verdict.returncode == 0 or 'keep the directory' in verdict.stdout, verdict.output())
         self.cluster.start(member)
         member.process.stop()
 
