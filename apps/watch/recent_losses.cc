@@ -1,6 +1,7 @@
 #include "apps/watch/recent_losses.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <vector>
 
@@ -12,8 +13,15 @@
 namespace fulmar::watch {
 namespace {
 
+/// Readers of a feed and visitors fetch what they have missed. They may have left no counter that names their
+/// streams.
+bool is_fetched_again(std::int32_t stream) {
+    constexpr std::array kFeedAndVisits{110, 7113, 7114, 7115};
+    return std::ranges::count(kFeedAndVisits, stream) > 0;
+}
+
 std::vector<metrics::StreamRow> read_recent_losses(const Overview& overview) {
-    constexpr std::int64_t kRecentMs = 10 * 60 * 1000;
+    constexpr std::int64_t kRecentMs = std::int64_t{10} * 60 * 1000;
     const auto file = open_file(overview.dir, layout::kLossReportFileName);
     if (!file) {
         return {};
@@ -21,7 +29,7 @@ std::vector<metrics::StreamRow> read_recent_losses(const Overview& overview) {
     std::vector<metrics::StreamRow> losses;
     layout::LossReportCursor cursor((*file)->bytes());
     for (layout::LossRecord record; cursor.next(record);) {
-        if (record.source.ends_with(layout::loss_mark::kForGood) &&
+        if (record.source.ends_with(layout::loss_mark::kForGood) && !is_fetched_again(record.stream_id) &&
             record.last_observation_ms > overview.time_ms - kRecentMs) {
             losses.push_back({.is_receiving = true,
                 .channel = std::string(record.channel),

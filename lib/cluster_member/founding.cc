@@ -32,9 +32,11 @@ void Founding::poll(Instant now) {
         // The election timeout only begins afterwards.
         is_listening_ = now - *listening_since_ + parts_.options.election_timeout < kListenBeforeFounding;
     }
+    // A removed member's membership is out of date, and its cluster may be gone.
+    const bool calls = !is_new() && parts_.node.membership().find(parts_.options.id) != nullptr;
     for (const raft::Member& member : parts_.node.membership().members) {
         Instant& call_at = call_at_[member.id];
-        if (is_new() || !parts_.links.is_connected(member.id)) {
+        if (!calls || !parts_.links.is_connected(member.id)) {
             call_at = now + kCallInterval;
         } else if (now >= call_at) {
             call_at = now + kCallInterval;
@@ -99,7 +101,9 @@ void Founding::on_outsider(const sbe::Decoder<MemberCall>& call, Instant now) {
         return;
     } else if (const Branch& first = own.branches.front();
                first.id != HistoryId{call.get<"firstHigh">(), call.get<"firstLow">()}) {
-        if (first.cause == BranchCause::kCreated && call.get<"foundedAt">() < first.time_ns) {
+        // A new machine's clock may be wrong, so a member that is alone gives way whatever the times say.
+        const bool is_alone = parts_.node.membership().voters() == 1;
+        if (first.cause == BranchCause::kCreated && (is_alone || call.get<"foundedAt">() < first.time_ns)) {
             second_until_ = now + kCallLife;
         }
         return;

@@ -105,7 +105,8 @@ def play(run):
         assert asked.returncode == 0, f'the tool of the release cannot read the status: {asked.output()}'
         await_that(lambda: all(member.status()['snapshot'] > 0 for member in cluster.members), 'snapshots', 60)
         replace_all(run, cluster, load, states, old, old['fulmar-node'])
-        move_for_good(run, cluster, load, old['fulmar-node'])
+        if options.commit != 'f94f2fc1':  # That release knows the newest level.
+            move_for_good(run, cluster, load, old['fulmar-node'])
         judged = load.result()
         states.await_equal()
         snapshots = [member.status()['snapshot'] for member in cluster.members]
