@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <linux/fiemap.h>
 #include <linux/fs.h>
-#include <new>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 
@@ -17,7 +16,7 @@ namespace fulmar::drivers {
 /// Returns how many of these bytes, from the first on, have no written block. It is 0 if that is unknown.
 [[nodiscard]] inline std::uint64_t unwritten_length(int fd, std::uint64_t offset, std::uint64_t length) {
     alignas(fiemap) std::array<std::byte, sizeof(fiemap) + sizeof(fiemap_extent)> memory{};
-    auto* map = new (memory.data()) fiemap{};
+    auto* map = reinterpret_cast<fiemap*>(memory.data());
     map->fm_start = offset;
     map->fm_length = length;
     map->fm_flags = FIEMAP_FLAG_SYNC;  // What only waits in the cache does not count.
