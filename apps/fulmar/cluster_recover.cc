@@ -232,7 +232,11 @@ Status recover(const RecoverOptions& options) {
                 list_of(named), own, list_of(lost)));
     }
     FULMAR_TRY(stateless, lost_applications(options.dir, survivor));
-    FULMAR_TRY(cut, end_of_order(options.dir, survivor));
+    const auto end = end_of_order(options.dir, survivor);
+    if (!end) {
+        fmt::print(stderr, "warning: the cut's index is unknown, because {}\n", end.error().message);
+    }
+    const auto cut = end ? *end : sequencer::Place{.position = survivor.log_end, .time_ns = survivor.time_ns};
     if (!options.json) {
         print_plan(survivor, own, options.dir, cut);
         for (const std::string& name : stateless) {
