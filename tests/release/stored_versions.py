@@ -82,7 +82,8 @@ class StoredVersions(SequencerTest):
     def test_the_backup_reads_the_same_and_restores(self):
         shutil.unpack_archive(SAMPLE, self.stored)
         known = json.loads((self.stored / 'read.json').read_text('ascii'))
-        self.assertEqual([{key: line.get(key) for key in was} for line, was in zip(self.read_backup(), known, strict=True)], known)
+        read = [{key: line.get(key) for key in was} for line, was in zip(self.read_backup(), known, strict=True)]
+        self.assertEqual(read, known)
         self.tool('backup', 'restore', self.stored / 'backup', '--to', 'end', '--member', f'0={self.stored}/today')
         self.assert_goes_on('today')
 

@@ -118,7 +118,8 @@ class Watched:
         self.outputs.run('sequencer log', '--end', '--dir', driver, '--members', addresses)
         self.outputs.run('sequencer switch', 'counter', '--to', 1, '--dry-run', '--dir', driver)
         self.backup(at, driver)
-        for verb, *words in (('members',), ('demote', (leader + 1) % 3), ('promote', (leader + 1) % 3), ('suspend',), ('resume',)):
+        follower = (leader + 1) % 3
+        for verb, *words in (('members',), ('demote', follower), ('promote', follower), ('suspend',), ('resume',)):
             self.outputs.run(f'cluster {verb}', *words, '--timeout', 30, '--dir', driver)
         for process in [gateway, *replicas, *members]:
             process.stop()

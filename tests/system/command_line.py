@@ -66,7 +66,8 @@ class CommandLine(SystemTest):
         self.assertIn('term-buffer-length = 4m ', shown)
         driver = self.driver()
         reader = self.start([FULMAR, 'sub', '--dir', self.dir, '--channel', 'aeron:ipc', '--stream', '10', '--count', '09'])
-        sent = driver.fulmar('pub', '--channel', 'aeron:ipc', '--stream', '010', '--message', 'x', '--count', '9', '--timeout', '2w')
+        sent = driver.fulmar('pub', '--channel', 'aeron:ipc', '--stream', '010', '--message', 'x', '--count', '9',
+                             '--timeout', '2w')
         self.assertEqual((sent.returncode, reader.wait()), (0, 0), sent.output() + reader.output())
         self.assertEqual(reader.stdout.splitlines().count('x'), 9)
 
