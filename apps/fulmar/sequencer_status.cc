@@ -146,6 +146,10 @@ void advise_on(const SourceStatus& source, const OrderStatus& status, const Advi
 
 /// Returns what is wrong and what helps, a line each.
 std::vector<std::string> troubles_of(const OrderStatus& status, const Advice& advice) {
+    if (status.is_superseded) {
+        return {"the cluster has suspended itself, because another one has taken its place: see " +
+                advice.command("cluster status")};
+    }
     std::vector<std::string> lines;
     if (status.has_lost_clients) {
         lines.push_back(fmt::format("{}; see {}", cluster::kLostClients, advice.command("cluster status")));

@@ -233,7 +233,7 @@ void Handshake::on_notice(std::span<const std::byte> bytes) {
             opened_.others = *std::move(others);
         }
     }
-    const std::vector<MemberEndpoint> listed = ingress_->endpoints();
+    const std::vector<MemberEndpoint> listed = ingress_->endpoints(opened_.member->id);
     known_->survey.on_notice(opened_.member->id, bytes, listed, client_.now());
     if (known_->survey.is_pending()) {
         const std::string endpoint(egress_.channel().find("endpoint").value_or(""));

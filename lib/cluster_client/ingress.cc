@@ -93,9 +93,14 @@ void Ingress::add(std::int32_t member_id, std::string channel) {
     members_.push_back(std::move(member));
 }
 
-std::vector<MemberEndpoint> Ingress::endpoints() const {
+std::vector<MemberEndpoint> Ingress::endpoints(std::int32_t leader) const {
     std::vector<MemberEndpoint> listed;
-    for (const auto& member : members_) {
+    // A redirect may name a removed member, at whose address another cluster runs by now.
+    for (std::size_t at = 0; at < members_.size(); ++at) {
+        const auto& member = members_[at];
+        if (at >= configured_ && member->id != leader) {
+            continue;
+        }
         if (const auto channel = ChannelUri::parse(member->channel);
             channel && member->id != IngressMember::kAny) {
             listed.push_back({member->id, std::string(channel->find("endpoint").value_or(""))});

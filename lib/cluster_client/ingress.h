@@ -74,8 +74,8 @@ class Ingress {
     [[nodiscard]] Status learn(std::string_view endpoints);
 
     [[nodiscard]] const std::vector<std::unique_ptr<IngressMember>>& members() const { return members_; }
-    /// Returns the members that have an id.
-    [[nodiscard]] std::vector<MemberEndpoint> endpoints() const;
+    /// Returns the members of the program's own list, and this leader.
+    [[nodiscard]] std::vector<MemberEndpoint> endpoints(std::int32_t leader) const;
     /// Null when there is no way to it.
     [[nodiscard]] IngressMember* find(std::int32_t member_id) const;
     /// Why there is no stream to any member; empty when there is one, or may yet be.

@@ -108,7 +108,7 @@ std::size_t Session::max_reply_length() const {
 }
 
 std::string Session::ingress_endpoints() const {
-    std::vector<MemberEndpoint> members = init_.ingress->endpoints();
+    std::vector<MemberEndpoint> members = init_.ingress->endpoints(leader_.member_id);
     for (const MemberEndpoint& other : init_.opening.others) {
         if (members.size() < kMembersMax &&
             std::ranges::count(members, other.member_id, &MemberEndpoint::member_id) == 0) {

@@ -88,8 +88,11 @@ void Visitor::Core::on_message(std::span<const std::byte> message) {
 void Visitor::Core::on_notice(std::int32_t member, std::span<const std::byte> bytes) {
     std::vector<MemberEndpoint> listed;
     listed.reserve(links_.size());
-    for (const auto& link : links_) {
-        listed.push_back({link->member_id(), link->endpoint()});
+    for (std::size_t at = 0; at < links_.size(); ++at) {
+        // Another cluster may run at a learnt address after its member has left.
+        if (const std::int32_t id = links_[at]->member_id(); at < configured_ || !has_left(id)) {
+            listed.push_back({id, links_[at]->endpoint()});
+        }
     }
     known_->survey.on_notice(member, bytes, listed, now_);
 }

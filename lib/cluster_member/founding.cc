@@ -34,9 +34,13 @@ void Founding::poll(Instant now) {
     }
     // A removed member's membership is out of date, and its cluster may be gone.
     const bool calls = !is_new() && parts_.node.membership().find(parts_.options.id) != nullptr;
-    for (const raft::Member& member : parts_.node.membership().members) {
+    // A recovery drops the members that have lost their disks, and these come back empty.
+    const std::vector<Branch>& branches = parts_.histories.own_history().branches;
+    const bool is_recovered = !branches.empty() && branches.back().cause == BranchCause::kRecovered;
+    for (const MemberAddress& member : parts_.options.members) {
         Instant& call_at = call_at_[member.id];
-        if (!calls || !parts_.links.is_connected(member.id)) {
+        const bool belongs = is_recovered || parts_.node.membership().find(member.id) != nullptr;
+        if (!calls || !belongs || !parts_.links.is_connected(member.id)) {
             call_at = now + kCallInterval;
         } else if (now >= call_at) {
             call_at = now + kCallInterval;

@@ -124,7 +124,8 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       counters_(options_, client_),
       health_counters_(options_, client_) {
     const auto notice = [this] {
-        return histories_.notice(is_serving() || health().has_leader, supersession_.is_superseded(), now_);
+        return histories_.notice(is_serving() || health().has_leader, supersession_.is_superseded(),
+            supersession_.is_kept(), now_);
     };
     visits_.set_notice(notice);
     clients_.sessions().set_notice(notice);
@@ -400,9 +401,11 @@ bool Member::on_comparison(const Direction& way, std::span<const std::byte> mess
     if (hears(way.from)) {
         founding_.on_heard(way.from, now_);
     }
+    // A member that refuses this one is of another cluster, so its health and its state count for nothing.
     if (former_.on_message(way, message) || histories_.on_message(way, message, now_) ||
-        comparison_.on_message(way, message) || health_.on_message(way, message) ||
-        desk_.on_message(way, message) || succession_.on_message(way, message) ||
+        former_.is_refused_by(way.from) || comparison_.on_message(way, message) ||
+        health_.on_message(way, message) || desk_.on_message(way, message) ||
+        succession_.on_message(way, message) ||
         (hears(way.from) && (snapshots_.on_message(way, message) || book_.on_message(way, message, now_) ||
                                 supersession_.on_message(way, message)))) {
         return true;

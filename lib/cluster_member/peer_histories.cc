@@ -81,7 +81,8 @@ const History& PeerHistories::own_history() const {
     return has_applied_all() ? parts_.state.history() : stored_.history;
 }
 
-std::vector<std::byte> PeerHistories::notice(bool has_leader, bool is_superseded, Instant now) const {
+std::vector<std::byte> PeerHistories::notice(
+    bool has_leader, bool is_superseded, bool is_kept, Instant now) const {
     const Lineage lineage = own();
     const std::span<const Branch> all = lineage.history.branches;
     if (all.empty() && lineage.used_until > 0) {
@@ -103,9 +104,14 @@ std::vector<std::byte> PeerHistories::notice(bool has_leader, bool is_superseded
             for (const Branch& branch : all.last(std::min(all.size(), kReportedBranchesMax))) {
                 histories.add().set<"high">(branch.id.high).set<"low">(branch.id.low);
             }
+            // A kept cluster counts as a branch of its own, so no client prefers the recovery that it has
+            // overridden.
+            if (is_kept && !all.empty()) {
+                histories.add().set<"high">(all.back().id.high).set<"low">(~all.back().id.low);
+            }
             told.data<"alike">(alike);
         },
-        sbe::encoded_length<HistoryNotice> + all.size() * sizeof(HistoryId) + alike.size());
+        sbe::encoded_length<HistoryNotice> + (all.size() + 1) * sizeof(HistoryId) + alike.size());
 }
 
 void PeerHistories::send(raft::MemberId to, const Lineage& lineage) {

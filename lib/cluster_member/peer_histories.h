@@ -63,7 +63,8 @@ class PeerHistories {
     [[nodiscard]] Lineage own() const;
     [[nodiscard]] const History& own_history() const;
     /// Returns a HistoryNotice for clients. It is empty at level 1.
-    [[nodiscard]] std::vector<std::byte> notice(bool has_leader, bool is_superseded, Instant now) const;
+    [[nodiscard]] std::vector<std::byte> notice(
+        bool has_leader, bool is_superseded, bool is_kept, Instant now) const;
 
     /// Returns whether what a member says counts.
     [[nodiscard]] bool hears(raft::MemberId member) const {

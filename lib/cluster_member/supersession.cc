@@ -123,6 +123,21 @@ void Supersession::note_resumption(std::int64_t branch) {
     (void)parts_.steps.propose(next);
 }
 
+/// It may be a restored copy, and the voters that it does not replace are still a majority.
+bool Supersession::may_be_trial(raft::MemberId member) const {
+    const raft::Membership& membership = parts_.node.membership();
+    const auto left = std::ranges::count_if(membership.members,
+        [this](const raft::Member& each) { return each.is_voter && !parts_.former.is_refused_by(each.id); });
+    if (std::cmp_less(left, membership.majority())) {
+        return false;
+    }
+    const PeerHistories::Report* report = parts_.histories.report_of(member);
+    if (report == nullptr) {
+        return parts_.links.protocol(member) >= ProtocolVersion::kHistory;  // Its report follows.
+    }
+    return std::ranges::count(report->lineage.history.branches, BranchCause::kRestored, &Branch::cause) > 0;
+}
+
 void Supersession::on_given_up(raft::MemberId by) {
     if (error_ || noted(Note::kSuspended) || noted(Note::kResumed)) {
         return;
@@ -131,13 +146,14 @@ void Supersession::on_given_up(raft::MemberId by) {
     const std::string what =
         "member " + std::to_string(by) + " has gone on without this member's disk, which an operator gave up";
     const raft::MemberId leader = parts_.node.leader();
-    // A copy that was restored for a trial must not end a running cluster at its next election.
-    if (leader == by || (leader == raft::kNobody && (branch || !had_leader_))) {
+    // A copy that was restored for a trial must not end its original, at an election or at a start.
+    if (leader == by || (leader == raft::kNobody && (branch || (!had_leader_ && !may_be_trial(by))))) {
         error_ = {ErrorCode::kGeneric,
             what + ": " + export_first(branch.value_or(0)) +
                 "empty this member's directory, start it, and take it in with `fulmar cluster replace " +
                 std::to_string(parts_.options.id) + "`"};
-    } else if (!branch && parts_.options.on_error) {
+    } else if (!branch && (had_leader_ || parts_.histories.report_of(by) != nullptr) &&
+               parts_.options.on_error) {
         parts_.options.on_error({ErrorCode::kGeneric,
             what +
                 ", so two clusters are running: stop one of them, or give a restored copy other addresses"});
@@ -152,7 +168,7 @@ std::string Supersession::trouble() const {
                                                   : "another cluster was recovered from this one") +
            ", so this one has suspended itself: " + export_first(*branch_) +
            "restart its members with empty directories, and follow the other leader's status; to keep this cluster "
-           "instead, stop the other one and run `fulmar cluster resume`";
+           "instead, stop the other one, move its directories aside, and run `fulmar cluster resume`";
 }
 
 }  // namespace fulmar::cluster

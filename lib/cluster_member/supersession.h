@@ -37,6 +37,8 @@ class Supersession {
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
 
     [[nodiscard]] bool is_superseded() const { return branch_.has_value(); }
+    /// Whether an operator has kept this cluster although it was superseded.
+    [[nodiscard]] bool is_kept() const { return noted(Note::kResumed).has_value(); }
     /// Says what has happened and what helps. It is empty unless the cluster is superseded.
     [[nodiscard]] std::string trouble() const;
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
@@ -58,6 +60,7 @@ class Supersession {
     [[nodiscard]] std::optional<std::int64_t> find_rival(Instant now) const;
     void suspend(std::int64_t branch);
     void note_resumption(std::int64_t branch);
+    [[nodiscard]] bool may_be_trial(raft::MemberId member) const;
     void on_given_up(raft::MemberId by);
 
     const Parts parts_;

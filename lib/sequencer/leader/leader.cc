@@ -390,7 +390,7 @@ void Leader::tick() {
     if (order_->index() == 0 || clock <= last) {
         return;
     }
-    if (clock - last >= kIdleTickNs || reports_.is_timer_due(last, clock)) {
+    if ((clock - last >= kIdleTickNs || reports_.is_timer_due(last, clock)) && !is_superseded_) {
         (void)append_own<Tick>([](auto&) {});
     }
 }

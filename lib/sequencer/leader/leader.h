@@ -60,6 +60,9 @@ class Leader {
 
     // ---- messages from writers (order/schema.h). kAbort leaves a message in its stream, to be tried again.
 
+    /// A superseded cluster has no ticks, so that its readers stop being live.
+    void set_superseded(bool is_superseded) { is_superseded_ = is_superseded; }
+
     /// Handles a BatchRequest. It waits while the cluster is suspended. A suspension stops nothing else, so
     /// writers can still open and replicas can still report.
     [[nodiscard]] ControlledAction on_batch(
@@ -211,6 +214,7 @@ class Leader {
     const OrderState& applied_;
     const cluster::History* history_ = nullptr;
     const Claims* claims_ = nullptr;
+    bool is_superseded_ = false;
     bool owes_tick_ = false;                  ///< An entry without an index waits for its Tick.
     bool has_left_ = false;                   ///< A message has stayed in its stream since the last poll.
     std::optional<LeaderOrder> order_;        ///< only while this member leads

@@ -111,6 +111,7 @@ class SequencerLayer final : public OrderLayer {
 
     void update_counters(Instant now) override {
         if (monitor_.is_due(now, leads())) {
+            leader_.set_superseded(member_.health.health().is_superseded);
             desk_.canaries().forget_silent(now);
             monitor_.update(now, {leads(), member_.state.is_suspended(), log_extent(), &claims(),
                                      desk_.canaries().all(), has_rules() ? &desk_.switches() : nullptr});
@@ -138,6 +139,7 @@ class SequencerLayer final : public OrderLayer {
             .clock_ns = member_.health.clock_ns(now),
             .leads = leads(),
             .is_suspended = member_.state.is_suspended(),
+            .is_superseded = member_.health.health().is_superseded,
             .claims = &claims()};
         return question.verb == cluster::OperatorVerb::kStandbys ? encode_standbys(view, question, buffer)
                                                                  : encode_status(view, question, buffer);

@@ -2,6 +2,7 @@
 import json
 import os
 import shutil
+import time
 
 from advice import follow
 from harness import FULMAR, await_that, main, run
@@ -55,9 +56,11 @@ class TwoClusters(SequencerTest):
             await_that(lambda: member.status()['suspended'] and not member.status()['ready'], 'the suspension', 30)
         self.assertRegex(run([FULMAR, 'metrics', '--dir', self.old.driver_dir]).stdout, r'fulmar_cluster_superseded\{.*\} 1')
         self.assertEqual(self.replica.wait(30), 75, self.replica.output())
+        self.assertNotIn('resume', self.status(self.old))
         export = run([FULMAR, 'sequencer', 'log', '--end', '--source', 'lost', '--timeout', 2, '--dir', self.leader.driver_dir,
                       '--members', f'{self.leader.id}={self.leader.address}'])
         self.assertEqual(export.returncode, 1, 'the lost history passes for the present')
+        await_that(lambda: time.time_ns() - self.stored(self.old)[-1]['time_ns'] > 2e9, 'the ticks end', 30)
 
         advice = '\n'.join(self.old.status()['advice'])
         self.assertLess(advice.index('export'), advice.index('empty'))

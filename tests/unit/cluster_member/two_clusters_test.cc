@@ -175,6 +175,10 @@ TEST_CASE("two clusters: the old quorum suspends itself after a recovery, until 
         scene.run(milliseconds(500));
         scene.restart_others();
         CHECK(scene.others_are_ready());
+        if (kind.second != Level::kFirst) {
+            CHECK_FALSE(scene.open(scene.list({0, 1, 2})));
+        }
+        CHECK(scene.member(1).health().failures_bearable == 0);
         scene.order(OperatorVerb::kSuspend, raft::kNobody, 1);
         scene.run(milliseconds(100));
         CHECK_FALSE(scene.member(1).health().is_superseded);
@@ -203,6 +207,33 @@ TEST_CASE("two clusters: a restored copy neither suspends its original, nor ends
     scene.run(milliseconds(500));
     scene.set_stopped(follower, false);
     scene.await([&] { return scene.others_are_ready(); });
+    scene.restart_others();
+    CHECK(scene.others_are_ready());
+}
+
+TEST_CASE("two clusters: a redirect does not lead to a restored copy that the client has not listed") {
+    SplitScene scene(3);
+    scene.branch_off(BranchCause::kRestored);
+    const int follower = scene.member(1).is_serving() ? 2 : 1;
+    const auto session = scene.open(scene.list({follower})).value();
+    CHECK(session->leader().member_id != 0);
+    CHECK(scene.open(session->ingress_endpoints()).value()->leader().member_id != 0);
+}
+
+TEST_CASE("two clusters: after a recovery from the last member, the first one founds none") {
+    SplitScene scene(1);
+    scene.lose_first_disk();
+    scene.cut_power(1);
+    scene.cut_power(2);
+    scene.recover(2);
+    scene.start(2);
+    scene.await_leader();
+    scene.drop_waiting(0);
+    scene.start(0);
+    scene.run(seconds(1));
+    REQUIRE_FALSE(scene.member(0).is_serving());
+    scene.order(OperatorVerb::kReplace, 0);
+    scene.await([&] { return scene.member(0).health().why_not_ready().empty(); });
 }
 
 TEST_CASE("two clusters: clients follow the descendant, and return when it is gone") {
