@@ -219,6 +219,11 @@ Status SeatDesk::replace(raft::MemberId member) {
                 std::to_string(member) + " " + (known != nullptr ? known->address : "HOST:PORT") + "`");
     }
     FULMAR_TRY_VOID(parts_.levels.check_newcomer(member));
+    // A member that may found no cluster asks for no votes, so only its session names its disk.
+    if (const auto disk = parts_.former.disk_of(member);
+        disk && parts_.former.hears(member) && parts_.node.membership().find(member) == nullptr) {
+        parts_.steps.on_heard(member, *disk);
+    }
     FULMAR_TRY_VOID(parts_.steps.replace(member));
     return part_in(parts_.state.seats(), member) == SeatPart::kRemoved ? log_part(member, SeatPart::kVoter)
                                                                        : Status(Done{});
