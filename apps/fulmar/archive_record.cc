@@ -7,7 +7,11 @@
 
 #include "apps/fulmar/archive_session.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "apps/watch/driver_view.h"
+#include "config/advice.h"
 #include "drivers/flags/number_flags.h"
+#include "drivers/memory_map/system_clock.h"
+#include "layout/loss_report.h"
 
 namespace fulmar::cli {
 
@@ -80,8 +84,28 @@ class RecordingWatch {
     std::map<std::int64_t, std::int64_t> stopped_;
 };
 
+/// An archive's signal does not say why a recording has stopped, but the loss report of its driver does.
+void warn_of_losses(const std::string& dir, std::int32_t stream, std::int64_t since_ms) {
+    const auto file = watch::open_file(dir, layout::kLossReportFileName);
+    if (!file) {
+        return;
+    }
+    layout::LossReportCursor cursor((*file)->bytes());
+    for (layout::LossRecord loss; cursor.next(loss);) {
+        if (loss.stream_id == stream && loss.last_observation_ms >= since_ms &&
+            (loss.source.ends_with(layout::loss_mark::kSilence) ||
+                loss.source.ends_with(layout::loss_mark::kForGood))) {
+            (void)report("archive record",
+                {ErrorCode::kGeneric,
+                    fmt::format("warning: messages of {} may be missing: see `fulmar loss --dir {}`",
+                        loss.source, config::shell_word(dir))});
+        }
+    }
+}
+
 Status watch_until_stopped(
     ArchiveSession& session, const RecordOptions& options, std::int64_t subscription_id) {
+    const std::int64_t began_ms = drivers::SystemClock().epoch_ms();
     RecordingWatch watch(options.common.json);
     const auto take_signals = [&] {
         for (const RecordingSignalEvent& event : session.take_signals()) {
@@ -104,6 +128,7 @@ Status watch_until_stopped(
         }
     }
     watch.print_result();
+    warn_of_losses(session.client().dir(), options.stream, began_ms);
     return Done{};
 }
 

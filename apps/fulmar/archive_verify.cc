@@ -95,7 +95,9 @@ std::int64_t verify_segment(const ArchiveDirectory& directory, const Recording& 
         fault(
             fmt::format("frames end at {}, {} bytes before they should", walk.position, due - walk.position));
     } else if (end != kNullValue && walk.position > due) {
-        fault(fmt::format("frames go on to {}, beyond the stop position {}", walk.position, end));
+        fault(fmt::format(
+            "frames go on to {0}, beyond the stop position {1}; if the disk had failed there, remove them with `fulmar archive truncate {2} {1}`",
+            walk.position, end, recording.id));
     }
     return walk.position;
 }

@@ -1,35 +1,12 @@
 // fulmar backup: a copy of a cluster's history in a directory.
 #include <algorithm>
-#include <cstdio>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "apps/fulmar/backup_verbs.h"
 
 namespace fulmar::cli {
-
-namespace {
-
-/// The output may hold a head or a new history, which must not get lost unnoticed.
-int run_and_check_output(const std::string& name, const Run& run) {
-    int status = kExitPass;
-    try {
-        status = run();
-    } catch (const std::system_error&) {
-        if (std::ferror(stdout) == 0) {
-            throw;
-        }
-    }
-    if (status == kExitPass && (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)) {
-        return report("backup " + name,
-            {ErrorCode::kGeneric, "the output cannot be written, so it is incomplete: check where it goes"});
-    }
-    return status;
-}
-
-}  // namespace
 
 Run add_backup(CLI::App& app) {
     auto* group = app.add_subcommand(
@@ -42,9 +19,7 @@ Run add_backup(CLI::App& app) {
     return [group, verbs] {
         const auto chosen =
             std::ranges::find_if(verbs, [&](const auto& verb) { return group->got_subcommand(verb.first); });
-        // A running backup outlasts the reader of its lines.
-        return chosen->first == "run" ? chosen->second()
-                                      : run_and_check_output(chosen->first, chosen->second);
+        return chosen->second();
     };
 }
 

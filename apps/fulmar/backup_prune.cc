@@ -193,6 +193,24 @@ Status record_deletion(BackupDirectory& directory, const BackupPruneOptions& opt
     return Done{};
 }
 
+/// The log that stays must be there. The pieces up to the first restorable place are read like the snapshots
+/// at the cut.
+Status check_kept_log(BackupDirectory& directory, backup::PrunePlan& plan) {
+    for (const auto& piece : directory.catalog().pieces()) {
+        if (!plan.pruning || piece.manifest < plan.pruning->first_kept) {
+            continue;
+        }
+        if (const Status present = directory.check_presence(piece.file); !present) {
+            return fail(ErrorCode::kGeneric, "nothing is removed, because " + present.error().message +
+                                                 ", or take new snapshots and prune beyond it");
+        }
+        if (plan.restorable_from && piece.begin.position <= plan.restorable_from->position) {
+            plan.bases.push_back(piece.file);
+        }
+    }
+    return Done{};
+}
+
 Status prune_backup(const BackupPruneOptions& options) {
     std::optional<drivers::DirectoryLock> lock;
     if (std::error_code failed; options.is_confirmed && std::filesystem::is_directory(options.dir, failed)) {
@@ -218,7 +236,8 @@ Status prune_backup(const BackupPruneOptions& options) {
     if (const auto age = config::parse_duration(options.age)) {
         limits.keep_from_ns = drivers::SystemClock().epoch_ns() - age->ns;
     }
-    const backup::PrunePlan plan = backup::plan_prune(directory.catalog(), limits);
+    backup::PrunePlan plan = backup::plan_prune(directory.catalog(), limits);
+    FULMAR_TRY_VOID(check_kept_log(directory, plan));
     warn_of_lost_applications(directory.catalog(), plan);
     if (!options.json) {
         print_plan_text(directory, plan, options);

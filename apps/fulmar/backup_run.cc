@@ -10,6 +10,7 @@
 
 #include "apps/daemon/supervisor.h"
 #include "apps/fulmar/backup_directory.h"
+#include "apps/fulmar/backup_file_watch.h"
 #include "apps/fulmar/backup_members.h"
 #include "apps/fulmar/backup_reporter.h"
 #include "apps/fulmar/backup_text.h"
@@ -18,6 +19,7 @@
 #include "archive/catalog.h"
 #include "backup/prune.h"
 #include "base/looks.h"
+#include "config/advice.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
 
@@ -107,7 +109,10 @@ class BackupLoop {
 
     void look(Instant now) {
         supervisor_.tell_alive();
-        const backup::RunStatus status = parts_.run.status(now);
+        backup::RunStatus status = parts_.run.status(now);
+        if (!status.trouble && !parts_.flags.run.is_once) {
+            status.trouble = files_.poll(parts_.run.catalog(), now);
+        }
         parts_.reporter.update(status, parts_.run.catalog(), now);
         troubled_since_ = status.trouble ? earlier(troubled_since_, now) : Instant::never();
         if (const Status alive = check_client(parts_.client); !alive) {
@@ -132,6 +137,7 @@ class BackupLoop {
     }
 
     const Parts parts_;
+    BackupFileWatch files_{parts_.flags.dir};
     drivers::SystemClock clock_;
     daemon::Supervisor supervisor_;
     base::DoublingLooks looks_;
@@ -152,6 +158,20 @@ Result<drivers::DirectoryLock> lock_backup(const std::string& dir) {
             "cannot create " + dir + ": " + failed.message() + ": name a directory that this user may write");
     }
     return drivers::DirectoryLock::take(dir, kRunLockName);
+}
+
+void warn_of_lacking(const backup::Catalog& catalog, BackupReporter& reporter) {
+    const std::vector<backup::Stretch> stretches = catalog.stretches();
+    if (stretches.empty()) {
+        return;
+    }
+    for (const backup::ApplicationFacts& each : stretches.back().lacking) {
+        if (each.stops_restore() && catalog.applications().at(each.id).retired_by == INT64_MAX) {
+            const std::string name = config::shell_word(each.name);
+            reporter.warn("the backup cannot restore " + name + " yet: run `fulmar sequencer snapshot " +
+                          name + "`, and then the backup again");
+        }
+    }
 }
 
 Result<int> run_backup(BackupRunFlags& flags) {
@@ -200,6 +220,7 @@ Result<int> run_backup(BackupRunFlags& flags) {
             "the backup is up to date, but has a new gap, because the members had purged log that it lacked: run it more often, "
             "or let them keep more");
     }
+    warn_of_lacking(run.catalog(), reporter);
     return is_whole ? kExitPass : kExitFailed;
 }
 

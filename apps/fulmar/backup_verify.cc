@@ -243,6 +243,7 @@ Run add_backup_verify(CLI::App& backup) {
     add_backup_members(*verb, options->common, options->login);
     verb->get_option("--members")
         ->required(false)
+        ->check([](const std::string& list) { return list.empty() ? "the list of members is empty" : ""; })
         ->description("the chain must reach the head that these members have: 0=host:port,1=host:port,...");
     verb->add_option(
             "--name", options->name, "the name under which this backup runs, where the members know several")

@@ -1,6 +1,8 @@
 // fulmar: looks into running drivers and talks to them.
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <fmt/format.h>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -68,6 +70,23 @@ void expand_home_in_paths(CLI::App& verb) {
     }
 }
 
+/// The output may hold messages, a head or a new history, which must not get lost unnoticed.
+int run_and_check_output(const std::string& name, const Run& run) {
+    int status = kExitPass;
+    try {
+        status = run();
+    } catch (const std::system_error&) {
+        if (std::ferror(stdout) == 0) {
+            throw;
+        }
+    }
+    if (status == kExitPass && (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)) {
+        return report(name,
+            {ErrorCode::kGeneric, "the output cannot be written, so it is incomplete: check where it goes"});
+    }
+    return status;
+}
+
 int usage(const CLI::App& app, const CLI::ParseError& error) {
     const std::string command = level_of(app).command;
     const std::vector<std::string> unknown = app.remaining(true);
@@ -107,7 +126,9 @@ int main(int argc, char** argv) {
     }
     for (const auto& [name, run] : verbs) {
         if (app.got_subcommand(name)) {
-            return run();
+            const std::string verb = level_of(app).command.substr(std::string_view("fulmar ").size());
+            // A running backup outlasts the reader of its lines.
+            return verb == "backup run" ? run() : run_and_check_output(verb, run);
         }
     }
     return kExitUsage;

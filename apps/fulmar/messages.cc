@@ -88,7 +88,7 @@ int run_sub(const StreamOptions& options) {
         }
     });
     Waiter waiter(**client);
-    while (wants_more() && !stop_requested()) {
+    while (wants_more() && !stop_requested() && std::ferror(stdout) == 0) {
         if ((*subscription)->poll(assembler, kFragmentLimit) > 0) {
             continue;
         }

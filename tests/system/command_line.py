@@ -76,6 +76,14 @@ class CommandLine(SystemTest):
                                  ('--keep', '30', 'has no unit'), ('--max-size', '500', 'counts bytes')):
             self.refused([FULMAR, 'backup', 'prune', self.scratch, flag, value, '--yes'], flag, why)
 
+    def test_output_that_cannot_be_written_is_a_failure(self):
+        self.driver()
+        for verb in ('stat', 'metrics'):
+            self.refused(['sh', '-c', 'exec "$@" >/dev/full', 'sh', FULMAR, verb, '--dir', self.dir], 'incomplete', status=1)
+
+    def test_an_empty_list_of_members_verifies_no_backup(self):
+        self.refused([FULMAR, 'backup', 'verify', self.scratch, '--members', ''], '--members')
+
     def test_ports_that_cannot_be(self):
         for spec, *words in [('upd', 'udp'), ('udp,mtu=5', 'mtu'), ('udp,ip=1.2.3', '1.2.3'),
                              ('udp,fault=loss:2', 'loss:2'), ('udp,fualt=none', 'fault'),

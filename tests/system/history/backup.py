@@ -208,6 +208,25 @@ class Sequencer(SequencerBackupTest):
         self.assert_sound()
         self.assertEqual([(bool(each['restorable_from']), each['lacking']) for each in self.listed()['stretches']], [(True, [])])
 
+    def test_a_deleted_piece_is_a_trouble_and_stops_a_pruning(self):
+        self.begin(megabytes=0)
+        for _ in range(2):
+            self.send(5)
+            self.snapshots()
+            self.send(5)
+            self.once()
+        prune = ['backup', 'prune', self.saved, '--max-size', '0']
+        removable = self.ask(*prune)['names']
+        running = self.backup()
+        self.await_claim(lambda: self.send(1))
+        piece = min(path for path in self.saved.glob('log-*.piece') if path.name not in removable)
+        aside = piece.rename(f'{self.scratch}/aside')
+        self.assert_refused(run([FULMAR, *prune, '--yes']), 1, piece.name)
+        self.assertTrue(removable and all((self.saved / name).exists() for name in removable))
+        await_that(lambda: f'{piece.name} was deleted' in running.stderr, 'the trouble', 60, running)
+        aside.rename(piece)
+        running.await_line('works again')
+
     def test_it_is_of_use_without_its_oldest_files(self):
         self.begin(megabytes=0)
         self.once()
