@@ -168,6 +168,20 @@ TEST_CASE("feed: while the log waits for a leader, nobody gives up what is live 
     CHECK(audience.longest_pause < milliseconds(145));
 }
 
+TEST_CASE("feed: a reader becomes live when only one of its three members is left") {
+    for (std::size_t left = 0; left < 3; ++left) {
+        FeedStage stage(3);
+        stage.run_for(milliseconds(20));
+        stage.kill((left + 1) % 3);
+        stage.kill((left + 2) % 3);
+        stage.member(left).leader = static_cast<raft::MemberId>(left);
+        stage.write(10);
+        FeedAudience& audience = stage.listen();
+        require_all_read(stage, audience, 10);
+        CHECK(stage.run_until([&] { return audience.reader->is_live(); }, seconds(3)));
+    }
+}
+
 TEST_CASE("feed: a reader that was left behind finds a member that lives") {
     for (std::size_t dead = 0; dead < 3; ++dead) {
         FeedStage stage(3);

@@ -119,6 +119,12 @@ void FeedLive::choose_members() {
     FULMAR_ASSERT(wanted == 0, "the feeds of a majority are wanted");
 }
 
+void FeedLive::want_all() {
+    for (Destination& destination : destinations_) {
+        destination.is_wanted = destination.is_member;
+    }
+}
+
 void FeedLive::single_out(std::int32_t spared, std::int32_t preferred) {
     if (spared != spared_ || preferred != preferred_) {
         spared_ = spared;

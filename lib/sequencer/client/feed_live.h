@@ -52,6 +52,8 @@ class FeedLive {
     void forget_if_closed() { spy_.forget_if_closed(); }
     /// Drops an image that has fallen behind, and subscribes to other members at their current position.
     void resubscribe(Instant now);
+    /// Subscribes to all members until the next choice, since none of the chosen ones sends.
+    void want_all();
     /// Drops the spied image and the one from the network, and subscribes again.
     void drop_images(Instant now);
     /// Uses this member's feed only if there are not enough other members.

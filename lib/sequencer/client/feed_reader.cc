@@ -357,6 +357,9 @@ void FeedReader::check_timeouts(Instant now) {
     if (replay_->is_requested()) {
         if (replay_->has_failed() || is_replay_overdue(now)) {
             request_replay(now);
+        } else if (live_->image() == nullptr && replay_->has_started() &&
+                   now - replay_->waiting_since().value_or(now) > FeedTiming::kTick / 2) {
+            live_->want_all();  // After a recovery, a minority of the reader's list may be the whole cluster.
         }
     } else if (!has_joined_ && (live_->image() != nullptr || silent > timing_.live_image())) {
         request_replay(now);
