@@ -52,6 +52,10 @@ int ClusterSurvey::poll_description(Instant now) {
     described_at_ = taken ? describe_at_ : described_at_;
     if (!taken) {
         target_ = result->is_ok() ? turns_.next(parts_.visitor) : cluster_client::VisitTarget::any();
+    } else if (const auto& members = parts_.visitor.known()->members;
+               !members.empty() &&
+               std::ranges::count(members, result->member, &cluster_client::MemberEndpoint::member_id) == 0) {
+        target_ = cluster_client::VisitTarget::any();  // A removed member lists no new snapshots.
     }
     describe_ = 0;
     describe_at_ = now + kInterval;

@@ -243,6 +243,10 @@ int Visitor::Core::advance(Request& request) {
 
 bool Visitor::Core::may_ask(const Request& request, std::size_t link) const {
     const std::int32_t member = links_[link]->member_id();
+    // A removed member cannot bring back what is gone. It has only a part of it, or says kAgain for ever.
+    if (request.fault.fault == VisitFault::kGone && has_left(member)) {
+        return false;
+    }
     return !request.tried[link] &&
            (request.target.kind == VisitTarget::Kind::kMember ? member == request.target.member_id
                                                               : !known_->survey.shuns(member));

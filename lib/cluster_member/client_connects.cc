@@ -135,7 +135,7 @@ bool ClientConnects::open(Pending& pending) {
 }
 
 int ClientConnects::advance(Pending& pending, Instant now, const Leadership& leadership) {
-    if (!pending.egress->is_connected() || leadership.leader == raft::kNobody) {
+    if (!pending.egress->is_connected()) {
         return 0;
     }
     if (!refusal_.empty() && pending.state == State::kNew) {
@@ -146,7 +146,8 @@ int ClientConnects::advance(Pending& pending, Instant now, const Leadership& lea
         return is_due ? 1 : 0;
     }
     if (!leadership.is_ours) {
-        if (leadership.leader == options_.id || pending.state == State::kAnswered) {
+        if (leadership.leader == raft::kNobody || leadership.leader == options_.id ||
+            pending.state == State::kAnswered) {
             return 0;
         }
         answer(pending, leadership, EventCode::kRedirect, ingress_endpoints(options_));

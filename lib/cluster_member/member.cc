@@ -267,7 +267,11 @@ void Member::watch_health() {
 void Member::watch_other_clusters() {
     supersession_.poll(now_, is_serving());
     health_.set_superseded(supersession_.is_superseded());
-    clients_.turn_away(supersession_.is_superseded() ? kSupersededText : std::string_view());
+    // A removed member never learns of a leader, so a client would wait for it in vain.
+    const bool is_removed = node_.leader() == raft::kNobody && health().standing == Standing::kRemoved;
+    clients_.turn_away(supersession_.is_superseded()
+                           ? kSupersededText
+                           : std::string_view(is_removed ? "this member was removed" : ""));
 }
 
 void Member::watch_members() {

@@ -114,6 +114,15 @@ TEST_CASE("visits: something is gone only when no member has it or may yet have 
     CHECK(process.took < milliseconds(20));
 }
 
+TEST_CASE("visits: a removed member that keeps running does not hide that something is gone") {
+    VisitStage stage(2);
+    VisitingProcess process(stage);
+    refuse_at(stage.member(0), VisitFault::kGone);
+    refuse_at(stage.member(1), VisitFault::kAgain);
+    process.visitor->known()->members = {{0, endpoint_of(0, kFeedIngressPort)}};
+    CHECK(process.call({}, "?", milliseconds(200)).fault == VisitFault::kGone);
+}
+
 TEST_CASE("visits: a deferred request reaches its handler once, and again if the handler drops it") {
     VisitStage stage(1);
     std::vector<cluster::VisitReply> replies;

@@ -160,6 +160,18 @@ TEST_CASE("seats: a leader hands over before it is removed") {
     scene.await([&] { return scene.member(leader).health().standing == Standing::kRemoved; });
 }
 
+TEST_CASE("seats: a client does not wait for removed members that keep running") {
+    ChangingScene scene(3, 0);
+    for (const int id : {0, 1}) {
+        scene.order(OperatorVerb::kRemove, id);
+        scene.await([&] { return scene.member(id).health().standing == Standing::kRemoved; });
+    }
+    scene.run(scene.options.election_timeout * 3);
+    const Instant begin = scene.now();
+    scene.connect();
+    CHECK(scene.now() - begin < seconds(1));
+}
+
 TEST_CASE("seats: nothing waits to be sent to a dead member after its removal") {
     ChangingScene scene(3, 0);
     // These heartbeats fill the stream's window before it disconnects.
