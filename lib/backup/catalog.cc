@@ -88,6 +88,12 @@ void Catalog::learn(const ClusterFacts& facts) {
     }
 }
 
+void Catalog::add_application(const ApplicationFacts& application, std::int64_t position) {
+    if (cluster_ && position > cluster_->listed_at && !known_.contains(application.id)) {
+        known_[application.id].facts = application;
+    }
+}
+
 void Catalog::add_change(sequencer::ApplicationId application, const sequencer::RuleChange& change) {
     if (const auto known = known_.find(application); known != known_.end()) {
         known->second.rules.add(change);

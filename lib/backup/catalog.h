@@ -50,7 +50,9 @@ class Catalog {
     /// errors: why it cannot follow the last one: "it ...". The catalog is unchanged then.
     [[nodiscard]] Status add(const Manifest& manifest, const Hash& hash, std::uint64_t length);
 
-    /// A change of an application that no manifest names is ignored.
+    /// The log has this application at `position`. The manifests may lack it, since only a leader lists it.
+    void add_application(const ApplicationFacts& application, std::int64_t position);
+    /// A change of an unknown application is ignored.
     void add_change(sequencer::ApplicationId application, const sequencer::RuleChange& change);
 
     /// From now on a pruning takes nothing out. It is for a directory that still has the pruned files.

@@ -116,7 +116,11 @@ void ClaimReport::tell_former_names(const ClaimList& list) const {
 }
 
 bool ClaimReport::is_own(const cluster::BackupClaim& claim) const {
-    return claim.head == Hash{} || parts_.chain.catalog().find(claim.head).has_value();
+    const Catalog& catalog = parts_.chain.catalog();
+    // The last run may have ended long after its last report, and a pruning may have removed that head since.
+    const bool is_pruned =
+        !is_registered_ && catalog.pruned_until() > 0 && claim.position <= catalog.pruned_until();
+    return claim.head == Hash{} || catalog.find(claim.head).has_value() || is_pruned;
 }
 
 }  // namespace fulmar::backup

@@ -82,6 +82,9 @@ void RuleSearch::take_snapshot() {
     }
     unknown_before_.erase(unknown_before_.upper_bound(read->claims.last_id()), unknown_before_.end());
     for (const sequencer::ClaimedApplication& application : read->claims.applications()) {
+        const bool is_required = application.role != sequencer::ReplicaRole::kObserver;
+        catalog_.add_application(
+            {application.id, application.name, application.first, is_required, true}, read->position);
         for (const sequencer::RuleChange& change : application.rules.changes()) {
             catalog_.add_change(application.id, change);
         }
@@ -121,6 +124,12 @@ void RuleSearch::take_piece() {
     while (const auto message = messages.next()) {
         if (const auto entry = sbe::Decoder<sequencer::RuleChanged>::decode(message->bytes)) {
             catalog_.add_change(entry->get<"application">(), sequencer::change_of(*entry));
+        } else if (const auto added = sbe::Decoder<sequencer::Registered>::decode(message->bytes)) {
+            catalog_.add_application(
+                {added->get<"application">(), std::string(added->data<"name">()),
+                    {added->get<"firstPosition">(), added->get<"firstIndex">(), added->get<"firstTime">()},
+                    added->get<"role">() != sequencer::ReplicaRole::kObserver, true},
+                message->end);
         }
     }
     if (read->error() || messages.error()) {

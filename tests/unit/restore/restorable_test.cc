@@ -121,6 +121,26 @@ TEST_CASE("a newer snapshot that the engine cannot start from does not replace i
     CHECK(made.restores(kEnd));
 }
 
+TEST_CASE("a pruning spares an application that the log has, and that no leader has listed yet") {
+    SwitchingBackup made;
+    const auto join = [&] {
+        made.add_application(2, "risk");
+        made.facts.applications.pop_back();
+    };
+    SUBCASE("before the newest member's snapshot") {
+        join();
+        (void)made.base();
+    }
+    SUBCASE("after it") {
+        (void)made.base();
+        join();
+    }
+    (void)made.keep(1);
+    made.pass();
+    CHECK(made.prune().held_by == "risk");
+    CHECK(made.restores(kEnd));
+}
+
 TEST_CASE("a cancelled hand-over's snapshot stays useless when the members have forgotten it") {
     SwitchingBackup made;
     (void)made.base();
