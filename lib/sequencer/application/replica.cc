@@ -246,6 +246,11 @@ void Replica::begin_empty(const OrderState& order) {
 }
 
 void Replica::on_live(std::uint64_t index) {
+    if (!unread_skips_.empty() && !error_) {
+        return stop(EndReason::kMustRestart, index,
+            "a recovery or a restore has undone the skip of index " + std::to_string(unread_skips_.front()) +
+                ", with which this replica has begun; start it again");
+    }
     invoke(index, kEverybody, [&] { application_.on_live(index); });
 }
 

@@ -254,6 +254,7 @@ class Replica final : private Turn {
     VersionRange versions_;
     ApplicationId application_id_ = 0;
     std::int64_t rules_read_ = 0;
+    std::vector<std::uint64_t> unread_skips_;  // It has begun with them, and has yet to read their entries.
     std::optional<RuleChange> hand_over_;
     bool rehearses_switches_ = false;
     std::optional<std::uint32_t> late_version_;  // only for a planted bug

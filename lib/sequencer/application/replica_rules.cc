@@ -26,6 +26,9 @@ void Replica::begin_under(const Rules& rules, std::uint32_t version, std::int64_
         if (is_open && position > each.position && comparison_ == nullptr) {
             hand_over_ = each;
         }
+        if (each.kind == ChangeKind::kSkipped && position <= each.logged_at && comparison_ == nullptr) {
+            unread_skips_.push_back(each.index);
+        }
     }
 }
 
@@ -87,7 +90,9 @@ bool Replica::follow(const RuleChange& change) {
             hand_over_.reset();
             return was_taking_over == (change.kind == ChangeKind::kDone);
         }
-        case ChangeKind::kSkipped: return std::ranges::binary_search(skipped_, change.index);
+        case ChangeKind::kSkipped:
+            std::erase(unread_skips_, change.index);
+            return std::ranges::binary_search(skipped_, change.index);
         default: return true;
     }
 }

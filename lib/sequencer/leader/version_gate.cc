@@ -9,6 +9,7 @@ namespace fulmar::sequencer {
 void VersionGate::on_elected(const Claims& claims) {
     rules_.clear();
     sessions_.clear();
+    branched_at_ = claims.branches().empty() ? INT64_MAX : claims.branches().front().place.position;
     for (const ClaimedApplication& application : claims.applications()) {
         if (!application.rules.changes().empty()) {
             rules_.emplace(application.name, application.rules);
@@ -57,7 +58,8 @@ VersionGate::Verdict VersionGate::look_up(const SourceState& application, std::i
         const bool may_write =
             known.version ? rules.lets_write(*known.version, known.position) || FULMAR_PLANTED(kSwitchedLate)
                           : !rules.binds();
-        FULMAR_SIM_ASSERT(may_write || !known.version ||
+        // Beyond a branch, a replica may have followed a switch that is lost.
+        FULMAR_SIM_ASSERT(may_write || !known.version || known.position > branched_at_ ||
                               std::ranges::count(rules.changes(), ChangeKind::kInPlace, &RuleChange::kind) <
                                   std::ssize(rules.changes()),
             "switches in place stop no replica, so no gateway waits for one");

@@ -57,6 +57,7 @@ class VersionGate {
 
     std::map<std::string, Rules> rules_;
     std::map<std::int64_t, Session> sessions_;
+    std::int64_t branched_at_ = INT64_MAX;
     Rules no_rules_;
 };
 

@@ -41,6 +41,26 @@ struct HostScene {
 
 }  // namespace
 
+TEST_CASE("application host: a replica does not become live with a skip that the log has lost") {
+    HostScene at;
+    const RuleChange skip{.kind = ChangeKind::kSkipped, .index = 3, .logged_at = at.position + 64};
+    Rules rules;
+    rules.apply(skip);
+    at.replica.set_application(1);
+    at.replica.begin_under(rules, 1, at.position);
+    at.say("poison");
+    SUBCASE("the log has it") {
+        at.replica.on_change(1, skip, 3);
+        at.host.on_live();
+        CHECK_FALSE(at.replica.error());
+    }
+    SUBCASE("a restore has cut it off") {
+        at.host.on_live();
+        REQUIRE(at.replica.error());
+        CHECK(at.replica.error()->reason == EndReason::kMustRestart);
+    }
+}
+
 TEST_CASE("application host: an application is told what is for it or for everybody") {
     HostScene at;
     at.apply(at.log.batch(kGate, 1, {{"a"}, {"b", kEngine}, {"c", 7}, {"d"}}));
