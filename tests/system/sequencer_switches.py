@@ -256,6 +256,30 @@ class Switches(SequencerTest):
         self.do('cluster', 'upgrade')
         self.assertEqual((self.switch(2), self.ask()), ('in place', '2 v2'))
 
+    def test_a_waiting_version_does_not_become_active_by_registering_first_after_an_upgrade(self):
+        self.members(level=1, **{'session-timeout': '60s'})
+        old = self.live('1,1', 'old')
+        self.ask()
+        os.kill(old.pid, signal.SIGSTOP)
+        self.do('cluster', 'upgrade')
+        new = self.begin('2,2', 'new', '--await-switch')
+        await_that(lambda: 'have not told their version' in new.stderr, 'it waits for the old version', 30, new)
+        os.kill(old.pid, signal.SIGCONT)
+        self.assertEqual(self.ask(), '2 v1')
+
+    def test_a_standby_whose_output_nobody_has_compared_lets_the_writer_hand_over(self):
+        self.members(**{'session-timeout': '60s'})
+        writer = self.live('1,1', 'writer')
+        self.live('1,1', 'standby', '--standby')
+        self.waiting('2,2', 'new')
+        os.kill(writer.pid, signal.SIGSTOP)
+        self.peer('ask', '--count', 1).await_line('open', 30)
+        await_that(lambda: self.source('asker')['sequence'] == 1, 'an input without an answer', 30)
+        early = run(self.words('sequencer', 'switch', 'counter', '--to', 2, '--timeout', 1))
+        self.assertEqual(early.returncode, 1, early.output())
+        os.kill(writer.pid, signal.SIGCONT)
+        self.switch(2)
+
     def write_sample(self):
         """Is run by name, as tests/golden/README.md says."""
         self.members(**SMALL)

@@ -89,6 +89,7 @@ class Follower::Core {
         std::string awaited{};       ///< what it has last said that it waits for
         std::int64_t taken_for = 0;  ///< the position of the last hand-over for which it has begun a snapshot
         std::unique_ptr<sequencer::SnapshotUpload> upload{};  ///< of that snapshot
+        Instant upload_at{};
         std::int64_t failed_in = 0;  ///< the position of the last hand-over in which it has failed
         std::string failure{};
         /// It has ended, and attends until the leader has heard why, or until this time.
@@ -233,6 +234,8 @@ class Follower::Core {
     void store(std::span<Hosted> of, std::shared_ptr<sequencer::SnapshotFile> file, sequencer::Place place);
     /// The store has finished with its snapshot, successfully or not.
     void on_stored();
+    /// Whether it is a standby whose output is compared with a writer's.
+    [[nodiscard]] bool stands_by_writer(const Hosted& hosted) const;
     int step_upload(Hosted& hosted, Instant now);
     /// `failure` is empty if the members keep the snapshot.
     void finish_ask(Hosted& hosted, const std::string& failure, bool is_stub);

@@ -110,6 +110,11 @@ void Follower::Core::step_taking() {
     } else if (taking.hands_over) {
         hosted.switching.upload = std::make_unique<sequencer::SnapshotUpload>(
             *bulk_visitor_, taking.file, described, attendance_of(hosted).replica);
+        // Nothing compares a standby's last output before the hand-over ends, so a writer's snapshot goes
+        // first.
+        const bool yields = stands_by_writer(hosted) && !hosted.replica->is_taking_over() &&
+                            hosted.replica->outbox().size() > 0;
+        hosted.switching.upload_at = yields ? client_.now() + kConfirmTimeout : Instant{};
     } else if (!is_done) {
         on_failed_snapshot(taking.of, described.place.position, is_done.error());
     } else if (has_folder()) {
@@ -154,15 +159,21 @@ void Follower::Core::announce_stored(const Hosted& hosted) const {
     }
 }
 
+bool Follower::Core::stands_by_writer(const Hosted& hosted) const {
+    const sequencer::SourceState* source = host_.order().find(hosted.replica->source());
+    return hosted.writer == nullptr && source != nullptr && !source->writers.empty();
+}
+
 int Follower::Core::step_upload(Hosted& hosted, Instant now) {
     const bool has_diverged = hosted.replica->divergence() && !FULMAR_PLANTED(kDivergedKept);
-    if (const sequencer::SourceState* source = host_.order().find(hosted.replica->source());
-        hosted.writer == nullptr && source != nullptr && !source->writers.empty()) {
+    // The order takes no output during a hand-over.
+    const bool is_handing_over = hosted.replica->hand_over().has_value();
+    const bool stands_by = stands_by_writer(hosted);
+    if (stands_by && !is_handing_over) {
         hosted.confirm_by = now + kConfirmTimeout;  // A writer that lags will still send that output.
     }
     // The comparison of the snapshot's output may still show that the replica had diverged.
-    // The order takes no output during a hand-over.
-    if (!has_diverged && !hosted.replica->hand_over() &&
+    if (!has_diverged && (stands_by || !is_handing_over) &&
         hosted.replica->outbox().first() < hosted.unconfirmed && now < hosted.confirm_by) {
         return 0;
     }

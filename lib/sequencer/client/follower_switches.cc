@@ -147,7 +147,7 @@ int Follower::Core::step_hand_over(Hosted& hosted, Instant now) {
         upload.reset();
         return 0;
     }
-    const int work = upload->poll(now);
+    const int work = now < hosted.switching.upload_at ? 0 : upload->poll(now);
     if (const auto& result = upload->result()) {
         if (!*result) {
             fail_hand_over(hosted, result->error());

@@ -58,7 +58,18 @@ bool SwitchDesk::log(
 
 Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const std::byte> principal) {
     const ClaimedApplication* application = retention_.claims().find(attendance.name);
-    if (!follow_leadership() || application == nullptr) {
+    const bool has_rules = follow_leadership();
+    // The first version that registers is the active one. It must be the one that wrote at level 1.
+    if (has_rules && application == nullptr && attendance.build.awaits_switch) {
+        if (const SourceState* source = leader_.applied().find(attendance.name);
+            source != nullptr && source->kind == SourceKind::kGroup &&
+            !retention_.claims().is_retired(attendance.name)) {
+            return fail(ErrorCode::kResourceTemporarilyUnavailable,
+                "the earlier replicas of " + quote(attendance.name) +
+                    " have not told their version yet: start one that is linked with this release, or leave out --await-switch");
+        }
+    }
+    if (!has_rules || application == nullptr) {
         return retention_.attend(std::move(attendance), principal);
     }
     FULMAR_TRY(told, retention_.inform(attendance, principal));
