@@ -31,5 +31,9 @@ namespace fulmar::sim {
 [[nodiscard]] constexpr bool aims_at_history(std::uint64_t seed) {
     return seed % 4 == 1;
 }
+/// A sequencer whose features meet begins with one member (together_world.h).
+[[nodiscard]] constexpr bool aims_at_growth(std::uint64_t seed) {
+    return seed % 3 == 0;
+}
 
 }  // namespace fulmar::sim

@@ -41,6 +41,10 @@ class ClusterHost final : public Actor {
     [[nodiscard]] bool is_up() const { return process_ != nullptr; }
     /// Of a killed one: it comes back with an empty disk.
     void lose_disk();
+    /// An operator edits the `[members]` of a killed one.
+    void set_members(const std::vector<cluster::MemberAddress>& members) {
+        options_.member.members = members;
+    }
     /// Null until its log is read.
     [[nodiscard]] cluster::Member* member() const { return is_up() ? process_->member.get() : nullptr; }
     [[nodiscard]] raft::MemberId id() const { return options_.member.id; }

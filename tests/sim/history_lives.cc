@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <cstring>
+#include <stdexcept>
 #include <utility>
 
 #include "cluster/operator_schema.h"
+#include "cluster/visit_schema.h"
+#include "sequencer/leader/operator_schema.h"
 
 namespace fulmar::sim {
 
@@ -13,7 +16,7 @@ TallyLife::TallyLife(Client& client, Home& home, HistoryOracle& oracle, HistoryW
       oracle_(oracle),
       result_(result),
       core_(client, home.options, std::make_unique<SnapshotShelf>(home.files)) {
-    core_.add(home.application, 1, *this);
+    core_.add(home.application, home.build.newest, *this);
 }
 
 int TallyLife::poll(Instant now) {
@@ -31,19 +34,34 @@ void TallyLife::on_message(const Sequenced& message, Turn& turn) {
     if (message.is_refused || message.to != kEverybody) {
         return;
     }
+    if (message.index > home_.throws_after && Tally::weight(message) % 400 == 0) {
+        oracle_.versions().on_throw(message.index);
+        throw std::runtime_error("poison");
+    }
+    handle(message, turn, false);
+}
+
+void TallyLife::handle(const Sequenced& message, Turn& turn, bool is_skipped) {
     state_.first = state_.first == 0 ? message.index : state_.first;
     state_.last = message.index;
     state_.sum += Tally::weight(message);
     handled_live_ += core_.is_live() || handled_live_ > 0 ? 1 : 0;
     if (home_.sick_after == 0 || handled_live_ < home_.sick_after) {
-        tell();
+        // A build of one version reads on while it hands over.
+        const bool has_choice = home_.build.oldest != home_.build.newest;
+        oracle_.on_state({name(), home_.application, state_, has_choice ? turn.version() : 0});
     } else if (handled_live_ == home_.sick_after) {
         ++state_.sum;
         result_.count(HistoryCount::kStandbyDiverged);
     }
     if (home_.application == HistoryOracle::kRequired) {
-        turn.reply(bytes_of(state_.sum));
+        turn.reply(bytes_of(Tally::Answer{
+            static_cast<std::uint32_t>(state_.sum), static_cast<std::uint16_t>(turn.version()), is_skipped}));
     }
+}
+
+void TallyLife::on_live(std::uint64_t index) {
+    oracle_.on_live(name(), started_, index);
 }
 
 bool TallyLife::take_snapshot(SnapshotWriter& writer, std::size_t /*bytes_wanted*/) {
@@ -59,14 +77,15 @@ Status TallyLife::load_snapshot(std::span<const std::byte> record, std::uint32_t
     if (home_.files.stored.empty()) {
         result_.count(HistoryCount::kStartedFromMembers);
     }
-    tell();
+    oracle_.on_state({name(), home_.application, state_});
     return Done{};
 }
 
 int BookmarkLife::poll(Instant now) {
     if (!is_begun_) {
         is_begun_ = core_.begin(now);
-        if (core_.error() && core_.writer().end_reason() == EndReason::kLogPurged) {
+        if (core_.error() && (core_.writer().end_reason() == EndReason::kLogPurged ||
+                                 (options_.bookmark && oracle_.is_undone(*options_.bookmark)))) {
             options_.bookmark.reset();
         }
         if (!is_begun_) {
@@ -77,9 +96,10 @@ int BookmarkLife::poll(Instant now) {
         }
     }
     if (!is_stopping_ && now >= next_send_ && core_.open_messages() < 32) {
-        next_send_ = now + milliseconds(draws_.between(5, 25));
+        next_send_ = now + milliseconds(draws_.between(5, 25) * thinning_);
         for (std::int64_t left = draws_.between(1, 7); left > 0; --left) {
-            (void)core_.send(std::vector(1 + draws_.below(500), static_cast<std::byte>(draws_.next())));
+            (void)core_.send(std::vector(static_cast<std::size_t>(draws_.between(1, 500) * thinning_),
+                static_cast<std::byte>(draws_.next())));
         }
     }
     const int work = core_.poll(now, [](const Sequenced&) {});
@@ -113,6 +133,13 @@ int SeekerLife::poll(Instant now) {
     return 1;
 }
 
+int EndLife::poll(Instant now) {
+    if (!check_.is_answered() && check_.poll(now) && check_.is_confirmed()) {
+        oracle_.on_end(asked_, check_.position());
+    }
+    return 0;
+}
+
 int BackupLife::poll(Instant now) {
     const int work = disk_.poll();
     if (run_) {
@@ -126,16 +153,29 @@ int BackupLife::poll(Instant now) {
     return work;
 }
 
-bool BackupLife::is_restorable() const {
-    const auto stretches = run_ ? run_->catalog().stretches() : std::vector<backup::Stretch>();
-    return !stretches.empty() && stretches.back().restorable_from &&
-           std::ranges::count(
-               stretches.back().lacking, HistoryOracle::kRequired, &backup::ApplicationFacts::name) == 0;
+bool ends_restorable(const backup::Catalog& catalog) {
+    const auto stretches = catalog.stretches();
+    return !stretches.empty() && restores_required(stretches.back());
+}
+
+bool restores_required(const backup::Stretch& stretch) {
+    return stretch.restorable_from && std::ranges::count(stretch.lacking, HistoryOracle::kRequired,
+                                          &backup::ApplicationFacts::name) == 0;
 }
 
 std::string BackupLife::end() const {
     const std::optional<Error>& error = run_ ? run_->error() : load_.error();
     return error ? error->message : "";
+}
+
+std::vector<std::byte> sequencer_command(
+    sequencer::ControlVerb verb, std::string_view application, std::string_view argument) {
+    return cluster::encode_visit<sequencer::SequencerCommand>(
+        [&](sbe::Encoder<sequencer::SequencerCommand>& command) {
+            command.set<"timeout">(seconds(1).ns).set<"verb">(verb);
+            command.data<"name">(application);
+            command.data<"replica">(argument);
+        });
 }
 
 int CommandLife::poll(Instant now) {

@@ -11,6 +11,7 @@
 #include "backup/backup_run.h"
 #include "backup/catalog_load.h"
 #include "base/prng.h"
+#include "sequencer/client/end_check.h"
 #include "sequencer/client/follower_core.h"
 #include "sequencer/client/gateway_core.h"
 #include "sequencer/client/locator.h"
@@ -29,6 +30,9 @@ class TallyLife final : public SimProcess::Life, private Application {
         FollowerOptions options;
         /// It miscounts after so many inputs that it has handled live. 0: it never does.
         std::uint64_t sick_after = 0;
+        sequencer::VersionRange build{1, 1};
+        /// It throws at a few of the inputs after this index.
+        std::uint64_t throws_after = UINT64_MAX;
         SnapshotShelf::Files files{};
         EndReason last_end = EndReason::kNone;
     };
@@ -43,16 +47,23 @@ class TallyLife final : public SimProcess::Life, private Application {
 
   private:
     void on_message(const Sequenced& message, Turn& turn) override;
+    void on_skipped(const Sequenced& message, Turn& turn) override { handle(message, turn, true); }
+    void on_live(std::uint64_t index) override;
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { return home_.build.oldest; }
+    [[nodiscard]] Result<bool> take_older_snapshot(
+        std::uint32_t /*version*/, SnapshotWriter& writer, std::size_t bytes_wanted) override {
+        return take_snapshot(writer, bytes_wanted);
+    }
     [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) override;
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override { return state_.sum; }
-    void tell() {
-        oracle_.on_state(home_.application + "/" + home_.options.replica, home_.application, state_);
-    }
+    void handle(const Sequenced& message, Turn& turn, bool is_skipped);
+    [[nodiscard]] std::string name() const { return home_.application + "/" + home_.options.replica; }
 
     Home& home_;
     HistoryOracle& oracle_;
     HistoryWorldResult& result_;
+    const HistoryOracle::Moment started_ = oracle_.now();
     Tally state_;
     std::uint64_t handled_live_ = 0;
     Follower::Core core_;
@@ -62,8 +73,9 @@ class TallyLife final : public SimProcess::Life, private Application {
 class BookmarkLife final : public SimProcess::Life {
   public:
     /// `options` outlive its process, and get its bookmark.
-    BookmarkLife(Client& client, GatewayOptions& options, std::uint64_t seed, HistoryOracle& oracle)
-        : options_(options), oracle_(oracle), draws_(seed, 67), core_(client, options) {}
+    BookmarkLife(
+        Client& client, GatewayOptions& options, int thinning, std::uint64_t seed, HistoryOracle& oracle)
+        : options_(options), thinning_(thinning), oracle_(oracle), draws_(seed, 67), core_(client, options) {}
 
     int poll(Instant now) override;
     [[nodiscard]] std::string end() const override { return core_.error() ? core_.error()->message : ""; }
@@ -72,6 +84,7 @@ class BookmarkLife final : public SimProcess::Life {
 
   private:
     GatewayOptions& options_;
+    const int thinning_;
     HistoryOracle& oracle_;
     base::Prng draws_;
     Gateway::Core core_;
@@ -100,6 +113,22 @@ class SeekerLife final : public SimProcess::Life {
     std::string end_;
 };
 
+/// Asks once where the order ends.
+class EndLife final : public SimProcess::Life {
+  public:
+    EndLife(Client& client, cluster_client::Visitor::Options options, HistoryOracle& oracle)
+        : oracle_(oracle), visitor_(client, std::move(options)) {}
+
+    int poll(Instant now) override;
+    [[nodiscard]] std::string end() const override { return ""; }
+
+  private:
+    HistoryOracle& oracle_;
+    const HistoryOracle::Moment asked_ = oracle_.now();
+    cluster_client::Visitor visitor_;
+    sequencer::EndCheck check_{visitor_};
+};
+
 /// A directory as one process sees it. What is under way at its end is never carried out.
 struct OpenDisk {
     OpenDisk(drivers::MemoryDisk& disk, std::uint64_t seed) : storage(disk, {.seed = seed}), hub(storage) {}
@@ -109,6 +138,11 @@ struct OpenDisk {
     drivers::MemoryStorage storage;
     archive::StorageHub hub;
 };
+
+/// Whether a backup's list promises the required application in this stretch.
+[[nodiscard]] bool restores_required(const backup::Stretch& stretch);
+/// Whether a restore to the last index would bring the required application back.
+[[nodiscard]] bool ends_restorable(const backup::Catalog& catalog);
 
 class BackupLife final : public SimProcess::Life {
   public:
@@ -122,8 +156,7 @@ class BackupLife final : public SimProcess::Life {
     [[nodiscard]] std::uint64_t index() const {
         return run_ ? run_->catalog().end().value_or(sequencer::Place{}).index : 0;
     }
-    /// Whether a restore to its last index would bring the required application back.
-    [[nodiscard]] bool is_restorable() const;
+    [[nodiscard]] bool is_restorable() const { return run_ && ends_restorable(run_->catalog()); }
 
   private:
     port::Clock& clock_;
@@ -132,6 +165,10 @@ class BackupLife final : public SimProcess::Life {
     backup::CatalogLoad load_;
     std::optional<backup::BackupRun> run_;
 };
+
+/// Encodes an operator's command, which has a second to succeed.
+[[nodiscard]] std::vector<std::byte> sequencer_command(
+    sequencer::ControlVerb verb, std::string_view application, std::string_view argument);
 
 /// Repeats a command on a member's machine, for as long as the world has one.
 class CommandLife final : public SimProcess::Life {

@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "cluster/history_entries.h"
 #include "cluster/snapshot_file.h"
+#include "sequencer/order/rule_fields.h"
 #include "sequencer/order/sequenced.h"
 
 namespace fulmar::sim {
@@ -23,6 +24,14 @@ std::optional<Tally> find_tally(std::span<const std::byte> file) {
     return state;
 }
 
+std::vector<sequencer::KeptSnapshot> usable_snapshots(const sequencer::ClaimedApplication& application) {
+    std::vector<sequencer::KeptSnapshot> kept = application.snapshots;
+    std::erase_if(kept, [&rules = application.rules](const sequencer::KeptSnapshot& each) {
+        return !rules.admits(each) || !rules.can_replay({1, 2}, each.place.position);
+    });
+    return kept;
+}
+
 }  // namespace
 
 std::uint64_t Tally::weight(const Sequenced& input) {
@@ -32,7 +41,7 @@ std::uint64_t Tally::weight(const Sequenced& input) {
 
 void HistoryOracle::follow() {
     for (const auto& host : hosts_) {
-        const cluster::Member* member = host->member();
+        const cluster::Member* member = is_member(host->id()) ? host->member() : nullptr;
         const std::int64_t limit =
             member == nullptr ? 0 : std::min(member->consensus().commit(), member->consensus().durable());
         while (end() < limit && !verdict_.failed()) {
@@ -48,6 +57,10 @@ void HistoryOracle::follow() {
         if (const std::string fault = fault_of(told.application, told.state, told.state.last);
             !fault.empty()) {
             verdict_.fail(told.who + " has a state that " + fault);
+        }
+        if (told.version != 0 && !versions().was_active(told.version, told.state.last)) {
+            verdict_.fail(told.who + " handles index " + std::to_string(told.state.last) + " as version " +
+                          std::to_string(told.version) + ", which was not active there");
         }
     }
     for (; !found_.empty() && found_.front().second.position <= end(); found_.pop_front()) {
@@ -70,6 +83,10 @@ void HistoryOracle::add(MemberDirectory::Message message) {
     } else if (const auto reached = sbe::Decoder<cluster::BackupReached>::decode(bytes)) {
         log_.backup_positions.push_back(reached->get<"position">());
         count(HistoryCount::kBackupReached);
+    } else if (const auto changed = sbe::Decoder<sequencer::RuleChanged>::decode(bytes)) {
+        add_change(sequencer::change_of(*changed));
+    } else if (const auto registered = sbe::Decoder<sequencer::Registered>::decode(bytes)) {
+        versions().on_registered(registered->get<"version">());
     }
     log_.digest = base::digest(base::digest(bytes), log_.digest);
     log_.entries.push_back({std::move(message), index()});
@@ -90,13 +107,35 @@ void HistoryOracle::add_message(const Sequenced& message) {
     } else if (log_.open.erase(message.cause) == 0) {
         verdict_.fail("index " + std::to_string(message.index) + " answers index " +
                       std::to_string(message.cause) + ", which is no input or has an answer");
+    } else {
+        Tally::Answer answer;
+        std::memcpy(&answer, message.bytes.data(), sizeof answer);
+        if (const std::string wrong =
+                versions().on_output(message.cause, answer.version, answer.is_of_skip != 0);
+            !wrong.empty()) {
+            verdict_.fail(wrong);
+        }
+    }
+}
+
+void HistoryOracle::add_change(const sequencer::RuleChange& change) {
+    verdict_.note("the engine " + change.text());
+    if (const std::string wrong = versions().on_change(change, index()); !wrong.empty()) {
+        verdict_.fail(wrong);
+    }
+    switch (change.kind) {
+        case sequencer::ChangeKind::kInPlace: return count(HistoryCount::kSwitchedInPlace);
+        case sequencer::ChangeKind::kDone: return count(HistoryCount::kHandedOver);
+        case sequencer::ChangeKind::kCancelled: return count(HistoryCount::kHandOverCancelled);
+        case sequencer::ChangeKind::kSkipped: return count(HistoryCount::kSkipped);
+        default: break;
     }
 }
 
 void HistoryOracle::add_branch(const cluster::Branch& branch) {
     log_.state->on_branch(branch);
     log_.branches.push_back(branch);
-    log_.cut_index = index();
+    log_.branch_indexes.push_back(index());
     is_branching_ = false;
     if (branch.cause != cluster::BranchCause::kRestored) {
         return;
@@ -121,6 +160,7 @@ void HistoryOracle::rewind(std::int64_t position) {
     }
     is_rewinding_ = false;
     is_branching_ = true;
+    ++cuts_;
     told_.clear();
     found_.clear();
 }
@@ -129,16 +169,23 @@ void HistoryOracle::on_recovered(std::int64_t position) {
     rewind(position);
 }
 
+void HistoryOracle::check_bytes(
+    ClusterHost& host, std::int64_t begin, std::int64_t end, const std::string& when) {
+    MemberDirectory directory(host.disk());
+    for (const Entry& entry : log_.entries) {
+        const MemberDirectory::Message& original = entry.message;
+        if (original.begin >= begin && original.end <= end &&
+            directory.message_at(original.begin, end) != original) {
+            return verdict_.fail(when + ", the log of member " + std::to_string(host.id()) +
+                                 " differs from the original at " + std::to_string(original.begin));
+        }
+    }
+}
+
 void HistoryOracle::on_restored(std::uint64_t index, std::int64_t begin, std::int64_t cut) {
     for (const auto& host : hosts_) {
-        MemberDirectory directory(host->disk());
-        for (const Entry& entry : log_.entries) {
-            const MemberDirectory::Message& original = entry.message;
-            if (original.begin >= begin && original.end <= cut &&
-                directory.message_at(original.begin, cut) != original) {
-                return verdict_.fail(
-                    "the restored log differs from the original at " + std::to_string(original.begin));
-            }
+        if (is_member(host->id())) {
+            check_bytes(*host, begin, cut, "after a restore");
         }
     }
     Restored restored{index, {log_.weights.begin(), log_.weights.upper_bound(index)}};
@@ -155,6 +202,20 @@ void HistoryOracle::set_replacing(raft::MemberId member, bool is_replacing) {
     }
 }
 
+void HistoryOracle::set_member(raft::MemberId host, bool is_member) {
+    if (is_member) {
+        outside_.erase(host);
+        // A newcomer needs what is claimed, which may be less than what is not released yet.
+        const sequencer::ClaimedApplication* required = claims().find(kRequired);
+        const auto kept =
+            required != nullptr ? usable_snapshots(*required) : std::vector<sequencer::KeptSnapshot>();
+        log_.added_from[host] = kept.empty() ? 0 : kept.front().place.position;
+        check_disks();
+    } else {
+        outside_.insert(host);
+    }
+}
+
 void HistoryOracle::check_release(std::int64_t released_before) {
     const std::int64_t released = claims().released().position;
     const auto check = [&](std::int64_t claimed, const char* holder) {
@@ -166,9 +227,12 @@ void HistoryOracle::check_release(std::int64_t released_before) {
     // The leader's log may be longer than the committed one, so a claim near the limit may have given way.
     const auto is_within_limit = [this](std::int64_t claimed) { return end() - claimed < log_max_ * 3 / 4; };
     if (const sequencer::ClaimedApplication* required = claims().find(kRequired)) {
-        const auto& kept = required->snapshots;
+        const std::vector<sequencer::KeptSnapshot> kept = usable_snapshots(*required);
         check(kept.empty() ? required->first.position : kept.back().place.position, "the last snapshot");
-        if (kept.size() > 1 && is_within_limit(kept[kept.size() - 2].place.position)) {
+        // Only the active version claims a second snapshot.
+        if (kept.size() > 1 && kept[kept.size() - 2].version == required->active_version() &&
+            kept.back().version == required->active_version() &&
+            is_within_limit(kept[kept.size() - 2].place.position)) {
             check(kept[kept.size() - 2].place.position, "the older of two snapshots");
         }
     }
@@ -210,12 +274,12 @@ std::optional<std::vector<std::byte>> HistoryOracle::check_holders(const sequenc
         checksum.add(file.value_or(std::vector<std::byte>()));
         const bool has_it = file && checksum.value() == snapshot.checksum;
         // A disk that is lost may have held it.
-        holders += has_it || replacing_.contains(host->id()) ? 1 : 0;
+        holders += is_member(host->id()) && (has_it || replacing_.contains(host->id())) ? 1 : 0;
         if (has_it) {
             content = std::move(file);
         }
     }
-    if (holders <= hosts_.size() / 2) {
+    if (2 * holders < hosts_.size() - outside_.size()) {
         verdict_.fail(
             "the log lists " + snapshot.file_name() + ", and " + std::to_string(holders) + " disks have it");
     }
@@ -233,8 +297,8 @@ void HistoryOracle::check_disks() {
     }
     for (const auto& host : hosts_) {
         const cluster::Member* member = host->member();
-        if (member != nullptr && !replacing_.contains(host->id()) && !member->snapshots().is_installing() &&
-            member->state().position() <= end()) {
+        if (member != nullptr && is_member(host->id()) && !replacing_.contains(host->id()) &&
+            !member->snapshots().is_installing() && member->state().position() <= end()) {
             check_log_of(*host);
         }
     }
@@ -243,7 +307,7 @@ void HistoryOracle::check_disks() {
 /// A voter can rebuild its state at or before the released place, and has the log from there.
 void HistoryOracle::check_log_of(ClusterHost& host) {
     MemberDirectory directory(host.disk());
-    const std::int64_t released = claims().released().position;
+    const std::int64_t released = std::max(claims().released().position, log_.added_from[host.id()]);
     const std::int64_t durable = host.member()->consensus().durable();
     const auto has_log_from = [&](std::int64_t position) {
         return position <= released && (position >= durable || directory.has_frame(position));
@@ -277,8 +341,20 @@ std::string HistoryOracle::fault_of(
            std::to_string(state.last);
 }
 
-void HistoryOracle::on_state(const std::string& who, const std::string& application, const Tally& state) {
-    told_.push_back({who, application, state});
+void HistoryOracle::on_live(const std::string& who, Moment started, std::uint64_t index) {
+    count(HistoryCount::kLiveChecked);
+    if (started.cuts == cuts_ && index < started.index) {
+        verdict_.fail(who + " is live at index " + std::to_string(index) + ", and index " +
+                      std::to_string(started.index) + " was committed before it began");
+    }
+}
+
+void HistoryOracle::on_end(Moment asked, std::int64_t position) {
+    count(HistoryCount::kEndChecked);
+    if (asked.cuts == cuts_ && position < asked.position) {
+        verdict_.fail("the order is said to end at position " + std::to_string(position) + ", and " +
+                      std::to_string(asked.position) + " was committed before the question");
+    }
 }
 
 void HistoryOracle::on_found(std::uint64_t wanted, const sequencer::Place& place) {
@@ -310,6 +386,11 @@ void HistoryOracle::on_gone(std::uint64_t wanted) {
     }
 }
 
+bool HistoryOracle::is_undone(const Bookmark& bookmark) const {
+    const cluster::HistoryId id{bookmark.history_high, bookmark.history_low};
+    return id.is_set() && std::ranges::count(branches(), id, &cluster::Branch::id) == 0;
+}
+
 void HistoryOracle::on_survived(
     const Bookmark& bookmark, const Gateway::Survived& survived, const Bookmark& opened) {
     follow();
@@ -318,16 +399,21 @@ void HistoryOracle::on_survived(
     // the next run learns of the cut.
     const bool is_told_later = !survived.is_history_changed &&
                                cluster::HistoryId{opened.history_high, opened.history_low} == of_bookmark;
-    const bool is_cut = !branches().empty() && branches().back().has_cut() &&
-                        branches().back().id != of_bookmark && !is_told_later;
+    // The first cut after the bookmark's history counts.
+    std::optional<std::uint64_t> cut_index;
+    for (std::size_t at = branches().size(); at-- > 0 && branches()[at].id != of_bookmark;) {
+        cut_index = branches()[at].has_cut() ? log_.branch_indexes[at] : cut_index;
+    }
+    const bool is_cut = cut_index && !is_told_later;
     if (is_cut) {
         count(HistoryCount::kBookmarkCut);
     }
     if (survived.is_history_changed != is_cut ||
-        survived.index != (is_cut ? log_.cut_index : bookmark.index)) {
-        verdict_.fail("a gateway with the bookmark " + to_string(bookmark) + " is told that index " +
-                      std::to_string(survived.index) + " has survived" +
-                      (is_cut ? ", and the cut is after index " + std::to_string(log_.cut_index) : ""));
+        survived.index != (is_cut ? cut_index.value_or(0) : bookmark.index)) {
+        verdict_.fail(
+            "a gateway with the bookmark " + to_string(bookmark) + " is told that index " +
+            std::to_string(survived.index) + " has survived" +
+            (is_cut ? ", and the cut is after index " + std::to_string(cut_index.value_or(0)) : ""));
     }
 }
 

@@ -1,12 +1,13 @@
 /// Follows the committed log on the members' disks, across recoveries and restores, and judges by it.
 ///
-/// - A required application can be rebuilt from any quorum: a quorum's disks hold its newest snapshot, and
-/// every
+/// - A required application can be rebuilt from any quorum: every quorum has its newest snapshot, and every
 ///   voter has the log after it. Each kept snapshot holds the true state.
 /// - Nothing is released or purged that a claim covers.
 /// - Every state that a replica loads or reaches is that of the present history.
 /// - A restore equals the original up to its index.
 /// - A place that a member finds is a place of the log, and lies before what was asked for.
+/// - Each input is handled by the version that was active at its index.
+/// - "Live" and "the end" include all that was committed when the reader began.
 ///
 /// threads: one.
 #pragma once
@@ -26,6 +27,7 @@
 #include "tests/sim/cluster_host.h"
 #include "tests/sim/history_disk.h"
 #include "tests/sim/history_world.h"
+#include "tests/sim/sequencer_versions.h"
 #include "tests/sim/verdict.h"
 
 namespace fulmar::sim {
@@ -34,6 +36,12 @@ namespace fulmar::sim {
 /// inputs.
 struct Tally {
     static constexpr std::uint64_t kMark = 0x7a11'7a11'5eed'c0de;
+
+    struct Answer {
+        std::uint32_t sum = 0;
+        std::uint16_t version = 0;
+        std::uint16_t is_of_skip = 0;
+    };
 
     std::uint64_t mark = kMark;  ///< The oracle finds the state in a snapshot's file by this.
     std::uint64_t first = 0;     ///< the index of the first input, or 0
@@ -49,6 +57,18 @@ class HistoryOracle {
     static constexpr std::string_view kRequired = "engine";
 
     using Hosts = std::vector<std::unique_ptr<ClusterHost>>;
+    struct Told {
+        std::string who;
+        std::string application;
+        Tally state;
+        std::uint32_t version = 0;  ///< as which it has handled its last input; 0 is not judged
+    };
+    /// What was committed at some time.
+    struct Moment {
+        int cuts = 0;  ///< recoveries and restores until then
+        std::int64_t position = 0;
+        std::uint64_t index = 0;
+    };
 
     HistoryOracle(Verdict& verdict, const Hosts& hosts, std::int64_t log_max, HistoryWorldResult& result)
         : verdict_(verdict), hosts_(hosts), log_max_(log_max), result_(result) {}
@@ -56,16 +76,23 @@ class HistoryOracle {
     /// Reads what has been committed since, and judges what has waited for it.
     void follow();
     void check_disks();
+    /// Fails unless the member's disk has the committed log in [begin, end).
+    void check_bytes(ClusterHost& host, std::int64_t begin, std::int64_t end, const std::string& when);
     /// The disk of this member is lost, or it is promoted with a new one.
     void set_replacing(raft::MemberId member, bool is_replacing);
     [[nodiscard]] const std::set<raft::MemberId>& replacing() const { return replacing_; }
+    /// A host is a member from its first promotion until its removal.
+    void set_member(raft::MemberId host, bool is_member);
+    [[nodiscard]] bool is_member(raft::MemberId host) const { return !outside_.contains(host); }
 
     /// The members are down. The next history shares the log up to `position`, and may share more.
     void on_recovered(std::int64_t position);
     /// The members' disks hold a restore to `index`, which has copied the log in [begin, cut).
     void on_restored(std::uint64_t index, std::int64_t begin, std::int64_t cut);
 
-    void on_state(const std::string& who, const std::string& application, const Tally& state);
+    void on_state(Told told) { told_.push_back(std::move(told)); }
+    void on_live(const std::string& who, Moment started, std::uint64_t index);
+    void on_end(Moment asked, std::int64_t position);
     void on_found(std::uint64_t wanted, const sequencer::Place& place);
     void on_gone(std::uint64_t wanted);
     /// `opened` is the first bookmark of the new run.
@@ -73,6 +100,10 @@ class HistoryOracle {
 
     [[nodiscard]] const sequencer::Claims& claims() const { return log_.state->claims(); }
     [[nodiscard]] std::uint64_t index() const { return log_.state->order().index(); }
+    /// Whether a restore has gone back to before the bookmark's history began.
+    [[nodiscard]] bool is_undone(const Bookmark& bookmark) const;
+    [[nodiscard]] Moment now() const { return {cuts_, end(), index()}; }
+    [[nodiscard]] SequencerVersions& versions() { return log_.versions; }
     [[nodiscard]] std::int64_t end() const {
         return log_.entries.empty() ? 0 : log_.entries.back().message.end;
     }
@@ -94,18 +125,15 @@ class HistoryOracle {
         std::vector<Entry> entries;
         std::unique_ptr<sequencer::MemberOrder> state = std::make_unique<sequencer::MemberOrder>();
         std::vector<cluster::Branch> branches;
-        std::uint64_t cut_index = 0;                     ///< the last index before the newest branch
+        std::vector<std::uint64_t> branch_indexes;       ///< the last index before each branch
         std::map<std::uint64_t, std::uint64_t> sums;     ///< by the index of an input: the weights up to it
         std::map<std::uint64_t, std::uint64_t> weights;  ///< of all messages, by index
         std::set<std::uint64_t> open;                    ///< inputs without an answer
         std::set<std::string> seen_snapshots;
         std::vector<std::int64_t> backup_positions;
+        std::map<raft::MemberId, std::int64_t> added_from;  ///< the oldest claim when a member was added
+        SequencerVersions versions;
         std::uint64_t digest = 0;
-    };
-    struct Told {
-        std::string who;
-        std::string application;
-        Tally state;
     };
     struct Restored {
         std::uint64_t index = 0;
@@ -114,11 +142,12 @@ class HistoryOracle {
 
     void add(MemberDirectory::Message message);
     void add_message(const Sequenced& message);
+    void add_change(const sequencer::RuleChange& change);
     void add_branch(const cluster::Branch& branch);
     void rewind(std::int64_t position);
     void check_release(std::int64_t released_before);
     void check_new_snapshots();
-    /// Returns the content if a disk has it. It fails unless a quorum has.
+    /// Returns the content if a disk has it. It fails if some quorum lacks it.
     std::optional<std::vector<std::byte>> check_holders(const sequencer::KeptSnapshot& snapshot);
     void check_log_of(ClusterHost& host);
     /// Returns what is wrong with a state that has handled all inputs up to `index`, or nothing.
@@ -141,6 +170,8 @@ class HistoryOracle {
     bool is_branching_ = false;         // from a recovery or a restore until its history has begun
     std::optional<Restored> restored_;  // until its history has begun
     std::set<raft::MemberId> replacing_;
+    std::set<raft::MemberId> outside_;
+    int cuts_ = 0;
     std::deque<Told> told_;
     std::deque<std::pair<std::uint64_t, sequencer::Place>> found_;
 };

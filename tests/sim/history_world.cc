@@ -17,7 +17,7 @@ std::string history_address(int host, int port) {
 }
 
 /// A world's cost is its idle polls and heartbeats, so a long one has slower drivers.
-WorldPlan slow_plan(std::uint64_t seed, int machines) {
+WorldPlan slow_plan(std::uint64_t seed, int machines, int thinning) {
     WorldPlan plan = base_plan(seed);
     agent::DriverOptions& driver = plan.driver;
     for (Duration* each : {&driver.client_liveness_timeout, &driver.image_liveness_timeout,
@@ -27,6 +27,10 @@ WorldPlan slow_plan(std::uint64_t seed, int machines) {
              &driver.untethered_window_limit_timeout, &driver.untethered_resting_timeout,
              &driver.timer_interval, &driver.driver_timeout, &driver.stall_threshold}) {
         *each = *each * 6;
+    }
+    for (Duration* each :
+        {&driver.status_message_timeout, &driver.setup_interval, &driver.heartbeat_interval}) {
+        *each = *each * thinning;
     }
     driver.untethered_linger_timeout = milliseconds(60);
     driver.nak_retry = milliseconds(5);
@@ -38,19 +42,20 @@ WorldPlan slow_plan(std::uint64_t seed, int machines) {
 
 }  // namespace
 
-HistoryWorld::HistoryWorld(std::uint64_t seed, bool verbose)
-    : draws_(seed, 73),
+HistoryWorld::HistoryWorld(std::uint64_t seed, bool verbose, const Shape& shape)
+    : shape_(shape),
+      draws_(seed, 73),
       verdict_(time_, verbose),
-      plan_(slow_plan(seed, kMembers + 1)),
+      plan_(slow_plan(seed, shape.hosts + 1, shape.thinning)),
       net_(plan_.net, seed, time_, trace_, transport_counts_),
       scheduler_(seed, time_, net_),
       oracle_(verdict_, hosts_, kLogMax, result_) {
-    for (int i = 0; i <= kMembers; ++i) {
+    for (int i = 0; i <= shape.hosts; ++i) {
         NodeOptions node;
         node.driver = plan_.driver;
         node.clock_origin = seconds(1 + i);
         node.threading = Threading::kShared;
-        node.pace = kPace;
+        node.pace = shape_.pace;
         node.seed = draws_.next();
         nodes_.push_back(
             std::make_unique<Node>(i, node, time_, scheduler_, net_, verdict_, transport_counts_));
@@ -68,7 +73,7 @@ HistoryWorld::~HistoryWorld() {
 
 void HistoryWorld::add_hosts() {
     cluster::MemberOptions& member = member_options_;
-    for (int i = 0; i < kMembers; ++i) {
+    for (int i = 0; i < shape_.hosts; ++i) {
         member.members.push_back({i, history_address(i, kHistoryPort), history_address(i, kHistoryPort + 1),
             history_address(i, kHistoryPort + 2), history_address(i, kHistoryPort + 3),
             history_address(i, kHistoryPort + sequencer::kFeedPortOffset)});
@@ -90,21 +95,27 @@ void HistoryWorld::add_hosts() {
         .make_services = [] { return std::vector<std::unique_ptr<ClusterService>>(); },
         .faults = {},
         .sync_most = draws_.chance(0.5) ? milliseconds(draws_.between(1, 5)) : Duration{}};
-    for (int i = 0; i < kMembers; ++i) {
+    for (int i = 0; i < shape_.hosts; ++i) {
         options.member.id = i;
+        options.member.members = member.members;
+        options.member.members.resize(static_cast<std::size_t>(shape_.founders));
         hosts_.push_back(std::make_unique<ClusterHost>(
             *nodes_[static_cast<std::size_t>(i)], options, draws_.next(), verdict_));
         hosts_.back()->start();
-        (void)scheduler_.add(*hosts_.back(), kPace);
+        (void)scheduler_.add(*hosts_.back(), shape_.pace);
         back_at_.push_back(Instant::never());
+        if (i >= shape_.founders) {
+            kill(*hosts_.back(), kForEver, false);
+            oracle_.set_member(i, false);
+        }
     }
 }
 
 SequencerOptions HistoryWorld::options_of(const std::string& who) {
     SequencerOptions options;
     options.members = members_;
-    options.channel = "aeron:udp?endpoint=" + history_address(kMembers, 0);
-    options.connect_timeout = seconds(2);
+    options.channel = "aeron:udp?endpoint=" + history_address(clients_machine(), 0);
+    options.connect_timeout = shape_.connect_timeout;
     options.on_error = [this, who](const Error& error) { verdict_.note(who + ": " + error.message); };
     return options;
 }
@@ -115,7 +126,7 @@ cluster_client::Visitor::Options HistoryWorld::visitor_options(bool is_bulk) {
 
 SimProcess& HistoryWorld::add(std::string name, Node& node, SimProcess::Begin begin) {
     processes_.push_back(std::make_unique<SimProcess>(node, time_, std::move(name), std::move(begin)));
-    (void)scheduler_.add(*processes_.back(), kPace);
+    (void)scheduler_.add(*processes_.back(), shape_.pace);
     return *processes_.back();
 }
 
@@ -148,7 +159,8 @@ void HistoryWorld::add_processes() {
     gateway_options_.sequencer = options_of("gateway");
     gateway_options_.name = "gateway";
     gateway_ = &add("gateway", *nodes_.back(), [this](Client& client) {
-        auto life = std::make_unique<BookmarkLife>(client, gateway_options_, draws_.next(), oracle_);
+        auto life =
+            std::make_unique<BookmarkLife>(client, gateway_options_, shape_.thinning, draws_.next(), oracle_);
         if (is_stopping_) {
             life->stop();
         }
@@ -163,7 +175,7 @@ void HistoryWorld::add_processes() {
             client, visitor_options(true), backup_disks_.back(), nodes_.back()->clock(), draws_.next());
     });
     backup_->die(kForEver);  // It needs level 2.
-    (void)add("operator", *nodes_.front(),
+    operator_ = &add("operator", *nodes_.front(),
         [this](Client& client) { return std::make_unique<CommandLife>(client, command_); });
 }
 
@@ -171,6 +183,16 @@ ClusterHost* HistoryWorld::leader() {
     const auto found = std::ranges::find_if(
         hosts_, [](const auto& host) { return host->member() != nullptr && host->member()->is_serving(); });
     return found == hosts_.end() ? nullptr : found->get();
+}
+
+std::vector<ClusterHost*> HistoryWorld::members() const {
+    std::vector<ClusterHost*> members;
+    for (const auto& host : hosts_) {
+        if (oracle_.is_member(host->id())) {
+            members.push_back(host.get());
+        }
+    }
+    return members;
 }
 
 void HistoryWorld::step() {
@@ -268,6 +290,7 @@ std::string HistoryWorld::missing() {
         const auto* life = static_cast<const TallyLife*>(replica.process->life());
         const bool is_excused =
             replica.home.sick_after != 0 ||
+            (&replica != late_ && !replica.home.build.has(oracle_.versions().active())) ||
             (&replica == late_ && (is_late_retired_ || replica.home.last_end == EndReason::kLogPurged));
         if (!is_excused && (life == nullptr || !life->has_reached(last))) {
             return replica.process->name() + " is not live at index " + std::to_string(last);
@@ -284,7 +307,7 @@ std::string HistoryWorld::missing() {
     if (backup == nullptr || backup->index() < last) {
         return "the backup has not reached index " + std::to_string(last);
     }
-    for (const auto& host : hosts_) {
+    for (const ClusterHost* host : members()) {
         if (host->member() == nullptr || host->member()->state().position() < oracle_.end()) {
             return "member " + std::to_string(host->id()) + " has not applied the log";
         }
@@ -292,19 +315,16 @@ std::string HistoryWorld::missing() {
     return "";
 }
 
-HistoryWorldResult HistoryWorld::run() {
-    await("the first input is answered",
-        [this] { return oracle_.last_input() > 0 && oracle_.unanswered() == 0; });
-    if (member_options_.first_level == cluster::Level::kFirst) {
-        upgrade();
-    }
-    backup_->die(milliseconds(draws_.between(0, 1'000)));
-    has_trouble_ = true;
+void HistoryWorld::await_purge() {
     await("every member has purged its log", [this] {
         return std::ranges::none_of(
-            hosts_, [](const auto& host) { return MemberDirectory(host->disk()).has_frame(0); });
+            members(), [](const auto& host) { return MemberDirectory(host->disk()).has_frame(0); });
     });
     result_.count(HistoryCount::kPurged);
+}
+
+void HistoryWorld::live() {
+    await_purge();
     if (draws_.chance(0.6)) {
         join_late();
     }
@@ -318,6 +338,17 @@ HistoryWorldResult HistoryWorld::run() {
         recover();
     }
     run_for(seconds(1));
+}
+
+HistoryWorldResult HistoryWorld::run() {
+    await("the first input is answered",
+        [this] { return oracle_.last_input() > 0 && oracle_.unanswered() == 0; });
+    if (member_options_.first_level == cluster::Level::kFirst) {
+        upgrade();
+    }
+    backup_->die(milliseconds(draws_.between(0, 1'000)));
+    has_trouble_ = true;
+    live();
     has_trouble_ = false;
     if (late_ != nullptr && draws_.chance(0.5)) {
         retire();
@@ -335,7 +366,7 @@ HistoryWorldResult HistoryWorld::run() {
 }
 
 HistoryWorldResult run_history_world(std::uint64_t seed, bool verbose) {
-    return HistoryWorld(seed, verbose).run();
+    return HistoryWorld(seed, verbose, {}).run();
 }
 
 }  // namespace fulmar::sim

@@ -35,23 +35,43 @@ enum class HistoryCount : std::uint8_t {
     kBatchShortened,
     kOtherHistory,
     kBookmarkCut,
+    // Only the worlds of together_world.h have the rest.
+    kGrownFromOne,
+    kAdded,
+    kRemoved,
+    kCutOff,
+    kSyncFailed,
+    kSwitchedInPlace,
+    kHandedOver,
+    kHandOverCancelled,
+    kSkipped,
+    kPruned,
+    kRestorableChecked,
+    kLiveChecked,
+    kEndChecked,
+    kReadBesideRemoved,
     kCount,
 };
-inline constexpr std::size_t kHistoryCounts = static_cast<std::size_t>(HistoryCount::kCount);
-inline constexpr std::array<std::string_view, kHistoryCounts> kHistoryCountNames{"application_snapshot_kept",
+inline constexpr std::size_t kHistoryCounts = static_cast<std::size_t>(HistoryCount::kGrownFromOne);
+inline constexpr std::size_t kTogetherCounts = static_cast<std::size_t>(HistoryCount::kCount);
+inline constexpr std::array<std::string_view, kTogetherCounts> kHistoryCountNames{"application_snapshot_kept",
     "log_released", "log_purged", "started_from_members", "all_folders_lost", "standby_diverged",
     "joined_late", "retired", "upgraded", "member_replaced", "place_found", "place_gone", "backup_reached",
-    "backup_killed", "recovered", "restored", "batch_shortened", "told_other_history", "bookmark_cut"};
+    "backup_killed", "recovered", "restored", "batch_shortened", "told_other_history", "bookmark_cut",
+    "grown_from_one", "member_added", "member_removed", "member_cut_off", "restarted_after_failed_sync",
+    "switched_in_place", "handed_over", "hand_over_cancelled", "skipped", "pruned", "restorable_checked",
+    "live_checked", "end_checked", "read_beside_removed"};
 
 struct HistoryWorldResult {
     std::uint64_t hash = 0;
     std::uint64_t steps = 0;
-    std::array<std::uint64_t, kHistoryCounts> counts{};
+    std::array<std::uint64_t, kTogetherCounts> counts{};
     std::string failure;  ///< empty: passed
 
     void count(HistoryCount what) { ++counts[static_cast<std::size_t>(what)]; }
 };
 
 [[nodiscard]] HistoryWorldResult run_history_world(std::uint64_t seed, bool verbose = false);
+[[nodiscard]] HistoryWorldResult run_together_world(std::uint64_t seed, bool verbose = false);
 
 }  // namespace fulmar::sim

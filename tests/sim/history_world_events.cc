@@ -32,7 +32,7 @@ void HistoryWorld::disturb() {
         }
     };
     if (const double draw = draws_.unit(); draw < 0.35) {
-        kill(*hosts_[draws_.below(hosts_.size())], absence, draws_.chance(0.5));
+        kill(*members()[draws_.below(members().size())], absence, draws_.chance(0.5));
     } else if (draw < 0.6) {
         end(*replicas_[draws_.below(replicas_.size())].process);
     } else if (draw < 0.75) {
@@ -81,12 +81,8 @@ void HistoryWorld::retire() {
         return has_lost_log() || (life != nullptr && life->has_reached(oracle_.last_input()));
     });
     late_->home.last_end = has_lost_log() ? EndReason::kLogPurged : EndReason::kNone;
-    command_ = cluster::encode_visit<sequencer::SequencerCommand>(
-        [this](sbe::Encoder<sequencer::SequencerCommand>& command) {
-            command.set<"timeout">(seconds(1).ns).set<"verb">(sequencer::ControlVerb::kRetire);
-            command.data<"name">(late_->home.application);
-            command.data<"replica">(sequencer::kGiveUp);
-        });
+    command_ =
+        sequencer_command(sequencer::ControlVerb::kRetire, late_->home.application, sequencer::kGiveUp);
     await("the late application is retired",
         [this] { return oracle_.claims().find(late_->home.application) == nullptr; });
     command_.clear();
@@ -102,11 +98,12 @@ void HistoryWorld::retire() {
 void HistoryWorld::lose_disk(ClusterHost& host) {
     verdict_.note("member " + std::to_string(host.id()) + " loses its disk");
     host.lose_disk();
+    list_all_hosts(host);
     oracle_.set_replacing(host.id(), true);
 }
 
 void HistoryWorld::replace_member() {
-    ClusterHost& host = *hosts_[draws_.below(hosts_.size())];
+    ClusterHost& host = *members()[draws_.below(members().size())];
     kill(host, milliseconds(draws_.between(1, 200)), false);
     lose_disk(host);
     await("the new disk is promoted", [this] { return oracle_.replacing().empty(); });
@@ -115,8 +112,9 @@ void HistoryWorld::replace_member() {
 void HistoryWorld::stop_cluster() {
     has_trouble_ = false;
     oracle_.follow();
-    for (const auto& host : hosts_) {
+    for (ClusterHost* host : members()) {
         kill(*host, kForEver, false);
+        list_all_hosts(*host);
     }
     seeker_->die(kForEver);
     backup_->die(kForEver);
@@ -144,7 +142,7 @@ bool HistoryWorld::is_fine(const char* tool, const std::optional<Error>& error) 
 }
 
 void HistoryWorld::await_new_history(cluster::BranchCause cause) {
-    for (const auto& host : hosts_) {
+    for (ClusterHost* host : members()) {
         if (!oracle_.replacing().contains(host->id())) {
             back_at_[static_cast<std::size_t>(host->id())] = time_.now;
         }
@@ -162,7 +160,7 @@ void HistoryWorld::await_new_history(cluster::BranchCause cause) {
 void HistoryWorld::recover() {
     has_trouble_ = false;
     await("all members run", [this] {
-        return leader() != nullptr && std::ranges::all_of(hosts_, [this](const auto& host) {
+        return leader() != nullptr && std::ranges::all_of(members(), [this](const auto& host) {
             return host->member() != nullptr && host->member()->consensus().durable() >= oracle_.end() &&
                    host->member()->consensus().commit() >= oracle_.end();
         });
@@ -170,18 +168,20 @@ void HistoryWorld::recover() {
     if (verdict_.failed()) {
         return;
     }
-    ClusterHost& survivor = *hosts_[static_cast<std::size_t>((leader()->id() + 1) % kMembers)];
+    const std::vector<ClusterHost*> all = members();
+    ClusterHost& survivor =
+        leader() == all.back() ? *all.front() : **std::next(std::ranges::find(all, leader()));
     const std::int64_t shared = oracle_.end();
     const Duration behind = milliseconds(draws_.between(0, 200));
-    for (int other = 0; other < kMembers; ++other) {
+    for (int other = 0; other < shape_.hosts; ++other) {
         if (other != survivor.id()) {
             net_.cut(other, survivor.id(), time_.now + behind);
         }
     }
     run_for(behind);
     stop_cluster();
-    for (const auto& host : hosts_) {
-        if (host.get() != &survivor) {
+    for (ClusterHost* host : members()) {
+        if (host != &survivor) {
             lose_disk(*host);
         }
     }
@@ -207,27 +207,43 @@ void HistoryWorld::recover() {
     }
 }
 
+backup::Catalog HistoryWorld::list_backup() {
+    OpenDisk disk(backup_disks_.back(), 1);
+    backup::CatalogLoad load(disk.hub);
+    run_tool({&disk}, [&](Instant) { return load.poll(), load.is_done(); });
+    return is_fine("list", load.error()) ? std::move(load.catalog()) : backup::Catalog();
+}
+
 /// All members' disks are lost.
 void HistoryWorld::restore() {
     has_trouble_ = false;
     const std::uint64_t wanted = oracle_.last_input();
     await("the backup can be restored", [&] {
         const auto* life = static_cast<const BackupLife*>(backup_->life());
-        return life != nullptr && life->index() >= wanted && life->is_restorable();
+        return life != nullptr && life->index() >= wanted && life->is_restorable() &&
+               ends_restorable(list_backup());
     });
-    stop_cluster();
-    OpenDisk source(backup_disks_.back(), draws_.next());
-    backup::CatalogLoad load(source.hub);
-    run_tool({&source}, [&](Instant) { return load.poll(), load.is_done(); });
-    if (!is_fine("restore", load.error())) {
+    if (verdict_.failed()) {
         return;
     }
-    const backup::Stretch stretch = load.catalog().stretches().back();
+    // The manual has every old member stopped. A removed one would serve the log beyond the cut.
+    for (const auto& host : hosts_) {
+        if (!oracle_.is_member(host->id())) {
+            kill(*host, kForEver, false);
+        }
+    }
+    stop_cluster();
+    OpenDisk source(backup_disks_.back(), draws_.next());
+    const backup::Catalog catalog = list_backup();
+    if (verdict_.failed()) {
+        return;
+    }
+    const backup::Stretch stretch = catalog.stretches().back();
     constexpr std::uint64_t kLostMax = 600;
     const std::uint64_t range = stretch.end.index - stretch.restorable_from.value_or(stretch.end).index;
     const std::uint64_t index =
         stretch.end.index - draws_.below(std::min({range, kLostMax, stretch.end.index / 2}) + 1);
-    backup::RestoreSurvey survey(source.hub, load.catalog(), {.to = {backup::Bound::Kind::kNumber, index}});
+    backup::RestoreSurvey survey(source.hub, catalog, {.to = {backup::Bound::Kind::kNumber, index}});
     run_tool({&source}, [&](Instant) { return survey.poll(), survey.is_done(); });
     if (!is_fine("restore", survey.error())) {
         return;
@@ -237,13 +253,13 @@ void HistoryWorld::restore() {
         .draw = {draws_.next(), {draws_.next() | 1, draws_.next()}, SimClock::true_epoch_ns(time_)}};
     std::deque<OpenDisk> targets;
     std::vector<OpenDisk*> disks{&source};
-    for (const auto& host : hosts_) {
+    for (ClusterHost* host : members()) {
         host->lose_disk();
         disks.push_back(&targets.emplace_back(host->disk(), draws_.next()));
         how.targets.push_back({host->id(), {draws_.next() | 1, draws_.next()}, &disks.back()->hub});
     }
     const backup::RestorePlan& plan = survey.plan();
-    backup::Restore job(source.hub, load.catalog(), plan, how);
+    backup::Restore job(source.hub, catalog, plan, how);
     run_tool(disks, [&](Instant now) { return job.poll(now), job.is_done(); });
     if (is_fine("restore", job.error())) {
         verdict_.note("the cluster is restored to index " + std::to_string(index));

@@ -18,14 +18,21 @@ namespace fulmar::sim {
 
 class HistoryWorld {
   public:
-    HistoryWorld(std::uint64_t seed, bool verbose);
-    ~HistoryWorld();
+    struct Shape {
+        int hosts = 3;
+        int founders = 3;  ///< The other hosts are switched off at first.
+        Scheduler::Pace pace{microseconds(20), milliseconds(2)};
+        Duration connect_timeout = seconds(2);
+        /// Drivers send so many times fewer heartbeats, and the gateway fewer and longer messages.
+        int thinning = 1;
+    };
+
+    HistoryWorld(std::uint64_t seed, bool verbose, const Shape& shape);
+    virtual ~HistoryWorld();
     HistoryWorldResult run();
 
-  private:
-    static constexpr int kMembers = 3;
+  protected:
     static constexpr std::int64_t kLogMax = 256 * 1024;
-    static constexpr Scheduler::Pace kPace{microseconds(20), milliseconds(2)};
     static constexpr Duration kForEver = seconds(3600);
 
     struct Replica {
@@ -34,6 +41,8 @@ class HistoryWorld {
     };
 
     // history_world.cc
+    /// What happens between the first answer and the quiet end.
+    virtual void live();
     void add_hosts();
     void add_processes();
     SimProcess& add(std::string name, Node& node, SimProcess::Begin begin);
@@ -41,10 +50,14 @@ class HistoryWorld {
     [[nodiscard]] SequencerOptions options_of(const std::string& who);
     [[nodiscard]] cluster_client::Visitor::Options visitor_options(bool is_bulk);
     [[nodiscard]] ClusterHost* leader();
-    void step();
+    [[nodiscard]] std::vector<ClusterHost*> members() const;
+    /// It is the last machine, and has no member.
+    [[nodiscard]] int clients_machine() const { return shape_.hosts; }
+    virtual void step();
     void run_for(Duration duration);
     /// Fails with `what` unless `is_done` in time.
     void await(const std::string& what, const std::function<bool()>& is_done);
+    void await_purge();
     void take_members_in();
     /// Says what is not done yet, or is empty.
     [[nodiscard]] std::string missing();
@@ -53,6 +66,8 @@ class HistoryWorld {
     // history_world_events.cc
     void disturb();
     void kill(ClusterHost& host, Duration absence, bool cuts_power);
+    /// The operator edits the configuration of a killed member so that it lists all hosts.
+    void list_all_hosts(ClusterHost& host) const { host.set_members(member_options_.members); }
     void upgrade();
     void join_late();
     void retire();
@@ -62,11 +77,14 @@ class HistoryWorld {
     void stop_cluster();
     void recover();
     void restore();
+    /// Reads the backup's catalog as the tools do. A running backup's own does not follow the rules.
+    [[nodiscard]] backup::Catalog list_backup();
     void await_new_history(cluster::BranchCause cause);
     /// Polls a tool's job and its disks while the world stands still.
     void run_tool(const std::vector<OpenDisk*>& disks, const std::function<bool(Instant)>& poll);
     [[nodiscard]] bool is_fine(const char* tool, const std::optional<Error>& error);
 
+    const Shape shape_;
     base::Prng draws_;
     WorldTime time_;
     Trace trace_;
@@ -93,6 +111,7 @@ class HistoryWorld {
     SimProcess* gateway_ = nullptr;
     SimProcess* seeker_ = nullptr;
     SimProcess* backup_ = nullptr;
+    SimProcess* operator_ = nullptr;
 
     bool has_trouble_ = false;
     bool is_stopping_ = false;

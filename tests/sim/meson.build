@@ -7,7 +7,8 @@ planted_folders = run_command('sh', '-c', 'cd "$1" && grep -rl --include="*.cc" 
     'sh', meson.project_source_root(), check: true).stdout().split()
 sim_planted = []
 foreach folder : planted_folders
-    sources = run_command('sh', '-c', 'ls "$1"/*.cc', 'sh', meson.project_source_root() / folder, check: true).stdout()
+    # With absolute paths, two clones could not share these objects in the compiler's cache.
+    sources = run_command('sh', '-c', 'cd "$1" && ls "../../$2"/*.cc', 'sh', meson.current_source_dir(), folder, check: true).stdout()
     sim_planted += static_library('planted_' + folder.underscorify(), files(sources.strip().split('\n')),
         cpp_args: '-DFULMAR_PLANT',
         include_directories: lib_inc,
@@ -26,13 +27,18 @@ sim_profiles = static_library('sim_profiles',
     'log_world.cc', 'cluster_app.cc', 'cluster_host.cc', 'cluster_oracle.cc', 'cluster_world.cc',
     'cluster_world_members.cc', 'cluster_world_trouble.cc', '../lab/kv_client.cc',
     'careless_writer.cc', 'sequencer_lives.cc', 'sequencer_operator.cc', 'sequencer_oracle.cc', 'sequencer_votes.cc', 'sequencer_world.cc', 'sim_process.cc',
-    'history_lives.cc', 'history_oracle.cc', 'history_world.cc', 'history_world_events.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps)
+sim_history = static_library('sim_history',
+    'history_lives.cc', 'history_oracle.cc', 'history_world.cc', 'history_world_events.cc',
+    'together_backup.cc', 'together_members.cc', 'together_world.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: sim_deps,
+    override_options: lightly_optimized)
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
-    link_with: sim_profiles,
+    link_with: [sim_history, sim_profiles],
     dependencies: [sim_world_dep, cluster_services_dep, cli11_dep, json_dep],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
@@ -49,6 +55,7 @@ test('sim log_plants', simulate, args: ['--profile', 'log', '--check-plants'], s
 test('sim cluster', simulate, args: ['--profile', 'cluster', '--seed', '1', '--count', '50'], suite: 'sim', timeout: 300)
 test('sim raft_plants', simulate, args: ['--profile', 'raft', '--check-plants'], suite: 'sim', timeout: 300)
 test('sim sequencer', simulate, args: ['--profile', 'sequencer', '--seed', '100', '--count', '8'], suite: 'sim', timeout: 300)
+test('sim together', simulate, args: ['--profile', 'together', '--seed', '1', '--count', '8'], suite: 'sim', timeout: 300)
 # Single worlds that failed once: receivers that join a group late, some with a packet, or when a stream ends, or are
 # left behind while their sender stands at a term's end, a client that slept while an image came and went, a stray sector half
 # of which was cut, an archive that ended by itself while it was looked at, what a sync achieved said only in the next
@@ -72,6 +79,7 @@ endforeach
 # Each as long as all the others together.
 test('sim plants', simulate, args: ['--check-plants'], suite: 'long', timeout: 300)
 test('sim cluster_plants', simulate, args: ['--profile', 'cluster', '--check-plants'], suite: 'long', timeout: 900)
+test('sim together_plants', simulate, args: ['--profile', 'together', '--check-plants'], suite: 'long', timeout: 900)
 test('sim archive_plants', simulate, args: ['--profile', 'archive', '--check-plants'], suite: 'sim', timeout: 300)
 test('conformance packet_sim',
     executable('conformance_packet_sim', '../conformance/packet_sim_test.cc', dependencies: [sim_world_dep, unit_dep]),

@@ -171,10 +171,6 @@ constexpr std::array kSequencer{
     PlantRow{Plant::kPendingDropped, "pending-dropped", "a hand-over drops the outputs that the log lacks"},
     PlantRow{Plant::kWritesBeforeDone, "writes-before-done",
         "the new version writes before its hand-over is done"},
-    PlantRow{Plant::kStaleEnd, "stale-end", "a reader takes the end of one member's feed for the order's"},
-    PlantRow{Plant::kRulesMixed, "rules-mixed", "a starting replica has old rules and the new version"},
-    PlantRow{Plant::kLastSnapshotPruned, "last-snapshot-pruned",
-        "a backup's list and its pruning ignore switches and skips"},
     PlantRow{Plant::kKeptBeforeQuorum, "kept-before-quorum",
         "an application's snapshot is logged before a quorum has synced it"},
     PlantRow{Plant::kPromotedWithoutLog, "promoted-without-log",
@@ -186,8 +182,25 @@ constexpr std::array kSequencer{
 };
 /// The last rows of kSequencer.
 constexpr std::size_t kOfHistory = 5;
+
+constexpr PlantRow row_of(std::span<const PlantRow> rows, Plant plant) {
+    return *std::ranges::find(rows, plant, &PlantRow::plant);
+}
+constexpr std::array kTogether{
+    PlantRow{Plant::kStaleEnd, "stale-end", "a reader takes the end of one member's feed for the order's"},
+    PlantRow{Plant::kRulesMixed, "rules-mixed", "a starting replica has old rules and the new version"},
+    PlantRow{Plant::kLastSnapshotPruned, "last-snapshot-pruned",
+        "a backup's list and its pruning ignore switches and skips"},
+    row_of(kLog, Plant::kCacheTrusted),
+    row_of(kSequencer, Plant::kSwitchedLate),
+    row_of(kSequencer, Plant::kKeptBeforeQuorum),
+    row_of(kSequencer, Plant::kPromotedWithoutLog),
+    row_of(kSequencer, Plant::kHistoryUnchecked),
+};
+/// The last rows of kTogether.
+constexpr std::size_t kTogetherShared = 5;
 static_assert(kTransport.size() + kArchive.size() + kRaft.size() + kCluster.size() - kClusterShared +
-                      kLog.size() + kSequencer.size() ==
+                      kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
@@ -208,6 +221,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "sequencer") {
         return kSequencer;
+    }
+    if (profile == "together") {
+        return kTogether;
     }
     if (profile == "history") {
         return std::span(kSequencer).last(kOfHistory);

@@ -67,7 +67,7 @@ constexpr auto kSequencerNames = [] {
     std::array<std::string_view, kSharedCounts + kSequencerCounts + kHistoryCounts> names{};
     std::copy_n(kClusterCountNames.begin(), kSharedCounts, names.begin());
     std::copy(kSequencerCountNames.begin(), kSequencerCountNames.end(), names.begin() + kSharedCounts);
-    std::copy(kHistoryCountNames.begin(), kHistoryCountNames.end(), names.end() - kHistoryCounts);
+    std::copy_n(kHistoryCountNames.begin(), kHistoryCounts, names.end() - kHistoryCounts);
     return names;
 }();
 static_assert(kSequencerNames.size() <= kCountKinds);
@@ -76,12 +76,19 @@ static_assert(kSequencerNames.size() <= kCountKinds);
 RunResult run_history_at(std::size_t first, std::uint64_t seed, bool verbose) {
     const HistoryWorldResult world = run_history_world(seed, verbose);
     RunResult result{.hash = world.hash, .steps = world.steps, .counts = {}, .failure = world.failure};
-    std::copy(world.counts.begin(), world.counts.end(), result.counts.values.begin() + first);
+    std::copy_n(world.counts.begin(), kHistoryCounts, result.counts.values.begin() + first);
     return result;
 }
 
 RunResult run_history(std::uint64_t seed, bool verbose) {
     return run_history_at(0, seed, verbose);
+}
+
+RunResult run_together(std::uint64_t seed, bool verbose) {
+    const HistoryWorldResult world = run_together_world(seed, verbose);
+    RunResult result{.hash = world.hash, .steps = world.steps, .counts = {}, .failure = world.failure};
+    std::copy(world.counts.begin(), world.counts.end(), result.counts.values.begin());
+    return result;
 }
 
 RunResult run_sequencer(std::uint64_t seed, bool verbose) {
@@ -107,7 +114,10 @@ constexpr std::array kProfiles{
     Profile{"sequencer", "a sequencer on such a cluster: gateways and an application's replicas come and go",
         kSequencerNames, run_sequencer},
     Profile{"history", "only those worlds of the sequencer that purge, replace members, recover and restore",
-        kHistoryCountNames, run_history},
+        std::span(kHistoryCountNames).first(kHistoryCounts), run_history},
+    Profile{"together",
+        "such worlds with changes of members, switches, skips, prunes and failed syncs as well",
+        kHistoryCountNames, run_together},
 };
 
 }  // namespace

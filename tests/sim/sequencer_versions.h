@@ -34,11 +34,10 @@ class SequencerVersions {
     }
     [[nodiscard]] std::string on_output(std::uint64_t cause, std::uint32_t version, bool is_of_skip) {
         last_cause_ = cause;
-        const auto next = after_.lower_bound(cause);
         if (is_handing_over()) {
             return "version " + std::to_string(version) + " writes before the hand-over has ended";
         }
-        if (next != after_.begin() && std::prev(next)->second != version) {
+        if (!was_active(version, cause)) {
             return "version " + std::to_string(version) + " answers index " + std::to_string(cause) +
                    ", where it was not active";
         }
@@ -47,6 +46,10 @@ class SequencerVersions {
     void on_throw(std::uint64_t index) { thrown_ = index; }
 
     [[nodiscard]] std::uint32_t active() const { return after_.empty() ? 1 : after_.rbegin()->second; }
+    [[nodiscard]] bool was_active(std::uint32_t version, std::uint64_t index) const {
+        const auto next = after_.lower_bound(index);
+        return next == after_.begin() || std::prev(next)->second == version;
+    }
     [[nodiscard]] bool is_handing_over() const { return begun_ != 0; }
     /// The message that stops the application, or 0.
     [[nodiscard]] std::uint64_t poison() const { return skipped_.contains(thrown_) ? 0 : thrown_; }

@@ -29,10 +29,10 @@ int SimProcess::poll() {
 }
 
 bool SimProcess::run(Running& running, int& work) {
-    if (!node_.is_up() || node_.incarnation() != running.driver) {
+    if (!node_->is_up() || node_->incarnation() != running.driver) {
         return false;  // its machine has died
     }
-    const Instant now = node_.clock().now();
+    const Instant now = node_->clock().now();
     work += running.client->poll(now) + running.life->poll(now);
     std::string end = running.client->is_closed() ? "its driver took it for dead" : running.life->end();
     if (end.empty()) {
@@ -43,22 +43,22 @@ bool SimProcess::run(Running& running, int& work) {
 }
 
 void SimProcess::connect() {
-    if (time_.now < back_at_ || !node_.is_up()) {
+    if (time_.now < back_at_ || !node_->is_up()) {
         return;
     }
     back_at_ = time_.now + kConnectAgain;
     ClientOptions options;
-    options.dir = node_.dir();
+    options.dir = node_->dir();
     options.name = name_;
     options.driver_timeout = milliseconds(500);
     options.keepalive_interval = milliseconds(5);
     options.resource_linger = milliseconds(100);
     options.own_thread = false;
-    auto connected = Client::try_connect(options, {&node_.memory(), &node_.clock()});
+    auto connected = Client::try_connect(options, {&node_->memory(), &node_->clock()});
     if (!connected) {
         return;
     }
-    running_.driver = node_.incarnation();
+    running_.driver = node_->incarnation();
     running_.client = *std::move(connected);
     running_.life = begin_(*running_.client);
 }

@@ -31,16 +31,21 @@ class SimProcess final : public Actor {
     using Begin = std::function<std::unique_ptr<Life>(Client& client)>;
 
     SimProcess(Node& node, const WorldTime& time, std::string name, Begin begin)
-        : node_(node), time_(time), name_(std::move(name)), begin_(std::move(begin)) {}
+        : node_(&node), time_(time), name_(std::move(name)), begin_(std::move(begin)) {}
 
     int poll() override;
     /// It is gone at once, and comes back after `absence`.
     void die(Duration absence);
+    /// It is gone at once, and starts on this machine.
+    void move_to(Node& node) {
+        die({});
+        node_ = &node;
+    }
     /// Somebody starts it again while it still runs: it goes on beside the new one, until it ends by itself.
     void double_up();
 
     [[nodiscard]] const std::string& name() const { return name_; }
-    [[nodiscard]] Node& node() { return node_; }
+    [[nodiscard]] Node& node() { return *node_; }
     /// Null while it does not run.
     [[nodiscard]] Life* life() const { return running_.life.get(); }
     /// Calls each(life) for it and for what still runs beside it.
@@ -67,7 +72,7 @@ class SimProcess final : public Actor {
     /// False: it has ended.
     [[nodiscard]] bool run(Running& running, int& work);
 
-    Node& node_;
+    Node* node_;
     const WorldTime& time_;
     const std::string name_;
     const Begin begin_;

@@ -1,0 +1,181 @@
+#include "tests/sim/together_world.h"
+
+#include <string>
+#include <utility>
+
+#include "tests/sim/aim.h"
+
+namespace fulmar::sim {
+
+TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose)
+    : HistoryWorld(seed, verbose,
+          {.hosts = kHosts,
+              .founders = aims_at_growth(seed) ? 1 : 3,
+              .pace = {microseconds(200), milliseconds(4)},
+              .connect_timeout = SequencerOptions{}.connect_timeout,
+              .thinning = 3}),
+      hands_over_(draws_.chance(0.5)) {
+    for (Replica& replica : replicas_) {
+        replica.home.build = {1, hands_over_ ? 1U : 2U};
+    }
+    skipper_ = &add("skipper", *nodes_.front(),
+        [this](Client& client) { return std::make_unique<CommandLife>(client, skip_); });
+    observer_home_.options.sequencer = options_of("observer");
+    observer_home_.options.writes = false;
+    observer_home_.files.has_folder = false;
+    observer_ = &add("observer", *nodes_.back(), [this](Client& client) {
+        return std::make_unique<TallyLife>(client, observer_home_, oracle_, result_);
+    });
+    end_seeker_ = &add("end seeker", *nodes_.back(), [this](Client& client) {
+        cluster_client::Visitor::Options options{
+            .members = members_, .channel = observer_home_.options.sequencer.channel};
+        return std::make_unique<EndLife>(client, std::move(options), oracle_);
+    });
+}
+
+void TogetherWorld::live() {
+    TallyLife::Home next{.application = std::string(HistoryOracle::kRequired),
+        .options = {},
+        .build = {hands_over_ ? 2U : 1U, 2}};
+    next.options.replica = "next";
+    next.options.awaits_switch = hands_over_;
+    next.files.has_folder = hands_over_ && draws_.chance(0.5);
+    (void)add_replica(std::move(next));
+    for (Replica& replica : replicas_) {
+        replica.home.throws_after = oracle_.index() + 50;  // No replica is that far yet.
+    }
+    command_ = sequencer_command(sequencer::ControlVerb::kSnapshot, HistoryOracle::kRequired, "");
+    run_for(milliseconds(draws_.between(0, 1'000)));
+    command_.clear();
+
+    if (draws_.chance(0.25)) {
+        await_purge();
+    }
+
+    std::vector<std::function<void()>> events{
+        [this] { switch_version(); },
+        [this] { hands_over_ ? cancel_hand_over() : switch_version(); },
+        [this] { draws_.chance(0.5) ? join_late() : with_members(3, [this] { replace_member(); }); },
+        [this] { with_members(2, [this] { recover(); }); },
+        [this] { with_members(1, [this] { restore(); }); },
+    };
+    // Two are left out.
+    while (events.size() > 2 && !verdict_.failed()) {
+        std::swap(events[draws_.below(events.size())], events.back());
+        events.back()();
+        events.pop_back();
+        await_service();
+    }
+    with_members(1, [this] { await_purge(); });
+    prune();
+}
+
+void TogetherWorld::step() {
+    HistoryWorld::step();
+    if (failing_.host != nullptr) {
+        watch_failing_disk();
+    }
+    switch_off_refused();
+    if (has_trouble_) {
+        disturb_more();
+    }
+    ClusterHost* leading = time_.now >= operate_at_ ? leader() : nullptr;
+    if (leading == nullptr) {
+        return;
+    }
+    operate_at_ = time_.now + milliseconds(draws_.between(10, 100));
+    if (&operator_->node() != &leading->node()) {
+        operator_->move_to(leading->node());
+        skipper_->move_to(leading->node());
+    }
+    skip_.clear();
+    if (const std::uint64_t poison = oracle_.versions().poison(); poison != 0) {
+        skip_ = sequencer_command(
+            sequencer::ControlVerb::kSkip, HistoryOracle::kRequired, std::to_string(poison));
+    }
+    if (changing_ != nullptr) {
+        advance_change(*leading->member());
+    }
+}
+
+void TogetherWorld::disturb_more() {
+    if (!draws_.chance(0.005)) {
+        return;
+    }
+    ClusterHost& host = *hosts_[draws_.below(hosts_.size())];
+    if (const double draw = draws_.unit(); draw < 0.3) {
+        prune();
+    } else if (draw < 0.5 && !keeps_members_) {
+        begin_change(host);
+    } else if (host.member() == nullptr) {
+        return;
+    } else if (draw < 0.8) {
+        read_beside(host);
+    } else if (draw < 0.9) {
+        cut_off(host);
+    } else {
+        fail_sync(host);
+    }
+}
+
+void TogetherWorld::await_service() {
+    const std::uint64_t before = oracle_.index();
+    await("a new input is answered",
+        [&] { return oracle_.last_input() > before && oracle_.unanswered() == 0; });
+}
+
+std::uint32_t TogetherWorld::command_switch() {
+    const std::uint32_t other = oracle_.versions().active() == 1 ? 2 : 1;
+    command_ =
+        sequencer_command(sequencer::ControlVerb::kSwitch, HistoryOracle::kRequired, std::to_string(other));
+    return other;
+}
+
+void TogetherWorld::set_distance(Duration distance) {
+    for (const auto& host : hosts_) {
+        net_.set_faults(host->id(), clients_machine(), {.distance = distance});
+    }
+}
+
+/// A replica starts meanwhile, over a slow link.
+void TogetherWorld::switch_version() {
+    const Duration distance = milliseconds(draws_.between(0, 20));
+    set_distance(distance);
+    replicas_[draws_.below(replicas_.size())].process->die({});
+    run_for(distance * draws_.between(0, 10));
+    const std::uint32_t wanted = command_switch();
+    await("the other version is active", [&] { return oracle_.versions().active() == wanted; });
+    command_.clear();
+    run_for(distance * 5);
+    set_distance({});
+}
+
+/// The incoming version dies. A pruning follows, which may cut at a member's snapshot just before.
+void TogetherWorld::cancel_hand_over() {
+    if (const ClusterHost* leading = leader()) {
+        (void)leading->member()->operators().on_verb(cluster::OperatorVerb::kSnapshot, 0);
+    }
+    const std::uint32_t wanted = command_switch();
+    await("a hand-over begins",
+        [&] { return oracle_.versions().is_handing_over() || oracle_.versions().active() == wanted; });
+    command_.clear();
+    for (const Replica& replica : replicas_) {
+        if (&replica != late_ && replica.home.build.has(wanted)) {
+            replica.process->die(seconds(1));
+        }
+    }
+    run_for(milliseconds(draws_.between(0, 800)));
+    if (draws_.chance(0.7)) {
+        command_ = sequencer_command(sequencer::ControlVerb::kCancelSwitch, HistoryOracle::kRequired, "");
+    }
+    await("the hand-over ends", [this] { return !oracle_.versions().is_handing_over(); });
+    command_.clear();
+    run_for(milliseconds(draws_.between(0, 300)));
+    prune();
+}
+
+HistoryWorldResult run_together_world(std::uint64_t seed, bool verbose) {
+    return TogetherWorld(seed, verbose).run();
+}
+
+}  // namespace fulmar::sim
