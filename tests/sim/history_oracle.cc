@@ -205,11 +205,6 @@ void HistoryOracle::set_replacing(raft::MemberId member, bool is_replacing) {
 void HistoryOracle::set_member(raft::MemberId host, bool is_member) {
     if (is_member) {
         outside_.erase(host);
-        // A newcomer needs what is claimed, which may be less than what is not released yet.
-        const sequencer::ClaimedApplication* required = claims().find(kRequired);
-        const auto kept =
-            required != nullptr ? usable_snapshots(*required) : std::vector<sequencer::KeptSnapshot>();
-        log_.added_from[host] = kept.empty() ? 0 : kept.front().place.position;
         check_disks();
     } else {
         outside_.insert(host);
@@ -307,7 +302,7 @@ void HistoryOracle::check_disks() {
 /// A voter can rebuild its state at or before the released place, and has the log from there.
 void HistoryOracle::check_log_of(ClusterHost& host) {
     MemberDirectory directory(host.disk());
-    const std::int64_t released = std::max(claims().released().position, log_.added_from[host.id()]);
+    const std::int64_t released = claims().released().position;
     const std::int64_t durable = host.member()->consensus().durable();
     const auto has_log_from = [&](std::int64_t position) {
         return position <= released && (position >= durable || directory.has_frame(position));

@@ -131,7 +131,6 @@ class HistoryOracle {
         std::set<std::uint64_t> open;                    ///< inputs without an answer
         std::set<std::string> seen_snapshots;
         std::vector<std::int64_t> backup_positions;
-        std::map<raft::MemberId, std::int64_t> added_from;  ///< the oldest claim when a member was added
         SequencerVersions versions;
         std::uint64_t digest = 0;
     };

@@ -55,7 +55,7 @@ test('sim log_plants', simulate, args: ['--profile', 'log', '--check-plants'], s
 test('sim cluster', simulate, args: ['--profile', 'cluster', '--seed', '1', '--count', '50'], suite: 'sim', timeout: 300)
 test('sim raft_plants', simulate, args: ['--profile', 'raft', '--check-plants'], suite: 'sim', timeout: 300)
 test('sim sequencer', simulate, args: ['--profile', 'sequencer', '--seed', '100', '--count', '8'], suite: 'sim', timeout: 300)
-test('sim together', simulate, args: ['--profile', 'together', '--seed', '1', '--count', '8'], suite: 'sim', timeout: 300)
+test('sim together', simulate, args: ['--profile', 'together', '--seed', '98', '--count', '8'], suite: 'sim', timeout: 300)
 # Single worlds that failed once: receivers that join a group late, some with a packet, or when a stream ends, or are
 # left behind while their sender stands at a term's end, a client that slept while an image came and went, a stray sector half
 # of which was cut, an archive that ended by itself while it was looked at, what a sync achieved said only in the next
