@@ -144,7 +144,12 @@ void TogetherWorld::switch_version() {
     replicas_[draws_.below(replicas_.size())].process->die({});
     run_for(distance * draws_.between(0, 10));
     const std::uint32_t wanted = command_switch();
-    await("the other version is active", [&] { return oracle_.versions().active() == wanted; });
+    await("the other version is active", [&] {
+        if (!has_trouble_) {
+            set_distance({});  // The slow link ends with the other troubles.
+        }
+        return oracle_.versions().active() == wanted;
+    });
     command_.clear();
     run_for(distance * 5);
     set_distance({});
