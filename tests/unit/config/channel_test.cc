@@ -118,7 +118,7 @@ TEST_CASE("config: a value out of its limits is refused by key, value and limit"
         {"ttl=256", "0 to 255"},
         {"ttl=-1", "0 to 255"},
         {"linger=-5s", "duration"},
-        {"linger=5m", "duration"},
+        {"linger=5y", "duration"},
         {"reliable=maybe", "true or false"},
         {"reliable=", "true or false"},
         {"eos=1", "true or false"},
