@@ -84,11 +84,8 @@ class RunningDriver final : public MediaDriver {
     Status start(DriverSettings settings);
 
     int poll(Instant now) override {
-        if (polled_ == nullptr) {
-            return poll_first(now);
-        }
-        owner_.take_over();
-        return polled_->poll_inline(now, !has_resource_thread_);
+        return polled_at_depth_ == base::fork_depth ? polled_->poll_inline(now, !has_resource_thread_)
+                                                    : poll_first(now);
     }
     int flush() override { return polled_ != nullptr ? polled_->flush_inline() : poll(); }
     int poll() override { return poll(clock_.now()); }
@@ -143,6 +140,7 @@ class RunningDriver final : public MediaDriver {
     const bool has_resource_thread_;  // beside the caller's
     bool inline_ = true;
     agent::DriverCore* polled_ = nullptr;  // an inline core, from its first poll until close()
+    int polled_at_depth_ = -1;             // A forked child has a first poll of its own.
 };
 
 Status RunningDriver::start(DriverSettings settings) {
@@ -230,7 +228,9 @@ int RunningDriver::poll_first(Instant now) {
         return 0;
     }
     (void)(ports_.has_devices && pmd_glue::adopt_data_thread());
+    owner_.take_over();
     polled_ = core_.get();
+    polled_at_depth_ = base::fork_depth;
     return poll(now);
 }
 
@@ -307,6 +307,7 @@ void RunningDriver::close() {
     telemetry_.reset();
     if (core_ != nullptr) {
         polled_ = nullptr;
+        polled_at_depth_ = -1;
         register_lane(dir_, nullptr);
         core_->close(clock_.now());
         lender_ = std::move(core_);
