@@ -210,7 +210,7 @@ class Sequencer(SequencerBackupTest):
 
     def test_a_deleted_piece_is_a_trouble_and_stops_a_pruning(self):
         self.begin(megabytes=0)
-        for _ in range(2):
+        for _ in range(3):
             self.send(5)
             self.snapshots()
             self.send(5)
