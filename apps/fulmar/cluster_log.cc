@@ -1,6 +1,7 @@
 // fulmar cluster log: what a member's log says, read from its directory.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <fmt/std.h>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
