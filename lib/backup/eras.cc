@@ -61,6 +61,17 @@ std::vector<Era> eras_of(
     return eras;
 }
 
+std::int64_t remembered_from(const KnownApplication& application, std::int64_t position) {
+    sequencer::Rules rules;
+    std::int64_t from = 0;
+    for (const sequencer::RuleChange& change : application.rules.changes()) {
+        if (change.logged_at < position) {
+            from = std::max(from, apply_and_forget(rules, change));
+        }
+    }
+    return from;
+}
+
 std::optional<Place> restorable_from(std::span<const Era> eras) {
     std::optional<Place> from;
     for (auto era = eras.rbegin(); era != eras.rend() && !era->starts.empty(); ++era) {

@@ -29,6 +29,10 @@ struct Era {
 [[nodiscard]] std::vector<Era> eras_of(
     const Catalog& catalog, const KnownApplication& application, const Stretch& stretch);
 
+/// Returns the first position from which a replica can replay to `position`, since the rules there still have
+/// every change on the way.
+[[nodiscard]] std::int64_t remembered_from(const KnownApplication& application, std::int64_t position);
+
 /// Returns the place from which on every restore has the application, or nothing if one to the end lacks it.
 [[nodiscard]] std::optional<Place> restorable_from(std::span<const Era> eras);
 

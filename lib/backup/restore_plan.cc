@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "backup/eras.h"
 #include "sequencer/order/rebuild.h"
 
 namespace fulmar::backup {
@@ -126,6 +127,10 @@ class RestorePlanner {
     [[nodiscard]] std::vector<sequencer::RebuildStart> starts_of(
         sequencer::ClaimedApplication application, std::int64_t position) const {
         application.snapshots = catalog_.snapshots_of(application.id);
+        if (const auto known = catalog_.applications().find(application.id);
+            known != catalog_.applications().end()) {
+            position = std::max(position, remembered_from(known->second, plan_.cut.place.position));
+        }
         const auto is_allowed = [this](const sequencer::KeptSnapshot& each) {
             return !is_named(request_.skipped, catalog_.find(each)->file.name);
         };

@@ -31,7 +31,12 @@ RuleSearch::RuleSearch(archive::StorageHub& hub, Catalog& catalog) : hub_(hub), 
     for (const auto& [id, application] : catalog.applications()) {
         unknown_before_[id] = application.retired_by;
     }
-    begin_round();
+    // The newest log may have an application that no manifest lists.
+    if (const auto& cluster = catalog.cluster();
+        cluster && cluster->is_sequencer && !catalog.pieces().empty()) {
+        until_ = INT64_MAX;
+        read_snapshot_before(until_);
+    }
 }
 
 RuleSearch::~RuleSearch() = default;

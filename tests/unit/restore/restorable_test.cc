@@ -141,6 +141,21 @@ TEST_CASE("a pruning spares an application that the log has, and that no leader 
     CHECK(made.restores(kEnd));
 }
 
+TEST_CASE("a pruning spares the first application, although no manifest lists any") {
+    MadeBackup made;
+    made.add_application(1, "engine");
+    made.facts.applications.clear();
+    for (int round = 0; round < 2; ++round) {
+        made.append(made.order.tick());
+        (void)made.end_piece();
+        (void)made.member_snapshot();
+    }
+    Opened process(made.disk);
+    RuleSearch search(process.hub, made.catalog);
+    process.run(search);
+    CHECK(plan_prune(made.catalog, {.length_max = 0}).held_by == "engine");
+}
+
 TEST_CASE("a cancelled hand-over's snapshot stays useless when the members have forgotten it") {
     SwitchingBackup made;
     (void)made.base();
@@ -154,6 +169,8 @@ TEST_CASE("a cancelled hand-over's snapshot stays useless when the members have 
     (void)made.base();
     CHECK(made.listed().stretches().back().lacking.size() == 1);
     CHECK(made.prune().bases.back().name == usable.file.name);
+    made.catalog = made.listed();
+    CHECK(!made.restores(kEnd));
 }
 
 TEST_CASE("a backup lacks an application whose hand-over has no snapshot in it") {
