@@ -65,7 +65,7 @@ class RecordingWatch {
     }
     [[nodiscard]] bool is_idle() const { return active_.empty(); }
     [[nodiscard]] bool has_stopped() const { return !stopped_.empty(); }
-    void print_result() {
+    void print_result(bool is_whole) {
         progress_.clear();
         if (!json_) {
             return;
@@ -74,7 +74,7 @@ class RecordingWatch {
         for (const auto& [id, position] : stopped_) {
             recordings.push_back({{"recording_id", id}, {"stop_position", position}});
         }
-        print_json({{"recordings", recordings}, {"pass", true}});
+        print_json({{"recordings", recordings}, {"pass", is_whole}});
     }
 
   private:
@@ -85,22 +85,22 @@ class RecordingWatch {
 };
 
 /// An archive's signal does not say why a recording has stopped, but the loss report of its driver does.
-void warn_of_losses(const std::string& dir, std::int32_t stream, std::int64_t since_ms) {
+Status check_losses(const std::string& dir, std::int32_t stream, std::int64_t since_ms) {
     const auto file = watch::open_file(dir, layout::kLossReportFileName);
     if (!file) {
-        return;
+        return Done{};
     }
     layout::LossReportCursor cursor((*file)->bytes());
     for (layout::LossRecord loss; cursor.next(loss);) {
         if (loss.stream_id == stream && loss.last_observation_ms >= since_ms &&
             (loss.source.ends_with(layout::loss_mark::kSilence) ||
                 loss.source.ends_with(layout::loss_mark::kForGood))) {
-            (void)report("archive record",
-                {ErrorCode::kGeneric,
-                    fmt::format("warning: messages of {} may be missing: see `fulmar loss --dir {}`",
-                        loss.source, config::shell_word(dir))});
+            return fail(
+                ErrorCode::kGeneric, fmt::format("messages of {} may be missing: see `fulmar loss --dir {}`",
+                                         loss.source, config::shell_word(dir)));
         }
     }
+    return Done{};
 }
 
 Status watch_until_stopped(
@@ -127,9 +127,9 @@ Status watch_until_stopped(
             take_signals();
         }
     }
-    watch.print_result();
-    warn_of_losses(session.client().dir(), options.stream, began_ms);
-    return Done{};
+    Status is_whole = check_losses(session.client().dir(), options.stream, began_ms);
+    watch.print_result(is_whole.has_value());
+    return is_whole;
 }
 
 Status record(const RecordOptions& options) {

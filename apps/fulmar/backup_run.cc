@@ -19,7 +19,6 @@
 #include "archive/catalog.h"
 #include "backup/prune.h"
 #include "base/looks.h"
-#include "config/advice.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
 
@@ -160,18 +159,11 @@ Result<drivers::DirectoryLock> lock_backup(const std::string& dir) {
     return drivers::DirectoryLock::take(dir, kRunLockName);
 }
 
-void warn_of_lacking(const backup::Catalog& catalog, BackupReporter& reporter) {
-    const std::vector<backup::Stretch> stretches = catalog.stretches();
-    if (stretches.empty()) {
-        return;
-    }
-    for (const backup::ApplicationFacts& each : stretches.back().lacking) {
-        if (each.stops_restore() && catalog.applications().at(each.id).retired_by == INT64_MAX) {
-            const std::string name = config::shell_word(each.name);
-            reporter.warn("the backup cannot restore " + name + " yet: run `fulmar sequencer snapshot " +
-                          name + "`, and then the backup again");
-        }
-    }
+/// A running backup's own catalog lacks the applications' rules.
+Status check_end(const std::string& dir) {
+    FULMAR_TRY(directory, BackupDirectory::open(dir, BackupDirectory::Access::kPlan));
+    const EndLacks lacks = lacks_at_end(directory.catalog());
+    return lacks.errors.empty() ? Status(Done{}) : fail(ErrorCode::kGeneric, lacks.errors.front());
 }
 
 Result<int> run_backup(BackupRunFlags& flags) {
@@ -220,7 +212,7 @@ Result<int> run_backup(BackupRunFlags& flags) {
             "the backup is up to date, but has a new gap, because the members had purged log that it lacked: run it more often, "
             "or let them keep more");
     }
-    warn_of_lacking(run.catalog(), reporter);
+    FULMAR_TRY_VOID(check_end(flags.dir));
     return is_whole ? kExitPass : kExitFailed;
 }
 

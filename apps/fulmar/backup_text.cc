@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "backup/utc_text.h"
+#include "config/advice.h"
 #include "config/size.h"
 #include "config/text.h"
 #include "metrics/units.h"
@@ -25,6 +26,31 @@ nlohmann::ordered_json backup_place_json(const backup::Place& place) {
 
 std::string backup_size_text(std::uint64_t length) {
     return metrics::size_text(static_cast<double>(length));
+}
+
+EndLacks lacks_at_end(const backup::Catalog& catalog) {
+    const std::vector<backup::Stretch> stretches = catalog.stretches();
+    if (stretches.empty()) {
+        return {};
+    }
+    EndLacks lacks;
+    const auto lack = [&](const std::string& what, const std::string& verb) {
+        lacks.errors.push_back("the backup's end cannot be restored, since it has no " + what +
+                               ": take one with `fulmar " + verb + "`, and let the backup copy it");
+    };
+    if (!stretches.back().base) {
+        lack("snapshot of the members", "cluster snapshot");
+    }
+    for (const backup::ApplicationFacts& application : stretches.back().lacking) {
+        if (catalog.applications().at(application.id).retired_by != INT64_MAX) {
+            continue;
+        }
+        lacks.applications.push_back(application.name);
+        if (const std::string name = config::shell_word(application.name); application.stops_restore()) {
+            lack("usable snapshot of " + name, "sequencer snapshot " + name);
+        }
+    }
+    return lacks;
 }
 
 CLI::Validator size_within(std::uint64_t min, std::uint64_t max) {

@@ -1,9 +1,10 @@
-/// How the verbs of `fulmar backup` show places, and read sizes.
+/// How the verbs of `fulmar backup` show places and lacks, and read sizes.
 #pragma once
 
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <vector>
 
 #include "apps/fulmar/command.h"
 #include "backup/catalog.h"
@@ -14,6 +15,14 @@ namespace fulmar::cli {
 [[nodiscard]] std::string backup_place_text(const backup::Catalog& catalog, const backup::Place& place);
 [[nodiscard]] nlohmann::ordered_json backup_place_json(const backup::Place& place);
 [[nodiscard]] std::string backup_size_text(std::uint64_t length);
+
+/// What a restore to the backup's end would lack. Sound files are not enough, since a snapshot that is needed
+/// may not be among them.
+struct EndLacks {
+    std::vector<std::string> applications;
+    std::vector<std::string> errors;  ///< one for each lack that stops a restore
+};
+[[nodiscard]] EndLacks lacks_at_end(const backup::Catalog& catalog);
 
 /// Lets an option take a size such as `16m`, and checks it.  units: bytes
 [[nodiscard]] CLI::Validator size_within(std::uint64_t min, std::uint64_t max);

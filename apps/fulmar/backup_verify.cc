@@ -89,30 +89,6 @@ Result<cluster::BackupClaim> find_members_head(
                   lack, backup::manifest_name(catalog.head().number)));
 }
 
-/// Sound files are not enough, since the snapshot that an application needs may not be among them.
-void check_applications(const backup::Catalog& catalog, Verdict& verdict) {
-    const std::vector<backup::Stretch> stretches = catalog.stretches();
-    if (stretches.empty()) {
-        return;
-    }
-    if (!stretches.back().base) {
-        verdict.damage.push_back({"",
-            "the backup's end cannot be restored, since it has no snapshot of the members: take one with `fulmar cluster snapshot`, and let the backup copy it"});
-    }
-    for (const backup::ApplicationFacts& application : stretches.back().lacking) {
-        if (catalog.applications().at(application.id).retired_by != INT64_MAX) {
-            continue;
-        }
-        verdict.lacking.push_back(application.name);
-        if (application.stops_restore()) {
-            verdict.damage.push_back({"",
-                fmt::format(
-                    "the backup's end cannot be restored, since it has no usable snapshot of {0}: take one with `fulmar sequencer snapshot {0}`, and let the backup copy it",
-                    config::shell_word(application.name))});
-        }
-    }
-}
-
 Verdict examine(BackupDirectory& directory, const BackupVerifyOptions& options,
     const std::optional<backup::ClaimList>& claims) {
     const backup::Catalog& catalog = directory.catalog();
@@ -152,7 +128,11 @@ Verdict examine(BackupDirectory& directory, const BackupVerifyOptions& options,
             confirm(Unexpected{claim.error()});
         }
     }
-    check_applications(catalog, verdict);
+    const EndLacks lacks = lacks_at_end(catalog);
+    verdict.lacking = lacks.applications;
+    for (const std::string& error : lacks.errors) {
+        verdict.damage.push_back({"", error});
+    }
     return verdict;
 }
 

@@ -3,7 +3,7 @@ import os
 import struct
 
 from archive_harness import ArchiveTest
-from harness import FULMAR, Process, await_that, main, run
+from harness import FULMAR, Process, await_that, main, run, udp_port
 
 FRAME = 64  # of a line of up to 32 characters
 # stopPosition of the first entry: behind the headers of catalog and entry, at 48 of its descriptor.
@@ -26,6 +26,20 @@ class ArchivePositions(ArchiveTest):
         self.assertEqual(self.verb('replay', recording).stdout, numbers(1, 2000))
         self.verb('truncate', recording, str(10 * FRAME))
         self.assertEqual(self.verb('replay', recording).stdout, numbers(1, 10))
+
+    def test_a_recording_whose_sender_fell_silent_is_no_success(self):
+        self.archive('archive', None, '--driver', 'image-liveness-timeout=2s')
+        sender = self.driver('--port', 'udp', directory=os.path.join(self.scratch, 'sender'))
+        channel = f'aeron:udp?endpoint=127.0.0.1:{udp_port()}'
+        recorder = self.start([FULMAR, 'archive', 'record', channel, '1001', '--remote', '--auto-stop', '--dir', self.dir])
+        unended, writer = os.pipe()
+        self.addCleanup(os.close, unended)
+        self.addCleanup(os.close, writer)
+        publisher = self.start([FULMAR, 'pub', '--dir', sender.dir, '--channel', channel, '--stream', '1001'], stdin=unended)
+        recorder.await_line('recording 0: from')
+        sender.kill()
+        publisher.kill()
+        self.assert_refused(recorder, 1, 'fell silent', 'fulmar loss')
 
     def test_a_replay_ends_before_the_frame_that_holds_its_end(self):
         self.archive()

@@ -85,6 +85,9 @@ class SequencerBackupTest(BackupTest):
 
     def snapshots(self):
         self.ask('sequencer', 'snapshot', 'tally', '--dir', self.leader.driver_dir)
+        self.member_snapshot()
+
+    def member_snapshot(self):
         before = self.leader.status()['snapshot']
         self.ask('cluster', 'snapshot', '--dir', self.leader.driver_dir)
         await_that(lambda: self.leader.status()['snapshot'] != before, "the member's snapshot")
@@ -227,6 +230,25 @@ class Sequencer(SequencerBackupTest):
         aside.rename(piece)
         running.await_line('works again')
 
+    def test_one_run_fails_while_its_end_cannot_be_restored(self):
+        self.begin(megabytes=0)
+        self.send(5)
+        self.snapshots()
+        self.send(5)
+        self.once()
+        first = self.listed()['last_manifest'] + 1
+        oldest = [path for path in self.saved.iterdir() if path.suffix in ('.json', '.piece', '.snapshot')]
+        self.send(5)
+        self.member_snapshot()
+        self.once()
+        for path in oldest:
+            path.unlink()
+        self.ask('backup', 'prune', self.saved, '--first-manifest', first, '--yes')
+        self.assert_refused(self.backup('--once'), 1, 'cannot be restored', 'fulmar sequencer snapshot tally')
+        self.send(5)
+        self.snapshots()
+        self.once()
+
     def test_it_is_of_use_without_its_oldest_files(self):
         self.begin(megabytes=0)
         self.once()
@@ -327,11 +349,13 @@ class PlainCluster(BackupTest):
         self.addCleanup(subprocess.run, ['umount', '--lazy', self.saved], check=False)
         running = self.backup('--http', '127.0.0.1:0')
         address = re.search(r'http://\S+/', running.await_line('http://'))[0]
+        # A pruning removes only the pieces that were written before the snapshot, and never the last one.
         for _ in range(4):
             self.put(30000)
+        self.await_claim(self.put)
         self.ask('cluster', 'snapshot', '--dir', self.leader.driver_dir)
         running.await_line('copied')
-        self.put()
+        self.await_claim(self.put)
         with open(self.saved / 'filler', 'wb', buffering=0) as filler, self.assertRaises(OSError):
             while True:
                 filler.write(bytes(4096))
