@@ -20,7 +20,7 @@ struct HistoryNotice
     : sbe::Message<NoticeSchema, "HistoryNotice", 1, sbe::Field<"hasLeader", 1, std::uint8_t>,
           sbe::Field<"isSuperseded", 2, std::uint8_t>,
           sbe::Group<"histories", 3, sbe::Field<"high", 4, std::uint64_t>,
-              sbe::Field<"low", 5, std::uint64_t>>,
+              sbe::Field<"low", 5, std::uint64_t>, sbe::Field<"isRestored", 7, std::uint8_t>>,
           sbe::Data<"alike", 6, sbe::VarAscii>> {};
 
 }  // namespace fulmar::cluster

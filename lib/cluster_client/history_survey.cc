@@ -1,6 +1,7 @@
 #include "cluster_client/history_survey.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/history_notice.h"
 #include "cluster_client/endpoints.h"
@@ -30,6 +31,7 @@ void HistorySurvey::on_notice(std::int32_t member, std::span<const std::byte> by
         .contact = Contact::kHeard,
         .since = now};
     for (const auto history : notice->group<"histories">()) {
+        told.originals = history.get<"isRestored">() != 0 ? told.histories.size() : told.originals;
         told.histories.push_back({history.get<"high">(), history.get<"low">()});
     }
     const auto alike = parse_endpoints(notice->data<"alike">());
@@ -80,16 +82,37 @@ bool HistorySurvey::poll(std::int32_t member, bool is_connected, Instant now) {
     return false;
 }
 
+/// A majority without a leader is in an election.
+bool HistorySurvey::still_runs(const cluster::HistoryId& history) const {
+    std::size_t count = 0;
+    for (const auto& [id, member] : members_) {
+        if (member.contact != Contact::kSilent && !member.histories.empty() &&
+            member.histories.back() == history) {
+            count += member.rank == Rank::kServing ? members_.size() : 1;
+        }
+    }
+    return 2 * count > members_.size();
+}
+
+bool HistorySurvey::may_be_trial_of(const Member& member, const cluster::HistoryId& history) const {
+    const auto at = std::ranges::find(member.histories, history) - member.histories.begin();
+    return std::cmp_less(at, member.originals) && still_runs(history);
+}
+
 HistorySurvey::Rank HistorySurvey::rank_of(const cluster::HistoryId& history) const {
     Rank rank = Rank::kOutdated;
     for (const auto& [id, member] : members_) {
         if (!member.has(history)) {
             continue;
         }
-        if (member.histories.back() != history || member.rank == Rank::kOutdated) {
+        if (may_be_trial_of(member, history)) {
+            rank = std::max(rank, Rank::kServing);
+        } else if (member.histories.back() != history || member.rank == Rank::kOutdated) {
             return Rank::kOutdated;
+        } else {
+            const bool is_followed = member.has(followed_) && !may_be_trial_of(member, followed_);
+            rank = std::max(rank, is_followed ? Rank::kFollowed : member.rank);
         }
-        rank = std::max(rank, member.has(followed_) ? Rank::kFollowed : member.rank);
     }
     return rank;
 }
@@ -119,10 +142,12 @@ void HistorySurvey::judge() {
             chosen = id;
             followed_ = history;
         } else if (chosen && history != followed_) {
-            conflict_ = "members " + std::to_string(*chosen) + " and " + std::to_string(id) +
-                        " are of two unrelated clusters that both serve, with the histories " +
-                        to_string(followed_) + " and " + to_string(history) +
-                        ": stop one of them, or list only the members of one";
+            const bool is_copy = members_.at(id).has(followed_) || members_.at(*chosen).has(history);
+            conflict_ =
+                "members " + std::to_string(*chosen) + " and " + std::to_string(id) +
+                (is_copy ? " are of a cluster and its restored copy" : " are of two unrelated clusters") +
+                " that both serve, with the histories " + to_string(followed_) + " and " +
+                to_string(history) + ": stop one of them, or list only the members of one";
         }
     }
 }

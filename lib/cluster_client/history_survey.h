@@ -1,9 +1,10 @@
 /// Finds out whether a program's members are of one cluster, and which of them to use if they are not
 /// (lib/decisions/0076).
 ///
-/// A history wins over those that it descends from. Among unrelated ones a program stays with the one that it
-/// follows, and otherwise takes the one that serves. A member names the others that have its history, so
-/// nobody else is asked in a sound cluster.
+/// A history wins over those that it descends from. A restored one may be a trial, so it counts as unrelated
+/// to an original that still runs. Among unrelated ones a program stays with the one that it follows, and
+/// otherwise takes the one that serves. A member names the others that have its history, so nobody else is
+/// asked in a sound cluster.
 /// threads: one owner.
 #pragma once
 
@@ -40,7 +41,7 @@ class HistorySurvey {
     [[nodiscard]] bool shuns(std::int32_t member) const {
         return std::ranges::binary_search(shunned_, member);
     }
-    /// Says which two unrelated clusters serve, or is empty.
+    /// Says which two clusters serve, or is empty.
     [[nodiscard]] const std::string& conflict() const { return conflict_; }
 
   private:
@@ -48,6 +49,7 @@ class HistorySurvey {
     enum class Contact : std::uint8_t { kSilent, kAwaited, kHeard };
     struct Member {
         std::vector<cluster::HistoryId> histories{};  ///< The last one is its present one. Empty: unknown.
+        std::size_t originals = 0;                    ///< So many of them precede its last restore.
         Rank rank = Rank::kIdle;                      ///< as it reports itself
         Contact contact = Contact::kSilent;
         Instant since{};  ///< of `contact`
@@ -58,6 +60,8 @@ class HistorySurvey {
         }
     };
 
+    [[nodiscard]] bool still_runs(const cluster::HistoryId& history) const;
+    [[nodiscard]] bool may_be_trial_of(const Member& member, const cluster::HistoryId& history) const;
     [[nodiscard]] Rank rank_of(const cluster::HistoryId& history) const;
     void judge();
 

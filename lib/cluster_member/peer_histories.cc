@@ -102,16 +102,22 @@ std::vector<std::byte> PeerHistories::notice(
             told.set<"hasLeader">(has_leader ? 1 : 0).set<"isSuperseded">(is_superseded ? 1 : 0);
             auto histories = told.group<"histories">();
             for (const Branch& branch : all.last(std::min(all.size(), kReportedBranchesMax))) {
-                histories.add().set<"high">(branch.id.high).set<"low">(branch.id.low);
+                histories.add()
+                    .set<"high">(branch.id.high)
+                    .set<"low">(branch.id.low)
+                    .set<"isRestored">(branch.cause == BranchCause::kRestored ? 1 : 0);
             }
             // A kept cluster counts as a branch of its own, so no client prefers the recovery that it has
             // overridden.
             if (is_kept && !all.empty()) {
-                histories.add().set<"high">(all.back().id.high).set<"low">(~all.back().id.low);
+                histories.add()
+                    .set<"high">(all.back().id.high)
+                    .set<"low">(~all.back().id.low)
+                    .set<"isRestored">(0);
             }
             told.data<"alike">(alike);
         },
-        sbe::encoded_length<HistoryNotice> + (all.size() + 1) * sizeof(HistoryId) + alike.size());
+        sbe::encoded_length<HistoryNotice> + (all.size() + 1) * (sizeof(HistoryId) + 1) + alike.size());
 }
 
 void PeerHistories::send(raft::MemberId to, const Lineage& lineage) {

@@ -11,13 +11,23 @@ namespace fulmar::cluster {
 namespace {
 
 constexpr Duration kRivalReportInterval = milliseconds(50);
+/// A member that has to end sends no report after this time.
+constexpr Duration kTwinPatience = milliseconds(250);
+
+std::string given_up_text(raft::MemberId by) {
+    return "member " + std::to_string(by) +
+           " has gone on without this member's disk, which an operator gave up";
+}
 
 }  // namespace
 
 void Supersession::poll(Instant now, bool is_serving) {
     had_leader_ = had_leader_ || parts_.node.leader() != raft::kNobody;
     if (const std::optional<raft::MemberId> by = parts_.former.take_refusal()) {
-        on_given_up(*by);
+        on_given_up(*by, now);
+    }
+    if (twin_) {
+        end_if_outlasted(*twin_);
     }
     const std::optional<std::int64_t> rival = had_leader_ ? find_rival(now) : std::nullopt;
     const std::optional<std::int64_t> suspended = noted(Note::kSuspended);
@@ -138,26 +148,47 @@ bool Supersession::may_be_trial(raft::MemberId member) const {
     return std::ranges::count(report->lineage.history.branches, BranchCause::kRestored, &Branch::cause) > 0;
 }
 
-void Supersession::on_given_up(raft::MemberId by) {
+void Supersession::on_given_up(raft::MemberId by, Instant now) {
+    twin_.reset();
     if (error_ || noted(Note::kSuspended) || noted(Note::kResumed)) {
         return;
     }
     const std::optional<std::int64_t> branch = recovery_of(by);
-    const std::string what =
-        "member " + std::to_string(by) + " has gone on without this member's disk, which an operator gave up";
     const raft::MemberId leader = parts_.node.leader();
     // A copy that was restored for a trial must not end its original, at an election or at a start.
-    if (leader == by || (leader == raft::kNobody && (branch || (!had_leader_ && !may_be_trial(by))))) {
-        error_ = {ErrorCode::kGeneric,
-            what + ": " + export_first(branch.value_or(0)) +
-                "empty this member's directory, start it, and take it in with `fulmar cluster replace " +
-                std::to_string(parts_.options.id) + "`"};
+    const bool must_end =
+        leader == by || (leader == raft::kNobody && (branch || (!had_leader_ && !may_be_trial(by))));
+    if (must_end && !parts_.former.hears(by) && parts_.options.id < by) {
+        // Both were recovered. If they have started together, the other one ends.
+        twin_ = by;
+        twin_ends_by_ = now + kTwinPatience;
+    } else if (must_end) {
+        end(by);
     } else if (!branch && (had_leader_ || parts_.histories.report_of(by) != nullptr) &&
                parts_.options.on_error) {
         parts_.options.on_error({ErrorCode::kGeneric,
-            what +
+            given_up_text(by) +
                 ", so two clusters are running: stop one of them, or give a restored copy other addresses"});
     }
+}
+
+void Supersession::end_if_outlasted(raft::MemberId by) {
+    const PeerHistories::Report* report = parts_.histories.report_of(by);
+    if (report == nullptr || report->heard <= twin_ends_by_) {
+        return;
+    }
+    twin_.reset();
+    // A much later report comes from a restart.
+    if (report->heard < twin_ends_by_ + kTwinPatience * 2 && !parts_.former.hears(by)) {
+        end(by);
+    }
+}
+
+void Supersession::end(raft::MemberId by) {
+    error_ = {ErrorCode::kGeneric,
+        given_up_text(by) + ": " + export_first(recovery_of(by).value_or(0)) +
+            "empty this member's directory, start it, and take it in with `fulmar cluster replace " +
+            std::to_string(parts_.options.id) + "` on the leader's host"};
 }
 
 std::string Supersession::trouble() const {

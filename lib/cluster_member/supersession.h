@@ -61,13 +61,17 @@ class Supersession {
     void suspend(std::int64_t branch);
     void note_resumption(std::int64_t branch);
     [[nodiscard]] bool may_be_trial(raft::MemberId member) const;
-    void on_given_up(raft::MemberId by);
+    void on_given_up(raft::MemberId by, Instant now);
+    void end_if_outlasted(raft::MemberId by);
+    void end(raft::MemberId by);
 
     const Parts parts_;
     std::optional<std::int64_t> branch_;
     std::optional<std::int64_t> reported_;  // by a follower
     Instant report_at_{};
     bool had_leader_ = false;
+    std::optional<raft::MemberId> twin_;  // It and this member have given each other up.
+    Instant twin_ends_by_{};
     raft::Term suspended_in_ = -1;    // the last order to suspend: its term
     std::int64_t suspended_end_ = 0;  // and where it ends in the log
     std::optional<Error> error_;

@@ -51,6 +51,7 @@ class ClusterScene {
     MemberOptions options;
     /// Everybody has one turn in this time, so a packet takes about as long.
     Duration turn_time = kTurn;
+    bool may_end = false;  ///< A member with an error ends, and the test goes on.
     /// A member is polled only when its driver has done something, its disk works, or its deadline has come.
     bool members_sleep = false;
     int wake_ups = 0;
@@ -246,7 +247,8 @@ class ClusterScene {
             if (each.runs()) {
                 poll(*each.process);
                 if (const auto& error = each.process->member->error()) {
-                    FAIL(error->message);
+                    REQUIRE_MESSAGE(may_end, error->message);
+                    each.process.reset();
                 }
             }
         }

@@ -185,6 +185,30 @@ TEST_CASE("two clusters: the old quorum suspends itself after a recovery, until 
     }
 }
 
+TEST_CASE("two clusters: of two members that were recovered separately, exactly one stays") {
+    for (const int ahead : {raft::kNobody, 0, 1}) {
+        CAPTURE(ahead);
+        SplitScene scene(3);
+        scene.may_end = true;
+        scene.options.election_timeout = seconds(1);
+        for (const int id : {0, 1, 2}) {
+            scene.cut_power(id);
+        }
+        scene.recover(0);
+        scene.recover(1);
+        const int stays = std::max(ahead, 0);
+        scene.start(stays);
+        if (ahead != raft::kNobody) {
+            scene.await_leader();
+        }
+        scene.start(1 - stays);
+        scene.run(seconds(3));
+        REQUIRE(scene.serving() == stays);
+        scene.cut_power(stays);
+        CHECK(scene.serving() == raft::kNobody);
+    }
+}
+
 TEST_CASE("two clusters: it is enough that a follower hears the recovered member") {
     SplitScene scene(3);
     scene.cut_power(0);
@@ -218,6 +242,30 @@ TEST_CASE("two clusters: a redirect does not lead to a restored copy that the cl
     const auto session = scene.open(scene.list({follower})).value();
     CHECK(session->leader().member_id != 0);
     CHECK(scene.open(session->ingress_endpoints()).value()->leader().member_id != 0);
+}
+
+TEST_CASE("two clusters: a restored copy takes no clients while its original serves") {
+    SplitScene scene(3);
+    auto running = scene.visitor();
+    CHECK(scene.greet(running).is_ok());
+    scene.branch_off(BranchCause::kRestored);
+    scene.run(seconds(3));
+    for (const std::string& members : {scene.list({0, 1, 2}), scene.list({2, 1, 0})}) {
+        const auto refused = scene.open(members);
+        REQUIRE_FALSE(refused);
+        CHECK(refused.error().message.find("a cluster and its restored copy") != std::string::npos);
+    }
+    CHECK(scene.greet(running, cluster_client::VisitTarget::member(0)).is_ok());
+    CHECK(scene.greet(running).member > 0);
+
+    // One member that was forgotten does not keep the clients from a real restore.
+    scene.cut_power(1);
+    scene.run(seconds(4));
+    CHECK(scene.open(scene.list({0, 1, 2})).value()->leader().member_id == 0);
+    scene.await([&] {
+        (void)scene.greet(running, cluster_client::VisitTarget::member(2));
+        return scene.greet(running).member == 0;
+    });
 }
 
 TEST_CASE("two clusters: after a recovery from the last member, the first one founds none") {
