@@ -34,6 +34,14 @@ void HistorySurvey::on_notice(std::int32_t member, std::span<const std::byte> by
         told.originals = history.get<"isRestored">() != 0 ? told.histories.size() : told.originals;
         told.histories.push_back({history.get<"high">(), history.get<"low">()});
     }
+    // No notice tells of a member that has left, so its last word must not keep its history running.
+    for (auto& [id, known] : members_) {
+        if (known.contact == Contact::kHeard &&
+            std::ranges::count(listed, id, &MemberEndpoint::member_id) == 0) {
+            known.contact = Contact::kSilent;
+            known.rank = std::min(known.rank, Rank::kIdle);
+        }
+    }
     const auto alike = parse_endpoints(notice->data<"alike">());
     for (const MemberEndpoint& each : listed) {
         const auto [entry, is_new] = members_.try_emplace(each.member_id);
