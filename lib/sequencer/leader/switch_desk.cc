@@ -118,6 +118,10 @@ void SwitchDesk::remember(const ClaimedApplication& application, const Attendanc
     if (attendance.version != application.active_version() || attendance.diverged_at != 0) {
         return;
     }
+    // A replica beyond the log's end has read a history that was cut, and has not noticed that yet.
+    if (std::max(attendance.applied, build.threw_at) > leader_.last_index()) {
+        return;
+    }
     if (build.threw_at == 0) {
         memory.thrown.passed = std::max(memory.thrown.passed, attendance.applied);
     } else if (build.threw_at >= memory.thrown.index) {
