@@ -7,17 +7,18 @@ A name in an unnamed namespace hides one of the same name from a header in every
 Meson up to 1.0 looks for one joined source too many in a library that another takes in whole, when the number of its sources is a
 multiple of how many are joined. The build then names a missing object and not the cause.
 
-usage: unity.py        exit status 1 with one line per finding
+usage: unity.py [BUILD_DIRECTORY]        exit status 1 with one line per finding
 """
 import collections
+import json
+import os
 import pathlib
 import re
+import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 FOLDERS = ['lib', 'drivers', 'pmd_glue', 'apps', 'perf', 'tests']
-# Their sources are programs of their own.
-SEPARATE = {pathlib.PurePath('tests/fuzz'), pathlib.PurePath('tests/lab')}
 # The format keeps what a namespace declares at the begin of a line.
 DECLARATIONS = [
     re.compile(r'^(?:inline |static )*constexpr [^=({;]*?\b(\w+)(?:\[\w*\])?\s*(?:=|\{|\()', re.M),
@@ -61,6 +62,23 @@ class Headers:
         return seen
 
 
+def current_build() -> pathlib.Path:
+    for command in (['scripts/build', '--configure'], ['ninja', '-C', 'build', 'build.ninja']):
+        subprocess.run(command, cwd=ROOT, stdout=subprocess.DEVNULL, check=True)
+    return ROOT / 'build'
+
+
+def sources_of_targets(build: pathlib.Path) -> list[list[str]]:
+    """Each target's sources in the order in which they are joined, whether or not this build joins them."""
+    targets = collections.defaultdict(list)
+    for unit in json.loads((build / 'compile_commands.json').read_text()):
+        files = [unit['file']]
+        if re.search(r'-unity\d+\.cpp$', unit['file']):
+            files = re.findall(r'#include ?[<"](.+)[>"]', (build / unit['file']).read_text())
+        targets[os.path.dirname(unit['output'])] += [os.path.relpath((build / file).resolve(), ROOT) for file in files]
+    return list(targets.values())
+
+
 def libraries_of_odd_size() -> list[str]:
     size = int(re.findall(r'-Dunity_size=(\d+)', (ROOT / 'scripts/build').read_text())[0])
     taken_in = re.findall(r'link_whole: \[(.*?)\]', (ROOT / 'scripts/packaging/meson.build').read_text(), re.S)
@@ -84,21 +102,19 @@ def main() -> int:
         if file.endswith('.h'):
             for name in declared(text):
                 in_headers[name].add(file)
-    folders = collections.defaultdict(list)
-    for file in texts:
-        if file.endswith('.cc') and pathlib.PurePath(file).parent not in SEPARATE:
-            folders[pathlib.PurePath(file).parent].append(file)
+    build = pathlib.Path(sys.argv[1]) if len(sys.argv) > 1 else current_build()
+    targets = sorted({tuple(file for file in files if file in raw) for files in sources_of_targets(build)})
     headers = Headers(raw)
-    includes = {file: headers.of(file) for files in folders.values() for file in files}
+    includes = {file: headers.of(file) for files in targets for file in files}
     clashes = []
-    for sources in folders.values():
-        for file in sources:
+    for sources in targets:
+        for place, file in enumerate(sources):
             for name in sorted(declared(hidden_part(raw[file])) & in_headers.keys()):
                 # Not a member, and not named in full.
                 use = re.compile(r'(?<![\w.:>])' + name + r'\b')
-                for other in sources:
+                for other in sources[place + 1:]:
                     known = in_headers[name] & includes[other]
-                    if other != file and known and use.search(texts[other]):
+                    if known and use.search(texts[other]) and name not in declared(hidden_part(raw[other])):
                         clashes.append(f'{file}: {name} would hide that of {min(known)} in {other}; '
                                        'give it a name of its own')
     findings = clashes + libraries_of_odd_size()
