@@ -1,15 +1,15 @@
 sim_deps = [transport_dep, agent_dep, client_dep, archive_server_dep, archive_client_dep, sequencer_leader_dep, cluster_client_dep, sequencer_client_dep,
     restore_dep, history_dep, memory_map_dep, storage_memory_dep, storage_fault_dep]
-# The folders that include lib/base/plant.h are compiled once more, with planted bugs and the simulator's assertions. All other code
-# is the shipped objects. A folder is taken whole, because its shipped object is one unit in which the compiler has inlined the
+# The libraries that include lib/base/plant.h are compiled once more, with planted bugs and the simulator's assertions. All other code
+# is the shipped objects. A library is taken whole, because its shipped object is one unit in which the compiler has inlined the
 # unplanted functions. These libraries are linked whole, so a shipped copy beside one of them is an error of the linker.
-planted_folders = run_command('sh', '-c', 'cd "$1" && grep -rl --include="*.cc" base/plant.h lib | xargs dirname | sort -u',
-    'sh', meson.project_source_root(), check: true).stdout().split()
 sim_planted = []
-foreach folder : planted_folders
-    # With absolute paths, two clones could not share these objects in the compiler's cache.
-    sources = run_command('sh', '-c', 'cd "$1" && ls "../../$2"/*.cc', 'sh', meson.current_source_dir(), folder, check: true).stdout()
-    sim_planted += static_library('planted_' + folder.underscorify(), files(sources.strip().split('\n')),
+planted_sources = []
+foreach name : ['agent', 'archive', 'archive_streams', 'cluster', 'cluster_log', 'cluster_member', 'raft', 'sequencer_application',
+        'sequencer_client', 'sequencer_layer', 'sequencer_order', 'term', 'transport']
+    sources = get_variable(name + '_sources')
+    planted_sources += sources
+    sim_planted += static_library('planted_' + name, sources,
         cpp_args: '-DFULMAR_PLANT',
         include_directories: lib_inc,
         dependencies: sim_deps)
@@ -42,7 +42,7 @@ simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner
     dependencies: [sim_world_dep, cluster_services_dep, cli11_dep, json_dep],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
-    args: [files('planted_objects.py'), '--simulator', simulate, '--folders', planted_folders,
+    args: [files('planted_objects.py'), '--simulator', simulate, '--sources', planted_sources,
         '--shipped', fulmard_exe, fulmar_archive_exe, fulmar_node_exe, fulmar_exe, fulmar_lib, fulmar_sequencer_lib, fulmar_driver_lib],
     suite: 'sim', timeout: 120)
 test('sim transport', simulate, args: ['--profile', 'transport', '--seed', '1', '--count', '100'],

@@ -23,14 +23,15 @@ def findings(options):
         file = path.relative_to(ROOT)
         if path.suffix == '.h':
             yield f'{file} includes base/plant.h, so the linker could choose an unplanted copy of its functions: use a .cc file'
-        elif str(file.parent) not in options.folders:
-            yield f'{file} includes base/plant.h, but the simulator has its shipped object: run meson setup --reconfigure'
+        elif path not in options.sources:
+            yield f'{file} includes base/plant.h, but the simulator has its shipped object: list its library in tests/sim/meson.build'
 
 
 def main():
     arguments = argparse.ArgumentParser(description=__doc__)
     arguments.add_argument('--simulator', required=True)
-    arguments.add_argument('--folders', nargs='+', required=True, help='those that the simulator compiles again')
+    arguments.add_argument('--sources', nargs='+', required=True, type=lambda name: pathlib.Path(name).resolve(),
+                           help='those that the simulator compiles again')
     arguments.add_argument('--shipped', nargs='+', required=True, help='programs and libraries')
     sys.exit('\n'.join(findings(arguments.parse_args())) or 0)
 

@@ -4,10 +4,17 @@ sequencer_leader_sources = files(
     'monitor.cc', 'monitor_retention.cc', 'openings.cc', 'operator_commands.cc', 'order_layer.cc', 'replica_instructions.cc',
     'retention_desk.cc', 'retention_status.cc', 'sequencer_layer.cc', 'service_warnings.cc', 'status.cc',
     'leader_versions.cc', 'switch_checks.cc', 'switch_commands.cc', 'switch_desk.cc', 'switch_status.cc', 'version_gate.cc')
-sequencer_leader_deps = [sequencer_order_dep, sequencer_state_dep, sequencer_retention_dep, sequencer_snapshots_dep,
-    sequencer_places_dep, cluster_member_dep]
-sequencer_leader_lib = static_library('fulmar_sequencer_leader', sequencer_leader_sources,
+
+# All of the sequencer that runs in a member is one library, because its folders include the same headers.
+sequencer_layer_sources = [sequencer_state_sources, sequencer_snapshots_sources, sequencer_places_sources, sequencer_retention_sources,
+    sequencer_leader_sources]
+sequencer_leader_deps = [sequencer_order_dep, cluster_member_dep]
+sequencer_leader_lib = static_library('fulmar_sequencer_leader', sequencer_layer_sources,
     include_directories: lib_inc,
     dependencies: sequencer_leader_deps)
 sequencer_leader_dep = declare_dependency(link_with: sequencer_leader_lib, include_directories: lib_inc,
     dependencies: sequencer_leader_deps)
+sequencer_state_dep = sequencer_leader_dep
+sequencer_snapshots_dep = sequencer_leader_dep
+sequencer_places_dep = sequencer_leader_dep
+sequencer_retention_dep = sequencer_leader_dep
