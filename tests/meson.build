@@ -4,12 +4,12 @@ known_leaks = environment({'LSAN_OPTIONS': 'suppressions=' + meson.current_sourc
 quick_link_dep = declare_dependency(link_args: cxx.get_supported_link_arguments('-fuse-ld=mold'))
 # Runs a Python test in namespaces of its own.
 isolated = find_program('system/isolated')
-# How a system test shares the machine. One that spins, pins threads, or needs members to answer within their usual timeouts runs
+# How a system test shares the machine. One that spins, pins threads, uses hugepages or asserts a time runs
 # alone. One that mostly waits runs beside others: always if it is patient, otherwise where there are namespaces.
 alone = {'suite': 'system', 'is_parallel': false}
 patient = {'suite': ['system', 'patient'], 'is_parallel': true}
 has_namespaces = run_command(isolated, '--possible', check: false).returncode() == 0
-side_by_side = has_namespaces ? patient : alone
+side_by_side = patient + {'is_parallel': has_namespaces}
 subdir('unit')
 subdir('model')
 subdir('conformance')

@@ -22,13 +22,8 @@ test('conformance packet_loop separate queues',
 packet_dpdk_test = executable('conformance_packet_dpdk', 'packet_dpdk_test.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: [unit_dep, packet_dpdk_dep, pmd_glue_dep, fmt_dep])
-foreach queues : ['one pair', 'two pairs', 'two threads']
-    foreach link : ['memif', 'ring']
-        test('conformance packet_dpdk ' + link + (queues == 'one pair' ? '' : ' ' + queues), packet_dpdk_test,
-            env: {'FULMAR_TEST_LINK': link, 'FULMAR_TEST_QUEUES': queues},
-            suite: ['conformance', 'dpdk'], protocol: 'exitcode', timeout: 120, is_parallel: false)
-    endforeach
-endforeach
+test('conformance packet_dpdk memif and ring', find_program('each_link.sh'), args: packet_dpdk_test,
+    suite: ['conformance', 'dpdk'], protocol: 'exitcode', timeout: 300, is_parallel: false)
 foreach link : ['af_packet', 'af_xdp', 'vhost']
     command = link == 'vhost' ? [packet_dpdk_test, []] : [find_program('../dpdk/with_veth.sh'), packet_dpdk_test]
     link_env = known_leaks

@@ -9,7 +9,7 @@ foreach name : ['placement', 'machine', 'device', 'drivers', 'memif', 'queues', 
         include_directories: [lib_inc, root_inc],
         dependencies: [unit_dep, packet_dpdk_dep, pmd_glue_dep, fmt_dep])
     test('dpdk_' + name, program,
-        suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: false,
+        suite: 'dpdk', protocol: 'exitcode', timeout: 600, is_parallel: name == 'machine',
         env: dpdk_test_env, depends: port_peer)
     if name == 'memif'
         test('dpdk_memif_hugepages', program,

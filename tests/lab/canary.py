@@ -11,7 +11,7 @@ import time
 
 import lab
 from alarms_recorder import Recorder, fetch
-from cluster import Cluster
+from cluster import PATIENT, Cluster
 from harness import FULMAR, Driver, Process, await_that, json_lines, run
 from network import Loopback
 
@@ -45,7 +45,7 @@ def play(run_):
     assert is_short or shutil.which('promtool'), 'promtool is missing; install the package prometheus'
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(Cluster(Loopback(), run_.out, members=1 if is_short else 3, settings={
-            'services': [], 'election-timeout': '1s', 'sequencer': {'enabled': True, 'on-divergence': 'hold'}}))
+            'services': [], **PATIENT, 'sequencer': {'enabled': True, 'on-divergence': 'hold'}}))
         cluster.start_all()
         leader = cluster.leader()
         scratch = stack.enter_context(tempfile.TemporaryDirectory())

@@ -18,6 +18,10 @@ LOAD = os.environ.get('CLUSTER_LOAD', 'build/tests/lab/cluster_load')
 ROLE, COMMIT, TERM, WRITTEN, DURABLE, REFUSED = 201, 203, 239, 7210, 7211, 7212
 LEADS = 2
 PORTS_OF_MEMBER = 5  # of a sequencer; others leave one free
+# With this, a busy machine does not change the leader. Every test gets it, because Meson sets FULMAR_TEST_SLOW for each.
+# A lab that is started by hand measures the product's default.
+PATIENT = {'election-timeout': f'{max(1000, 100 * SLOW):.0f}ms'}
+TIMEOUTS = PATIENT if 'FULMAR_TEST_SLOW' in os.environ else {}
 
 
 def _toml(keys):
@@ -99,9 +103,9 @@ class Cluster:
 
     def __init__(self, network, directory=None, members=3, settings=None):
         self.network = network
-        self.settings = {'services': ['kv'], 'log-term-length': '4m', 'segment-length': '16m', **(settings or {})}
+        self.settings = {'services': ['kv'], 'log-term-length': '4m', 'segment-length': '16m', **TIMEOUTS, **(settings or {})}
         if SLOW > 1:
-            self.settings.update({'election-timeout': f'{100 * SLOW:.0f}ms', 'heartbeat-interval': f'{20 * SLOW:.0f}ms'})
+            self.settings['heartbeat-interval'] = f'{20 * SLOW:.0f}ms'
         self.keeps = directory is not None
         self.dir = directory or tempfile.mkdtemp(prefix='fulmar-lab-')
         shared = '/dev/shm' if os.access('/dev/shm', os.W_OK) else None
@@ -136,12 +140,16 @@ class Cluster:
         # A driver that finds what a killed one has left would first watch for two seconds whether that still lives.
         assert not member.is_up(), f'member {member.id} is to start while it still runs'
         shutil.rmtree(member.driver_dir, ignore_errors=True)
+        member.start(self.configure(member, **settings))
+
+    def configure(self, member, **settings):
+        """Writes a member's configuration, and returns its path."""
         keys = {'id': member.id, 'dir': member.dir, 'driver-dir': member.driver_dir, **self.settings,
                 **self.network.settings(member, self.members), **settings}
         config = os.path.join(self.dir, f'node{member.id}.toml')
         with open(config, 'w') as file:
             file.writelines(_toml(keys))
-        member.start(config)
+        return config
 
     def start_all(self, **settings):
         for member in self.members:

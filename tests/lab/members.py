@@ -10,7 +10,7 @@ import tempfile
 import time
 
 import lab
-from cluster import Cluster
+from cluster import PATIENT, Cluster
 from harness import FULMAR, Process, await_that, run
 from network import Loopback
 from sequencer_powercut import Readers, judge
@@ -20,7 +20,7 @@ STEPS = (('add', 3), ('promote', 3), ('add', 4), ('promote', 4), ('demote', 0), 
 KILLS_IF_SHORT = (('promote', 4), ('remove', 2))
 VOTE_AFTER = {'add': False, 'promote': True, 'demote': False, 'remove': None}
 SETTINGS = {'sequencer': {'enabled': True}, 'idle': 'sleep', 'log-term-length': '1m', 'segment-length': '1m',
-            'election-timeout': '250ms', 'heartbeat-interval': '50ms'}
+            **PATIENT, 'heartbeat-interval': '50ms'}
 
 
 class Move:

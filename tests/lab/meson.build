@@ -33,7 +33,7 @@ foreach name, more : {'failover': ['--rounds', '3'], 'powercut': ['--rounds', '3
     test('system cluster ' + name, isolated,
         args: [files('cluster_' + name + '.py'), '--json', more], env: cluster_env,
         depends: [fulmar_exe, fulmar_node_exe, fulmar_perf_exe, cluster_load_exe],
-        suite: 'system', timeout: 300, is_parallel: false)
+        timeout: 300, kwargs: name in ['misfits', 'powercut', 'removal'] ? alone : side_by_side)
 endforeach
 test('system cluster pauses', isolated, args: files('cluster_pauses.py'), env: cluster_env,
     depends: [fulmar_exe, fulmar_node_exe, cluster_load_exe], suite: 'system', timeout: 300, is_parallel: false)
@@ -63,4 +63,4 @@ foreach name : ['application', 'gateway']
 endforeach
 year_env.set('FULMARD', fulmard_exe.full_path())
 test('system year', isolated, args: [files('year.py'), '--json', '--short'], env: year_env,
-    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, year_programs], suite: 'system', timeout: 600, is_parallel: false)
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, year_programs], timeout: 600, priority: 1, kwargs: side_by_side)

@@ -9,13 +9,13 @@ import random
 import tempfile
 
 import lab
-from cluster import Cluster
+from cluster import PATIENT, Cluster
 from harness import FULMAR, Driver, Process, await_that, json_lines, run
 from network import Loopback
 
 PEER = os.environ.get('RESTORE_PEER', 'build/tests/lab/restore_peer')
 SETTINGS = {'services': [], 'log-term-length': '256k', 'segment-length': '256k', 'idle': 'sleep',
-            'election-timeout': '500ms', 'heartbeat-interval': '50ms'}
+            **PATIENT, 'heartbeat-interval': '50ms'}
 
 Event = dict[str, int | str]
 

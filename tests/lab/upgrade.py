@@ -13,13 +13,13 @@ import tempfile
 import time
 
 import lab
-from cluster import Cluster
+from cluster import PATIENT, Cluster
 from exchange import GATEWAYS, Exchange, Judge, finish
 from harness import FULMAR, Process, await_that, run
 from network import Loopback
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
-SETTINGS = {'services': [], 'election-timeout': '500ms', 'sequencer': {'enabled': True, 'away-max': '60s'}}
+SETTINGS = {'services': [], **PATIENT, 'sequencer': {'enabled': True, 'away-max': '60s'}}
 RESTART = 75
 NEW_ORDER, ACCEPTED, REJECTED, TRADE, POSITION = 1, 3, 4, 7, 21
 IN_PLACE, HAND_OVER = 'in place', 'by hand-over'

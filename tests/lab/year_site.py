@@ -9,7 +9,7 @@ import shutil
 import threading
 import time
 
-from cluster import Cluster
+from cluster import PATIENT, Cluster
 from harness import FULMAR, Driver, Process, await_that, run
 from network import Loopback
 
@@ -77,7 +77,7 @@ class Site:
         login = self._secret_file('clients', f'year {SECRET}')
         self.cluster = stack.enter_context(Cluster(Loopback(), directory, settings={
             'services': [], 'key-file': f'{directory}/members.key', 'credentials-file': login, 'admins': ['year'],
-            'log-term-length': SEGMENT, 'segment-length': SEGMENT, 'idle': 'sleep', 'election-timeout': '500ms',
+            'log-term-length': SEGMENT, 'segment-length': SEGMENT, 'idle': 'sleep', **PATIENT,
             'heartbeat-interval': '50ms', 'sequencer': {'enabled': True, 'log-max': log_max}}))
         self.driver = Driver(f'{shared_memory}/driver', '--term-buffer-sparse-file', 'true')
         stack.callback(self.driver.finish)

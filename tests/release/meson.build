@@ -31,9 +31,10 @@ release_env = environment({
 })
 foreach name : ['names', 'programs', 'settings', 'stored', 'stored_sequencer', 'stored_versions']
     # The test of the names runs fulmar-perf, which spins.
-    is_shared = has_namespaces and name != 'names'
+    is_shared = name != 'names'
     test('release ' + name.replace('_', ' '), isolated, args: files(name + '.py'), env: release_env,
-        depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, fulmar_perf_exe, simulate, release_programs_exe, release_service, release_service_object,
-            second_service_object, sequencer_peer],
-        suite: is_shared ? ['release', 'patient'] : ['release'], timeout: 300, is_parallel: is_shared)
+        depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, release_programs_exe, release_service, release_service_object,
+            second_service_object, sequencer_peer, name.startswith('stored') ? [] : [fulmar_perf_exe, simulate]],
+        suite: is_shared ? ['release', 'patient'] : ['release'], timeout: 300, is_parallel: is_shared and has_namespaces,
+        priority: name == 'stored' ? 1 : 0)
 endforeach

@@ -10,7 +10,7 @@ from harness import FULMAR, await_that, json_lines, main, run
 from sequencer_rig import PEER, SequencerTest
 
 SAMPLE = pathlib.Path(RELEASES['f94f2fc1'], 'versions.tar.xz')
-SETTINGS = {'log-term-length': '256k', 'segment-length': '256k', 'election-timeout': '1s'}
+SETTINGS = {'log-term-length': '256k', 'segment-length': '256k'}
 
 
 class StoredVersions(SequencerTest):

@@ -13,7 +13,7 @@ from network import Loopback  # noqa: E402
 CLIENT = os.environ['COUNTER_CLIENT']
 SERVICE = os.environ['STEP_SERVICE']
 DIFFERENCES = 7214  # the counter's type (lib/cluster_member/member_counters.h)
-SETTINGS = {'log-term-length': '256k', 'segment-length': '256k', 'election-timeout': '500ms',
+SETTINGS = {'log-term-length': '256k', 'segment-length': '256k',
             'heartbeat-interval': '50ms'}
 
 

@@ -1,55 +1,45 @@
 """Members of a cluster on loopback, each a `fulmar-node` with a driver inside, for tests that end, damage and
 replace them."""
-import json
 import os
-import shutil
+import sys
+import tomllib
 
-from harness import FULMAR, SystemTest, await_that, run, udp_ports
+from harness import FULMAR, SystemTest, await_that, run
 
-NODE = os.environ['FULMAR_NODE']
-LOAD = os.environ['CLUSTER_LOAD']
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
+from cluster import LOAD, PATIENT, Cluster  # noqa: E402
+from network import Loopback  # noqa: E402
+
 MEMBERS = (0, 1, 2)
 SEGMENT = 256 * 1024
-
-CONFIG = '''\
-id = {id}
-dir = "{scratch}/node{id}"
-services = {services}
-driver-dir = "{scratch}/driver{id}"
-log-term-length = "256k"
-segment-length = "256k"
-election-timeout = "{election_timeout}"
-heartbeat-interval = "50ms"
-snapshot-interval = "{interval}"
-{more}
-[members]
-{members}
-'''
+SETTINGS = {**PATIENT, 'heartbeat-interval': '50ms', 'log-term-length': '256k', 'segment-length': '256k'}
 
 
 class ClusterTest(SystemTest):
     def setUp(self):
         super().setUp()
-        self.ports = [udp_ports(4) for _ in MEMBERS]
+        self.new_cluster()
+
+    def new_cluster(self):
+        """Its members have new addresses and empty directories, and do not run yet."""
+        self.cluster = Cluster(Loopback(), self.scratch, len(MEMBERS), SETTINGS)
+        self.addCleanup(self.cluster.close)
+        for member in self.cluster.members:
+            member.driver_dir = f'{self.scratch}/driver{member.id}'
+        self.ports = [member.port for member in self.cluster.members]
         self.nodes = {}
 
     def directory(self, member):
-        return f'{self.scratch}/node{member}'
+        return self.cluster.members[member].dir
 
-    def configure(self, member, interval=0, services=('kv',), members=MEMBERS, more='', election_timeout='500ms'):
-        """Writes a member's configuration; returns its path."""
-        path = os.path.join(self.scratch, f'node{member}.toml')
-        addresses = '\n'.join(f'{other} = "127.0.0.1:{self.ports[other]}"' for other in members)
-        with open(path, 'w') as config:
-            config.write(CONFIG.format(id=member, scratch=self.scratch, members=addresses, interval=interval,
-                                       services=json.dumps(services), more=more, election_timeout=election_timeout))
-        return path
-
-    def launch(self, member, **options):
-        """Starts a member that may refuse to."""
-        shutil.rmtree(f'{self.scratch}/driver{member}', ignore_errors=True)
-        self.nodes[member] = self.start([NODE, '--config', self.configure(member, **options)])
-        return self.nodes[member]
+    def launch(self, member, interval=0, services=('kv',), members=MEMBERS, more=''):
+        """Starts a member that may refuse to. `more` has further lines of its configuration."""
+        node = self.cluster.members[member]
+        addresses = {other: self.cluster.members[other].address for other in members}
+        self.cluster.begin_start(node, services=services, members=addresses,
+                                 **{'snapshot-interval': str(interval), **tomllib.loads(more)})
+        self.nodes[member] = node.process
+        return node.process
 
     def start_node(self, member, **options):
         self.launch(member, **options).await_line('ready: ', 30)
@@ -62,9 +52,7 @@ class ClusterTest(SystemTest):
         return run([FULMAR, 'cluster', name, '--dir', f'{self.scratch}/driver{member}', *map(str, args)])
 
     def status(self, member):
-        answer = self.verb(member, 'status', '--json')
-        self.assertEqual(answer.returncode, 0, f'{answer.output()} {self.nodes[member].output()}')
-        return json.loads(answer.stdout)
+        return self.cluster.members[member].status()
 
     def all_status(self):
         return [self.status(member) for member, node in self.nodes.items() if node.poll() is None]
@@ -76,16 +64,14 @@ class ClusterTest(SystemTest):
     def count(self, beside, times):
         """Adds one so often, in a cluster that runs the counter service; returns the sums that are answered. The
         client uses the driver of the member `beside`."""
-        members = ','.join(f'{member}=127.0.0.1:{port}' for member, port in enumerate(self.ports))
-        client = run([os.environ['COUNTER_CLIENT'], '--dir', f'{self.scratch}/driver{beside}', '--members', members,
-                      '--egress', 'aeron:udp?endpoint=127.0.0.1:0', '--count', times], 60)
+        client = run([os.environ['COUNTER_CLIENT'], '--dir', f'{self.scratch}/driver{beside}',
+                      '--members', self.cluster.ingress(), '--egress', 'aeron:udp?endpoint=127.0.0.1:0', '--count', times], 60)
         self.assertEqual(client.returncode, 0, client.output())
         return [int(line) for line in client.stdout.splitlines() if line.isdigit()]
 
     def start_load(self):
         """Clients that ask until the test ends, whatever happens, and judge what they were told."""
-        ingress = ','.join(f'{member}=127.0.0.1:{port}' for member, port in enumerate(self.ports))
-        self.load = self.start([LOAD, '--ingress', ingress, '--egress', '127.0.0.1'])
+        self.load = self.start([LOAD, '--ingress', self.cluster.ingress(), '--egress', '127.0.0.1'])
 
     def end_load(self):
         self.assertEqual(self.load.stop(60), 0, self.load.output())

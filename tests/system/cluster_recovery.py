@@ -78,8 +78,8 @@ class ClusterRecovery(ClusterTest):
         returned = self.bring_back(2)
         self.assertEqual(returned.wait(30), 1, returned.output())
         self.assertIn('an operator gave up', returned.stderr)
-        told = self.nodes[0].stderr + self.nodes[1].stderr
-        self.assertIn('member 2 came back with a disk that was given up', told)
+        await_that(lambda: 'member 2 came back with a disk that was given up' in self.nodes[0].stderr + self.nodes[1].stderr,
+                   'a line about the disk')
         self.take_in(2)
         self.assertEqual(self.count(2, 10), list(range(111, 121)))
         self.assertEqual(len(self.assert_equal_states()), 3)

@@ -49,7 +49,7 @@ class ClusterSnapshots(ClusterTest):
     def test_a_leader_that_was_just_elected_takes_a_command(self):
         # On slow disks the first event of a term takes long to commit, and the leader does not serve until then.
         for member in MEMBERS:
-            self.launch(member, more='storage-fault = "slow:1,delay:200ms"', election_timeout='2s')
+            self.launch(member, more='storage-fault = "slow:1,delay:200ms"\nelection-timeout = "2s"')
         for node in self.nodes.values():
             node.await_line('ready: ', 30)
         elected = await_that(lambda: next((status for status in self.all_status() if status['role'] == 'leader'), None),

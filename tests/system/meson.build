@@ -18,8 +18,8 @@ foreach name : ['archive', 'archive_client', 'clock_steps', 'names', 'restarts',
 endforeach
 # The longest starts first.
 sharing += {'bad_clients': patient + {'priority': 1}}
-foreach name : ['addresses', 'archive_damage', 'archive_directory', 'archive_positions', 'destinations', 'history', 'lifecycle', 'multicast',
-        'privileges', 'sbe', 'small_memory', 'streams']
+foreach name : ['addresses', 'archive_damage', 'archive_directory', 'archive_positions', 'destinations', 'history', 'lifecycle', 'limits',
+        'metrics', 'multicast', 'privileges', 'sbe', 'sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_stored', 'small_memory', 'streams']
     sharing += {name: side_by_side}
 endforeach
 # Seconds are far above what a free machine needs: two busy cores stretch a second to ten.
@@ -37,7 +37,7 @@ foreach name, kinds : {'queues': ['MemifPairs', 'MemifOnePair', 'AfPacketPairs']
 endforeach
 system_env.set('ASK_RESET', ask_reset.full_path())
 test('system reset', system_python, args: files('reset.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, ask_reset],
-    suite: 'system', timeout: 120, is_parallel: false)
+    timeout: 120, kwargs: alone)
 system_env.set('FULMAR_NODE', fulmar_node_exe.full_path())
 test('system node config', system_python, args: files('node_config.py'), env: system_env, depends: [fulmar_node_exe],
     timeout: 120, kwargs: side_by_side)
@@ -47,7 +47,7 @@ system_env.set('ARCHIVE_PEER', archive_peer_exe.full_path())
 foreach name : ['archive', 'archive_client', 'archive_positions', 'archive_damage']
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
-        depends: [fulmar_archive_exe, fulmar_exe, archive_peer_exe],
+        depends: [fulmard_exe, fulmar_archive_exe, fulmar_exe, archive_peer_exe],
         timeout: 300, kwargs: sharing.get(name, alone))
 endforeach
 # Clocks that are set, programs that are killed, and memory that runs out.
@@ -65,7 +65,7 @@ foreach name : ['cluster_snapshots', 'cluster_names']
     test('system ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env,
         depends: [fulmar_node_exe, fulmar_exe, cluster_load_exe],
-        suite: 'system', timeout: 300, is_parallel: false)
+        timeout: 300, kwargs: side_by_side)
 endforeach
 # Gateways and applications of a sequencer.
 sequencer_peer = executable('sequencer_peer', 'sequencer_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
@@ -81,21 +81,21 @@ many_streams = executable('many_streams', 'many_streams.cc', dependencies: examp
 system_env.set('MANY_STREAMS', many_streams.full_path())
 test('system watching', system_python, args: files('watching.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, sequencer_peer, many_streams],
-    suite: 'system', timeout: 300, is_parallel: false)
+    timeout: 300, kwargs: side_by_side)
 test('system sequencer canary', system_python,
     args: [files('../lab/canary.py'), '--json', '--short'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
-    suite: 'system', timeout: 300, is_parallel: false)
+    timeout: 300, kwargs: side_by_side)
 test('system members move', system_python,
     args: [files('../lab/members.py'), '--json', '--short'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, cluster_load_exe],
-    suite: 'system', timeout: 300, is_parallel: false)
+    timeout: 300, kwargs: side_by_side)
 system_env.set('EXCHANGE_PROGRAMS', meson.project_build_root() / 'apps/examples/exchange')
 test('system sequencer upgrade', system_python,
     args: [files('../lab/upgrade.py'), '--json', '--short', '--rate', '100'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, exchange_exes],
-    suite: 'system', timeout: 300, is_parallel: false)
+    timeout: 300, kwargs: side_by_side)
 test('system sequencer powercut', system_python,
     args: [files('../lab/sequencer_powercut.py'), '--json', '--rounds', '3'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
-    suite: 'system', timeout: 300, is_parallel: false)
+    timeout: 300, kwargs: alone)

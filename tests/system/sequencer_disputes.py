@@ -50,6 +50,7 @@ class SequencerDisputes(SequencerTest):
             member.kill()
         self.cluster.start_all()
         self.leader = self.cluster.leader()
+        await_that(lambda: self.leader.status()['serving'], 'a leader that has applied its log', 30)
         self.assertTrue(self.counter()[0]['held'])
         sequence = counter['sequence']
         self.assertEqual(self.counter()[0]['sequence'], sequence)

@@ -124,7 +124,7 @@ class Rehearsal(SequencerTest):
             self.assertEqual(run([PEER, 'count', '--dir', self.dir, '--members', '0=127.0.0.1:1', *flags]).returncode, 2, flags)
 
     def test_a_canary_needs_its_application_and_is_never_promoted(self):
-        self.members_with_operator(3, **{'election-timeout': '500ms'})
+        self.members_with_operator(3)
         trader, operator = (['--credentials-file', self.login(name)] for name in ('trader', 'operator'))
 
         def assert_refused(login, words):

@@ -89,7 +89,7 @@ class Watching(SequencerTest):
         self.await_text('#state', 'No problems')
 
     def test_a_member_behind_and_the_applications_beside_its_leader(self):
-        self.members(3, **{'election-timeout': '1s'})
+        self.members(3)
         beside = ['--dir', self.leader.driver_dir, '--members', self.cluster.ingress()]
         self.start([os.environ['SEQUENCER_PEER'], 'count', *beside, '--replica', 'east'])
         gateway = self.start([os.environ['SEQUENCER_PEER'], 'ask', *beside, '--name', 'desk', '--window', 1, '--count', 0])

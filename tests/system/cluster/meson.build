@@ -9,7 +9,7 @@ cluster_test_services = {
         include_directories: include_directories('../../golden/release/include')),
     'LATER_SERVICE': shared_module('later_service', '../later_service.cc'),
 }
-cluster_test_programs = [fulmar_node_exe, fulmar_exe, cluster_load_exe, cluster_peer_exe]
+cluster_test_programs = [fulmar_node_exe, fulmar_exe, cluster_load_exe, cluster_peer_exe, counter_client_exe]
 foreach name, service : cluster_test_services
     system_env.set(name, service.full_path())
     cluster_test_programs += service
@@ -17,7 +17,7 @@ endforeach
 foreach name : ['beside', 'recovery', 'services', 'unreadable']
     test('system cluster ' + name, system_python,
         args: files('../cluster_' + name + '.py'), env: system_env, depends: cluster_test_programs,
-        suite: 'system', timeout: 600, is_parallel: false)
+        timeout: 600, kwargs: side_by_side)
 endforeach
 # Queries and snapshots that fail, and clocks that are wrong.
 faulty_service = shared_module('faulty_service', 'faulty_service.cc', include_directories: lib_inc, build_by_default: false)
@@ -27,5 +27,5 @@ system_env.set('TIME_PROBE', time_probe.full_path())
 foreach name : ['clocks', 'failures']
     test('system cluster ' + name, system_python, args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_node_exe, fulmar_exe, faulty_service, time_probe, clock_shift],
-        suite: 'system', timeout: 300, is_parallel: false)
+        timeout: 300, kwargs: name == 'clocks' ? alone : side_by_side)
 endforeach

@@ -17,7 +17,7 @@ class Forks(ArchiveTest):
 
     def check_with_member(self, kind, **settings):
         cluster = Cluster(Loopback(), members=1, settings={
-            'log-term-length': '1m', 'segment-length': '1m', 'idle': 'sleep', 'election-timeout': '1s', **settings})
+            'log-term-length': '1m', 'segment-length': '1m', 'idle': 'sleep', **settings})
         self.addCleanup(cluster.close)
         cluster.start_all()
         self.check(kind, cluster.leader(seconds=60).driver_dir, cluster.ingress())

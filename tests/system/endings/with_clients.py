@@ -18,7 +18,7 @@ LONG = 'x' * 7000  # five frames
 SUBSCRIBER_POSITION = 4  # the counter's type
 ARCHIVE_CONTROL, INGRESS = 10, 101  # stream ids
 SETTINGS = {'log-term-length': '64k', 'segment-length': '64k', 'snapshot-interval': '0', 'idle': 'sleep',
-            'election-timeout': '1s', 'heartbeat-interval': '100ms'}
+            'heartbeat-interval': '100ms'}
 
 
 class WithClients(ArchiveTest):

@@ -33,7 +33,7 @@ class BackupTest(SystemTest):
     def members(self, count=1, **settings):
         self.driver()
         self.cluster = Cluster(Loopback(), members=count, settings={
-            'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k', 'election-timeout': '1s', **settings})
+            'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k', **settings})
         self.addCleanup(self.cluster.close)
         self.cluster.start_all()
         self.leader = self.cluster.leader()

@@ -19,7 +19,7 @@ class Claims(SystemTest):
     def begin(self, members=1, **sequencer):
         self.clients = self.driver()
         self.cluster = Cluster(Loopback(), members=members, settings={
-            'services': [], 'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k', 'election-timeout': '1s',
+            'services': [], 'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k',
             'sequencer': {'enabled': True, 'log-max': '2m', **sequencer}})
         self.addCleanup(self.cluster.close)
         self.cluster.start_all()

@@ -27,7 +27,7 @@ class Finding(SystemTest):
     def members(self, count=1, sequencer=None, **settings):
         self.driver()
         self.cluster = Cluster(Loopback(), members=count, settings={
-            'services': [], 'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '1m', 'election-timeout': '600ms',
+            'services': [], 'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '1m',
             'sequencer': {'enabled': True, **(sequencer or {})}, **settings})
         self.addCleanup(self.cluster.close)
         self.cluster.start_all()

@@ -28,7 +28,7 @@ class Keeping(SystemTest):
         self.clients = self.driver()
         self.cluster = Cluster(Loopback(), settings={
             'services': [], 'idle': 'sleep', 'log-term-length': '256k', 'segment-length': '256k',
-            'election-timeout': '500ms', 'heartbeat-interval': '50ms',
+            'heartbeat-interval': '50ms',
             'sequencer': {'enabled': True, **(sequencer or {})}, **settings})
         self.addCleanup(self.cluster.close)
         self.cluster.start_all()
@@ -117,7 +117,7 @@ class Keeping(SystemTest):
         self.assertIn('the application tally cannot start', run([FULMAR, 'cluster', 'recover', last.dir]).stdout)
 
     def test_the_member_with_the_last_snapshot_stays_until_another_has_it(self):
-        self.members({'log-max': '2m'}, **{'election-timeout': '1s'})
+        self.members({'log-max': '2m'})
         replica = self.replica(megabytes=0)
         await_that(lambda: self.send(500, 1000) and all(member.status()['log_begin'] > 0 for member in self.cluster.members),
                    'a purge', 60)

@@ -9,7 +9,7 @@ from harness import FULMAR, await_that, json_lines, main, run
 class Levels(ClusterTest):
     def start_members(self, members=MEMBERS, more=''):
         for member in members:
-            self.launch(member, more=f'idle = "sleep"\n{more}', election_timeout='300ms')
+            self.launch(member, more=f'idle = "sleep"\n{more}')
         for member in members:
             self.nodes[member].await_line('ready: ', 30)
 

@@ -2,10 +2,9 @@
 import datetime
 import json
 import os
-import shutil
 
-from cluster_nodes import MEMBERS, ClusterTest
-from harness import FULMAR, main, run, udp_ports
+from cluster_nodes import ClusterTest
+from harness import FULMAR, main, run
 
 
 class Restore(ClusterTest):
@@ -22,10 +21,7 @@ class Restore(ClusterTest):
         """The next ones have other addresses."""
         for node in self.nodes.values():
             node.kill()
-        for member in MEMBERS:
-            shutil.rmtree(self.directory(member), ignore_errors=True)
-        self.nodes = {}
-        self.ports = [udp_ports(4) for _ in MEMBERS]
+        self.new_cluster()
 
     def ask(self, *args):
         addresses = ','.join(f'{member}=127.0.0.1:{self.ports[member]}' for member in self.members)

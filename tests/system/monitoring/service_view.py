@@ -127,7 +127,7 @@ class ServiceView(SequencerTest):
         await_that(lambda: words in self.leader.process.output(), "the member's warning")
 
     def test_a_member_that_has_caught_up_under_load_keeps_no_stream_unread(self):
-        self.members(3, idle='sleep', **{'election-timeout': '1s'})
+        self.members(3, idle='sleep')
         self.peer('count', '--replica', 'east').await_line('live at index', 30)
         self.peer('ask', '--count', 0, '--window', 64).await_line('open', 30)
         late = next(member for member in self.cluster.members if member is not self.leader)

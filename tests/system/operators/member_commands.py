@@ -5,7 +5,7 @@ import shutil
 import tempfile
 
 from advice import follow
-from cluster_nodes import MEMBERS, NODE, ClusterTest
+from cluster_nodes import MEMBERS, ClusterTest
 from harness import FULMAR, await_that, main, run
 
 
@@ -66,7 +66,9 @@ class MemberCommands(ClusterTest):
     def test_a_command_without_a_directory_names_the_members_of_this_machine(self):
         directory = tempfile.mkdtemp(prefix='fulmar-system-', dir='/dev/shm')
         self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
-        node = self.start([NODE, '--config', self.configure(0, members=(0,)), '--driver-dir', directory])
+        member = self.cluster.members[0]
+        config = self.cluster.configure(member, members={0: member.address})
+        node = self.start([member.program, '--config', config, '--driver-dir', directory])
         node.await_line('leads', 30)
 
         def advice():

@@ -5,7 +5,7 @@ from advice import follow
 from harness import FULMAR, await_that, main, run
 from sequencer_rig import SequencerTest
 
-SETTINGS = {'idle': 'sleep', 'election-timeout': '500ms', 'heartbeat-interval': '50ms', 'session-timeout': '2s',
+SETTINGS = {'idle': 'sleep', 'heartbeat-interval': '50ms', 'session-timeout': '2s',
             'sequencer': {'enabled': True, 'away-max': '200ms'}}
 
 

@@ -12,7 +12,7 @@ from sequencer_rig import SequencerTest
 class TwoClusters(SequencerTest):
     def setUp(self):
         super().setUp()
-        self.members(3, **{'election-timeout': '1s', 'heartbeat-interval': '100ms', 'log-term-length': '1m'})
+        self.members(3, **{'heartbeat-interval': '100ms', 'log-term-length': '1m'})
         self.alone, self.old = (member for member in self.cluster.members if member is not self.leader)
         self.replica = self.peer('count', '--replica', 'first')
         self.ask('before', 5)

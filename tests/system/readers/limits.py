@@ -11,7 +11,7 @@ REFUSED = 'refused: it is longer than the log takes'
 class Limits(ReadersTest):
     def test_a_reply_arrives_up_to_the_limit_of_the_log_and_is_refused_beyond(self):
         limit = 4 * 1024 * 1024 // 8 - 64
-        self.members(3, **{'election-timeout': '1s'})
+        self.members(3)
         replicas = [self.replica('a'), self.replica('b')]
         answers = self.ask('max', f'reply {limit + 1}', 'reply 200000', f'reply {limit}', f'reply {limit + 1}',
                            'reply 17000000', 'longest', 'longer', 'reply 1')

@@ -4,5 +4,5 @@ system_env.set('READERS_PEER', readers_peer.full_path())
 foreach name : ['limits', 'present', 'waiting']
     test('system readers ' + name, system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, readers_peer],
-        suite: name == 'waiting' ? ['system', 'patient'] : ['system'], timeout: 600, is_parallel: name == 'waiting')
+        timeout: 600, kwargs: name == 'waiting' ? patient : side_by_side)
 endforeach

@@ -23,7 +23,7 @@ class Present(ReadersTest):
         return int(re.search(words + r' (\d+)', process.stdout)[1])
 
     def test_readers_beside_a_removed_member_reach_the_end(self):
-        self.members(3, **{'election-timeout': '1s'})
+        self.members(3)
         self.write('before')
         leader = self.cluster.leader()
         removed = next(member for member in self.cluster.members if member is not leader)
@@ -50,7 +50,7 @@ class Present(ReadersTest):
                    'a status without a leader', 30)
 
     def test_without_a_quorum_readers_get_what_there_is_and_say_so(self):
-        self.members(2, **{'election-timeout': '1s'})
+        self.members(2)
         index = self.write('before')
         left = self.cluster.leader()
         back_up = self.tool(left, 'backup', 'run', f'{self.scratch}/backup', '--once')
