@@ -14,17 +14,24 @@ def introspect(build: str, what: str):
                                      capture_output=True, text=True).stdout)
 
 
-def main() -> int:
-    build, suites = os.path.abspath(sys.argv[1]), set(sys.argv[2:])
+def suites_of(test: dict) -> set[str]:
+    return {suite.split(':')[-1] for suite in test['suite']}
+
+
+def targets_of(build: str, tests: list[dict]) -> list[str]:
     files = {target['id']: target['filename'] for target in introspect(build, '--targets')}
     programs = set()
-    for test in introspect(build, '--tests'):
-        if suites & {suite.split(':')[-1] for suite in test['suite']}:
-            programs.add(test['cmd'][0])
-            # What a script starts, or a test's other end.
-            programs.update(file for depend in test['depends'] for file in files[depend])
+    for test in tests:
+        programs.add(test['cmd'][0])
+        # What a script starts, or a test's other end.
+        programs.update(file for depend in test['depends'] for file in files[depend])
     targets = {os.path.relpath(program, build) for program in programs}
-    print('\n'.join(sorted(target for target in targets if not target.startswith('..'))))
+    return sorted(target for target in targets if not target.startswith('..'))
+
+
+def main() -> int:
+    build, suites = os.path.abspath(sys.argv[1]), set(sys.argv[2:])
+    print('\n'.join(targets_of(build, [test for test in introspect(build, '--tests') if suites & suites_of(test)])))
     return 0
 
 

@@ -1,7 +1,7 @@
-# Rules for new lines (scripts/checks/new_lines.py), as tests, so that scripts/test counts them.
+# Rules for new lines (scripts/checks/new_lines.py), as tests, so that scripts/test --all counts them.
 lint_env = {'PYTHONDONTWRITEBYTECODE': '1'}
 test('lint tidy', find_program('python3'), args: [files('../../scripts/checks/tidy.py'), meson.project_build_root()],
-    env: lint_env, suite: 'lint', timeout: 1200)
+    env: lint_env, suite: 'lint', timeout: 1200, priority: 1)
 test('lint format', find_program('../../scripts/format'), args: '--check', suite: 'lint', timeout: 300)
 foreach rule : ['shell', 'python', 'types']
     test('lint ' + rule, find_program('python3'), args: [files('../../scripts/checks/lint.py'), rule],
@@ -15,3 +15,6 @@ test('lint public interface', find_program('python3'), args: files('../../script
 # Pages and the texts that users read avoid a few words that are always wrong.
 test('lint wording', find_program('python3'), args: files('../../scripts/checks/wording.py'), env: lint_env, suite: 'lint',
     timeout: 120)
+# Each test is in a tier, and few run alone.
+test('lint tiers', find_program('python3'), args: [files('../../scripts/checks/tiers.py'), meson.project_build_root()],
+    env: lint_env, suite: 'lint')

@@ -187,7 +187,8 @@ def main():
     others = ['lockstep', 'induction', 'sequences']
     arguments = argparse.ArgumentParser('scripts/check proof', description=__doc__)
     arguments.add_argument('parts', nargs='*', metavar='PART', help=f'check only these: {", ".join([*others, *searches])}')
-    arguments.add_argument('--size', choices=('quick', 'full'), default='full', help='scripts/test runs quick (default: full)')
+    arguments.add_argument('--size', choices=('quick', 'full'), default='full',
+                           help='scripts/test --all runs quick (default: full)')
     arguments.add_argument('--set', action='append', default=[], metavar='BOUND=VALUE',
                            help='change a bound of the named searches; tests/proof/configurations.py lists the bounds')
     arguments.add_argument('--json', action='store_true', help='print the result as JSON, and the rest on standard error')

@@ -7,10 +7,10 @@ if get_option('b_sanitize') == 'none'
         'timeout': 1000,
     }
     readme_python = find_program('python3')
-    # This one runs ninja in the build, so nothing may run beside it. The others have their own namespaces.
+    # This one runs ninja in the build, so it runs alone. The others have their own namespaces.
     test('readme', readme_python, args: [files('readme.py'), 'Text', 'Checkout'], is_parallel: false, kwargs: readme_options)
     test('readme programs', readme_python, args: [files('readme.py'), 'Programs'], kwargs: readme_options)
-    test('readme commands', readme_python, args: [files('readme.py'), 'Commands'], kwargs: readme_options)
+    test('readme commands', readme_python, args: [files('readme.py'), 'Commands'], priority: 1, kwargs: readme_options)
     test('readme deployment', readme_python, args: files('deployment.py'), kwargs: readme_options)
     # The README begins with it.
     test('demo', find_program('../../scripts/demo'), args: '--json', suite: 'long', timeout: 600, is_parallel: false)

@@ -11,7 +11,7 @@ from harness import main
 PROGRAMS = f'PATH={BUILD}/bin:$PATH\n'
 NOT_COMMANDS = {'cpp', 'ini', 'json', 'mermaid', 'text', 'toml'}
 # The test `demo` runs the first, and the second runs this test.
-RUN_ELSEWHERE = {'scripts/demo', 'scripts/test'}
+RUN_ELSEWHERE = {'scripts/demo', 'scripts/test --all'}
 # Its commands record how earlier releases wrote the samples, which must never be written again.
 RECORDS = {'tests/golden/README.md'}
 # What the kernel says of a server with eight processors, hugepages and a network card of its own.

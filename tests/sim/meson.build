@@ -56,6 +56,14 @@ test('sim cluster', simulate, args: ['--profile', 'cluster', '--seed', '1', '--c
 test('sim raft_plants', simulate, args: ['--profile', 'raft', '--check-plants'], suite: 'sim', timeout: 300)
 test('sim sequencer', simulate, args: ['--profile', 'sequencer', '--seed', '100', '--count', '8'], suite: 'sim', timeout: 300)
 test('sim together', simulate, args: ['--profile', 'together', '--seed', '98', '--count', '8'], suite: 'sim', timeout: 300)
+# The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
+simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
+    link_with: [sim_history, sim_profiles],
+    dependencies: [sim_world_dep, cluster_services_dep, get_variable('flags_dep', []), quick_link_dep])
+foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together']
+    test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],
+        suite: ['sim', 'sim-shipped'], timeout: 180)
+endforeach
 # Single worlds that failed once: receivers that join a group late, some with a packet, or when a stream ends, or are
 # left behind while their sender stands at a term's end, a client that slept while an image came and went, a stray sector half
 # of which was cut, an archive that ended by itself while it was looked at, what a sync achieved said only in the next
