@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/digest.h"
 #include "base/looks.h"
 #include "base/plant.h"
 #include "client/inherited.h"
@@ -14,45 +15,39 @@
 namespace fulmar {
 
 using sequencer::Ending;
-using sequencer::Replica;
 using sequencer::ReplicaWriter;
 
+void sequencer::FollowerServices::end(const Ending& ending) {
+    FULMAR_SIM_ASSERT(ending.reason != EndReason::kNone, "every end has a reason");
+    if (!error) {
+        error = static_cast<const Error&>(ending);
+        end_reason = ending.reason;
+    }
+}
+
 void Follower::Core::add(std::string_view group, std::uint32_t version, Application& application) {
-    FULMAR_ASSERT(!visitor_, "applications are added before the first poll");
-    auto rehearsal = options_.canary
-                         ? std::make_unique<sequencer::Rehearsal>(host_, group, version, application)
-                         : nullptr;
-    Replica& replica = options_.canary ? rehearsal->replica() : host_.add(group, version, application);
-    replica.report_to(options_.sequencer.on_error);
-    hosted_.push_back({.replica = &replica, .rehearsal = std::move(rehearsal)});
+    FULMAR_ASSERT(!shared_.visitor, "applications are added before the first poll");
+    hosted_.emplace_back(shared_, group, version, application);
+}
+
+const Follower::Core::Hosted* Follower::Core::find(std::string_view group) const {
+    const auto found =
+        std::ranges::find_if(hosted_, [&](const Hosted& each) { return each.replica().group() == group; });
+    return found != hosted_.end() ? &*found : nullptr;
 }
 
 const Findings* Follower::Core::findings(std::string_view group) const {
-    const auto found =
-        std::ranges::find_if(hosted_, [&](const Hosted& hosted) { return hosted.replica->group() == group; });
-    return found != hosted_.end() && options_.canary ? &found->rehearsal->comparison().findings() : nullptr;
+    const Hosted* hosted = find(group);
+    return hosted != nullptr ? hosted->findings() : nullptr;
 }
 
 std::string_view Follower::Core::origin(std::string_view group) const {
-    const auto found =
-        std::ranges::find_if(hosted_, [&](const Hosted& hosted) { return hosted.replica->group() == group; });
-    return found != hosted_.end() ? std::string_view(found->origin) : "";
-}
-
-void Follower::Core::start_writing(Hosted& hosted) {
-    FULMAR_ASSERT(hosted.writer == nullptr, "a replica has one writer");
-    hosted.beacon.reset();
-    hosted.writer = std::make_unique<ReplicaWriter>(client_, options_, *hosted.replica, host_.order());
-    hosted.writer->set_max_length(max_length_);
-    if (hosted.registration.active) {
-        hosted.writer->on_rules();
-    }
-    announce_stored(hosted);
-    hosted.writer->follow_members(visitor_->known());
+    const Hosted* hosted = find(group);
+    return hosted != nullptr ? std::string_view(hosted->begun().origin) : "";
 }
 
 int Follower::Core::poll(Instant now) {
-    if (error_) {
+    if (shared_.error) {
         return 0;
     }
     if (!feed_) [[unlikely]] {
@@ -63,37 +58,129 @@ int Follower::Core::poll(Instant now) {
         work += do_chores(now);
     }
     // No message is applied while a snapshot is being taken.
-    work += taking_ || error_ ? 1 : read(now);
-    return error_ ? work : work + write(now);
+    work += taker_->is_taking() || shared_.error ? 1 : read(now);
+    return shared_.error ? work : work + write(now);
 }
 
 Instant Follower::Core::next_due(Instant now) const {
-    const bool has_snapshot_work = chores_at_ == Instant{} || storing_;
-    Instant due = base::next_look(now, feed_ && feed_->is_live() && is_current_ && !has_snapshot_work);
+    const bool is_quiet =
+        feed_ && feed_->is_live() && is_current_ && chores_at_ != Instant{} && !taker_->is_storing();
+    Instant due = base::next_look(now, is_quiet);
     for (const Hosted& hosted : hosted_) {
-        if (hosted.writer != nullptr) {
-            due = earlier(due, hosted.writer->next_due(now));
+        if (hosted.writer() != nullptr) {
+            due = earlier(due, hosted.writer()->next_due(now));
         }
     }
     return due;
 }
 
+int Follower::Core::start(Instant now) {
+    if (!shared_.visitor) {
+        prepare(now);
+    }
+    for (Hosted& hosted : hosted_) {
+        hosted.attend(now, progress());
+    }
+    taker_->poll_store();
+    if (shared_.error) {
+        return 0;
+    }
+    if (loading_ == hosted_.end()) {
+        open_feed(now);
+        return 1;
+    }
+    const int work = load_next(now);
+    if (!shared_.error) {
+        wait_.on_round(shared_.client.now(), work == 0);
+        watch_cluster();
+    }
+    return work;
+}
+
+void Follower::Core::prepare(Instant now) {
+    shared_.seed = base::digest(
+        static_cast<std::uint64_t>(shared_.client.next_correlation_id()), static_cast<std::uint64_t>(now.ns));
+    cluster_client::Visitor::Options visits{.members = shared_.options.sequencer.members,
+        .channel = shared_.options.sequencer.channel,
+        .credentials = shared_.options.sequencer.credentials};
+    shared_.visitor.emplace(shared_.client, visits);
+    visits.is_bulk = true;
+    visits.known = shared_.visitor->known();
+    shared_.bulk_visitor.emplace(shared_.client, visits);
+    progress_at_ = now + kProgressInterval;
+    std::string name = shared_.options.replica;
+    for (const Hosted& hosted : hosted_) {
+        name = hosted.replica().group() + (name.empty() ? "" : "/" + name);
+    }
+    taker_.emplace(shared_, counters_.emplace(shared_.client, name));
+    for (Hosted& hosted : hosted_) {
+        hosted.prepare(*taker_);
+    }
+    loading_ = hosted_.begin();
+}
+
+int Follower::Core::load_next(Instant now) {
+    if (taker_->is_storing()) {
+        wait_.reset();  // The disk is slow, and not the cluster.
+        return 0;
+    }
+    const int work = loading_->load(now, *taker_, wait_);
+    if (loading_->state() == Hosted::State::kLoaded) {
+        if (loading_ == hosted_.begin() || loading_->begun().trace.position < first_trace_.position) {
+            first_trace_ = loading_->begun().trace;
+        }
+        FULMAR_ASSERT(
+            first_trace_.position == shared_.host.position(), "the host begins where the feed does");
+        ++loading_;
+    } else if (loading_->state() == Hosted::State::kLoading && now >= progress_at_ &&
+               shared_.options.on_progress) {
+        progress_at_ = now + kProgressInterval;
+        if (const std::string text = loading_->describe_load(); !text.empty()) {
+            shared_.options.on_progress(text);
+        }
+    }
+    return work;
+}
+
+void Follower::Core::open_feed(Instant now) {
+    // The feed checks its trace again, because a long load may have passed since.
+    feed_.emplace(shared_.client,
+        sequencer::FeedReader::Options{.members = shared_.options.sequencer.members,
+            .channel = shared_.options.sequencer.channel,
+            .position = shared_.host.position(),
+            .spares_leader = !shared_.options.writes,
+            .prefers_leader = shared_.options.writes,
+            .history = first_trace_.history,
+            .term = first_trace_.term,
+            .credentials = shared_.options.sequencer.credentials,
+            .visitor = &*shared_.visitor},
+        shared_.seed);
+    ask_for_end();
+    std::ranges::for_each(hosted_, &Hosted::on_feed_opened);
+    taker_->schedule(now);
+}
+
+Follower::Core::Hosted::Progress Follower::Core::progress() const {
+    return {.position = loading_ != hosted_.begin() ? shared_.host.position() : -1,
+        .is_live = is_live(),
+        .is_held = feed_ && feed_->is_held() && !taker_->is_taking()};
+}
+
 int Follower::Core::do_chores(Instant now) {
     for (Hosted& hosted : hosted_) {
-        attend(hosted, now);
-        hosted.is_promoted =
-            hosted.is_promoted || (hosted.switching.opens_late && is_at_end_ && is_prepared_);
+        hosted.attend(now, progress());
+        if (hosted.state() == Hosted::State::kTakingOver && is_at_end_ && is_prepared_) {
+            hosted.promote();
+        }
     }
-    const int work = step_snapshots(now) + bulk_visitor_->poll(now);
-    const bool is_busy = taking_ || std::ranges::any_of(hosted_, [](const Hosted& hosted) {
-        return hosted.upload != nullptr || hosted.switching.upload != nullptr;
-    });
-    chores_at_ = is_busy ? Instant{} : now + kChoresInterval;
+    int work = taker_->poll(now, feed_->trace());
+    work += shared_.bulk_visitor->poll(now);
+    chores_at_ = taker_->is_taking() || taker_->is_uploading() ? Instant{} : now + kChoresInterval;
     return work;
 }
 
 int Follower::Core::read(Instant now) {
-    FULMAR_SIM_ASSERT(!taking_, "no message is applied during a snapshot");
+    FULMAR_SIM_ASSERT(!taker_->is_taking(), "no message is applied during a snapshot");
     Status applied = Done{};
     const int work = feed_->poll(
         now,
@@ -101,7 +188,7 @@ int Follower::Core::read(Instant now) {
             if (!is_prepared_ && !prepare_message()) [[unlikely]] {
                 return false;
             }
-            applied = host_.apply(message, position);
+            applied = shared_.host.apply(message, position);
             if (const auto header = sbe::read_header<sequencer::SequencerSchema>(message); !header)
                 [[unlikely]] {
                 on_unindexed(message);
@@ -121,34 +208,35 @@ int Follower::Core::read(Instant now) {
         check_end(now, work == 0);
     }
     is_at_end_ = is_current_ && feed_->is_live() && work < kMessagesPerPoll;
-    const Instant read_at = work > 0 ? client_.now() : now;
-    counters_->on_round(now, read_at, host_.index(), is_at_end_);
+    const Instant read_at = work > 0 ? shared_.client.now() : now;
+    counters_->on_round(now, read_at, shared_.host.index(), is_at_end_);
     wait_.on_round(read_at, work == 0);
     if (!applied) {
-        end({host_.has_missed_beginning() ? EndReason::kOtherHistory : EndReason::kLogUnreadable,
-            applied.error()});
+        shared_.end(
+            {shared_.host.has_missed_beginning() ? EndReason::kOtherHistory : EndReason::kLogUnreadable,
+                applied.error()});
     } else if (feed_->error()) {
-        end(explain(*feed_->error()));
+        shared_.end(explain(*feed_->error()));
     } else if (work > 0 && has_connected_) [[likely]] {
         wait_.reset();
     } else {
         watch_cluster();
     }
-    if (is_at_end_ && is_prepared_ && !error_) {
-        host_.on_live();
+    if (is_at_end_ && is_prepared_ && !shared_.error) {
+        shared_.host.on_live();
     }
     return work;
 }
 
 void Follower::Core::ask_for_end() {
-    end_check_.emplace(*visitor_);
+    end_check_.emplace(*shared_.visitor);
     end_wait_ = {};
 }
 
 void Follower::Core::check_end(Instant now, bool is_idle) {
-    if (end_check_->poll(now, *feed_) && max_length_ != 0) {
+    if (end_check_->poll(now, *feed_) && shared_.max_length != 0) {
         if (!end_check_->is_confirmed() && !std::exchange(has_told_unconfirmed_, true)) {
-            report({ErrorCode::kGeneric, std::string(cluster::kEndUnconfirmed)});
+            shared_.report({ErrorCode::kGeneric, std::string(cluster::kEndUnconfirmed)});
         }
         end_check_.reset();
         is_current_ = true;
@@ -157,46 +245,36 @@ void Follower::Core::check_end(Instant now, bool is_idle) {
     // A replay that moves on is no wait.
     end_wait_.on_round(now, !end_check_->is_answered() || (is_idle && feed_->is_live()));
     if (has_connected_ && end_wait_.take_reminder()) {
-        report_wait(end_wait_.waited(), "it has read up to index " + std::to_string(host_.index()) +
+        report_wait(end_wait_.waited(), "it has read up to index " + std::to_string(shared_.host.index()) +
                                             ", but " + end_check_->why_waiting());
         if (end_check_->is_answered()) {
-            end_check_.emplace(*visitor_);  // A restore may have cut that end off.
+            end_check_.emplace(*shared_.visitor);  // A restore may have cut that end off.
         }
     }
 }
 
 bool Follower::Core::prepare_message() {
-    if (max_length_ == 0) {
-        learn_max_length();
+    if (shared_.max_length == 0) {
+        shared_.max_length = sequencer::max_length_in_log(feed_->term_length());
+        std::ranges::for_each(hosted_, &Hosted::on_max_length);
     }
-    is_prepared_ =
-        std::ranges::none_of(hosted_, [this](const Hosted& hosted) { return owes_hand_over(hosted); });
+    is_prepared_ = !taker_->owes_hand_over();
     return is_prepared_;
 }
 
-void Follower::Core::learn_max_length() {
-    max_length_ = sequencer::max_length_in_log(feed_->term_length());
-    for (const Hosted& hosted : hosted_) {
-        hosted.replica->set_max_length(max_length_);
-        if (hosted.writer != nullptr) {
-            hosted.writer->set_max_length(max_length_);
-        }
-    }
-}
-
 void Follower::Core::watch_cluster() {
-    const Duration timeout = options_.sequencer.connect_timeout;
-    const bool keeps_waiting = has_connected_ || options_.waits_for_cluster;
-    if (client_.is_closed()) {
-        end(sequencer::without_driver(client_));
-    } else if (!has_connected_ && max_length_ != 0 && unopened() == nullptr) {
+    const Duration timeout = shared_.options.sequencer.connect_timeout;
+    const bool keeps_waiting = has_connected_ || shared_.options.waits_for_cluster;
+    if (shared_.client.is_closed()) {
+        shared_.end(sequencer::without_driver(shared_.client));
+    } else if (!has_connected_ && shared_.max_length != 0 && unopened() == nullptr) {
         has_connected_ = true;
         wait_.reset();
-    } else if (has_connected_ && host_.index() == 0 && !end_check_ &&
+    } else if (has_connected_ && shared_.host.index() == 0 && !end_check_ &&
                wait_.waited() >= sequencer::FeedTiming::kTick) {
         ask_for_end();  // an order has no ticks before its first writer
     } else if (!keeps_waiting && wait_.waited() >= timeout) {
-        end({EndReason::kTimedOut,
+        shared_.end({EndReason::kTimedOut,
             "gave up after " + std::to_string(timeout.ns / 1'000'000) + " ms: " + describe_wait()});
     } else if (keeps_waiting && wait_.take_reminder()) {
         report_wait(wait_.waited(), describe_wait());
@@ -204,27 +282,27 @@ void Follower::Core::watch_cluster() {
 }
 
 void Follower::Core::report_wait(Duration waited, const std::string& why) const {
-    report({ErrorCode::kResourceTemporarilyUnavailable,
+    shared_.report({ErrorCode::kResourceTemporarilyUnavailable,
         "waiting for the cluster for " + std::to_string(waited.ns / 1'000'000'000) + " s: " + why});
 }
 
 const ReplicaWriter* Follower::Core::unopened() const {
     const auto found = std::ranges::find_if(hosted_,
-        [](const Hosted& hosted) { return hosted.writer != nullptr && !hosted.writer->has_opened(); });
-    return found != hosted_.end() ? found->writer.get() : nullptr;
+        [](const Hosted& hosted) { return hosted.writer() != nullptr && !hosted.writer()->has_opened(); });
+    return found != hosted_.end() ? found->writer() : nullptr;
 }
 
 std::string Follower::Core::describe_wait() const {
     if (!feed_) {
-        return describe_start();
+        return loading_ != hosted_.end() ? loading_->describe_wait() : shared_.describe_missing("answer");
     }
-    if (const ReplicaWriter* writer = unopened(); writer != nullptr && max_length_ != 0 && !has_connected_) {
+    if (const ReplicaWriter* writer = unopened();
+        writer != nullptr && shared_.max_length != 0 && !has_connected_) {
         return "the feed has arrived, but the replica is still waiting for " + std::string(writer->step()) +
                "; check that the cluster has a leader, and that each address has its member's id in " +
-               options_.sequencer.members;
+               shared_.options.sequencer.members;
     }
-    return "no feed has arrived at " + options_.sequencer.channel + " from " + options_.sequencer.members +
-           "; check that the members have a [sequencer] table and a leader, were not removed, and can reach that address" +
+    return shared_.describe_missing("feed") +
            (feed_->driver_error().empty() ? "" : "; the driver reports: " + feed_->driver_error()) +
            (feed_->why_held().empty() ? "" : "; " + feed_->why_held());
 }
@@ -232,24 +310,25 @@ std::string Follower::Core::describe_wait() const {
 void Follower::Core::on_instruction(std::span<const std::byte> message) {
     const auto instruction = sbe::Decoder<sequencer::Instruction>::decode(message);
     // Instructions from before this process joined are ignored. Its own options say how it starts.
-    if (!instruction || !host_.is_live() || options_.canary) {
+    if (!instruction || !shared_.host.is_live() || shared_.options.canary) {
         return;
     }
     const std::string_view replica = instruction->data<"replica">();
-    if (!replica.empty() && replica != options_.replica) {
+    if (!replica.empty() && replica != shared_.options.replica) {
         return;
     }
     for (Hosted& hosted : hosted_) {
-        if (hosted.replica->group() != instruction->data<"application">()) {
+        if (hosted.replica().group() != instruction->data<"application">()) {
             continue;
         }
         if (instruction->get<"verb">() == sequencer::ControlVerb::kSnapshot) {
-            hosted.is_store_due = true;
+            hosted.request_snapshot();
             chores_at_ = {};
-        } else if (instruction->get<"verb">() == sequencer::ControlVerb::kPromote) {
+        } else if (instruction->get<"verb">() == sequencer::ControlVerb::kPromote &&
+                   !shared_.options.replica.empty()) {
             // A follower without a name is an observer. It cannot be promoted, because it could not be told
             // from other observers.
-            hosted.is_promoted = !options_.replica.empty();
+            hosted.promote();
         }
     }
 }
@@ -258,19 +337,12 @@ void Follower::Core::on_unindexed(std::span<const std::byte> entry) {
     const auto changed = sbe::Decoder<sequencer::RuleChanged>::decode(entry);
     const auto retired = sbe::Decoder<sequencer::Retired>::decode(entry);
     for (Hosted& hosted : hosted_) {
-        if (changed && changed->get<"application">() == hosted.registration.application) {
+        if (changed && changed->get<"application">() == hosted.registration().application) {
             is_prepared_ = false;
             chores_at_ = {};
-            if (hosted.writer != nullptr) {
-                hosted.writer->on_rules();
-            }
-            if (hosted.attendant != nullptr) {
-                hosted.attendant->hurry();
-            }
-        }
-        if (retired && hosted.writer != nullptr && hosted.writer->is_halted() &&
-            hosted.replica->group() == retired->data<"name">()) {
-            hosted.replica->retire(host_.index());
+            hosted.on_rules_changed();
+        } else if (retired && retired->data<"name">() == hosted.replica().group()) {
+            hosted.on_retired();
         }
     }
 }
@@ -280,27 +352,9 @@ int Follower::Core::write(Instant now) {
     bool is_any_left = hosted_.empty();
     std::uint64_t waiting = 0;
     for (Hosted& hosted : hosted_) {
-        if (hosted.is_promoted && hosted.writer == nullptr && hosted.replica->may_write()) [[unlikely]] {
-            start_writing(hosted);
-        }
-        if (hosted.writer != nullptr && hosted.writer->is_halted()) {
-            hosted.replica->halt();
-            hosted.writer.reset();
-        }
-        FULMAR_SIM_ASSERT(
-            hosted.writer == nullptr || hosted.beacon == nullptr, "a replica that writes is no standby");
-        report_stop(hosted);
-        is_any_left = is_any_left || !hosted.replica->error();
-        if (hosted.writer != nullptr) {
-            waiting += hosted.replica->outbox().size();
-            work += hosted.writer->poll(
-                now, host_.index(), feed_->trace().term, is_at_end_ && host_.is_live() && !taking_);
-            if (hosted.writer->error()) {
-                end({hosted.writer->end_reason(), *hosted.writer->error()});
-            }
-        } else if (hosted.beacon != nullptr) {
-            hosted.beacon->poll(now, host_.is_live() ? host_.index() : 0);
-        }
+        work += hosted.write(now, feed_->trace().term, is_at_end_ && !taker_->is_taking());
+        waiting += hosted.state() == Hosted::State::kWriting ? hosted.replica().outbox().size() : 0;
+        is_any_left = is_any_left || !hosted.replica().error();
     }
     counters_->set_waiting(waiting);
     if (!is_any_left) [[unlikely]] {
@@ -310,71 +364,50 @@ int Follower::Core::write(Instant now) {
 }
 
 void Follower::Core::end_with_applications() {
-    if (std::ranges::none_of(hosted_, [this](const Hosted& hosted) { return has_last_words(hosted); })) {
-        end(ending_of(hosted_.front()));
+    if (std::ranges::none_of(hosted_, &Hosted::has_last_words)) {
+        shared_.end(hosted_.front().ending());
     }
 }
 
-void Follower::Core::report_stop(Hosted& hosted) {
-    const Replica& replica = *hosted.replica;
-    if (replica.may_write()) [[likely]] {
-        return;
+Ending Follower::Core::explain(const Ending& of_feed) const {
+    const auto is_served = [this](const Hosted& each) { return shared_.uses_members(each.registration()); };
+    if (of_feed.reason != EndReason::kLogPurged || !std::ranges::any_of(hosted_, is_served)) {
+        return of_feed;
     }
-    if (replica.error() && replica.error()->reason == EndReason::kMustRestart) {
-        return end(*replica.error());
+    // A replica that has read nothing would begin at the same place again, unless a newer snapshot has come.
+    const auto has_newer = [this](const Hosted& hosted) {
+        return hosted.registration().kept_until() > std::max(shared_.host.position(), hosted.offered_until());
+    };
+    if (shared_.host.position() > first_trace_.position || std::ranges::all_of(hosted_, has_newer)) {
+        return {EndReason::kMustRestart,
+            "the members have purged the log after index " + std::to_string(shared_.host.index()) +
+                ", which this replica has not read; start it again, and it loads "
+                "their newest snapshot"};
     }
-    if (std::exchange(hosted.has_reported, true)) {
-        return;
+    const auto has_passed_over = [this](const Hosted& hosted) {
+        return hosted.offered_until() > shared_.host.position();
+    };
+    if (std::ranges::all_of(hosted_, has_passed_over)) {
+        return {EndReason::kLogPurged,
+            "the members have purged the log after index " + std::to_string(shared_.host.index()) +
+                ", and this replica could use none of their later snapshots; start the members that are down and "
+                "may have the files, run the version that has written them, or restore the cluster from its backup"};
     }
-    if (replica.error()) {
-        // The failure of a single application is reported by error().
-        return hosted_.size() > 1 ? report(ending_of(hosted)) : void();
-    }
-    std::string text = replica.divergence()->summary();
-    if (has_folder()) {
-        const auto path = snapshots_->keep(
-            replica.group() + "-diverged-" + std::to_string(replica.divergence()->index) + ".txt",
-            replica.divergence()->text());
-        text += path ? "; both versions are in " + *path : "; " + path.error().message;
-    }
-    if (const std::uint32_t active = hosted.registration.active.value_or(replica.version());
-        active != replica.version()) {
-        text +=
-            "; version " + std::to_string(active) +
-            " is active, so if the change is meant, start this replica with --await-switch and run `fulmar sequencer switch`";
-    }
-    report({ErrorCode::kGeneric, text});
+    return {EndReason::kLogPurged, of_feed.message + std::string(sequencer::kRetireAdvice)};
 }
 
 void Follower::Core::close() {
-    if (feed_ && !error_ && has_folder()) {
-        take_last_snapshots();
+    if (feed_ && !shared_.error && shared_.has_folder()) {
+        taker_->finish(feed_->trace());
     }
-    end({EndReason::kClosed, "the follower was closed"});
-    start_.reset();
-    taking_.reset();
-    storing_.reset();
+    shared_.end({EndReason::kClosed, "the follower was closed"});
+    taker_.reset();
     hosted_.clear();
     end_check_.reset();
     feed_.reset();
-    bulk_visitor_.reset();
-    visitor_.reset();
-    snapshots_.reset();
-}
-
-/// Only the first reason is kept.
-void Follower::Core::end(const Ending& ending) {
-    FULMAR_SIM_ASSERT(ending.reason != EndReason::kNone, "every end has a reason");
-    if (!error_) {
-        error_ = static_cast<const Error&>(ending);
-        end_reason_ = ending.reason;
-    }
-}
-
-void Follower::Core::report(const Error& error) const {
-    if (options_.sequencer.on_error) {
-        options_.sequencer.on_error(error);
-    }
+    shared_.bulk_visitor.reset();
+    shared_.visitor.reset();
+    shared_.store.reset();
 }
 
 Follower::Follower(std::unique_ptr<Core> core) : core_(std::move(core)) {}

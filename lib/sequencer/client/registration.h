@@ -19,6 +19,12 @@ struct Registration {
     std::uint64_t withdrawn_at = 0;         ///< the order's index when an operator last withdrew one of them
     std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
     Rules rules{};
+
+    /// The position of the members' newest snapshot, or -1.
+    [[nodiscard]] std::int64_t kept_until() const {
+        const auto position = [](const KeptSnapshot& each) { return each.place.position; };
+        return kept.empty() ? -1 : position(std::ranges::max(kept, {}, position));
+    }
 };
 
 /// The log between the last change of rules that a starting replica was told of, and its snapshot. It has a

@@ -1,0 +1,56 @@
+/// What all parts of one follower use. Follower::Core owns it, and fills it in.
+/// threads: the follower's.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/assert.h"
+#include "cluster_client/visitor.h"
+#include "fulmar/sequencer.h"
+#include "sequencer/application/application_host.h"
+#include "sequencer/client/registration.h"
+#include "sequencer/client/snapshot_store.h"
+
+namespace fulmar::sequencer {
+
+struct FollowerServices {
+    Client& client;
+    const FollowerOptions options;
+    std::unique_ptr<SnapshotStore> store;              ///< may be null with FollowerOptions::from_start
+    std::optional<cluster_client::Visitor> visitor{};  ///< Both exist from the first poll on.
+    std::optional<cluster_client::Visitor> bulk_visitor{};
+    ApplicationHost host{};
+    std::uint64_t seed = 0;
+    std::size_t max_length = 0;  ///< 0 until the feed has arrived
+    std::optional<Error> error{};
+    EndReason end_reason = EndReason::kNone;
+
+    /// Ends the follower. Only the first reason is kept.
+    void end(const Ending& ending);
+    void report(const Error& survived) const {
+        if (options.sequencer.on_error) {
+            options.sequencer.on_error(survived);
+        }
+    }
+
+    [[nodiscard]] bool has_folder() const { return store != nullptr && store->has_folder(); }
+    /// Whether the application's snapshots come from the members and go to them.
+    [[nodiscard]] bool uses_members(const Registration& registration) const {
+        return registration.application != 0 && !options.from_start;
+    }
+    [[nodiscard]] std::string replica_name() const {
+        return options.replica.empty() ? "observer-" + std::to_string(seed % 1'000'000'000) : options.replica;
+    }
+    [[nodiscard]] std::string describe_missing(const std::string& what) const {
+        return "no " + what + " has arrived at " + options.sequencer.channel + " from " +
+               options.sequencer.members +
+               "; check that the members have a [sequencer] table and a leader, were not removed, and can reach that address";
+    }
+};
+
+/// The order never confirms a standby's output while its application has no writer.
+inline constexpr Duration kOutputConfirmTimeout = seconds(2);
+
+}  // namespace fulmar::sequencer

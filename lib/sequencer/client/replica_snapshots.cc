@@ -1,0 +1,112 @@
+#include "sequencer/client/replica_snapshots.h"
+
+#include "base/plant.h"
+
+namespace fulmar::sequencer {
+
+void ReplicaSnapshots::set_writer(ReplicaWriter* writer) {
+    writer_ = writer;
+    on_stored(stored_);  // A new writer announces that snapshot too.
+}
+
+void ReplicaSnapshots::on_answer(const AttendAnswer& answer) {
+    is_forbidden_ = answer.is_forbidden;
+    // An ask that is withdrawn before its snapshot has begun is forgotten.
+    if (!asks_.is_begun && shared_.uses_members(registration_) && !shared_.options.canary) {
+        asks_.open = answer.ask == asks_.finished ? 0 : answer.ask;
+        asks_.index = answer.ask_index;
+    }
+}
+
+void ReplicaSnapshots::describe(Attendance& to) const {
+    to.needs_from = upload_ ? upload_->snapshot().place.position : to.needs_from;
+    to.is_taking = asks_.open != 0;
+    to.finished_ask = asks_.finished;
+    to.failure = asks_.failure;
+    to.is_stub = asks_.is_stub;
+}
+
+ReplicaSnapshots::Due ReplicaSnapshots::due() const {
+    if (is_forbidden_ || replica_.hand_over() || !shared_.host.may_snapshot(replica_)) {
+        return Due::kNone;
+    }
+    if (asks_.open != 0 && !asks_.is_begun && shared_.host.index() >= asks_.index) {
+        return Due::kAsked;
+    }
+    const bool has_changed = shared_.host.index() != stored_.index;
+    return is_store_due_ && shared_.has_folder() && !is_doubted_ && has_changed ? Due::kForFolder
+                                                                                : Due::kNone;
+}
+
+void ReplicaSnapshots::on_begun(bool is_asked) {
+    is_store_due_ = false;
+    asks_.is_begun = asks_.is_begun || is_asked;
+}
+
+void ReplicaSnapshots::on_stored(const Place& place) {
+    FULMAR_SIM_ASSERT(place.position >= stored_.position, "snapshots move forward in the log");
+    stored_ = place;
+    if (writer_ != nullptr && shared_.has_folder() && !shared_.uses_members(registration_)) {
+        writer_->on_snapshot(stored_.index, stored_.position);
+    }
+}
+
+std::uint64_t ReplicaSnapshots::on_failed(std::int64_t position, const Error& why) {
+    const bool uses_members = shared_.uses_members(registration_);
+    if (writer_ != nullptr && !uses_members) {
+        writer_->on_failed_snapshot(position, why.message);
+    }
+    const std::uint64_t kept =
+        uses_members && !registration_.kept.empty() ? registration_.kept.front().place.index : 0;
+    return std::max({stored_.index, registration_.first.index, kept});
+}
+
+void ReplicaSnapshots::upload(std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described) {
+    FULMAR_ASSERT(asks_.is_begun && !upload_, "an ask has one upload");
+    upload_.emplace(*shared_.bulk_visitor, std::move(file), described, shared_.replica_name());
+    unconfirmed_ = replica_.source() == 0 ? 0 : replica_.outbox().next();
+    confirm_by_ = shared_.client.now() + kOutputConfirmTimeout;
+}
+
+ReplicaSnapshots::Sent ReplicaSnapshots::poll_upload(Instant now) {
+    const bool has_diverged = replica_.divergence() && !FULMAR_PLANTED(kDivergedKept);
+    // The order takes no output during a hand-over.
+    const bool is_handing_over = replica_.hand_over().has_value();
+    const bool stands_by = stands_by_writer();
+    if (stands_by && !is_handing_over) {
+        confirm_by_ = now + kOutputConfirmTimeout;  // A writer that lags will still send that output.
+    }
+    // The comparison of the snapshot's output may still show that the replica had diverged.
+    if (!has_diverged && (stands_by || !is_handing_over) && replica_.outbox().first() < unconfirmed_ &&
+        now < confirm_by_) {
+        return {};
+    }
+    const int work = has_diverged ? 0 : upload_->poll(now);
+    const auto& result = upload_->result();
+    if (!has_diverged && !result) {
+        return {work};
+    }
+    const Place place = upload_->snapshot().place;
+    const std::string why = has_diverged ? "the replica has diverged"
+                            : *result    ? ""
+                                         : result->error().message;
+    upload_.reset();
+    finish_ask(why, false);
+    if (why.empty()) {
+        return {work, Done{}};
+    }
+    return {work, fail(ErrorCode::kGeneric, "the members do not keep the snapshot of '" + replica_.group() +
+                                                "' at index " + std::to_string(place.index) + ": " + why)};
+}
+
+void ReplicaSnapshots::finish_ask(const std::string& failure, bool is_stub) {
+    asks_ = {.finished = asks_.open, .failure = failure, .is_stub = is_stub};
+    on_news_();
+}
+
+bool ReplicaSnapshots::stands_by_writer() const {
+    const SourceState* source = shared_.host.order().find(replica_.source());
+    return writer_ == nullptr && source != nullptr && !source->writers.empty();
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,50 @@
+/// One replica's part in switches: whether it may run under the leader's rules, and the snapshot that it owes
+/// to a hand-over (lib/decisions/0070). The SnapshotTaker writes the file.
+/// threads: the follower's.
+#pragma once
+
+#include <functional>
+
+#include "sequencer/client/follower_services.h"
+#include "sequencer/client/snapshot_upload.h"
+#include "sequencer/order/attend.h"
+
+namespace fulmar::sequencer {
+
+class ReplicaSwitches {
+  public:
+    /// `on_news` is called when the leader should hear describe() at once.
+    ReplicaSwitches(FollowerServices& shared, const Replica& replica, const Registration& registration,
+        std::function<void()> on_news)
+        : shared_(shared), replica_(replica), registration_(registration), on_news_(std::move(on_news)) {}
+
+    /// Ends the follower if the replica cannot go on under the registration's rules.
+    void check_rules(bool has_feed, const UnseenLog& unseen);
+    void describe(BuildReport& to) const;
+
+    /// No message may be applied while this holds.
+    [[nodiscard]] bool owes_snapshot() const;
+    void on_begun();
+    void upload(std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described, bool stands_by_writer);
+    [[nodiscard]] bool is_uploading() const { return upload_.has_value(); }
+    int poll_upload(Instant now);
+    /// The replica could not take, send or load the snapshot of its open hand-over.
+    void on_failed(const Error& why);
+
+  private:
+    /// Whether the hand-over has ended, or has a snapshot of this replica's version already.
+    [[nodiscard]] bool is_served(const RuleChange& open) const;
+
+    FollowerServices& shared_;
+    const Replica& replica_;
+    const Registration& registration_;
+    const std::function<void()> on_news_;
+    std::int64_t taken_for_ = 0;  ///< the position of the last hand-over for which it has begun a snapshot
+    std::optional<SnapshotUpload> upload_;  ///< of that snapshot
+    Instant upload_at_{};
+    std::int64_t failed_in_ = 0;  ///< the position of the last hand-over in which it has failed
+    std::string failure_;
+    bool has_told_level_ = false;
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,73 @@
+#include "sequencer/client/replica_switches.h"
+
+#include "follower_scene.h"
+
+namespace fulmar::sequencer::test {
+
+TEST_CASE("replica switches: a hand-over gets one snapshot, which is sent until it is of no use") {
+    ReplicaPartsScene scene;
+    CHECK_FALSE(scene.taker.owes_hand_over());
+    RuleChange change = scene.begin_hand_over();
+    CHECK(scene.taker.owes_hand_over());
+    scene.snapshots.request_for_folder();
+    scene.take_due();
+    CHECK_FALSE(scene.taker.owes_hand_over());
+    CHECK(scene.files.stored.empty());
+    CHECK(scene.switches.poll_upload(scene.stage.now()) > 0);
+    SUBCASE("another replica was faster") {
+        scene.registration.kept.push_back({.version = 1, .place = {128, 2, 0}});
+    }
+    SUBCASE("the leader has cancelled it") {
+        change.kind = ChangeKind::kCancelled;
+        scene.registration.rules.apply(change);
+    }
+    scene.take_due();
+    CHECK_FALSE(scene.switches.is_uploading());
+    CHECK(scene.told().build.failed_hand_over == 0);
+}
+
+TEST_CASE("replica switches: a standby with unconfirmed output lets the writer upload first") {
+    ReplicaPartsScene scene;
+    scene.apply(scene.log.batch(1, 1, {{"hello"}}));
+    scene.begin_hand_over();
+    scene.take_due();
+    CHECK(scene.switches.poll_upload(scene.stage.now()) == 0);
+    CHECK(scene.switches.poll_upload(scene.stage.now() + kOutputConfirmTimeout) > 0);
+}
+
+TEST_CASE("replica switches: the leader hears at once why a hand-over has failed") {
+    ReplicaPartsScene scene;
+    scene.application.fails_snapshots = true;
+    const RuleChange begun = scene.begin_hand_over();
+    scene.take_due();
+    CHECK(scene.news == 1);
+    CHECK(scene.told().build.failed_hand_over == begun.position);
+    CHECK(scene.told().build.failure.find("no room") != std::string::npos);
+    CHECK_FALSE(scene.switches.owes_snapshot());
+    CHECK_FALSE(scene.shared.error);
+}
+
+TEST_CASE("replica switches: a running replica restarts for a hand-over to its version") {
+    ReplicaPartsScene scene;
+    scene.registration.rules.apply({ChangeKind::kBegun, 2, 1, 2, 128, 128});
+    scene.switches.check_rules(false, {});
+    CHECK_FALSE(scene.shared.error);
+    scene.switches.check_rules(true, {});
+    CHECK(scene.shared.end_reason == EndReason::kMustRestart);
+}
+
+TEST_CASE("replica switches: below level 3 a replica cannot await one, and an optional one is told once") {
+    for (const bool awaits : {false, true}) {
+        FollowerOptions options;
+        options.is_optional = true;
+        options.awaits_switch = awaits;
+        ReplicaPartsScene scene(options);
+        scene.registration.active.reset();
+        scene.switches.check_rules(false, {});
+        scene.switches.check_rules(false, {});
+        CHECK(scene.shared.end_reason == (awaits ? EndReason::kRefused : EndReason::kNone));
+        CHECK(scene.reports.size() == (awaits ? 0 : 1));
+    }
+}
+
+}  // namespace fulmar::sequencer::test
