@@ -3,6 +3,7 @@ subdir('client_runtime')
 subdir('secret_file')
 subdir('output')
 if cli11_dep.found()
+    subdir('flags')
     subdir('sequencer_runtime')
 endif
 if with_drivers

@@ -7,7 +7,8 @@ pmd_glue_lib = static_library('fulmar_pmd_glue',
     include_directories: [lib_inc, root_inc],
     dependencies: [base_dep, dpdk_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep],
     build_by_default: not is_part)
+# This links DPDK. A target that includes DPDK's headers adds dpdk_dep, whose flags need another precompiled header.
 pmd_glue_dep = declare_dependency(
     link_with: pmd_glue_lib,
     include_directories: [lib_inc, root_inc],
-    dependencies: [base_dep, dpdk_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep])
+    dependencies: [base_dep, hwloc_dep, numa_dep, fmt_dep, threads_dep])

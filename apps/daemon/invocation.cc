@@ -1,6 +1,5 @@
 #include "apps/daemon/invocation.h"
 
-#include <CLI/CLI.hpp>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -11,6 +10,7 @@
 
 #include "config/text.h"
 #include "drivers/driver_runtime/version.h"
+#include "drivers/flags/flags.h"
 #include "drivers/memory_map/user_path.h"
 #include "drivers/output/output.h"
 
@@ -43,7 +43,7 @@ std::string help_of(const SettingRow& row) {
 }
 
 /// One option per row of the table, so that help and parser cannot disagree with it.
-void add_options(CLI::App& app, const config::SettingTable& table, CommandLine& line) {
+void add_options(drivers::Flags& app, const config::SettingTable& table, CommandLine& line) {
     app.add_option("--config", line.toml_file, "Settings from a TOML file")->type_name("FILE.toml");
     app.add_option("-D", line.defines, "One of Aeron's properties: -Daeron.mtu.length=8k")
         ->allow_extra_args(false)
@@ -81,7 +81,7 @@ Result<std::string> read_file(const std::string& written) {
 /// Takes the arguments that CLI11 left over. A word names a properties file; for an unknown option the error
 /// suggests the nearest name.
 Status take_extras(
-    const Program& program, const CLI::App& app, CommandLine& line, config::SettingsLoader& loader) {
+    const Program& program, const drivers::Flags& app, CommandLine& line, config::SettingsLoader& loader) {
     const std::string see_help = ": see " + program.name + " --help";
     for (const std::string& extra : app.remaining()) {
         if (extra.starts_with("--")) {
@@ -132,7 +132,7 @@ Status apply(const CommandLine& line, const char* const* environment, config::Se
 
 Result<Invocation> read_invocation(const Program& program, int argc, const char* const* argv,
     const char* const* environment, config::SettingsLoader& loader) {
-    CLI::App app{program.description, program.name};
+    drivers::Flags app{program.description, program.name};
     CommandLine line;
     add_options(app, loader.table(), line);
     app.set_version_flag("--version", program.name + " " + drivers::version_text());
@@ -140,14 +140,13 @@ Result<Invocation> read_invocation(const Program& program, int argc, const char*
     app.allow_extras();
 
     Invocation invocation;
-    try {
-        app.parse(argc, argv);
-    } catch (const CLI::ParseError& error) {
-        if (error.get_exit_code() == 0) {
-            invocation.exit_code = app.exit(error);
-            return invocation;
-        }
-        return fail(ErrorCode::kGeneric, std::string(error.what()) + ": see " + program.name + " --help");
+    const auto ended = app.try_parse(argc, argv);
+    if (!ended) {
+        return fail(ErrorCode::kGeneric, ended.error().message + ": see " + program.name + " --help");
+    }
+    if (ended->has_value()) {
+        invocation.exit_code = **ended;
+        return invocation;
     }
     FULMAR_TRY_VOID(take_extras(program, app, line, loader));
     FULMAR_TRY_VOID(apply(line, environment, loader));

@@ -3,31 +3,30 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 
+#include "drivers/flags/flags.h"
 #include "fulmar/credentials.h"
 #include "fulmar/time.h"
-
-namespace CLI {
-class App;
-}
 
 namespace fulmar::examples {
 
 class CommandLine {
   public:
     /// purpose: what the program does, for --help.
-    explicit CommandLine(const std::string& purpose);
-    ~CommandLine();
+    explicit CommandLine(const std::string& purpose) : flags_(purpose) {}
 
     /// Of std::string, std::int32_t, std::int64_t, std::uint32_t and std::size_t.
     template <class T>
-    void add(const std::string& name, T& value, const std::string& help);
+    void add(const std::string& name, T& value, const std::string& help) {
+        flags_.add_option(name, value, help)->capture_default_str();
+    }
     /// `value` counts in `unit`s, and the flag also takes a time such as `2s`. T is std::int64_t or
     /// std::uint32_t.
     template <class T>
-    void add_time(const std::string& name, T& value, Duration unit, const std::string& help);
+    void add_time(const std::string& name, T& value, Duration unit, const std::string& help) {
+        flags_.add_time(name, value, help, unit)->capture_default_str();
+    }
     /// Without it the program does not run.
     void require(const std::string& name, std::string& value, const std::string& help);
     /// Adds --credentials-file, which parse() reads into `credentials`.
@@ -37,7 +36,8 @@ class CommandLine {
     void parse(int argc, char** argv);
 
   private:
-    std::unique_ptr<CLI::App> app_;
+    drivers::Flags flags_;
+    std::string credentials_file_;
 };
 
 }  // namespace fulmar::examples

@@ -1,6 +1,6 @@
 # Small programs against any driver; they land beside the tools so that a README can name them.
 example_command_line = static_library('example_command_line', 'command_line.cc', include_directories: root_inc,
-    dependencies: [config_dep, secret_file_dep, cli11_dep], override_options: lightly_optimized)
+    dependencies: [config_dep, secret_file_dep, flags_dep], override_options: lightly_optimized)
 example_deps = [declare_dependency(link_with: example_command_line, include_directories: root_inc), client_runtime_dep]
 foreach name : ['basic_publisher', 'basic_subscriber', 'ping', 'pong']
     executable(name, name + '.cc', dependencies: example_deps)

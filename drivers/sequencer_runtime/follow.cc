@@ -1,5 +1,4 @@
 // The main() of a program that runs one application.
-#include <CLI/CLI.hpp>
 #include <atomic>
 #include <chrono>
 #include <csignal>
@@ -9,8 +8,7 @@
 #include <utility>
 
 #include "drivers/driver_runtime/idle.h"
-#include "drivers/flags/number_flags.h"
-#include "drivers/flags/parse.h"
+#include "drivers/flags/flags.h"
 #include "drivers/output/output.h"
 #include "drivers/secret_file/credentials.h"
 #include "drivers/sequencer_runtime/rehearsal_flags.h"
@@ -66,9 +64,10 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     bool is_standby = false;
     bool is_json = false;
 
-    CLI::App command("Runs '" + std::string(group) +
-                     "' on a sequencer's order. Start several: they compute the same, and the order has each "
-                     "message once.");
+    drivers::Flags command(
+        "Runs '" + std::string(group) +
+        "' on a sequencer's order. Start several: they compute the same, and the order has each "
+        "message once.");
     command.add_option("--members", options.sequencer.members,
         "The sequencer's members: 0=host:port,1=host:port,... (required without --replay)");
     command.add_option(
@@ -76,9 +75,10 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     command.add_option("--channel", options.sequencer.channel,
         "Where members can reach this program (default: aeron:udp?endpoint=ADDRESS:0 with the address that reaches them)");
     std::int64_t timeout_s = 0;
-    drivers::add_time(command, "--connect-timeout", timeout_s,
-        "Seconds to wait for the driver, and then for the cluster, at the start (default: 0, for ever)")
-        ->check(CLI::Range(0, 86'400));
+    command
+        .add_time("--connect-timeout", timeout_s,
+            "Seconds to wait for the driver, and then for the cluster, at the start (default: 0, for ever)")
+        ->in_range(0, 86'400);
     command.add_option(
         "--replica", options.replica, "A unique name for this replica (default: host and process id)");
     command.add_option("--snapshots", options.snapshots,
@@ -90,21 +90,22 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         .add_option("--start", start,
             "Where the application begins if the cluster does not know it yet: at the oldest index that is kept, or now")
         ->capture_default_str()
-        ->check(CLI::IsMember({"oldest", "now"}));
+        ->one_of({"oldest", "now"});
     std::string credentials_file;
     command.add_option("--credentials-file", credentials_file,
         "The login for the members: one line of PRINCIPAL SECRET [RESPONSE TO A CHALLENGE]");
     std::int64_t interval_s = 60;
-    drivers::add_time(command, "--snapshot-interval", interval_s,
-        "Time between two snapshots in the folder, such as 30s or 5m; a number alone counts seconds")
+    command
+        .add_time("--snapshot-interval", interval_s,
+            "Time between two snapshots in the folder, such as 30s or 5m; a number alone counts seconds")
         ->capture_default_str()
-        ->check(drivers::positive());
+        ->positive();
     int halt_status = 1;
     command
         .add_option("--halt-status", halt_status,
             "Exit status after `fulmar sequencer halt` or `retire`. Choose one that your supervisor does not restart, such as 0")
         ->capture_default_str()
-        ->check(CLI::Range(0, 255));
+        ->in_range(0, 255);
     command.add_flag(
         "--standby", is_standby, "Compute the same, and write nothing before `fulmar sequencer promote`");
     command.add_flag("--await-switch", options.awaits_switch,
@@ -119,10 +120,10 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         .add_option("--idle", idle_word,
             "What it does without work: sleep until it is woken, back off, yield, or spin on a core of its own")
         ->capture_default_str()
-        ->check(CLI::IsMember(strategies));
+        ->one_of({"backoff", "spin", "wake", "yield"});
     command.add_flag("--json", is_json, "Print index and state once a second, as JSON lines");
     drivers::RehearsalFlags rehearsal(command);
-    if (const auto status = drivers::parse_flags(command, argc, argv)) {
+    if (const auto status = command.parse(argc, argv)) {
         return *status;
     }
     if (rehearsal.is_replay()) {

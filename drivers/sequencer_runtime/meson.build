@@ -4,7 +4,7 @@ sequencer_runtime_lib = static_library('fulmar_sequencer_runtime',
     'disk_file.cc', 'findings_json.cc', 'follow.cc', 'join.cc', 'rehearsal_flags.cc', 'replay.cc', 'snapshot_folder.cc', 'start.cc',
     'status_lines.cc', 'tool_process.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: [sequencer_runtime_deps, cli11_dep],
+    dependencies: [sequencer_runtime_deps, flags_dep],
     build_by_default: not is_part)
 sequencer_runtime_dep = declare_dependency(link_with: sequencer_runtime_lib, include_directories: [lib_inc, root_inc],
     dependencies: sequencer_runtime_deps)

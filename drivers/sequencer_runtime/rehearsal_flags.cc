@@ -2,46 +2,49 @@
 
 #include <cstdio>
 
-#include "drivers/flags/number_flags.h"
 #include "drivers/output/output.h"
 
 namespace fulmar::drivers {
 
-RehearsalFlags::RehearsalFlags(CLI::App& command) {
-    command.option_defaults()->group(
-        "Rehearsal, which writes nothing and compares this build's outputs with the log's");
-    replay_flag_ = command.add_option("--replay", replay_.dir,
-        "Replay a member's directory or a backup, and print JSON. The exit status is 0 if all is equal, 1 if not, and 2 if "
-        "nothing was compared or the log cannot be read");
-    replay_flag_->type_name("DIR")->excludes("--members", "--standby", "--snapshots", "--from-start");
+RehearsalFlags::RehearsalFlags(Flags& command) {
+    command.group("Rehearsal, which writes nothing and compares this build's outputs with the log's");
+    command
+        .add_option("--replay", replay_.dir,
+            "Replay a member's directory or a backup, and print JSON. The exit status is 0 if all is equal, 1 if not, and 2 if "
+            "nothing was compared or the log cannot be read")
+        ->type_name("DIR")
+        ->excludes({"--members", "--standby", "--snapshots", "--from-start"});
     const auto add_index = [&](const std::string& name, std::uint64_t& index, const std::string& help) {
-        command.add_option(name, index, help)->type_name("INDEX")->check(positive())->needs(replay_flag_);
+        command.add_option(name, index, help)->type_name("INDEX")->positive()->needs("--replay");
     };
     add_index("--from", replay_.from,
         "The first index to compare (default: the oldest at which this build can start)");
     add_index("--to", replay_.to, "The last index to handle (default: the log's end)");
     add_index("--break", replay_.break_at, "Stop the process for a debugger before it handles this index");
-    command
-        .add_option_function<std::uint32_t>(
-            "--as", [this](std::uint32_t version) { replay_.act_as = version; },
-            "Act as this version throughout, whatever the log's switches say")
+    command.add_option("--as", act_as_, "Act as this version throughout, whatever the log's switches say")
         ->type_name("VERSION")
-        ->needs(replay_flag_);
+        ->needs("--replay");
     command
         .add_flag("--canary", is_canary_,
             "Follow the live order, print the differences, and show their number in `fulmar sequencer status`")
-        ->excludes("--replay", "--standby", "--snapshots", "--start");
+        ->excludes({"--replay", "--standby", "--snapshots", "--start"});
     command.add_option("--schema", schema_, "Decode the messages of differences by this SBE schema's XML");
     command.add_option(
         "--tool", replay_.tool, "The `fulmar` that reads the files and the schema (default: that in PATH)");
-    command.callback([this, &command] {
+    command.callback([this, &command]() -> Status {
+        is_replay_ = command.count("--replay") > 0;
+        if (command.count("--as") > 0) {
+            replay_.act_as = act_as_;
+        }
         if (!is_replay() && command.count("--members") == 0) {
-            throw CLI::RequiredError("--members");
+            return fail(ErrorCode::kGeneric, "--members is required");
         }
         // Somebody who has forgotten --canary must not start a replica that writes.
         if (!is_replay() && !is_canary_ && command.count("--schema") + command.count("--tool") > 0) {
-            throw CLI::ValidationError("--schema and --tool are for a rehearsal: add --canary or --replay");
+            return fail(
+                ErrorCode::kGeneric, "--schema and --tool are for a rehearsal: add --canary or --replay");
         }
+        return Done{};
     });
 }
 

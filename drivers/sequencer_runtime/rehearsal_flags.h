@@ -2,11 +2,11 @@
 /// threads: one.
 #pragma once
 
-#include <CLI/CLI.hpp>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "drivers/flags/flags.h"
 #include "drivers/sequencer_runtime/findings_json.h"
 
 namespace fulmar::drivers {
@@ -14,11 +14,11 @@ namespace fulmar::drivers {
 class RehearsalFlags {
   public:
     /// `command` has a replica's flags already. It is parsed while this object lives.
-    explicit RehearsalFlags(CLI::App& command);
+    explicit RehearsalFlags(Flags& command);
     RehearsalFlags(const RehearsalFlags&) = delete;
     RehearsalFlags& operator=(const RehearsalFlags&) = delete;
 
-    [[nodiscard]] bool is_replay() const { return replay_flag_->count() > 0; }
+    [[nodiscard]] bool is_replay() const { return is_replay_; }
     [[nodiscard]] bool is_canary() const { return is_canary_; }
     [[nodiscard]] Decoding decoding() const { return {replay_.tool, schema_}; }
     /// Replays, prints the outcome, and returns the exit status.
@@ -29,7 +29,8 @@ class RehearsalFlags {
     ReplayOptions replay_;
     std::string schema_;
     bool is_canary_ = false;
-    CLI::Option* replay_flag_ = nullptr;
+    bool is_replay_ = false;
+    std::uint32_t act_as_ = 0;
 };
 
 }  // namespace fulmar::drivers

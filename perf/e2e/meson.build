@@ -5,7 +5,7 @@ raw_engine_lib = static_library('raw_engine',
 raw_engine_dep = declare_dependency(link_with: raw_engine_lib, dependencies: [pmd_glue_dep])
 raw_probe = executable('raw_probe', 'raw_probe.cc',
     include_directories: [lib_inc, root_inc],
-    dependencies: [raw_engine_dep, config_dep, cli11_dep, fmt_dep])
+    dependencies: [raw_engine_dep, config_dep, flags_dep, fmt_dep])
 
 xxhash_dep = dependency('libxxhash')
 perf_version = vcs_tag(input: 'version.cc.in', output: 'perf_version.cc',
@@ -13,21 +13,20 @@ perf_version = vcs_tag(input: 'version.cc.in', output: 'perf_version.cc',
 perf_version_lib = static_library('perf_version', perf_version,
     cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
     include_directories: [lib_inc, root_inc])
-perf_core_lib = static_library('perf_core', 'body.cc', 'channels.cc', 'hdr_log.cc',
-    include_directories: [lib_inc, root_inc],
-    dependencies: [base_dep, fmt_dep, xxhash_dep, zlib_dep])
-perf_core_dep = declare_dependency(link_with: perf_core_lib, include_directories: [lib_inc, root_inc],
-    dependencies: [base_dep, zlib_dep])
-perf_scale_lib = static_library('perf_scale',
-    'scale.cc', 'scale_archive.cc', 'scale_cluster.cc', 'scale_driver.cc', 'scale_subject.cc',
-    include_directories: [lib_inc, root_inc],
-    dependencies: [archive_runtime_dep, archive_client_dep, cluster_client_dep, node_runtime_dep, driver_runtime_dep, client_runtime_dep, fmt_dep, json_dep])
-fulmar_perf_exe = executable('fulmar-perf',
-    'archive.cc', 'cluster.cc', 'crowd.cc', 'echo.cc', 'inside_members.cc', 'ipc.cc', 'main.cc', 'node.cc', 'plain_writer.cc', 'port_counters.cc', 'raw.cc', 'report.cc', 'round_trips.cc', 'sequencer.cc', 'sequencer_flood.cc', 'sequencer_replay.cc', 'stream.cc', 'stream_reader.cc',
+perf_core_deps = [bare_driver_dep, flags_dep, fmt_dep, json_dep]
+perf_core_lib = static_library('perf_core',
+    'arguments.cc', 'body.cc', 'channels.cc', 'echo.cc', 'hdr_log.cc', 'node.cc', 'port_counters.cc', 'report.cc', 'stream.cc',
     cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
-    include_directories: [lib_inc, root_inc],
-    dependencies: [perf_core_dep, raw_engine_dep, archive_runtime_dep, archive_client_dep, cluster_client_dep, sequencer_runtime_dep, node_runtime_dep, driver_runtime_dep, client_runtime_dep, cli11_dep, fmt_dep, json_dep],
-    link_with: [perf_scale_lib, perf_version_lib],
+    link_with: perf_version_lib,
+    dependencies: [perf_core_deps, xxhash_dep, zlib_dep])
+perf_core_dep = declare_dependency(link_with: perf_core_lib, dependencies: perf_core_deps)
+executable('link_probe', 'link_probe.cc', dependencies: perf_core_dep)
+fulmar_perf_exe = executable('fulmar-perf',
+    'archive.cc', 'cluster.cc', 'crowd.cc', 'inside_members.cc', 'ipc.cc', 'plain_writer.cc', 'raw.cc', 'round_trips.cc',
+    'scale.cc', 'scale_archive.cc', 'scale_cluster.cc', 'scale_driver.cc', 'scale_subject.cc',
+    'sequencer.cc', 'sequencer_flood.cc', 'sequencer_replay.cc', 'stream_reader.cc', 'main.cc',
+    cpp_args: ['-DFULMAR_DPDK_VERSION="' + dpdk_dep.version() + '"'],
+    dependencies: [perf_core_dep, raw_engine_dep, archive_runtime_dep, sequencer_runtime_dep, node_runtime_dep],
     install: true)
 # It fails when a message is lost or refused, or when a gateway's messages wait behind another one's flood.
 test('system sequencer flood', fulmar_perf_exe,

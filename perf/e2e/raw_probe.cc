@@ -1,5 +1,4 @@
 // Measures the raw floor of one device by hand: two of these, one per end.
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <atomic>
 #include <csignal>
@@ -8,8 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "drivers/flags/number_flags.h"
-#include "drivers/flags/parse.h"
+#include "drivers/flags/flags.h"
 #include "perf/e2e/raw_engine.h"
 #include "pmd_glue/eal.h"
 
@@ -60,22 +58,20 @@ int main(int argc, char** argv) {
     double seconds = 0;
     bool verbose = false;
     bool zero_copy = false;
-    CLI::App app{"Raw floor of one device: frames, no protocol"};
-    app.add_option("--role", role, "ping, pong, pub or sub")
-        ->check(CLI::IsMember({"ping", "pong", "pub", "sub"}));
+    fulmar::drivers::Flags app{"Raw floor of one device: frames, no protocol"};
+    app.add_option("--role", role, "ping, pong, pub or sub")->one_of({"ping", "pong", "pub", "sub"});
     app.add_option("--port", port, "device, as memif:server:/path or af_packet:veth0")->required();
-    fulmar::drivers::add_size(
-        app, "--size", options.frame_bytes, "frame length in bytes, Ethernet header included");
+    app.add_size("--size", options.frame_bytes, "frame length in bytes, Ethernet header included");
     app.add_option("--count", options.messages, "messages to measure, 0: until --duration");
     app.add_option("--warmup", options.warmup, "round trips before the measured ones");
-    fulmar::drivers::add_time(app, "--duration", seconds, "seconds, 0: no limit");
+    app.add_time("--duration", seconds, "seconds, 0: no limit");
     app.add_option("--burst", options.burst, "frames handed over at once (pub)");
     app.add_option("--ring", device_options.rx_ring, "ring length, 0: default");
     app.add_flag("--copy", options.copy, "copy from and to a 48 MiB ring (pub, sub)");
-    app.add_option("--hugepages", huge, "auto, on or off")->check(CLI::IsMember({"auto", "on", "off"}));
+    app.add_option("--hugepages", huge, "auto, on or off")->one_of({"auto", "on", "off"});
     app.add_flag("--zero-copy", zero_copy, "memif client on hugepages: share buffers with the peer");
     app.add_flag("--verbose", verbose, "device library log to stderr");
-    if (const auto status = fulmar::drivers::parse_flags(app, argc, argv)) {
+    if (const auto status = app.parse(argc, argv)) {
         return *status;
     }
 

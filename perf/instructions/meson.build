@@ -21,6 +21,6 @@ if get_option('b_sanitize') == 'none'
 endif
 # An echo over memif through the public interface, against fixed limits.
 if cxx.has_header('valgrind/callgrind.h') and get_option('b_sanitize') == 'none'
-    echo_calls_exe = executable('echo_calls', 'echo_calls.cc', dependencies: [driver_runtime_dep])
+    echo_calls_exe = executable('echo_calls', 'echo_calls.cc', dependencies: [driver_runtime_dep, dpdk_dep])
     test('instructions echo', find_program('python3'), args: [files('echo.py'), echo_calls_exe], suite: 'perf', timeout: 300)
 endif

@@ -4,7 +4,7 @@ subdir('include')
 pkgconfig = import('pkgconfig')
 
 fulmar_lib = static_library('fulmar',
-    link_whole: [archive_client_lib, cluster_client_lib, client_runtime_lib, client_lib, config_lib, sbe_lib, term_lib, ring_lib, layout_lib,
+    link_whole: [archive_client_lib, cluster_client_lib, session_connect_lib, client_runtime_lib, client_lib, config_lib, sbe_lib, term_lib, ring_lib, layout_lib,
         observe_lib, port_lib, memory_map_lib, wire_lib, base_lib],
     install: not is_part)
 fulmar_part = declare_dependency(link_with: fulmar_lib, sources: public_headers, include_directories: public_inc,
@@ -17,7 +17,7 @@ pkgconfig.generate(fulmar_lib,
 
 if cli11_dep.found()
     fulmar_sequencer_lib = static_library('fulmar_sequencer',
-        link_whole: [sequencer_runtime_lib, output_lib, secret_file_lib, sequencer_client_lib, sequencer_bench_lib,
+        link_whole: [sequencer_runtime_lib, flags_lib, output_lib, secret_file_lib, sequencer_client_lib, sequencer_bench_lib,
             sequencer_application_lib, sequencer_order_lib],
         build_by_default: not is_part, install: not is_part)
     meson.override_dependency('fulmar-sequencer', declare_dependency(link_with: fulmar_sequencer_lib, dependencies: fulmar_part))

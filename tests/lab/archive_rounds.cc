@@ -2,7 +2,6 @@
 // is there, equal, and can be gone on with. With --power-cut what was not synced is gone as well.
 #include "tests/lab/archive_rounds.h"
 
-#include <CLI/CLI.hpp>
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
@@ -10,7 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
-#include "drivers/flags/parse.h"
+#include "drivers/flags/flags.h"
 
 namespace fulmar::lab {
 
@@ -141,7 +140,7 @@ namespace {
 
 int main_of(int argc, char** argv) {
     Options options;
-    CLI::App app{
+    fulmar::drivers::Flags app{
         "Kills an archive while it records four streams, starts it again, and compares what is there."};
     app.add_option("--archive", options.archive_program, "The program fulmar-archive")->required();
     app.add_option("--rounds", options.rounds, "Kills")->capture_default_str();
@@ -150,7 +149,7 @@ int main_of(int argc, char** argv) {
     app.add_option("--out", options.out, "Keep files here instead of deleting them");
     app.add_flag("--power-cut", options.power_cut, "What was not synced is lost with each kill");
     app.add_flag("--json", options.json, "One line for machines");
-    if (const auto status = fulmar::drivers::parse_flags(app, argc, argv)) {
+    if (const auto status = app.parse(argc, argv)) {
         return *status;
     }
     const Tally tally = Rounds(options).run();

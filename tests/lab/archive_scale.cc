@@ -3,7 +3,6 @@
 //
 // Segments are sparse: of a frame only its header is on disk, the payload is a hole. Everything reads, checks
 // and sends them as it would any other.
-#include <CLI/CLI.hpp>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -26,7 +25,7 @@
 #include "archive/sidecar.h"
 #include "archive/start_up.h"
 #include "base/bytes.h"
-#include "drivers/flags/parse.h"
+#include "drivers/flags/flags.h"
 #include "drivers/storage_file/file_storage.h"
 #include "fulmar/archive_client.h"
 #include "fulmar/driver.h"
@@ -357,14 +356,15 @@ class Scale {
 
 int main_of(int argc, char** argv) {
     Options options;
-    CLI::App app{"Opens a catalog of many recordings, and replays one that is larger than memory."};
+    fulmar::drivers::Flags app{
+        "Opens a catalog of many recordings, and replays one that is larger than memory."};
     app.add_option("--archive", options.archive_program, "The program fulmar-archive")->required();
     app.add_option("--recordings", options.recordings, "In the catalog")->capture_default_str();
     app.add_option("--open-ms-max", options.open_ms_max, "What the catalog may take")->capture_default_str();
     app.add_option("--gib", options.gib, "Of the recording that is replayed")->capture_default_str();
     app.add_option("--out", options.out, "Where, and keep the files");
     app.add_flag("--json", options.json, "One line for machines");
-    if (const auto status = fulmar::drivers::parse_flags(app, argc, argv)) {
+    if (const auto status = app.parse(argc, argv)) {
         return *status;
     }
     Scale scale(options);

@@ -1,6 +1,5 @@
 // The floor under programs that sleep: a message goes round a ring of processes, each of which blocks on a
 // UDP socket on loopback. Some of them may write and sync a block first. It prints the round trips as JSON.
-#include <CLI/CLI.hpp>
 #include <arpa/inet.h>
 #include <array>
 #include <cerrno>
@@ -18,6 +17,7 @@
 #include <vector>
 
 #include "base/histogram.h"
+#include "drivers/flags/flags.h"
 
 namespace {
 
@@ -187,16 +187,25 @@ void measure_sync(const Options& options, fulmar::base::Histogram& times) {
 int main(int argc, char** argv) {
     Options options;
     bool only_syncs = false;
-    CLI::App command("Measures a ring of processes that block on UDP sockets, and prints JSON.");
-    command.option_defaults()->always_capture_default();
-    command.add_option("--hops", options.hops, "Processes in the ring")->check(CLI::Range(2, 64));
+    fulmar::drivers::Flags command(
+        "Measures a ring of processes that block on UDP sockets, and prints JSON.");
+    command.add_option("--hops", options.hops, "Processes in the ring")
+        ->in_range(2, 64)
+        ->capture_default_str();
     command.add_option("--syncs", options.syncs, "Relays that write and sync 4 KiB")
-        ->check(CLI::Range(0, 63));
-    command.add_option("--rate", options.rate, "Messages a second")->check(CLI::Range(1, 1'000'000));
-    command.add_option("--count", options.count, "How many messages")->check(CLI::Range(1, 100'000'000));
-    command.add_option("--dir", options.dir, "Where the synced files are");
+        ->in_range(0, 63)
+        ->capture_default_str();
+    command.add_option("--rate", options.rate, "Messages a second")
+        ->in_range(1, 1'000'000)
+        ->capture_default_str();
+    command.add_option("--count", options.count, "How many messages")
+        ->in_range(1, 100'000'000)
+        ->capture_default_str();
+    command.add_option("--dir", options.dir, "Where the synced files are")->capture_default_str();
     command.add_flag("--only-sync", only_syncs, "Measure --count writes and syncs, without a ring");
-    CLI11_PARSE(command, argc, argv);
+    if (const auto status = command.parse(argc, argv)) {
+        return *status;
+    }
     if (options.syncs >= options.hops) {
         std::fprintf(stderr, "bare_chain: only relays sync, so --syncs must be less than --hops\n");
         return 2;

@@ -1,6 +1,5 @@
 // Clients of a cluster's key-value service under load, for labs: they ask at random, through changes of
 // leader, and leave a history that others can judge (tests/history).
-#include <CLI/CLI.hpp>
 #include <csignal>
 #include <fmt/format.h>
 #include <memory>
@@ -8,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "drivers/flags/parse.h"
+#include "drivers/flags/flags.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "fulmar/driver.h"
@@ -202,7 +201,7 @@ int Load::run() {
 
 int main_of(int argc, char** argv) {
     Options options;
-    CLI::App app{
+    fulmar::drivers::Flags app{
         "Clients of a cluster's key-value service, and a history of what they were told.", "cluster_load"};
     app.add_option("--port", options.port, "port of the driver inside")->capture_default_str();
     app.add_option("--ingress", options.ingress, "0=host:port,1=host:port,...")->required();
@@ -220,7 +219,7 @@ int main_of(int argc, char** argv) {
     app.add_flag("--json", options.json, "progress as JSON, each client by itself");
     app.add_flag(
         "!--no-judge", options.judges, "keep no history, and judge none: for long runs at full rate");
-    if (const auto status = fulmar::drivers::parse_flags(app, argc, argv)) {
+    if (const auto status = app.parse(argc, argv)) {
         return *status;
     }
     std::signal(SIGTERM, [](int) { is_ended = 1; });

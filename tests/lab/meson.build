@@ -1,20 +1,20 @@
 # Programs of scripts/lab: long runs on real processes, files and networks.
 archive_rounds_exe = executable('archive_rounds', 'archive_rounds.cc', 'archive_rounds_publish.cc', 'archive_rounds_verify.cc', 'child.cc',
     include_directories: root_inc,
-    dependencies: [archive_client_dep, client_runtime_dep, driver_runtime_dep, cli11_dep, fmt_dep, json_dep],
+    dependencies: [archive_client_dep, client_runtime_dep, driver_runtime_dep, flags_dep, fmt_dep, json_dep],
     override_options: lightly_optimized)
 archive_scale_exe = executable('archive_scale', 'archive_scale.cc', 'child.cc',
     include_directories: root_inc,
-    dependencies: [archive_server_dep, archive_client_dep, storage_file_dep, client_runtime_dep, driver_runtime_dep, cli11_dep, fmt_dep, json_dep],
+    dependencies: [archive_server_dep, archive_client_dep, storage_file_dep, client_runtime_dep, driver_runtime_dep, flags_dep, fmt_dep, json_dep],
     override_options: lightly_optimized)
 test('system archive_scale', archive_scale_exe,
     args: ['--archive', fulmar_archive_exe, '--gib', '1', '--open-ms-max', '10000', '--json'],
     suite: 'system', timeout: 300, is_parallel: false)
 cluster_load_exe = executable('cluster_load', 'cluster_load.cc', 'kv_client.cc', 'ledger.cc',
     include_directories: root_inc,
-    dependencies: [history_dep, cluster_client_dep, client_runtime_dep, driver_runtime_dep, memory_map_dep, cli11_dep, fmt_dep, json_dep],
+    dependencies: [history_dep, cluster_client_dep, client_runtime_dep, driver_runtime_dep, memory_map_dep, flags_dep, fmt_dep, json_dep],
     override_options: lightly_optimized)
-bare_chain_exe = executable('bare_chain', 'bare_chain.cc', dependencies: [base_dep, cli11_dep, json_dep], override_options: lightly_optimized)
+bare_chain_exe = executable('bare_chain', 'bare_chain.cc', dependencies: [base_dep, flags_dep, json_dep], override_options: lightly_optimized)
 restore_peer = executable('restore_peer', 'restore_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 state_peer = executable('state_peer', 'state_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 place_peer = executable('place_peer', 'place_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, sequencer_client_dep],

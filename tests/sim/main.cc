@@ -1,5 +1,4 @@
 // simulate: whole systems on virtual time, network and memory, seed by seed.
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -9,7 +8,7 @@
 #include <unistd.h>
 #include <vector>
 
-#include "drivers/flags/number_flags.h"
+#include "drivers/flags/flags.h"
 #include "tests/sim/plants.h"
 #include "tests/sim/runner.h"
 
@@ -200,7 +199,7 @@ int check_plants(const Arguments& arguments) {
 
 int main(int argc, char** argv) {
     Arguments arguments;
-    CLI::App app{
+    fulmar::drivers::Flags app{
         "Runs whole systems on virtual time, network and memory, and checks what must always hold.\n"
         "Exit status: 0 all seeds passed, 1 one failed or something was never seen, 2 usage."};
     std::vector<std::string> names;
@@ -210,9 +209,7 @@ int main(int argc, char** argv) {
         about += "\n  " + names.back() + ": " + std::string(profile.about);
     }
     app.footer(about);
-    app.add_option("--profile", arguments.profile, "What is simulated")
-        ->check(CLI::IsMember(names))
-        ->capture_default_str();
+    app.add_option("--profile", arguments.profile, "What is simulated")->one_of(names)->capture_default_str();
     app.add_option("--seed", arguments.seed, "First seed, decimal or 0x...")->capture_default_str();
     app.add_option("--count", arguments.count, "How many seeds, one after the other")->capture_default_str();
     app.add_option("--plant", arguments.plant, "Put a known bug in; stops at the first seed that finds it");
@@ -223,12 +220,8 @@ int main(int argc, char** argv) {
             std::to_string(kPlantSeeds) + " seeds");
     app.add_flag("--json", arguments.json, "One line per seed, too");
     app.add_flag("--verbose", arguments.verbose, "With one seed: print what happens to stderr");
-    fulmar::drivers::read_counts_alike(app);
-    try {
-        app.parse(argc, argv);
-    } catch (const CLI::ParseError& error) {
-        const int code = app.exit(error);
-        return code == 0 ? kPassed : kUsage;
+    if (const auto status = app.parse(argc, argv)) {
+        return *status;
     }
     if (arguments.list_plants) {
         return list_plants(arguments);

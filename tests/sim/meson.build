@@ -39,7 +39,7 @@ simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
     link_with: [sim_history, sim_profiles],
-    dependencies: [sim_world_dep, cluster_services_dep, cli11_dep, json_dep],
+    dependencies: [sim_world_dep, cluster_services_dep, flags_dep, json_dep],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
     args: [files('planted_objects.py'), '--simulator', simulate, '--sources', planted_sources,
