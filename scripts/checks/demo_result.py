@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Puts the demo's result files together, judges them, and prints them for people or programs.
 
-usage: demo_result.py WORK_DIRECTORY JSON(0|1) MESSAGES
+usage: demo_result.py WORK_DIRECTORY JSON(0|1) MESSAGES [link|cluster|exchange]
+With an act, it prints that act's result for people. Without one, it prints the verdict on all.
 """
 import json
 import math
@@ -28,11 +29,8 @@ def plot(rtt: dict) -> None:
         print(f"  {name:>7} {text_of(rtt[key]):>10}  {'#' * max(1, round(share * 50))}")
 
 
-def main() -> int:
-    work, as_json, messages = pathlib.Path(sys.argv[1]), sys.argv[2] == '1', int(sys.argv[3])
+def judge_link(work: pathlib.Path, messages: int) -> tuple[dict, list[str]]:
     pub, sub, ping = (load(work / f'{name}.json') for name in ('pub', 'sub', 'ping'))
-    failover = load(work / 'failover.json')
-    exchange = load(work / 'exchange.json')
     devices = dict(line.split() for line in (work / 'devices').read_text().splitlines())
 
     result = {'test': 'demo', 'pass': False}
@@ -71,38 +69,53 @@ def main() -> int:
         reasons.append(f'ports carried {carried} and received {received} packets, {needed:.0f} were needed')
     if not result['rtt_ns']:
         reasons.append('no round trips measured')
-    result['failover_ms'] = (failover.get('failover_ms') or {}).get('max')
-    if not failover.get('pass'):
-        reasons.append(f"the cluster: {failover.get('why', 'no result')}")
-    result['exchange'] = {key: exchange.get(key) for key in ('orders', 'lost', 'duplicated', 'diverged', 'failover_ms')}
-    if not exchange.get('pass'):
-        reasons.append(f"the exchange: {exchange.get('why', 'no result')}")
     result['needed_packets'] = round(needed)
+    return result, reasons
+
+
+def print_link(result: dict) -> None:
+    print(f"{result['messages']} messages checked, {result['rate_msgs_per_s'] / 1e6:.3f} M/s: "
+          f"lost {result['lost']}, duplicated {result['duplicated']}, out of order {result['out_of_order']}, "
+          f"corrupted {result['corrupted']}")
+    print(f"faults hit {result['faults']['pub_to_sub']} packets to the subscriber and {result['faults']['sub_to_pub']} "
+          f"back; NAKs {result['naks']}, retransmits {result['retransmits']}")
+    for name, port in zip(('publisher', 'subscriber'), result['ports'].values()):
+        kernel = f" (the kernel counted {port['device_tx']} and {port['device_rx']})" if 'device_tx' in port else ''
+        print(f"  the {name}'s port sent {port['pmd_tx']} packets and received {port['pmd_rx']}{kernel}")
+    if result['rtt_ns']:
+        print('round trip, 32 B, over the same faults:')
+        plot(result['rtt_ns'])
+
+
+def main() -> int:
+    work, as_json, messages = pathlib.Path(sys.argv[1]), sys.argv[2] == '1', int(sys.argv[3])
+    act = sys.argv[4] if len(sys.argv) > 4 else None
+    failover, exchange = load(work / 'failover.json'), load(work / 'exchange.json')
+    result, link_failures = judge_link(work, messages)
+    failures = {'link': link_failures}
+    for name, outcome in (('cluster', failover), ('exchange', exchange)):
+        failures[name] = [] if outcome.get('pass') else [f"the {name}: {outcome.get('why', 'no result')}"]
+    reasons = failures[act] if act else sum(failures.values(), [])
+    result['failover_ms'] = (failover.get('failover_ms') or {}).get('max')
+    result['exchange'] = {key: exchange.get(key) for key in ('orders', 'lost', 'duplicated', 'diverged', 'failover_ms')}
     result['pass'] = not reasons
     if reasons:
         result['reasons'] = reasons
 
-    if as_json:
-        print(json.dumps(result))
-    else:
-        print(f"{result['messages']} messages checked, {result['rate_msgs_per_s'] / 1e6:.3f} M/s: "
-              f"lost {result['lost']}, duplicated {result['duplicated']}, out of order {result['out_of_order']}, "
-              f"corrupted {result['corrupted']}")
-        print(f"faults drawn {result['faults']}, NAKs {result['naks']}, retransmits {result['retransmits']}")
-        for name, port in ports.items():
-            print(f"  {name}: {port}")
-        if result['rtt_ns']:
-            print('round trip, 32 B, over the same faults:')
-            plot(result['rtt_ns'])
-        if failover.get('pass'):
+    if not as_json:
+        if act == 'link':
+            print_link(result)
+        if act == 'cluster' and not reasons:
             print(f"a cluster's leader killed under load: its clients were served again after {result['failover_ms']} ms at "
                   f"most, nothing of {failover['operations']} operations lost or done twice")
-        if exchange.get('pass'):
+        if act == 'exchange' and not reasons:
             print(f"an exchange that lost an engine, a gateway and its leader: each of {exchange['orders']} orders answered, "
                   f"none twice; without a leader it was silent for {exchange['failover_ms']['max']} ms at most")
         for reason in reasons:
             print(f'failed: {reason}')
-        print('PASS' if result['pass'] else 'FAIL')
+        print('' if act else 'FAIL' if reasons else 'PASS')
+    elif not act:
+        print(json.dumps(result))
     return 0 if result['pass'] else 1
 
 
