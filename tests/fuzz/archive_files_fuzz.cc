@@ -6,6 +6,7 @@
 #include "archive/segment.h"
 #include "fuzz.h"
 
+namespace archive_files_fuzz {
 namespace {
 
 using namespace fulmar::archive;
@@ -30,7 +31,7 @@ void check_walk(const Recording& recording, std::span<const std::byte> bytes) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(archive_files)(const std::uint8_t* data, std::size_t size) {
     const auto bytes = fulmar::fuzz::copy_of(data, size);
     auto catalog = Catalog::open(bytes);
     if (!catalog) {
@@ -56,3 +57,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     FUZZ_CHECK(again->size() == catalog->size());
     return 0;
 }
+
+}  // namespace archive_files_fuzz

@@ -13,6 +13,7 @@
 #include "fuzz.h"
 #include "sequencer/leader/order_layer.h"
 
+namespace cluster_snapshot_fuzz {
 namespace {
 
 using namespace fulmar;
@@ -94,7 +95,7 @@ void mend_end(Records& records) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(cluster_snapshot)(const std::uint8_t* data, std::size_t size) {
     Records records = records_of({reinterpret_cast<const std::byte*>(data), size});
     mend_end(records);
     Member member;
@@ -108,3 +109,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     FUZZ_CHECK(again.save() == own);
     return 0;
 }
+
+}  // namespace cluster_snapshot_fuzz

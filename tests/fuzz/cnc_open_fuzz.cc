@@ -2,7 +2,7 @@
 #include "fuzz.h"
 #include "layout/cnc.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(cnc_open)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::layout;
     auto copy = fulmar::fuzz::copy_of(data, size);
     const auto file = CncFile::open(copy);

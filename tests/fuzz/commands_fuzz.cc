@@ -5,6 +5,7 @@
 #include "layout/commands.h"
 #include "layout/events.h"
 
+namespace commands_fuzz {
 namespace {
 
 using namespace fulmar::layout;
@@ -68,7 +69,7 @@ void check_event(EventType type, std::span<const std::byte> record) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(commands)(const std::uint8_t* data, std::size_t size) {
     constexpr std::size_t kTypeLength = sizeof(std::int32_t);
     if (size < kTypeLength) {
         return 0;
@@ -80,3 +81,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     check_event(static_cast<EventType>(type), record);
     return 0;
 }
+
+}  // namespace commands_fuzz

@@ -8,6 +8,7 @@
 #include "cluster/consensus_messages.h"
 #include "fuzz.h"
 
+namespace consensus_messages_fuzz {
 namespace {
 
 using namespace fulmar;
@@ -37,7 +38,7 @@ void check(const cluster::Direction& way, std::span<const std::byte> bytes) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(consensus_messages)(const std::uint8_t* data, std::size_t size) {
     // As long as it is, so that one byte too many is seen.
     const auto exact = std::make_unique<std::byte[]>(size);
     std::copy_n(reinterpret_cast<const std::byte*>(data), size, exact.get());
@@ -46,3 +47,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     check(claimed(bytes), bytes);
     return 0;
 }
+
+}  // namespace consensus_messages_fuzz

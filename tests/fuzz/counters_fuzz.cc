@@ -2,7 +2,7 @@
 #include "fuzz.h"
 #include "observe/counters.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(counters)(const std::uint8_t* data, std::size_t size) {
     const std::size_t metadata_length = size / 5 * 4;
     const auto metadata = fulmar::fuzz::copy_of(data, metadata_length);
     const auto values = fulmar::fuzz::copy_of(data + metadata_length, size - metadata_length);

@@ -2,7 +2,7 @@
 #include "fuzz.h"
 #include "layout/error_log.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(error_log)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::layout;
     const auto log = fulmar::fuzz::copy_of(data, size);
     ErrorLogCursor cursor(log);

@@ -5,6 +5,7 @@
 #include "fuzz.h"
 #include "net/fault_spec.h"
 
+namespace fault_spec_fuzz {
 namespace {
 
 bool is_probability(double value) {
@@ -13,7 +14,7 @@ bool is_probability(double value) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(fault_spec)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::net;
     const auto copy = fulmar::fuzz::copy_of(data, size);
     const std::string_view text(reinterpret_cast<const char*>(copy.data()), copy.size());
@@ -37,3 +38,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     FUZZ_CHECK(*again == *spec);
     return 0;
 }
+
+}  // namespace fault_spec_fuzz

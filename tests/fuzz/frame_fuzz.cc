@@ -5,6 +5,7 @@
 #include "fuzz.h"
 #include "wire/frame.h"
 
+namespace frame_fuzz {
 namespace {
 
 using namespace fulmar::wire;
@@ -23,7 +24,7 @@ void expect_same(std::span<const std::byte> datagram, const Value& value,
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(frame)(const std::uint8_t* data, std::size_t size) {
     const auto copy = fulmar::fuzz::copy_of(data, size);
     const std::span<const std::byte> datagram(copy);
     if (check_datagram(datagram) != FrameFault::kNone) {
@@ -62,3 +63,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     return 0;
 }
+
+}  // namespace frame_fuzz

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -40,6 +41,18 @@ inline void touch(std::string_view text) {
     touch(std::as_bytes(std::span(text)));
 }
 
+using Target = int(const std::uint8_t* data, std::size_t size);
+/// The targets of the program that replays the corpora, by name.
+inline std::map<std::string_view, Target*> targets;
+
 }  // namespace fulmar::fuzz
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
+/// Begins the definition of a Target. A libFuzzer program has one, and the replaying program has all.
+#ifdef FULMAR_LIBFUZZER
+#define FUZZ_TARGET(name) extern "C" int LLVMFuzzerTestOneInput
+#else
+#define FUZZ_TARGET(name)                                                               \
+    static fulmar::fuzz::Target fuzz_##name;                                            \
+    static const auto name##_entry = fulmar::fuzz::targets.emplace(#name, fuzz_##name); \
+    static int fuzz_##name
+#endif

@@ -10,6 +10,7 @@
 #include "fuzz.h"
 #include "net/ip_stack.h"
 
+namespace ip_stack_fuzz {
 namespace {
 
 using namespace fulmar;
@@ -169,7 +170,7 @@ class Run {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(ip_stack)(const std::uint8_t* data, std::size_t size) {
     const auto copy = fuzz::copy_of(data, size);
     std::span<const std::byte> left(copy);
     if (left.empty()) {
@@ -193,3 +194,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     run.take_output();
     return 0;
 }
+
+}  // namespace ip_stack_fuzz

@@ -5,7 +5,7 @@
 #include "fuzz.h"
 #include "layout/log_buffer.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(log_open)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::layout;
     constexpr std::int32_t kTermLength = 64 * 1024;
     constexpr auto kPage = static_cast<std::size_t>(kLogMetadataLength);

@@ -2,7 +2,7 @@
 #include "fuzz.h"
 #include "layout/loss_report.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(loss_report)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::layout;
     const auto report = fulmar::fuzz::copy_of(data, size);
     LossReportCursor cursor(report);

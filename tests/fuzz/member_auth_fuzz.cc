@@ -10,6 +10,7 @@
 #include "cluster/member_auth.h"
 #include "fuzz.h"
 
+namespace member_auth_fuzz {
 namespace {
 
 using namespace fulmar;
@@ -99,7 +100,7 @@ class Pair {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(member_auth)(const std::uint8_t* data, std::size_t size) {
     const auto bytes = fuzz::copy_of(data, size);
     Pair pair;
     pair.hear(0, bytes, false);
@@ -110,3 +111,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     pair.hear(1, bytes, false);
     return 0;
 }
+
+}  // namespace member_auth_fuzz

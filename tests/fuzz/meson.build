@@ -1,6 +1,6 @@
-# One line a target: <name>_fuzz.cc holds LLVMFuzzerTestOneInput, corpus/<name>/ its kept inputs, and the value is
-# what it links. Each is always built as a replay of its corpus, which is a test; with clang and -Dfuzz=true
-# also as a libFuzzer program:
+# One line a target: <name>_fuzz.cc holds FUZZ_TARGET(<name>), corpus/<name>/ its kept inputs, and the value is
+# what it links. One program replays each corpus, which is a test. With clang and -Dfuzz=true each target
+# is also a libFuzzer program:
 #   CXX=clang++ meson setup build-fuzz -Dfuzz=true
 #   build-fuzz/tests/fuzz/frame_fuzz -max_total_time=60 tests/fuzz/corpus/frame
 fuzz_targets = {
@@ -31,15 +31,20 @@ if get_option('fuzz') and cxx.get_id() != 'clang'
     error('-Dfuzz=true needs clang: libFuzzer comes with it. Set CXX=clang++ for this build directory.')
 endif
 
-replay_lib = static_library('fuzz_replay', 'replay_main.cc')
+replay_sources = ['replay_main.cc']
+replay_deps = [quick_link_dep]
 foreach name, deps : fuzz_targets
-    source = name + '_fuzz.cc'
-    replay = executable(name + '_replay', source, include_directories: root_inc, link_with: replay_lib,
-        dependencies: [deps, quick_link_dep], override_options: 'optimization=0')
+    replay_sources += name + '_fuzz.cc'
+    replay_deps += deps
+endforeach
+replay = executable('replay_corpus', replay_sources, include_directories: root_inc, dependencies: replay_deps,
+    override_options: 'optimization=0')
+foreach name, deps : fuzz_targets
     test('fuzz ' + name, replay,
         args: meson.current_source_dir() / 'corpus' / name,
         suite: 'fuzz-corpus', protocol: 'exitcode', timeout: 60)
     if get_option('fuzz')
-        executable(name + '_fuzz', source, include_directories: root_inc, dependencies: deps, link_args: '-fsanitize=fuzzer')
+        executable(name + '_fuzz', name + '_fuzz.cc', include_directories: root_inc, dependencies: deps,
+            cpp_args: '-DFULMAR_LIBFUZZER', link_args: '-fsanitize=fuzzer')
     endif
 endforeach

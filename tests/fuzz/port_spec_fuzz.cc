@@ -2,7 +2,7 @@
 #include "config/port_spec.h"
 #include "fuzz.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(port_spec)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::config;
     const std::string_view text(reinterpret_cast<const char*>(data), size);
     const auto spec = parse_port_spec(text);

@@ -11,6 +11,7 @@
 #include "drivers/storage_memory/memory_storage.h"
 #include "fuzz.h"
 
+namespace replay_fuzz {
 namespace {
 
 using namespace fulmar;
@@ -86,7 +87,7 @@ void read_plan(std::span<const std::byte> bytes) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(replay)(const std::uint8_t* data, std::size_t size) {
     const auto bytes = fuzz::copy_of(data, size);
     read_plan(bytes);
     if (size < 4 || size > 16'384) {
@@ -96,3 +97,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     replay(std::span(bytes).subspan(2), position);
     return 0;
 }
+
+}  // namespace replay_fuzz

@@ -1,4 +1,4 @@
-/// Feeds each file of a corpus directory to the fuzz target it is linked with; the regression test of inputs
+/// Feeds each file of a corpus directory to the fuzz target of the same name; the regression test of inputs
 /// that were once worth keeping. Exit: 0 all passed, 2 no corpus; a failing target aborts.
 #include <algorithm>
 #include <cstdint>
@@ -8,7 +8,7 @@
 #include <iterator>
 #include <vector>
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
+#include "fuzz.h"
 
 namespace {
 
@@ -26,6 +26,11 @@ int main(int argc, char** argv) {
         std::fputs("fuzz replay: no corpus; give the directory that holds it\n", stderr);
         return 2;
     }
+    const auto target = fulmar::fuzz::targets.find(std::filesystem::canonical(argv[1]).filename().string());
+    if (target == fulmar::fuzz::targets.end()) {
+        std::fprintf(stderr, "fuzz replay: %s has no target; name the directory after one\n", argv[1]);
+        return 2;
+    }
     std::vector<std::filesystem::path> paths;
     for (const auto& entry : std::filesystem::directory_iterator(argv[1])) {
         paths.push_back(entry.path());
@@ -39,9 +44,9 @@ int main(int argc, char** argv) {
         std::printf("%s\n", path.filename().c_str());
         std::fflush(stdout);  // the last line names the input that broke the target
         const auto input = read_file(path);
-        LLVMFuzzerTestOneInput(input.data(), input.size());
+        target->second(input.data(), input.size());
     }
-    LLVMFuzzerTestOneInput(nullptr, 0);
+    target->second(nullptr, 0);
     std::printf("%zu inputs\n", paths.size() + 1);
     return 0;
 }

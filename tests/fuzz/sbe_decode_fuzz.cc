@@ -10,6 +10,7 @@
 #include "fuzz.h"
 #include "tests/unit/sbe/constructs.h"
 
+namespace sbe_decode_fuzz {
 namespace {
 
 namespace sbe = fulmar::sbe;
@@ -129,7 +130,7 @@ void check(std::span<const std::byte> bytes) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(sbe_decode)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::sbe::test;
     if (size == 0) {
         return 0;
@@ -149,3 +150,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     return 0;
 }
+
+}  // namespace sbe_decode_fuzz

@@ -7,6 +7,7 @@
 #include "fulmar/sbe/walk.h"
 #include "fuzz.h"
 
+namespace sbe_walk_fuzz {
 namespace {
 
 using namespace fulmar;
@@ -88,7 +89,7 @@ class Reader : public Visitor {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(sbe_walk)(const std::uint8_t* data, std::size_t size) {
     static const ResolvedSchema little = schema_of("littleEndian");
     static const ResolvedSchema big = schema_of("bigEndian");
     if (size == 0) {
@@ -111,3 +112,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     return 0;
 }
+
+}  // namespace sbe_walk_fuzz

@@ -5,6 +5,7 @@
 #include "fulmar/sbe/schema_xml.h"
 #include "fuzz.h"
 
+namespace sbe_xml_fuzz {
 namespace {
 
 using namespace fulmar;
@@ -25,7 +26,7 @@ Result<sbe::IncludedXml> include(std::string_view text, const std::string& href)
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(sbe_xml)(const std::uint8_t* data, std::size_t size) {
     const std::string_view text(reinterpret_cast<const char*>(data), size);
     sbe::XmlOptions options;
     options.include = [text](const std::string& href, const std::string&) { return include(text, href); };
@@ -53,3 +54,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     return 0;
 }
+
+}  // namespace sbe_xml_fuzz

@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "fuzz.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(sidecar)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::archive;
     const auto bytes = fulmar::fuzz::copy_of(data, size);
     constexpr std::int32_t kSegment = 131'072;

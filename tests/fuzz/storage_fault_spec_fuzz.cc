@@ -5,7 +5,7 @@
 #include "drivers/storage_fault/storage_fault_spec.h"
 #include "fuzz.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(storage_fault_spec)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::drivers;
     const auto copy = fulmar::fuzz::copy_of(data, size);
     const std::string_view text(reinterpret_cast<const char*>(copy.data()), copy.size());

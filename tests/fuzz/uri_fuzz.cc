@@ -4,6 +4,7 @@
 #include "config/protocol_limits.h"
 #include "fuzz.h"
 
+namespace uri_fuzz {
 namespace {
 
 using fulmar::Error;
@@ -27,7 +28,7 @@ void check_limits(const fulmar::config::ChannelParams& params) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+FUZZ_TARGET(uri)(const std::uint8_t* data, std::size_t size) {
     using namespace fulmar::config;
     const std::string_view text(reinterpret_cast<const char*>(data), size);
     const auto uri = ChannelUri::parse(text);
@@ -55,3 +56,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     return 0;
 }
+
+}  // namespace uri_fuzz

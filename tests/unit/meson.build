@@ -1,4 +1,4 @@
-# One program per group, as compiling and linking cost more than running; one test per source file of it.
+# Few programs, as compiling and linking cost more than running; one test per source file.
 unit_main = static_library('unit_main', 'main.cc', dependencies: doctest_dep, override_options: lightly_optimized)
 # Only this unit knows where the clone is, so that the others come from the compiler's cache.
 golden_directory = static_library('golden_directory', 'golden_directory.cc',
@@ -18,12 +18,45 @@ foreach module : ['base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'ob
     subdir(module)
 endforeach
 
+# These groups are compiled as one unit, in this order, because they include the same headers. Any other group is a program of its own.
+unit_programs = {
+    'base': ['base', 'port', 'layout', 'observe', 'config'],
+    'transport': ['transport', 'term', 'wire'],
+    'net': ['net', 'ring'],
+    'client': ['client', 'cluster_member images', 'drivers', 'drivers processes'],
+    'agent': ['agent', 'settings', 'archive_client'],
+    'archive': ['archive_server', 'archive'],
+    'sbe': ['sbe', 'raft', 'cluster_services'],
+    'cluster_member': ['cluster_member whole', 'cluster_member'],
+    'sequencer_leader': ['sequencer_leader', 'sequencer_retention', 'sequencer_places', 'sequencer_snapshots', 'cluster_log'],
+    'sequencer_client': ['cluster_client', 'sequencer_client'],
+    'backup': ['metrics', 'backup', 'restore', 'export'],
+    'threads': ['agent threads', 'drivers threads', 'drivers output', 'drivers workers', 'ring threads', 'client threads', 'observe threads'],
+    'steady': ['cluster steady', 'cluster_log steady', 'client steady'],
+    'sequencer_steady': ['sequencer steady', 'exchange steady'],
+    'client_steady': ['cluster_client steady', 'sequencer_client steady'],
+}
+program_of = {}
+foreach name, groups : unit_programs
+    sources = name.endswith('steady') ? files('allocations.cc') : []
+    deps = [unit_dep]
+    foreach group : groups
+        sources += [unit_groups[group]['files'], unit_groups[group].get('with', [])]
+        deps += unit_groups[group]['deps']
+    endforeach
+    program = executable(name + '_test', sources, dependencies: deps)
+    foreach group : groups
+        program_of += {group: program}
+    endforeach
+endforeach
+
 fs = import('fs')
 foreach group, what : unit_groups
-    program = executable(group.replace(' ', '_') + '_test', what['files'], what.get('with', []), dependencies: [unit_dep] + what['deps'])
+    program = group in program_of ? program_of[group] : executable(group.underscorify() + '_test', what['files'], what.get('with', []),
+        dependencies: [unit_dep, what['deps']])
     foreach file : what['files']
         name = fs.stem(file).replace('_test', '').replace('_', ' ')
-        test(group.split(' ')[0] + ' ' + name, program, args: '--source-file=*/' + fs.name(file),
+        test(group.split(' ')[0] + ' ' + name, program, args: '--source-file=*' / fs.name(fs.parent(file)) / fs.name(file),
             suite: ['unit'] + what.get('suites', []), protocol: 'exitcode', timeout: 120)
     endforeach
 endforeach

@@ -18,14 +18,14 @@ struct Reader {
 };
 
 /// A publication with a reader that keeps up and one that may not.
-struct Stage {
+struct TetherScene {
     struct Channels {
         std::string publication;
         std::string subscription;
         int reading_port = 0;  ///< of the driver with the subscriptions
     };
 
-    explicit Stage(const Channels& channels, const std::string& tether = "|tether=false")
+    explicit TetherScene(const Channels& channels, const std::string& tether = "|tether=false")
         : sending(world.make_driver(0)),
           other(channels.reading_port == 0 ? nullptr : world.make_driver(channels.reading_port)),
           publisher(world, *sending),
@@ -112,7 +112,7 @@ struct Stage {
 /// The three ways of reading a stream; time-outs are the publication's where it is local, else the reader's.
 struct Way {
     const char* name;
-    Stage::Channels channels;
+    TetherScene::Channels channels;
 };
 std::vector<Way> ways() {
     const std::string length = "|term-length=64k";
@@ -126,7 +126,7 @@ std::vector<Way> ways() {
 TEST_CASE("agent: a stream goes on without an untethered subscriber that lags, which rests and comes back") {
     for (const Way& way : ways()) {
         CAPTURE(std::string(way.name));
-        Stage stage(way.channels);
+        TetherScene stage(way.channels);
         CHECK(stage.run(seconds(8)) > 200'000);
         CHECK(stage.ends() == 0);  // it keeps up
         stage.slow_reads = false;
@@ -160,7 +160,7 @@ TEST_CASE("agent: an untethered subscriber that may not rejoin is gone when it w
     for (Way way : ways()) {
         CAPTURE(std::string(way.name));
         way.channels.subscription += "|rejoin=false";
-        Stage stage(way.channels);
+        TetherScene stage(way.channels);
         stage.slow_reads = false;
         stage.slow_client.forget();
         stage.run(seconds(20));
@@ -175,7 +175,7 @@ TEST_CASE("agent: an untethered subscriber that may not rejoin is gone when it w
 TEST_CASE("agent: the end of a stream is not told again to who was left behind") {
     for (const Way& way : ways()) {
         CAPTURE(std::string(way.name));
-        Stage stage(way.channels);
+        TetherScene stage(way.channels);
         stage.slow_reads = false;
         stage.slow_client.forget();
         for (int i = 0; i < 100 && stage.ends() == 0; ++i) {
@@ -195,7 +195,7 @@ TEST_CASE("agent: the end of a stream is not told again to who was left behind")
 TEST_CASE("agent: a tethered subscriber holds its stream for as long as it lags") {
     for (const Way& way : ways()) {
         CAPTURE(std::string(way.name));
-        Stage stage(way.channels, "|tether=true");
+        TetherScene stage(way.channels, "|tether=true");
         stage.slow_reads = false;
         stage.slow_client.forget();
         stage.run(seconds(20));
@@ -205,7 +205,7 @@ TEST_CASE("agent: a tethered subscriber holds its stream for as long as it lags"
 }
 
 TEST_CASE("agent: the loss report has what an untethered subscriber has skipped") {
-    Stage stage({"aeron:ipc?term-length=64k" + kTimeouts, "aeron:ipc?alias=reader"});
+    TetherScene stage({"aeron:ipc?term-length=64k" + kTimeouts, "aeron:ipc?alias=reader"});
     stage.slow_reads = false;
     stage.run(seconds(18));
     CHECK(losses_in(stage.world, "/driver0", layout::loss_mark::kSkipped) ==

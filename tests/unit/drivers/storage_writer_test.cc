@@ -27,7 +27,7 @@ using Bytes = std::vector<std::byte>;
 
 namespace {
 
-struct Seen {
+struct SeenWrite {
     IoJob::Kind kind;
     std::uint64_t offset;
     std::size_t parts;
@@ -37,7 +37,7 @@ struct Seen {
 /// Answers the next jobs as told, with a negative errno or by moving only so many bytes; then does its work.
 class ScriptedEngine final : public IoEngine {
   public:
-    std::vector<Seen> seen;
+    std::vector<SeenWrite> seen;
     std::deque<std::int64_t> answers;
     static constexpr std::int64_t kAll = INT64_MAX;
 

@@ -13,8 +13,8 @@ using drivers::MemoryDisk;
 
 namespace {
 
-constexpr Uploads::Sender kFirst{1, "a"};
-constexpr Uploads::Sender kSecond{2, "b"};
+constexpr Uploads::Sender kFirstSender{1, "a"};
+constexpr Uploads::Sender kSecondSender{2, "b"};
 
 class UploadScene final : public FilesScene, public SnapshotLedger, public Uploads::Host {
   public:
@@ -22,7 +22,7 @@ class UploadScene final : public FilesScene, public SnapshotLedger, public Uploa
 
     /// Sends the bytes from `offset` to `end`, and waits for the answer.
     Uploads::Answer send(
-        const Sample& what, std::size_t offset, std::size_t end, Uploads::Sender from = kFirst) {
+        const Sample& what, std::size_t offset, std::size_t end, Uploads::Sender from = kFirstSender) {
         std::optional<Uploads::Answer> answer;
         uploads.part(SnapshotKey::of(what.snapshot), from, offset,
             std::span(what.bytes).subspan(offset, end - offset), now,
@@ -33,10 +33,10 @@ class UploadScene final : public FilesScene, public SnapshotLedger, public Uploa
         }
         return *answer;
     }
-    Uploads::Answer offer(const Sample& what, Uploads::Sender from = kFirst) {
+    Uploads::Answer offer(const Sample& what, Uploads::Sender from = kFirstSender) {
         return uploads.offer(what.snapshot, from, now);
     }
-    Uploads::Answer finish(const Sample& what, Uploads::Sender from = kFirst) {
+    Uploads::Answer finish(const Sample& what, Uploads::Sender from = kFirstSender) {
         return uploads.finish(SnapshotKey::of(what.snapshot), from, now);
     }
     Uploads::Answer upload(const Sample& what) {
@@ -108,7 +108,7 @@ TEST_CASE("uploads: a snapshot is logged after a quorum holds it, and kept when 
     scene.commits = true;
     scene.run();
     CHECK(scene.finish(one).is_kept);
-    CHECK(scene.offer(one, kSecond).is_kept);
+    CHECK(scene.offer(one, kSecondSender).is_kept);
     CHECK(scene.logged.size() == 1);
 }
 
@@ -196,15 +196,15 @@ TEST_CASE("uploads: a half-sent snapshot gives way") {
     (void)scene.offer(one);
     (void)scene.send(one, 0, 1'000);
     scene.run();
-    CHECK(scene.offer(one, kSecond).fault == VisitFault::kAgain);
-    CHECK(scene.send(one, 1'000, 5'000, kSecond).fault == VisitFault::kGone);
+    CHECK(scene.offer(one, kSecondSender).fault == VisitFault::kAgain);
+    CHECK(scene.send(one, 1'000, 5'000, kSecondSender).fault == VisitFault::kGone);
 
     SUBCASE("to another replica") {
         scene.run(3'100);
-        CHECK(scene.offer(one, kSecond).received == 0);
-        (void)scene.send(one, 0, 5'000, kSecond);
+        CHECK(scene.offer(one, kSecondSender).received == 0);
+        (void)scene.send(one, 0, 5'000, kSecondSender);
         scene.run();
-        CHECK(scene.finish(one, kSecond).is_kept);
+        CHECK(scene.finish(one, kSecondSender).is_kept);
         CHECK(names_on(disk) == std::vector{one.snapshot.file_name()});
     }
     SUBCASE("to time") {
@@ -227,7 +227,7 @@ TEST_CASE("uploads: a sender that ignores the window cannot fill the leader's me
     (void)scene.offer(large);
     int answered = 0;
     for (std::size_t offset = 0; offset < large.bytes.size(); offset += 50'000) {
-        scene.uploads.part(SnapshotKey::of(large.snapshot), kFirst, offset,
+        scene.uploads.part(SnapshotKey::of(large.snapshot), kFirstSender, offset,
             std::span(large.bytes).subspan(offset, 50'000), scene.now,
             [&](const auto& /*answer*/) { ++answered; });
     }
