@@ -14,32 +14,13 @@
 #include "apps/fulmar/held_applications.h"
 #include "apps/fulmar/member_line.h"
 #include "apps/fulmar/member_log.h"
+#include "archive/directory_listing.h"
 #include "cluster/snapshot_input.h"
 #include "metrics/units.h"
 
 namespace fulmar::cli {
 
 namespace {
-
-using Op = port::StorageRequest::Op;
-
-/// What a directory holds.
-class Listing final : public archive::StorageTask {
-  public:
-    using StorageTask::StorageTask;
-
-    std::vector<port::DirectoryEntry> entries;
-
-  private:
-    void step() override { ask({.op = Op::kList}); }
-    void on_answer(port::StorageCompletion& completion) override {
-        if (!completion.ok()) {
-            return fail(archive::storage_error(completion, "cannot list the directory"));
-        }
-        entries = std::move(completion.entries);
-        finish();
-    }
-};
 
 struct SnapshotFile {
     std::int64_t position = 0;
@@ -92,13 +73,13 @@ void print(
 Result<SnapshotCounts> verify_snapshots(const ArchiveOptions& options) {
     FULMAR_TRY(storage, ArchiveStorage::open(options.dir, true));
     storage.hub().distrust_cache();
-    Listing listing(storage.hub());
+    archive::DirectoryListing listing(storage.hub(), "cannot list the directory");
     storage.run(listing);
     if (listing.error()) {
         return Unexpected{*listing.error()};
     }
     SnapshotCounts counts;
-    for (const SnapshotFile& file : snapshot_files(listing.entries)) {
+    for (const SnapshotFile& file : snapshot_files(listing.entries())) {
         cluster::SnapshotInput input(storage.hub(), file.entry.name);
         storage.run(input);
         std::string fault = input.error() ? input.error()->message : "";

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "archive/storage_task.h"
 #include "backup/file_read.h"
 
 namespace fulmar::backup {
@@ -20,28 +19,11 @@ std::string advice_to_begin_at(std::uint64_t manifest) {
 
 }  // namespace
 
-class CatalogLoad::Listing final : public archive::StorageTask {
-  public:
-    Listing(archive::StorageHub& hub, std::vector<port::DirectoryEntry>& entries)
-        : StorageTask(hub), entries_(entries) {}
-
-  private:
-    void step() override { ask({.op = port::StorageRequest::Op::kList}); }
-    void on_answer(port::StorageCompletion& completion) override {
-        if (completion.op == port::StorageRequest::Op::kList && completion.ok()) {
-            entries_ = std::move(completion.entries);
-            // The last process may have ended before its manifest's name was durable.
-            return ask({.op = port::StorageRequest::Op::kSyncDirectory});
-        }
-        return completion.ok() ? finish()
-                               : fail(archive::storage_error(completion, "cannot list the backup"));
-    }
-
-    std::vector<port::DirectoryEntry>& entries_;
-};
-
+/// The listing syncs, since the last process may have ended before its manifest's name was durable.
 CatalogLoad::CatalogLoad(archive::StorageHub& hub, const LoadOptions& options)
-    : hub_(hub), options_(options), listing_(std::make_unique<Listing>(hub, entries_)) {}
+    : hub_(hub),
+      options_(options),
+      listing_(std::make_unique<archive::DirectoryListing>(hub, "cannot list the backup", /*syncs=*/true)) {}
 
 CatalogLoad::~CatalogLoad() = default;
 
@@ -79,7 +61,7 @@ std::optional<Error> CatalogLoad::rules_error() const {
 void CatalogLoad::take_listing() {
     error_ = listing_->error();
     is_done_ = error_.has_value();
-    listing_.reset();
+    entries_ = std::move(std::exchange(listing_, nullptr)->entries());
     std::ranges::sort(entries_, {}, &port::DirectoryEntry::name);
     for (const port::DirectoryEntry& entry : entries_) {
         if (const auto number = manifest_number(entry.name)) {

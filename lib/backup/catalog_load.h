@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/storage_hub.h"
+#include "archive/directory_listing.h"
 #include "backup/catalog.h"
 #include "backup/rule_search.h"
 
@@ -63,7 +63,6 @@ class CatalogLoad {
     [[nodiscard]] const std::vector<std::string>& pruned_names() const { return pruned_names_; }
 
   private:
-    class Listing;
     struct Found {
         std::uint64_t number = 0;
         Hash hash{};
@@ -82,7 +81,7 @@ class CatalogLoad {
 
     archive::StorageHub& hub_;
     const LoadOptions options_;
-    std::unique_ptr<Listing> listing_;
+    std::unique_ptr<archive::DirectoryListing> listing_;
     std::vector<port::DirectoryEntry> entries_;
     std::vector<std::uint64_t> numbers_;
     std::deque<std::unique_ptr<FileRead>> reads_;

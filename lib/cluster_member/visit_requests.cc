@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "archive/storage_task.h"
 #include "cluster/snapshot_file.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/health_watch.h"
@@ -20,34 +19,8 @@ constexpr std::size_t kDescribedSnapshotsMax = 512;
 
 }  // namespace
 
-/// Finds the lengths of the snapshots, once for all visitors who wait for a description.
-class ClusterRequests::Listing final : public archive::StorageTask {
-  public:
-    using StorageTask::StorageTask;
-
-    std::vector<VisitReply> replies;
-    std::vector<ClusterDescription::Snapshot> snapshots;
-
-  private:
-    void step() override { ask({.op = port::StorageRequest::Op::kList}); }
-    void on_answer(port::StorageCompletion& completion) override {
-        if (!completion.ok()) {
-            return fail(archive::storage_error(completion, "cannot list its directory"));
-        }
-        for (const port::DirectoryEntry& entry : completion.entries) {
-            if (const auto position = snapshot_position(entry.name)) {
-                snapshots.push_back({*position, static_cast<std::int64_t>(entry.length)});
-            }
-        }
-        std::ranges::sort(snapshots, {}, &ClusterDescription::Snapshot::position);
-        finish();
-    }
-};
-
 ClusterRequests::ClusterRequests(const Parts& parts)
     : member_(parts), log_(parts.storage, parts.log), files_(parts.storage) {}
-
-ClusterRequests::~ClusterRequests() = default;
 
 int ClusterRequests::poll(Instant now) {
     now_ = now;
@@ -58,6 +31,7 @@ int ClusterRequests::poll(Instant now) {
         if (listing_->is_done()) {
             answer_listing();
             listing_.reset();
+            describes_.clear();
             ++work;
         }
     }
@@ -137,17 +111,17 @@ void ClusterRequests::read_log(Visit& visit, const sbe::Decoder<ReadLog>& reques
 
 void ClusterRequests::describe(Visit& visit) {
     if (listing_ == nullptr) {
-        listing_ = std::make_unique<Listing>(member_.storage);
+        listing_ = std::make_unique<archive::DirectoryListing>(member_.storage, "cannot list its directory");
     }
-    if (listing_->replies.size() == kDescribesMax) {
+    if (describes_.size() == kDescribesMax) {
         return visit.refuse(VisitFault::kAgain, name() + " waits for its disk");
     }
-    listing_->replies.push_back(visit.defer());
+    describes_.push_back(visit.defer());
 }
 
 void ClusterRequests::answer_listing() {
     if (const std::optional<Error>& error = listing_->error()) {
-        for (VisitReply& reply : listing_->replies) {
+        for (VisitReply& reply : describes_) {
             reply.refuse(VisitFault::kAgain, name() + " " + error->message);
         }
         return;
@@ -165,16 +139,22 @@ void ClusterRequests::answer_listing() {
         .segment_length = member_.log.shape().segment_length,
         .is_sequencer = member_.options.layer.reads_log,
         .history = member_.state.history(),
-        .snapshots = std::move(listing_->snapshots),
         .services = member_.options.services};
-    if (auto& all = description.snapshots; all.size() > kDescribedSnapshotsMax) {
+    auto& all = description.snapshots;
+    for (const port::DirectoryEntry& entry : listing_->entries()) {
+        if (const auto position = snapshot_position(entry.name)) {
+            all.push_back({*position, static_cast<std::int64_t>(entry.length)});
+        }
+    }
+    std::ranges::sort(all, {}, &ClusterDescription::Snapshot::position);
+    if (all.size() > kDescribedSnapshotsMax) {
         all.erase(all.begin() + kDescribedSnapshotsMax / 2, all.end() - kDescribedSnapshotsMax / 2);
     }
     std::vector<std::byte> buffer(kVisitBulkMessageMax);
     sbe::Encoder<Described> described(buffer);
     encode_description(description, described);
     const auto bytes = described.finish();
-    for (VisitReply& reply : listing_->replies) {
+    for (VisitReply& reply : describes_) {
         if (bytes) {
             reply.answer(*bytes);
         } else {

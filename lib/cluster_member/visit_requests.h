@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <memory>
+#include <vector>
 
+#include "archive/directory_listing.h"
 #include "cluster/visit_description.h"
 #include "cluster_member/options.h"
 #include "cluster_member/visit.h"
@@ -37,7 +39,6 @@ class ClusterRequests {
     };
 
     explicit ClusterRequests(const Parts& parts);
-    ~ClusterRequests();
 
     /// Returns false if the request is none of the three.
     [[nodiscard]] bool on_visit(Visit& visit);
@@ -45,8 +46,6 @@ class ClusterRequests {
     [[nodiscard]] OpenReplays open_replays() const;
 
   private:
-    class Listing;
-
     /// If it returns false, the visit has been refused.
     [[nodiscard]] bool admit(Visit& visit) const;
     void read_log(Visit& visit, const sbe::Decoder<ReadLog>& request);
@@ -58,7 +57,8 @@ class ClusterRequests {
     const Parts member_;
     LogChunks log_;
     FileChunks files_;
-    std::unique_ptr<Listing> listing_;
+    std::unique_ptr<archive::DirectoryListing> listing_;  // one for all who wait for a description
+    std::vector<VisitReply> describes_;
     Instant now_;
     bool has_state_ = false;  // It has loaded a snapshot or applied an entry, so it knows its history.
 };

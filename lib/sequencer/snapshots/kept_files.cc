@@ -18,28 +18,7 @@ constexpr Duration kSparedMax = seconds(60);
 
 }  // namespace
 
-class KeptFiles::Listing final : public archive::StorageTask {
-  public:
-    using StorageTask::StorageTask;
-
-    [[nodiscard]] const std::vector<port::DirectoryEntry>& entries() const { return entries_; }
-
-  private:
-    void step() override { ask({.op = FileOp::kList}); }
-    void on_answer(port::StorageCompletion& completion) override {
-        if (!completion.ok()) {
-            return fail(archive::storage_error(completion, "cannot look for applications' snapshots"));
-        }
-        entries_ = std::move(completion.entries);
-        finish();
-    }
-
-    std::vector<port::DirectoryEntry> entries_;
-};
-
 KeptFiles::KeptFiles(archive::StorageHub& hub, Hooks hooks) : hub_(hub), hooks_(std::move(hooks)) {}
-
-KeptFiles::~KeptFiles() = default;
 
 void KeptFiles::report(const Error& error) const {
     if (hooks_.on_error) {
@@ -65,7 +44,8 @@ void KeptFiles::list(Instant now) {
         if (now < list_at_) {
             return;
         }
-        listing_ = std::make_unique<Listing>(hub_);
+        listing_ =
+            std::make_unique<archive::DirectoryListing>(hub_, "cannot look for applications' snapshots");
     }
     listing_->poll();
     if (!listing_->is_done()) {

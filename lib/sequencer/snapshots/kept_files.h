@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "archive/directory_listing.h"
 #include "cluster/name_changes.h"
 #include "fulmar/time.h"
 #include "sequencer/snapshots/file_check.h"
@@ -42,7 +43,6 @@ class KeptFiles {
     };
 
     KeptFiles(archive::StorageHub& hub, Hooks hooks);
-    ~KeptFiles();
 
     /// The first call lists the directory, and removes what was never finished.
     void poll(Instant now);
@@ -77,7 +77,6 @@ class KeptFiles {
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
   private:
-    class Listing;
     struct File {
         std::uint64_t length = 0;
         std::optional<FileContent> content{};  // as it was last read; of length 0 if it could not be
@@ -105,7 +104,7 @@ class KeptFiles {
 
     archive::StorageHub& hub_;
     const Hooks hooks_;
-    std::unique_ptr<Listing> listing_;
+    std::unique_ptr<archive::DirectoryListing> listing_;
     Instant list_at_{};
     bool is_listed_ = false;
     bool is_ready_ = false;
