@@ -2,55 +2,33 @@
 /// threads: as StorageTask.  errors: error(), one line that names the file.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <span>
 #include <string>
-#include <vector>
+#include <utility>
 
-#include "archive/storage_task.h"
+#include "archive/file_reader.h"
 #include "backup/manifest.h"
 
 namespace fulmar::backup {
 
-class FileRead final : public archive::StorageTask {
+class FileRead final : public archive::FileReader<Sha256> {
   public:
-    /// Takes the next bytes, which are not checked until the task is done. If it returns false, the same
-    /// bytes come again in a later poll.
-    using Sink = std::function<bool(std::span<const std::byte> bytes)>;
-
-    /// Keeps the whole file for bytes().
-    FileRead(archive::StorageHub& hub, FileEntry file);
-    /// Passes the file through `sink` in bounded memory.
-    FileRead(archive::StorageHub& hub, FileEntry file, Sink sink);
+    /// The bytes that `sink` gets are not checked until the task is done.
+    FileRead(archive::StorageHub& hub, const FileEntry& file, Sink sink = {})
+        : FileReader(hub, file.name, kBlock, std::move(sink)), file_(file), is_listed_(true) {}
     /// Keeps the whole of a file whose hash is not known.
-    FileRead(archive::StorageHub& hub, std::string name, std::uint64_t length_max);
+    FileRead(archive::StorageHub& hub, const std::string& name, std::uint64_t length_max)
+        : FileReader(hub, name, kBlock, {}), file_{name, length_max}, is_listed_(false) {}
 
-    /// When it is done well and has no sink: the content. The caller may move it away.
-    [[nodiscard]] std::vector<std::byte>& bytes() { return bytes_; }
-    [[nodiscard]] std::uint64_t length_read() const { return offset_; }
-    [[nodiscard]] Hash hash() const { return sum_.value(); }
     [[nodiscard]] bool is_missing() const { return is_missing_; }
 
   private:
-    enum class State : std::uint8_t { kOpen, kRead, kDeliver, kClose };
-    static constexpr std::size_t kBlock = std::size_t{1} << 20;
+    static constexpr std::uint64_t kBlock = 1024 * 1024;
 
-    void step() override;
     void on_answer(port::StorageCompletion& completion) override;
-    void on_opened(const port::StorageCompletion& completion);
-    void fail_changed(const std::string& how);
 
-    FileEntry file_;
-    const Sink sink_;
+    const FileEntry file_;
     const bool is_listed_;  // A manifest has given the length and the hash.
-    State state_ = State::kOpen;
-    port::FileHandle handle_ = port::FileHandle::kNone;
-    std::vector<std::byte> bytes_;
-    std::span<std::byte> block_;  // what is being read or delivered
-    std::uint64_t offset_ = 0;
-    Sha256 sum_;
     bool is_missing_ = false;
 };
 

@@ -85,7 +85,7 @@ std::size_t Prune::removed() const {
 
 void Prune::check_base() {
     if (check_ == nullptr) {
-        check_ = std::make_unique<FileRead>(hub_, unchecked_.back(), [](auto /*bytes*/) { return true; });
+        check_ = std::make_unique<FileRead>(hub_, unchecked_.back(), FileRead::discard);
     }
     check_->poll();
     if (!check_->is_done()) {

@@ -47,10 +47,9 @@ void Verification::poll() {
     while (reads_.size() < kVerifyReadsMax && checked_ + reads_.size() < files_.size()) {
         const Listed& next = files_[checked_ + reads_.size()];
         // A piece is read whatever its length, so that its hash can tell which one it is.
-        reads_.push_back(
-            next.piece != nullptr
-                ? std::make_unique<FileRead>(hub_, next.file->name, kPieceLengthMax)
-                : std::make_unique<FileRead>(hub_, *next.file, [](auto /*bytes*/) { return true; }));
+        reads_.push_back(next.piece != nullptr
+                             ? std::make_unique<FileRead>(hub_, next.file->name, kPieceLengthMax)
+                             : std::make_unique<FileRead>(hub_, *next.file, FileRead::discard));
     }
     for (const auto& read : reads_) {
         read->poll();

@@ -2,13 +2,11 @@
 /// threads: as StorageTask.  errors: the storage's.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
-#include <vector>
 
-#include "archive/storage_task.h"
+#include "archive/file_reader.h"
 #include "sequencer/order/kept_snapshot.h"
 
 namespace fulmar::sequencer {
@@ -23,25 +21,16 @@ struct FileContent {
     bool operator==(const FileContent&) const = default;
 };
 
-class FileCheck final : public archive::StorageTask {
+class FileCheck final : public archive::FileReader<FileChecksum> {
   public:
-    FileCheck(archive::StorageHub& hub, std::string name) : StorageTask(hub), name_(std::move(name)) {}
+    FileCheck(archive::StorageHub& hub, std::string name)
+        : FileReader(hub, std::move(name), kBlock, discard) {}
 
     /// When done well.
-    [[nodiscard]] FileContent content() const { return {checksum_.length(), checksum_.value()}; }
+    [[nodiscard]] FileContent content() const { return {length_read(), hash()}; }
 
   private:
-    using Op = port::StorageRequest::Op;
-    static constexpr std::size_t kReadLength = 256 * 1024;
-
-    void step() override;
-    void on_answer(port::StorageCompletion& completion) override;
-
-    const std::string name_;
-    Op next_ = Op::kOpen;
-    port::FileHandle file_ = port::FileHandle::kNone;
-    std::vector<std::byte> bytes_;
-    FileChecksum checksum_;
+    static constexpr std::uint64_t kBlock = 256 * 1024;
 };
 
 }  // namespace fulmar::sequencer

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "archive/directory_listing.h"
+#include "backup/file_read.h"
 #include "backup_rig.h"
 
 namespace fulmar::backup::test {
@@ -22,6 +23,45 @@ TEST_CASE("a listing has each file's length, and makes the names durable only if
         }
         CHECK(is_name_lost != syncs);
     }
+}
+
+TEST_CASE("a reader hands out each byte once, also to a sink that makes it wait") {
+    for (const std::size_t length : {0U, 1U, 1U << 20, (1U << 20) + 1}) {
+        BackupRig rig;
+        Bytes content(length);
+        std::ranges::generate(content, [at = 0]() mutable { return static_cast<std::byte>(++at % 251); });
+        rig.write("file", content);
+        const FileEntry entry{"file", length, sha256(content)};
+
+        Bytes passed;
+        FileRead passing(*rig.hub, entry, [&passed, calls = 0](std::span<const std::byte> bytes) mutable {
+            const bool takes = ++calls % 3 == 0;
+            passed.insert(passed.end(), bytes.begin(), takes ? bytes.end() : bytes.begin());
+            return takes;
+        });
+        rig.run(passing);
+        CHECK(!passing.error());
+        CHECK((passed == content));
+        CHECK(passing.bytes().size() <= 1U << 20);
+
+        FileRead keeping(*rig.hub, entry);
+        rig.run(keeping);
+        CHECK(!keeping.error());
+        CHECK((keeping.bytes() == content));
+    }
+}
+
+TEST_CASE("a reader says how a file differs from its manifest") {
+    BackupRig rig;
+    rig.write("file", Bytes(7));
+    const auto error_for = [&rig](const FileEntry& entry) {
+        FileRead read(*rig.hub, entry);
+        rig.run(read);
+        return read.error().value().message;
+    };
+    CHECK(error_for({"other", 7}).starts_with("other is missing"));
+    CHECK(error_for({"file", 8}).starts_with("file has been changed, since it has 7 bytes"));
+    CHECK(error_for({"file", 7}).starts_with("file has been changed, since its SHA-256"));
 }
 
 }  // namespace fulmar::backup::test
