@@ -8,9 +8,9 @@
 #include <optional>
 #include <span>
 #include <utility>
-#include <vector>
 
 #include "apps/fulmar/member_log.h"
+#include "wire/message_assembler.h"
 
 namespace fulmar::cli {
 
@@ -27,20 +27,20 @@ class MemberMessages {
     /// `tail` outlives it.
     MemberMessages(archive::StorageHub& hub, const cluster::FrameReader::Subject& subject,
         const cluster::RingTail& tail, std::int64_t end, Taker taker)
-        : reader_(hub, subject, tail), end_(end), taker_(std::move(taker)), begin_(subject.position) {}
+        : reader_(hub, subject, tail), end_(end), taker_(std::move(taker)), from_(subject.position) {}
 
     void poll(Instant now);
     [[nodiscard]] bool is_done() const { return is_done_; }
-    [[nodiscard]] const std::optional<Error>& error() const { return reader_.error(); }
+    [[nodiscard]] const std::optional<Error>& error() const { return error_ ? error_ : reader_.error(); }
 
   private:
-    void take(std::span<const std::byte> frame);
-
     MemberFrames reader_;
     const std::int64_t end_;
     const Taker taker_;
-    std::int64_t begin_;  // of the next message
-    std::vector<std::byte> fragments_;
+    const std::int64_t from_;     // A purged log may begin with stray fragments, which make an empty message.
+    std::int64_t begin_ = from_;  // of the next message
+    wire::MessageAssembler assembler_;
+    std::optional<Error> error_;
     bool is_stopped_ = false;
     bool is_done_ = false;
 };

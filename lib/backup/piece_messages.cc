@@ -2,13 +2,10 @@
 
 #include <string>
 
-#include "wire/frame.h"
-
 namespace fulmar::backup {
 
 std::optional<LogMessage> PieceMessages::next() {
     constexpr auto kHeader = static_cast<std::size_t>(wire::kDataHeaderLength);
-    bool is_within = false;
     for (std::size_t at = 0; !rest_.empty();) {
         if (rest_.size() - at < kHeader) {
             return fail(at, "an incomplete message");
@@ -21,24 +18,14 @@ std::optional<LogMessage> PieceMessages::next() {
             !(is_padding || header.type == wire::FrameType::kData)) {
             return fail(at, "an invalid frame");
         }
-        if (!is_padding && ((header.flags & wire::flag::kBegin) != 0) == is_within) {
+        const auto bytes = is_padding ? std::nullopt : assembler_.take(rest_.subspan(at));
+        if (assembler_.is_stray()) {
             return fail(at, "a fragment out of place");
         }
-        std::span<const std::byte> bytes = rest_.subspan(at + kHeader, length - kHeader);
         at += aligned;
-        if (is_padding) {
-            continue;
-        }
-        const bool ends = (header.flags & wire::flag::kEnd) != 0;
-        if (is_within || !ends) {
-            assembled_.resize(is_within ? assembled_.size() : 0);
-            assembled_.insert(assembled_.end(), bytes.begin(), bytes.end());
-            bytes = assembled_;
-            is_within = true;
-        }
-        if (ends) {
+        if (bytes) {
             const LogMessage message{
-                position_, position_ + static_cast<std::int64_t>(at), bytes, rest_.first(at)};
+                position_, position_ + static_cast<std::int64_t>(at), *bytes, rest_.first(at)};
             position_ = message.end;
             rest_ = rest_.subspan(at);
             return message;

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <vector>
 
 #include "fulmar/error.h"
+#include "wire/message_assembler.h"
 
 namespace fulmar::backup {
 
@@ -38,7 +38,7 @@ class PieceMessages {
 
     std::int64_t position_ = 0;
     std::span<const std::byte> rest_;
-    std::vector<std::byte> assembled_;
+    wire::MessageAssembler assembler_;
     std::optional<Error> error_;
 };
 

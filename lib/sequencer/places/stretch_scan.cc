@@ -5,15 +5,12 @@
 
 #include "cluster/log_messages.h"
 #include "fulmar/sbe/decoder.h"
-#include "wire/frame.h"
 
 namespace fulmar::sequencer {
 namespace {
 
 /// This many are taken in one turn, so that the member's clients do not notice the scan.
 constexpr int kScannedFramesMax = 256;
-/// Every event's own fields end within this length. Only a batch's messages lie beyond it.
-constexpr std::size_t kEventHeadMax = 4096;
 
 std::int64_t resume_position(PlaceIndex& index, std::int64_t stretch) {
     const auto& checkpoints = index.stretch(stretch)->run.checkpoints();
@@ -67,28 +64,14 @@ bool StretchScan::take_frame(CheckpointRun& run, std::int64_t until) {
     if (frame.bytes.empty()) {
         return false;
     }
-    if (!frame.is_padding) {
-        const wire::FrameHeader header = wire::read_frame_header(frame.bytes.data());
-        std::span<const std::byte> message =
-            frame.bytes.first(static_cast<std::size_t>(header.frame_length)).subspan(wire::kDataHeaderLength);
-        const bool is_begin = (header.flags & wire::flag::kBegin) != 0;
-        const bool is_end = (header.flags & wire::flag::kEnd) != 0;
-        if (!is_begin || !is_end) {
-            // A purge leaves whole segments, so the log may begin with the rest of a message.
-            if (is_begin || (!head_.empty() && head_.size() < kEventHeadMax)) {
-                head_.insert(head_.end(), message.begin(), message.end());
-            }
-            message = head_;
+    // A purge leaves whole segments, so the log may begin with stray fragments.
+    if (const auto message = frame.is_padding ? std::nullopt : assembler_.take(frame.bytes)) {
+        if (const Status taken = take_message(run, *message); !taken) {
+            error_ = Error{ErrorCode::kGeneric, "the entry at position " + std::to_string(message_at_) +
+                                                    " is invalid: " + taken.error().message};
+            return false;
         }
-        if (is_end) {
-            if (const Status taken = take_message(run, message); !taken) {
-                error_ = Error{ErrorCode::kGeneric, "the entry at position " + std::to_string(message_at_) +
-                                                        " is invalid: " + taken.error().message};
-                return false;
-            }
-            head_.clear();
-            message_at_ = reader_.position() + frame.length;
-        }
+        message_at_ = reader_.position() + frame.length;
     }
     reader_.pass(frame);
     return true;

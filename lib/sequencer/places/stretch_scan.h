@@ -7,11 +7,11 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <vector>
 
 #include "cluster_log/frame_reader.h"
 #include "cluster_log/log_store.h"
 #include "sequencer/places/place_index.h"
+#include "wire/message_assembler.h"
 
 namespace fulmar::sequencer {
 
@@ -46,7 +46,7 @@ class StretchScan {
     cluster::FrameReader reader_;
     OrderState order_;  ///< Without details it has only the index and the time.
     std::int64_t term_ = 0;
-    std::vector<std::byte> head_;  ///< the first fragments of the present message
+    wire::MessageAssembler assembler_;
     bool is_stopping_ = false;
     bool is_closed_ = false;
     std::optional<Error> error_;
