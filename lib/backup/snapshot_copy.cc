@@ -56,14 +56,8 @@ class SnapshotCopy::Transfer {
   private:
     [[nodiscard]] std::vector<std::byte> request(std::int64_t offset, std::int32_t max) const {
         using cluster::ReadSnapshot;
-        using sequencer::SnapshotRead;
         if (const auto& application = wanted_.application) {
-            const auto fill = [&](sbe::Encoder<SnapshotRead>& read) {
-                sequencer::put_snapshot_key(read, application->kept);
-                read.set<"offset">(static_cast<std::uint64_t>(offset))
-                    .set<"max">(static_cast<std::uint32_t>(max));
-            };
-            return cluster::encode_visit<SnapshotRead>(fill, sbe::encoded_length<SnapshotRead>);
+            return sequencer::snapshot_read_request(application->kept, offset, max);
         }
         const auto fill = [&](sbe::Encoder<ReadSnapshot>& read) {
             read.set<"position">(wanted_.position).set<"offset">(offset).set<"max">(max);

@@ -47,12 +47,7 @@ void SnapshotDownload::begin() {
         file_ = *std::move(created);
     }
     const auto request = [this](std::int64_t offset, std::int32_t max) {
-        const auto fill = [&](sbe::Encoder<SnapshotRead>& read) {
-            put_snapshot_key(read, snapshot_);
-            read.set<"offset">(static_cast<std::uint64_t>(offset))
-                .set<"max">(static_cast<std::uint32_t>(max));
-        };
-        return cluster::encode_visit<SnapshotRead>(fill, sbe::encoded_length<SnapshotRead>);
+        return snapshot_read_request(snapshot_, offset, max);
     };
     chunks_.emplace(visitor_, target_, request, static_cast<std::int64_t>(received()));
 }

@@ -12,6 +12,7 @@
 #include <cstdint>
 
 #include "fulmar/sbe/description.h"
+#include "sequencer/order/encoded.h"
 #include "sequencer/order/kept_snapshot_fields.h"
 
 namespace fulmar::sequencer {
@@ -69,6 +70,14 @@ void put_snapshot_key(Encoder&& to, const KeptSnapshot& snapshot) {
     to.template set<"application">(snapshot.application)
         .template set<"version">(snapshot.version)
         .template set<"atIndex">(snapshot.place.index);
+}
+
+[[nodiscard]] inline std::vector<std::byte> snapshot_read_request(
+    const KeptSnapshot& snapshot, std::int64_t offset, std::int32_t max) {
+    return encoded<SnapshotRead>(0, [&](sbe::Encoder<SnapshotRead>& read) {
+        put_snapshot_key(read, snapshot);
+        read.set<"offset">(static_cast<std::uint64_t>(offset)).set<"max">(static_cast<std::uint32_t>(max));
+    });
 }
 
 }  // namespace fulmar::sequencer

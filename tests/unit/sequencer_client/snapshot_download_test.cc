@@ -1,0 +1,76 @@
+#include "sequencer/client/snapshot_download.h"
+
+#include <set>
+
+#include "sequencer/application/host_snapshot.h"
+#include "sequencer/order/transfer_schema.h"
+#include "tests/sim/snapshot_shelf.h"
+#include "tests/unit/cluster_client/scripted_visits.h"
+#include "tests/unit/sequencer/order_log.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+/// The download of a snapshot, of which the first `damaged` members that are asked have a damaged copy.
+struct DownloadScene final : Application {
+    explicit DownloadScene(std::size_t damaged)
+        : members([this, damaged](const auto& request) { return answer(request, damaged); }) {
+        ApplicationHost host;
+        Replica& replica = host.add("engine", 1, *this);
+        REQUIRE(host.apply(test::OrderLog().open("gate"), 64));
+        HostSnapshot snapshot(host, replica, {.application = 7});
+        while (!snapshot.step(bytes).value()) {
+        }
+        download =
+            std::make_unique<SnapshotDownload>(members.visitor(), shelf, snapshot.described(), "engine");
+        members.run_until([this](Instant now) {
+            download->poll(now);
+            return download->outcome() != SnapshotDownload::Outcome::kOpen;
+        });
+    }
+
+    void on_message(const Sequenced&, Turn&) override {}
+    bool take_snapshot(SnapshotWriter& writer, std::size_t) override {
+        writer.write(std::array<std::byte, 8>{});
+        return true;
+    }
+    Status load_snapshot(std::span<const std::byte>, std::uint32_t) override { return Done{}; }
+    [[nodiscard]] std::uint64_t state_hash() const override { return 1; }
+
+    std::vector<std::byte> answer(const cluster_client::test::Heard& request, std::size_t damaged) {
+        CHECK(request.as<SnapshotRead>().get<"application">() == 7);
+        asked.insert(request.member);
+        std::vector<std::byte> copy = bytes;
+        copy.back() ^= static_cast<std::byte>(asked.size() <= damaged);
+        return cluster::encode_visit<cluster::FileChunk>([&](sbe::Encoder<cluster::FileChunk>& chunk) {
+            chunk.set<"fileLength">(std::ssize(copy));
+            chunk.data<"bytes">(copy);
+        });
+    }
+
+    std::vector<std::byte> bytes;
+    std::set<std::size_t> asked;
+    cluster_client::test::ScriptedVisits members;
+    sim::SnapshotShelf::Files files;
+    sim::SnapshotShelf shelf{files};
+    std::unique_ptr<SnapshotDownload> download;
+};
+
+}  // namespace
+
+TEST_CASE("snapshot download: it asks the next member after each damaged copy") {
+    for (const std::size_t damaged : {0U, 1U, 2U}) {
+        const DownloadScene at(damaged);
+        REQUIRE(at.download->outcome() == SnapshotDownload::Outcome::kChecked);
+        CHECK(at.asked.size() == damaged + 1);
+        CHECK(static_cast<const sim::SnapshotShelf::File&>(*at.download->file()).bytes == at.bytes);
+    }
+}
+
+TEST_CASE("snapshot download: it gives up when every copy is damaged") {
+    const DownloadScene at(3);
+    CHECK(at.download->outcome() == SnapshotDownload::Outcome::kUnusable);
+    CHECK(at.asked.size() == 3);
+}
+
+}  // namespace fulmar::sequencer
