@@ -240,9 +240,7 @@ void Handshake::on_notice(std::span<const std::byte> bytes) {
         visitor_.emplace(client_, Visitor::Options{.members = endpoints_text(listed),
                                       .channel = "aeron:udp?endpoint=" + endpoint,
                                       .known = known_});
-        hello_ = visitor_->ask(VisitTarget::any(),
-            encode_visit<cluster::VisitHello>([](auto&) {}, sbe::header_length<cluster::VisitHello>),
-            options_.message_timeout / 3);
+        hello_ = visitor_->ask(VisitTarget::any(), hello_request(), options_.message_timeout / 3);
     }
 }
 

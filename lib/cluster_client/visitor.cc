@@ -63,4 +63,8 @@ std::string Visitor::why_waiting(VisitId id) const {
     return core_->why_waiting(id);
 }
 
+std::vector<std::byte> hello_request() {
+    return encode_visit<cluster::VisitHello>([](auto&) {}, sbe::header_length<cluster::VisitHello>);
+}
+
 }  // namespace fulmar::cluster_client

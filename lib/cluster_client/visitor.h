@@ -37,6 +37,8 @@ namespace fulmar::cluster_client {
 using cluster::encode_visit;
 using cluster::VisitFault;
 
+[[nodiscard]] std::vector<std::byte> hello_request();
+
 /// Names a request. It is never 0.
 using VisitId = std::int64_t;
 

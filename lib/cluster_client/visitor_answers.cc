@@ -104,8 +104,7 @@ void Visitor::Core::survey() {
         const bool is_reopening = !histories.is_pending() && link->is_connecting(now_);
         if (!is_reopening && !sender_.endpoint.empty() &&
             histories.poll(link->member_id(), link->is_connected(), now_)) {
-            (void)link->send(kGreeting,
-                encode_visit<cluster::VisitHello>([](auto&) {}, sbe::header_length<cluster::VisitHello>));
+            (void)link->send(kGreeting, hello_request());
         }
     }
     if (!histories.conflict().empty()) {

@@ -83,9 +83,8 @@ class ReplayLogin {
             member.rejection.clear();
         } else if (now >= member.greet_at && now - *waiting_since_ >= delay(index) &&
                    ingress.is_connected()) {
-            member.hello = visitor_.ask(cluster_client::VisitTarget::member(ingress.id),
-                cluster::encode_visit<cluster::VisitHello>(
-                    [](auto&) {}, sbe::header_length<cluster::VisitHello>));
+            member.hello = visitor_.ask(
+                cluster_client::VisitTarget::member(ingress.id), cluster_client::hello_request());
         }
         return false;
     }

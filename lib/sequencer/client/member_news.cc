@@ -25,8 +25,7 @@ void MemberNews::greet(Instant now) {
         return;
     }
     greet_at_ = now + kNewsInterval;
-    const auto hello =
-        cluster::encode_visit<cluster::VisitHello>([](auto&) {}, sbe::header_length<cluster::VisitHello>);
+    const auto hello = cluster_client::hello_request();
     if (std::exchange(owes_greeting_, false)) {
         hello_ = visitor_.ask(cluster_client::VisitTarget::any(), hello);
         return;
