@@ -19,6 +19,7 @@
 #include "config/duration.h"
 #include "config/size.h"
 #include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/flags/number_flags.h"
 #include "metrics/units.h"
 
 namespace fulmar::cli {
@@ -266,11 +267,16 @@ Run add_backup_prune(CLI::App& backup) {
     verb->add_option("--keep", options->age, "every place of this age or less stays restorable, such as 30d")
         ->type_name("AGE")
         ->check(CLI::Validator(check_age, ""));
-    verb->add_option("--max-size", options->length_max, "remove until the backup is no larger, such as 500g")
-        ->type_name("SIZE")
-        ->transform(size_within(0, INT64_MAX))
+    const auto check_unit = [](std::string text) {
+        std::erase(text, ' ');
+        drivers::rewrite_count(text);
+        return config::ambiguity_of_large_size(text);
+    };
+    drivers::add_size(
+        *verb, "--max-size", options->length_max, "remove until the backup is no larger, such as 500g")
+        ->check(drivers::non_negative())
         // The last transformation runs first, and so sees the text as it was typed.
-        ->transform(CLI::Validator(config::ambiguity_of_large_size, ""));
+        ->transform(CLI::Validator(check_unit, ""));
     add_first_manifest(*verb, options->first_manifest);
     verb->get_option("--first-manifest")
         ->description(

@@ -231,10 +231,9 @@ Run add_backup_run(CLI::App& backup) {
         ->capture_default_str()
         ->check(backup_name_check());
     verb->add_flag("--once", flags->run.is_once, "end when the backup has all that is committed now");
-    verb->add_option("--piece-size", flags->run.piece_size, "cut a piece of the log at this size")
-        ->type_name("SIZE")
+    drivers::add_size(*verb, "--piece-size", flags->run.piece_size, "cut a piece of the log at this size")
         ->default_str("16m")
-        ->transform(size_within(backup::RunOptions::kPieceSizeMin, backup::RunOptions::kPieceSizeMax));
+        ->check(CLI::Range(backup::RunOptions::kPieceSizeMin, backup::RunOptions::kPieceSizeMax));
     drivers::add_time(*verb, "--piece-interval", flags->piece_interval_s,
         "cut a piece when its first message has waited so many seconds")
         ->capture_default_str()

@@ -2,12 +2,9 @@
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
-#include <utility>
 
 #include "backup/utc_text.h"
 #include "config/advice.h"
-#include "config/size.h"
-#include "config/text.h"
 #include "metrics/units.h"
 
 namespace fulmar::cli {
@@ -51,22 +48,6 @@ EndLacks lacks_at_end(const backup::Catalog& catalog) {
         }
     }
     return lacks;
-}
-
-CLI::Validator size_within(std::uint64_t min, std::uint64_t max) {
-    const auto convert = [min, max](std::string& text) -> std::string {
-        const auto size = config::parse_size(text);
-        if (!size) {
-            return size.error().message;
-        }
-        if (std::cmp_less(*size, min) || std::cmp_greater(*size, max)) {
-            return fmt::format(
-                "{} is out of range: give from {} to {} bytes", config::quoted(text), min, max);
-        }
-        text = std::to_string(*size);
-        return {};
-    };
-    return {convert, ""};
 }
 
 }  // namespace fulmar::cli

@@ -1,4 +1,4 @@
-/// How the verbs of `fulmar backup` show places and lacks, and read sizes.
+/// How the verbs of `fulmar backup` show places, sizes and lacks.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "apps/fulmar/command.h"
 #include "backup/catalog.h"
 
 namespace fulmar::cli {
@@ -23,8 +22,5 @@ struct EndLacks {
     std::vector<std::string> errors;  ///< one for each lack that stops a restore
 };
 [[nodiscard]] EndLacks lacks_at_end(const backup::Catalog& catalog);
-
-/// Lets an option take a size such as `16m`, and checks it.  units: bytes
-[[nodiscard]] CLI::Validator size_within(std::uint64_t min, std::uint64_t max);
 
 }  // namespace fulmar::cli
