@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "backup/utc_text.h"
+#include "base/assert.h"
 
 namespace fulmar::backup {
 namespace {
@@ -150,6 +151,8 @@ void BackupRun::find_start(const cluster::ClusterDescription& description, const
         return begin_log(facts, snapshot->place, snapshot->term);
     }
     const Gap gap{*end, snapshot->place};
+    FULMAR_ASSERT(gap.begin.position < description.begin_position && gap.begin.position < gap.end.position,
+        "a gap begins in log that the member has purged");
     (void)chain_.append(gap, parts_.clock.epoch_ns());
     gone_at_.reset();
     if (options_.on_notice) {

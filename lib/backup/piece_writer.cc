@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
+
 namespace fulmar::backup {
 
 PieceWriter::PieceWriter(const RunParts& parts, const Place& begin, std::int64_t term, bool is_sequencer)
@@ -59,6 +61,8 @@ int PieceWriter::poll(Instant now) {
 
 void PieceWriter::cut() {
     Piece piece = scan_.piece();
+    FULMAR_ASSERT(piece.end.position - piece.begin.position == std::ssize(filling_),
+        "a piece has one byte for each position");
     piece.file.length = filling_.size();
     piece.file.hash = std::exchange(sum_, {}).value();
     piece.file.name = file_name_for(piece);

@@ -5,6 +5,7 @@
 
 #include "archive/storage_task.h"
 #include "backup/file_read.h"
+#include "base/assert.h"
 
 namespace fulmar::backup {
 
@@ -104,6 +105,12 @@ void Prune::poll_chain() {
     chain_.poll(now_);
     const std::optional<Error> failure = chain_.is_pausing(now_) ? chain_.trouble() : chain_.error();
     if (chain_.is_idle()) {
+        FULMAR_ASSERT(unchecked_.empty() && !error_, "the snapshots that replace the log are sound");
+        const std::vector<Catalog::Link>& kept = chain_.catalog().links();
+        for (const std::string& name : names_) {
+            FULMAR_ASSERT(kept.empty() || manifest_number(name).value_or(0) < kept.front().number,
+                "the chain gives up a manifest before it is removed");
+        }
         removal_ = std::make_unique<Removal>(hub_, names_);
     } else if (failure && failure->code == ErrorCode::kStorageSpace &&
                !std::exchange(has_spent_reserve_, true)) {

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "backup/eras.h"
+#include "base/assert.h"
 
 namespace fulmar::backup {
 namespace {
@@ -209,6 +210,10 @@ PrunePlan plan_prune(const Catalog& catalog, const PruneLimits& limits) {
         list_removals(catalog, first_kept, plan);
         Catalog left = catalog;
         left.forget_before(first_kept);
+        FULMAR_ASSERT(!left.pieces().empty(), "the last piece stays, since it says where the log goes on");
+        const MemberSnapshot* base = left.member_snapshot_from(chosen->place.position);
+        FULMAR_ASSERT(base != nullptr && base->place.position == chosen->place.position,
+            "the snapshot at the cut stays");
         plan.restorable_from = oldest_restorable(left.stretches());
     }
     return plan;

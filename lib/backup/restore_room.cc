@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
 #include "cluster/snapshot_file.h"
 
 namespace fulmar::backup {
@@ -52,6 +53,8 @@ void RoomCheck::take_listing(const std::vector<port::DirectoryEntry>& entries) {
 }
 
 RoomChange::RoomChange(archive::StorageHub& hub, const RoomCheck& check) : StorageTask(hub) {
+    FULMAR_ASSERT(check.is_done() && (check.is_marked() || check.leftovers().empty()),
+        "only the files of an unfinished restore are removed");
     if (!check.is_marked()) {
         requests_.push_back({.op = RoomOp::kCreate, .name = std::string(cluster::kUnfinishedRestoreName)});
         requests_.push_back({.op = RoomOp::kClose});

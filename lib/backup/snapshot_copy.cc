@@ -5,6 +5,7 @@
 
 #include "backup/member_snapshot_scan.h"
 #include "backup/new_file.h"
+#include "base/assert.h"
 #include "cluster_client/visit_download.h"
 #include "sequencer/order/transfer_schema.h"
 
@@ -34,6 +35,7 @@ class SnapshotCopy::Transfer {
         if (const auto& error = file_->error()) {
             give_up(Outcome::kFailed, *error);
         } else if (content_) {
+            FULMAR_ASSERT(download_.is_done() && outcome_ == Outcome::kCopied, "only a whole copy is listed");
             ticket_ = parts_.chain.append(*std::move(content_), parts_.clock.epoch_ns());
         }
         file_.reset();

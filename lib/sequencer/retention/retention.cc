@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/plant.h"
 #include "sequencer/retention/starts.h"
 #include "sequencer/retention/thinning.h"
@@ -25,6 +26,16 @@ constexpr std::size_t kSendersMax = 1024;
 
 Error try_again(std::string why) {
     return {ErrorCode::kResourceTemporarilyUnavailable, std::move(why)};
+}
+
+std::vector<std::byte> checked_drop(const Situation& at, const EntryStamp& stamp,
+    const ClaimedApplication& application, const KeptSnapshot& snapshot, DropCause cause) {
+    FULMAR_ASSERT(!at.is_disputed(application), "all snapshots stay while replicas differ");
+    const std::optional<std::uint32_t> required = required_version(at, application);
+    const bool is_needed =
+        required && !at.is_lost(snapshot) && snapshot.place.position == start_of(at, application, *required);
+    FULMAR_ASSERT(cause == DropCause::kWithdrawn || !is_needed, "thinning keeps a required start");
+    return dropped_entry(stamp, snapshot, cause);
 }
 
 }  // namespace
@@ -95,6 +106,9 @@ void Retention::plan() {
     const std::int64_t since_ns = order_.time_ns() - std::min(at.retention.ns, order_.time_ns());
     const std::optional<Place> recent = host_.place_before_time(since_ns);
     plan_ = plan_release(claims, at.end, recent ? recent->position : 0, limits_);
+    for (const Claim& claim : claims) {
+        FULMAR_ASSERT(plan_.release <= claim.firm.value_or(at.end), "a required application keeps its log");
+    }
 
     Place oldest = host_.oldest_place().value_or(claims_.released());
     bool is_time_known = true;
@@ -159,6 +173,8 @@ bool Retention::release(const Situation& at) {
     if (!place || place->position <= at.released) {
         return false;
     }
+    FULMAR_ASSERT(is_settled() && place->position <= std::min(plan_.claimed_from, at.end),
+        "only applied log that nobody claims is released");
     const bool is_worth_it = place->position - at.released >= limits_.claims / kReleasesInLimit ||
                              now_ - released_at_ >= kReleaseInterval;
     if (!is_worth_it || !append(released_entry(host_.stamp(), *place))) {
@@ -174,10 +190,10 @@ bool Retention::drop_one(const Situation& at) {
         const auto suspect = std::ranges::find_if(
             application.snapshots, [this](const KeptSnapshot& each) { return is_suspect(each); });
         if (suspect != application.snapshots.end() && !at.is_disputed(application)) {
-            return append(dropped_entry(host_.stamp(), *suspect, DropCause::kWithdrawn));
+            return append(checked_drop(at, host_.stamp(), application, *suspect, DropCause::kWithdrawn));
         }
         if (const KeptSnapshot* snapshot = next_to_drop(at, application)) {
-            return append(dropped_entry(host_.stamp(), *snapshot, DropCause::kThinned));
+            return append(checked_drop(at, host_.stamp(), application, *snapshot, DropCause::kThinned));
         }
     }
     return false;
@@ -269,6 +285,9 @@ Error Retention::register_application(const Attendance& attendance, Principal pr
     if (!first) {
         return try_again("the leader is still reading its oldest snapshot");
     }
+    FULMAR_ASSERT(
+        claims_.find(attendance.name) == nullptr && claims_.applications().size() < Claims::kApplicationsMax,
+        "the claims can take the new name");
     append(registered_entry(
         host_.stamp(), {claims_.last_id() + 1, attendance.name, attendance.replica, attendance.version,
                            attendance.role, attendance.from_start, *first, principal}));
@@ -334,21 +353,28 @@ Status Retention::may_keep(const KeptSnapshot& snapshot, std::string_view replic
 
 bool Retention::log_kept(const KeptSnapshot& snapshot) {
     const ClaimedApplication* application = claims_.find(snapshot.application);
-    const bool is_listed = application != nullptr &&
-                           application->find_snapshot(snapshot.version, snapshot.place.index) != nullptr;
-    return is_listed || append(kept_entry(host_.stamp(), snapshot));
+    FULMAR_ASSERT(application != nullptr, "may_keep() has just accepted the snapshot");
+    if (application->find_snapshot(snapshot.version, snapshot.place.index) != nullptr) {
+        return true;
+    }
+    const Situation at = situation();
+    FULMAR_ASSERT(at.safe_from() <= snapshot.place.position && snapshot.place.position <= at.end,
+        "the members have the log after a new snapshot");
+    return append(kept_entry(host_.stamp(), snapshot));
 }
 
 // ---- operators
 
 bool Retention::log_retired(std::string_view name) {
     follow_leadership();
+    FULMAR_ASSERT(!claims_.is_retired(name), "only a name in use is retired");
     return append(retired_entry(host_.stamp(), name));
 }
 
 bool Retention::log_change(
     const ClaimedApplication& application, const RuleChange& change, std::string_view reason) {
     follow_leadership();
+    FULMAR_ASSERT(claims_.find(application.name) != nullptr, "only a registered application has rules");
     return append(rule_entry(host_.stamp(), application.id, application.name, change, reason));
 }
 
@@ -372,7 +398,8 @@ Status Retention::withdraw(std::string_view name, std::uint64_t index) {
         return Unexpected{try_again("the command waits for the log")};
     }
     FULMAR_TRY(snapshot, check_withdrawal(situation(), name, index));
-    return append(dropped_entry(host_.stamp(), snapshot, DropCause::kWithdrawn))
+    return append(
+               checked_drop(situation(), host_.stamp(), *claims_.find(name), snapshot, DropCause::kWithdrawn))
                ? Status(Done{})
                : Unexpected{try_again("the log has no room")};
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
+
 namespace fulmar::sequencer {
 namespace {
 
@@ -151,6 +153,7 @@ void KeptFiles::name_next() {
     if (next == coming_.end()) {
         return;
     }
+    FULMAR_ASSERT(is_unfinished_file(next->name), "no kept snapshot loses its name");
     std::vector<port::StorageRequest> requests;
     if (next->arrival->error) {
         requests.push_back({.op = FileOp::kRemove, .name = next->name});
@@ -296,6 +299,7 @@ void KeptFiles::remove_condemned(std::int64_t applied, Instant now) {
         if (now < file.used_until && now - *file.spared_since < kSparedMax) {
             continue;
         }
+        FULMAR_ASSERT(!file.wanted, "a listed or pending snapshot stays");
         const SnapshotKey gone = key;
         files_.erase(gone);
         ++revision_;

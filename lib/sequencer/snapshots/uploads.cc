@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/plant.h"
 #include "sequencer/order/transfer_schema.h"
 #include "sequencer/snapshots/copy_schema.h"
@@ -218,6 +219,9 @@ void Uploads::write(Upload& upload, Instant now) {
 }
 
 void Uploads::log(Upload& upload, Instant now) {
+    FULMAR_ASSERT(
+        upload.received == upload.snapshot.length && upload.arrival->is_done && !upload.arrival->error,
+        "only a whole and checked upload is logged");
     const PeerHoldings::Spread spread =
         FULMAR_PLANTED(kKeptBeforeQuorum) ? PeerHoldings::Spread::kQuorum : host_.spread(upload.number);
     if (spread == PeerHoldings::Spread::kNoRoom) {
