@@ -7,8 +7,8 @@
 
 #include "apps/fulmar/archive_session.h"
 #include "apps/fulmar/archive_verbs.h"
+#include "base/units.h"
 #include "drivers/flags/number_flags.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -45,7 +45,7 @@ void print_done(const ArchiveServer& options, std::int64_t id, std::int64_t file
     if (options.common.json) {
         print_json({{"recording_id", id}, {"files_deleted", files}});
     } else {
-        fmt::print("recording {}: {}, {} deleted\n", id, what, metrics::count_text(files, "file"));
+        fmt::print("recording {}: {}, {} deleted\n", id, what, base::count_text(files, "file"));
     }
 }
 

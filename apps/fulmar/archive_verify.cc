@@ -10,7 +10,7 @@
 #include "apps/fulmar/archive_verbs.h"
 #include "apps/fulmar/progress_line.h"
 #include "archive/segment_check.h"
-#include "metrics/units.h"
+#include "base/units.h"
 
 namespace fulmar::cli {
 
@@ -172,7 +172,7 @@ int run_verify(const ArchiveOptions& options) {
             fmt::print("{}\n", fault);
         }
         fmt::print(
-            "{}, {} of them not sound\n", metrics::count_text(counts->recordings, "recording"), counts->bad);
+            "{}, {} of them not sound\n", base::count_text(counts->recordings, "recording"), counts->bad);
     }
     return is_sound ? kExitPass : kExitFailed;
 }

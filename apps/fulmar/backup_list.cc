@@ -8,7 +8,7 @@
 #include "apps/fulmar/backup_text.h"
 #include "apps/fulmar/backup_verbs.h"
 #include "base/printable.h"
-#include "metrics/units.h"
+#include "base/units.h"
 
 namespace fulmar::cli {
 namespace {
@@ -117,9 +117,9 @@ void print_snapshots(const backup::Catalog& catalog) {
 
 void print_list_text(const backup::Catalog& catalog, bool shows_snapshots) {
     fmt::print("{:<12}{}\n", "history", to_string(catalog.history()));
-    fmt::print("{:<12}{}, {} and {} in {}\n", "holds", metrics::count_text(catalog.pieces().size(), "piece"),
-        metrics::count_text(catalog.member_snapshots().size(), "member snapshot"),
-        metrics::count_text(catalog.application_snapshots().size(), "application snapshot"),
+    fmt::print("{:<12}{}, {} and {} in {}\n", "holds", base::count_text(catalog.pieces().size(), "piece"),
+        base::count_text(catalog.member_snapshots().size(), "member snapshot"),
+        base::count_text(catalog.application_snapshots().size(), "application snapshot"),
         backup_size_text(total_length(catalog)));
     print_stretches(catalog);
     if (shows_snapshots) {

@@ -15,12 +15,12 @@
 #include "apps/fulmar/work_progress.h"
 #include "backup/prune.h"
 #include "base/printable.h"
+#include "base/units.h"
 #include "config/advice.h"
 #include "config/duration.h"
 #include "config/size.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 namespace {
@@ -68,7 +68,7 @@ void print_plan_text(
     if (const auto& pruning = plan.pruning) {
         fmt::print("{} manifests {} to {} and their {}, with {}\n",
             options.is_confirmed ? "removing" : "would remove", pruning->first_removed,
-            pruning->first_kept - 1, metrics::count_text(pruning->files, "file"),
+            pruning->first_kept - 1, base::count_text(pruning->files, "file"),
             backup_size_text(pruning->length));
         if (pruning->end != pruning->begin) {
             fmt::print("that is the log from {} to {}\n", backup_place_text(catalog, pruning->begin),

@@ -7,9 +7,9 @@
 #include <system_error>
 
 #include "apps/fulmar/backup_text.h"
+#include "base/units.h"
 #include "drivers/output/output.h"
 #include "metrics/backup_exposition.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 namespace {
@@ -73,17 +73,17 @@ void BackupReporter::print_status(
     const char* event, const backup::RunStatus& status, const backup::Catalog& catalog) const {
     const std::string head = backup::to_hex(status.head.hash);
     if (options_.json) {
-        return print_json_line({{"event", event}, {"end", backup_place_json(status.end)},
-            {"lag_bytes", status.lag_length}, {"lag_s", metrics::in_seconds(status.lag)},
-            {"snapshot_bytes_wanted", status.snapshots_length}, {"gaps", status.gaps},
-            {"manifest", status.head.number}, {"head", head},
-            {"trouble", status.trouble ? status.trouble->message : ""}});
+        return print_json_line(
+            {{"event", event}, {"end", backup_place_json(status.end)}, {"lag_bytes", status.lag_length},
+                {"lag_s", base::in_seconds(status.lag)}, {"snapshot_bytes_wanted", status.snapshots_length},
+                {"gaps", status.gaps}, {"manifest", status.head.number}, {"head", head},
+                {"trouble", status.trouble ? status.trouble->message : ""}});
     }
     const std::string lag =
         status.lag_length == 0 && status.lag == Duration{}
             ? "no lag"
             : fmt::format("lag {} and {}", backup_size_text(static_cast<std::uint64_t>(status.lag_length)),
-                  metrics::duration_text(status.lag));
+                  base::duration_text(status.lag));
     drivers::print_line(fmt::format("{}: {}, {}{}{}", event,
         catalog.end() ? "at " + backup_place_text(catalog, status.end) : "no piece yet", lag,
         status.snapshots_length == 0

@@ -7,7 +7,7 @@
 
 #include "apps/fulmar/command.h"
 #include "base/printable.h"
-#include "metrics/units.h"
+#include "base/units.h"
 
 namespace fulmar::cli {
 namespace {
@@ -49,8 +49,7 @@ void RestoreReport::print_plan() const {
     const bool is_at_end = plan_.cluster.is_sequencer ? cut.index == end.index : cut.position == end.position;
     fmt::print("  all that followed is lost; the backup {}\n",
         is_at_end ? "ends there" : "goes on to " + text_of(end));
-    fmt::print("  each member gets {}, with the log {}\n",
-        metrics::size_text(static_cast<double>(plan_.length())),
+    fmt::print("  each member gets {}, with the log {}\n", base::size_text(plan_.length()),
         plan_.begin.position == 0 ? "from its beginning" : "after " + text_of(plan_.begin));
     for (const backup::ApplicationSnapshot& snapshot : plan_.application_snapshots) {
         fmt::print("  {} version {} has a snapshot at index {}, from {}\n", base::printable(snapshot.name),

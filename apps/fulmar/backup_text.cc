@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "backup/utc_text.h"
+#include "base/units.h"
 #include "config/advice.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -22,7 +22,7 @@ nlohmann::ordered_json backup_place_json(const backup::Place& place) {
 }
 
 std::string backup_size_text(std::uint64_t length) {
-    return metrics::size_text(static_cast<double>(length));
+    return base::size_text(length);
 }
 
 EndLacks lacks_at_end(const backup::Catalog& catalog) {

@@ -15,8 +15,8 @@
 #include "backup/utc_text.h"
 #include "backup/verification.h"
 #include "base/printable.h"
+#include "base/units.h"
 #include "config/advice.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 namespace {
@@ -161,11 +161,10 @@ void print_verdict_text(const backup::Catalog& catalog, const Verdict& verdict) 
     if (!verdict.damage.empty()) {
         return;
     }
-    fmt::print("verified {} and {} with {}{}\n", metrics::count_text(catalog.links().size(), "manifest"),
-        metrics::count_text(verdict.files, "file"), backup_size_text(verdict.length),
-        catalog.gaps().empty()
-            ? ""
-            : "; the log has " + metrics::count_text(catalog.gaps().size(), "recorded gap"));
+    fmt::print("verified {} and {} with {}{}\n", base::count_text(catalog.links().size(), "manifest"),
+        base::count_text(verdict.files, "file"), backup_size_text(verdict.length),
+        catalog.gaps().empty() ? ""
+                               : "; the log has " + base::count_text(catalog.gaps().size(), "recorded gap"));
     for (const backup::Gap& gap : catalog.gaps()) {
         fmt::print("gap: the backup lacks the log from {} to {}\n", backup_place_text(catalog, gap.begin),
             backup_place_text(catalog, gap.end));

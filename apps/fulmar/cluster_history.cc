@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/printable.h"
+#include "base/units.h"
 #include "cluster/history_entries.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -93,9 +93,8 @@ void print_history(const MemberStatus& status, const Advice& advice) {
     }
     for (const BackupStanding& backup : backup_standings(status)) {
         fmt::print("backup {} has the log up to {} ({} behind, reported {} ago), head {}\n",
-            base::printable(backup.name), backup.position,
-            metrics::size_text(static_cast<double>(backup.bytes_behind)),
-            metrics::duration_text(nanoseconds(backup.report_age_ns)), backup.head);
+            base::printable(backup.name), backup.position, base::size_text(backup.bytes_behind),
+            base::duration_text(nanoseconds(backup.report_age_ns)), backup.head);
     }
 }
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "apps/fulmar/cluster_history.h"
+#include "base/units.h"
 #include "cluster/export_advice.h"
-#include "metrics/units.h"
 #include "raft/types.h"
 
 namespace fulmar::cli {
@@ -163,7 +163,7 @@ std::vector<std::string> troubles_of(const MemberStatus& status, const Advice& a
         ahead > cluster::kTimeAheadMax.ns) {
         lines.push_back(fmt::format(
             "the cluster's time is {} ahead of the members' clocks, as after they were set back: check the clocks",
-            metrics::duration_text(nanoseconds(ahead))));
+            base::duration_text(nanoseconds(ahead))));
     }
     if (status->get<"isDiskLow">().value_or(0) != 0) {
         lines.push_back(fmt::format(
@@ -256,7 +256,7 @@ void print_members(const MemberStatus& status) {
         std::string notes = acknowledged < 0 ? "" : fmt::format("has {}", acknowledged);
         if (const auto difference = seen.clock_difference_ns) {
             notes += fmt::format("{}clock {}{}", notes.empty() ? "" : ", ", *difference < 0 ? '-' : '+',
-                metrics::duration_text(nanoseconds(std::abs(*difference))));
+                base::duration_text(nanoseconds(std::abs(*difference))));
         }
         fmt::print("  member {:<3} {:<7} {:<13} {:<24} {}\n", member.get<"id">(),
             has_lost_disk                  ? "no vote"
@@ -277,7 +277,7 @@ void print_health(const MemberStatus& status, const Advice& advice) {
     }
     const std::int32_t bearable = status->get<"failuresBearable">().value_or(0);
     if (bearable > 0) {
-        fmt::print("the cluster can bear {}\n", metrics::count_text(bearable, "more failure"));
+        fmt::print("the cluster can bear {}\n", base::count_text(bearable, "more failure"));
     } else if (!is_first_start(status)) {  // A new member does not know who the voters are.
         fmt::print("{}\n", bearable == 0 ? "the cluster can bear no more failures: the next one stops it"
                                          : "too few voters are there for a quorum");
@@ -286,7 +286,7 @@ void print_health(const MemberStatus& status, const Advice& advice) {
     fmt::print("member {} is {}{}", status->get<"memberId">(),
         why.empty() ? "ready" : "not ready: ", base::printable(why));
     if (const std::int64_t free = status->get<"diskFree">().value_or(-1); free >= 0) {
-        fmt::print("; its disk has {} free", metrics::size_text(static_cast<double>(free)));
+        fmt::print("; its disk has {} free", base::size_text(free));
     }
     if (const std::int64_t failed = status->get<"failedQueries">().value_or(0); failed > 0) {
         fmt::print("; failed queries: {}", failed);
@@ -300,7 +300,7 @@ void print_status(const MemberStatus& status, const Advice& advice) {
         word(kRoles, status->get<"role">()), status->get<"term">(),
         leader < 0 ? std::string("no leader known") : fmt::format("leader is member {}", leader));
     fmt::print("durability {}, {}{}\n", word(raft::kDurabilityNames, status->get<"durability">()),
-        metrics::count_text(status->get<"sessions">(), "session"),
+        base::count_text(status->get<"sessions">(), "session"),
         status->get<"isSuspended">() != 0 ? ", suspended" : "");
     fmt::print("log {} to {}, durable {}, commit {}, applied {}, state {:016x}\n",
         status->get<"beginPosition">(), status->get<"endPosition">(), status->get<"durablePosition">(),
@@ -308,7 +308,7 @@ void print_status(const MemberStatus& status, const Advice& advice) {
     if (const std::int64_t snapshot = status->get<"snapshotPosition">(); snapshot >= 0) {
         const std::int64_t age = status->get<"snapshotAge">().value_or(-1);
         fmt::print("newest snapshot {}{}\n", snapshot,
-            age < 0 ? "" : fmt::format(" ({} old)", metrics::duration_text(nanoseconds(age))));
+            age < 0 ? "" : fmt::format(" ({} old)", base::duration_text(nanoseconds(age))));
     }
     print_history(status, advice);
     print_members(status);

@@ -15,8 +15,8 @@
 #include "apps/fulmar/member_line.h"
 #include "apps/fulmar/member_log.h"
 #include "archive/directory_listing.h"
+#include "base/units.h"
 #include "cluster/snapshot_input.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -144,7 +144,7 @@ void print(const ApplicationCounts& counts) {
     }
     if (counts.snapshots > 0) {
         fmt::print("{} of applications, {} of them damaged and {} missing{}\n",
-            metrics::count_text(counts.snapshots, "snapshot"), counts.damaged, counts.missing,
+            base::count_text(counts.snapshots, "snapshot"), counts.damaged, counts.missing,
             counts.damaged + counts.missing > 0 ? "; a running member fetches them from the others" : "");
     }
 }
@@ -210,8 +210,8 @@ int verify_member(const ArchiveOptions& options) {
     } else {
         print(*applications);
         fmt::print("{}, {} of them not sound; {}, {} of them not readable; {} set aside\n",
-            metrics::count_text(log->recordings, "recording"), log->bad,
-            metrics::count_text(snapshots->snapshots, "snapshot"), snapshots->bad, snapshots->set_aside);
+            base::count_text(log->recordings, "recording"), log->bad,
+            base::count_text(snapshots->snapshots, "snapshot"), snapshots->bad, snapshots->set_aside);
     }
     return is_sound ? kExitPass : kExitFailed;
 }

@@ -11,9 +11,9 @@
 #include "apps/watch/driver_view.h"
 #include "archive/error_file.h"
 #include "base/printable.h"
+#include "base/units.h"
 #include "cluster/error_file.h"
 #include "layout/error_log.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -41,7 +41,7 @@ bool list_log(const Common& common, std::span<const std::byte> log, int& count) 
                 {"error", record.text}};
             print_json(line);
         } else {
-            fmt::print("{}, first {}, last {}\n", metrics::count_text(record.observation_count, "time"),
+            fmt::print("{}, first {}, last {}\n", base::count_text(record.observation_count, "time"),
                 time_text(record.first_observation_ms), time_text(record.last_observation_ms));
             print_indented(record.text);
         }

@@ -9,8 +9,8 @@
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
 #include "base/printable.h"
+#include "base/units.h"
 #include "layout/loss_report.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -29,13 +29,12 @@ std::string_view kind_of_loss(const layout::LossRecord& record) {
 
 void print_loss_summary(const std::multiset<std::string_view>& kinds) {
     fmt::print("{} lost packets on the way, which a receiver asks for again unless reliable=false\n",
-        metrics::count_text(kinds.count("on_the_way"), "stream"));
+        base::count_text(kinds.count("on_the_way"), "stream"));
     if (const std::size_t count = kinds.count("for_good") + kinds.count("skipped"); count > 0) {
-        fmt::print("{} lost data that was not sent again\n", metrics::count_text(count, "stream"));
+        fmt::print("{} lost data that was not sent again\n", base::count_text(count, "stream"));
     }
     if (const std::size_t count = kinds.count("silence"); count > 0) {
-        fmt::print(
-            "{} timed out, so the last messages may be missing\n", metrics::count_text(count, "stream"));
+        fmt::print("{} timed out, so the last messages may be missing\n", base::count_text(count, "stream"));
     }
 }
 
@@ -59,7 +58,7 @@ int list_losses(const Common& common) {
             print_json(line);
         } else if (kind == "silence") {
             fmt::print("stream {} from {}: {}, first {}, last {}\n  {}\n", record.stream_id,
-                base::printable(record.source), metrics::count_text(record.observation_count, "time"),
+                base::printable(record.source), base::count_text(record.observation_count, "time"),
                 time_text(record.first_observation_ms), time_text(record.last_observation_ms),
                 base::printable(record.channel));
         } else {

@@ -8,9 +8,9 @@
 #include "apps/fulmar/sequencer_log.h"
 #include "apps/fulmar/stream_options.h"
 #include "apps/fulmar/tool_client.h"
+#include "base/units.h"
 #include "cluster/end_schema.h"
 #include "drivers/memory_map/system_clock.h"
-#include "metrics/units.h"
 #include "sequencer/client/end_check.h"
 #include "sequencer/client/feed_reader.h"
 #include "sequencer/client/locator.h"
@@ -179,7 +179,7 @@ class LiveExport {
         };
         if (source_.has_timeout && silence > source_.login.timeout()) {
             return fail(ErrorCode::kGeneric, fmt::format("the members have sent no log for {}: {}",
-                                                 metrics::duration_text(silence), reason()));
+                                                 base::duration_text(silence), reason()));
         }
         if (silence > kTellAfter && !std::exchange(has_told_silence_, true)) {
             console_.tell("waiting for the members: " + reason());

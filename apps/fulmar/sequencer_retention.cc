@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "backup/utc_text.h"
-#include "metrics/units.h"
+#include "base/units.h"
 #include "sequencer/leader/operator_schema.h"
 
 namespace fulmar::cli {
@@ -35,7 +35,7 @@ std::string_view word_among(std::span<const std::string_view> words, Enum value)
 }
 
 std::string bytes_kept_text(std::int64_t bytes) {
-    return metrics::size_text(static_cast<double>(bytes));
+    return base::size_text(bytes);
 }
 
 void take_items(const sbe::Decoder<RetentionAnswer>& answer, RetentionView& view) {
@@ -129,8 +129,8 @@ void print_retention(const RetentionView& view, std::int64_t now_ns) {
     fmt::print("the oldest index is {}{}; {} of log cover {}{}; the limit is {}{}\n", view.oldest.index + 1,
         view.oldest.time_ns == 0 ? "" : ", from " + backup::utc_text(view.oldest.time_ns),
         bytes_kept_text(view.log_bytes),
-        (view.oldest.time_ns == 0 ? "at least " : "") + metrics::duration_text(view.time_kept),
-        view.is_shortened ? ", less than the retention of " + metrics::duration_text(view.retention) : "",
+        (view.oldest.time_ns == 0 ? "at least " : "") + base::duration_text(view.time_kept),
+        view.is_shortened ? ", less than the retention of " + base::duration_text(view.retention) : "",
         bytes_kept_text(view.limit),
         view.limited_by ? fmt::format(", by the disk of member {}", *view.limited_by) : "");
     for (const sequencer::LogHolder& holder : view.holders) {
@@ -146,12 +146,11 @@ void print_retention(const RetentionView& view, std::int64_t now_ns) {
     }
     for (const sequencer::ApplicationRetention& application : view.applications) {
         fmt::print("{} began at index {}, and has {} on the members\n", base::printable(application.name),
-            application.first_index, metrics::count_text(application.snapshots.size(), "snapshot"));
+            application.first_index, base::count_text(application.snapshots.size(), "snapshot"));
         for (const sequencer::KeptSnapshot& snapshot : application.snapshots) {
             fmt::print("  at index {}: version {}, {}, {} old\n", snapshot.place.index, snapshot.version,
                 bytes_kept_text(static_cast<std::int64_t>(snapshot.length)),
-                metrics::duration_text(
-                    nanoseconds(std::max(now_ns - snapshot.place.time_ns, std::int64_t{0}))));
+                base::duration_text(nanoseconds(std::max(now_ns - snapshot.place.time_ns, std::int64_t{0}))));
         }
     }
 }

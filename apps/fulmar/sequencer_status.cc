@@ -16,9 +16,9 @@
 #include "apps/fulmar/sequencer_versions.h"
 #include "apps/fulmar/sequencer_view.h"
 #include "base/printable.h"
+#include "base/units.h"
 #include "cluster/history.h"
 #include "cluster_member/member_health.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -287,7 +287,7 @@ std::string summary_of(const SourceStatus& application) {
             counts->live, counts->diverged, counts->standbys));
     }
     parts.push_back(application.snapshot_age
-                        ? fmt::format("snapshot {} old", metrics::duration_text(*application.snapshot_age))
+                        ? fmt::format("snapshot {} old", base::duration_text(*application.snapshot_age))
                         : "no snapshot");
     return fmt::format("{}", fmt::join(parts, "; "));
 }
@@ -295,7 +295,7 @@ std::string summary_of(const SourceStatus& application) {
 void print_source(const SourceStatus& source, const OrderStatus& status) {
     const std::uint64_t uncommitted = source.taken - source.sequence;
     fmt::print("  {:<12} {:<24} epoch {}, {}{}{}\n", source.is_group ? "application" : "gateway",
-        base::printable(source.name), source.epoch, metrics::count_text(source.sequence, "message"),
+        base::printable(source.name), source.epoch, base::count_text(source.sequence, "message"),
         uncommitted == 0 ? "" : fmt::format(", {} more not committed", uncommitted),
         source.is_halted ? ", gone, halted"
         : source.is_gone ? ", gone"
@@ -316,8 +316,7 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
     for (const sequencer::CanaryReport& canary : source.canaries) {
         fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}{}\n", "canary",
             base::printable(canary.replica), canary.applied, status.behind(canary.applied), canary.version,
-            metrics::count_text(canary.differences, "difference"),
-            metrics::count_text(canary.outputs, "output"),
+            base::count_text(canary.differences, "difference"), base::count_text(canary.outputs, "output"),
             canary.differences > 0 ? fmt::format(", first at index {}", canary.first_difference) : "",
             canary.threw_at != 0 ? fmt::format("; it threw at index {} and has ended", canary.threw_at) : "");
     }
@@ -325,7 +324,7 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
 
 void print_order(const OrderStatus& status, const MemberStatus& member, const Advice& advice) {
     fmt::print("index {}, {} a second; {}\n", status.index,
-        metrics::count_text(std::llround(status.rate), "message"),
+        base::count_text(std::llround(status.rate), "message"),
         status.leader < 0 ? std::string("no leader known")
                           : fmt::format("leader is member {}", status.leader));
     for (const SourceStatus& source : status.sources) {
@@ -337,11 +336,11 @@ void print_order(const OrderStatus& status, const MemberStatus& member, const Ad
     } else if (const SourceStatus* holder = status.log_holder()) {
         const std::int64_t from = std::max(holder->kept_from.value_or(0), status.log_begin);
         fmt::print("{} holds the log from position {} on, which is {}\n", base::printable(holder->name), from,
-            metrics::size_text(static_cast<double>(status.log_end - from)));
+            base::size_text(status.log_end - from));
     }
     if (status.refused > 0) {
         fmt::print("member {} has refused {} since it started\n", status.member,
-            metrics::count_text(status.refused, "message"));
+            base::count_text(status.refused, "message"));
     }
     for (const std::string& line : troubles_of(status, advice)) {
         fmt::print("{}\n", line);

@@ -8,9 +8,9 @@
 #include "apps/fulmar/command.h"
 #include "apps/watch/driver_view.h"
 #include "base/printable.h"
+#include "base/units.h"
 #include "drivers/flags/number_flags.h"
 #include "metrics/families.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -35,10 +35,10 @@ bool wanted(const StatOptions& options, const observe::CounterView& counter) {
 std::string unit_note(const observe::CounterView& counter) {
     const metrics::Family& family = metrics::family_of(counter.type_id, counter.key);
     if (family.name.ends_with("_bytes") || family.name.ends_with("_bytes_total")) {
-        return "  [" + metrics::size_text(static_cast<double>(counter.value)) + "]";
+        return "  [" + base::size_text(counter.value) + "]";
     }
     if (family.name.ends_with("_seconds") && !family.name.ends_with("_timestamp_seconds")) {
-        return "  [" + metrics::duration_text(nanoseconds(counter.value)) + "]";
+        return "  [" + base::duration_text(nanoseconds(counter.value)) + "]";
     }
     return "";
 }

@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "base/printable.h"
+#include "base/units.h"
 #include "metrics/counter_fields.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 namespace {
@@ -16,13 +16,13 @@ namespace {
 using metrics::Severity;
 
 std::string size_cell(std::optional<std::int64_t> bytes) {
-    return bytes ? metrics::size_text(static_cast<double>(*bytes)) : "-";
+    return bytes ? base::size_text(*bytes) : "-";
 }
 std::string time_cell(std::optional<Duration> duration) {
     if (!duration || duration->ns == 0) {
         return "-";
     }
-    return (duration->ns < 0 ? "-" : "") + metrics::duration_text(nanoseconds(std::abs(duration->ns)));
+    return (duration->ns < 0 ? "-" : "") + base::duration_text(nanoseconds(std::abs(duration->ns)));
 }
 std::string number_cell(std::optional<std::int64_t> value) {
     return value ? std::to_string(*value) : "-";
@@ -57,7 +57,7 @@ Table table_of(const std::vector<metrics::ClusterRow>& rows) {
         const std::int64_t failures = std::max(row.failures_bearable.value_or(0), std::int64_t{0});
         table.add(
             first({std::to_string(row.cluster), row.leader ? fmt::format("member {}", *row.leader) : "none",
-                row.failures_bearable ? metrics::count_text(failures, "failure") : "-", word_cell(row.inputs),
+                row.failures_bearable ? base::count_text(failures, "failure") : "-", word_cell(row.inputs),
                 number_cell(row.index), rate_cell(row.messages_per_s), number_cell(row.refused)}),
             row.severity, row.matter);
     }
@@ -143,7 +143,7 @@ Table table_of(const std::vector<metrics::RecordingRow>& rows) {
     Table table("<~>?>>>", {"recording", "channel", "stream", "position", "rate", "unsynced", "delay"});
     for (const auto& row : rows) {
         table.add({std::to_string(row.recording), channel_cell(row.channel), std::to_string(row.stream),
-                      std::to_string(row.position), metrics::size_text(row.bytes_per_s) + "/s",
+                      std::to_string(row.position), base::size_text(row.bytes_per_s) + "/s",
                       size_cell(row.backlog), time_cell(row.delay)},
             row.severity, row.matter);
     }
@@ -165,13 +165,13 @@ Table table_of(const std::vector<metrics::StreamRow>& rows, bool shows_own) {
         "<~>?~>>>?", {"", "channel", "stream", "session", "clients", "rate", "backlog", "delay", "NAKs/s"});
     for (const auto& row : rows) {
         if (shows_own || row.purpose.empty() || row.severity >= Severity::kWarning) {
-            table.add({row.is_receiving ? "in" : "out",
-                          row.purpose.empty() ? channel_cell(row.channel)
-                                              : fmt::format("{} {}", row.purpose, channel_cell(row.channel)),
-                          std::to_string(row.stream), std::to_string(row.session),
-                          fmt::format("{}", fmt::join(row.clients, ",")),
-                          metrics::size_text(row.bytes_per_s) + "/s", size_cell(row.backlog),
-                          time_cell(row.delay), rate_cell(row.losses_per_s)},
+            table.add(
+                {row.is_receiving ? "in" : "out",
+                    row.purpose.empty() ? channel_cell(row.channel)
+                                        : fmt::format("{} {}", row.purpose, channel_cell(row.channel)),
+                    std::to_string(row.stream), std::to_string(row.session),
+                    fmt::format("{}", fmt::join(row.clients, ",")), base::size_text(row.bytes_per_s) + "/s",
+                    size_cell(row.backlog), time_cell(row.delay), rate_cell(row.losses_per_s)},
                 row.severity, row.matter);
         }
     }
@@ -189,7 +189,7 @@ std::string verdict_line(const watch::Overview& overview, const Screen& screen) 
     };
     [&](const auto&... lists) { (count(lists), ...); }(overview.clusters, overview.members, overview.sources,
         overview.applications, overview.archives, overview.recordings, overview.ports, overview.streams);
-    const std::string verdict = problems == 0 ? "No problems" : metrics::count_text(problems, "problem");
+    const std::string verdict = problems == 0 ? "No problems" : base::count_text(problems, "problem");
     const bool is_followers_view = !overview.clusters.empty() && !overview.clusters.front().is_leaders_view;
     return screen.line(fmt::format("{}{} in {}", verdict, is_followers_view ? " that a follower sees" : "",
                            base::printable(overview.dir)),

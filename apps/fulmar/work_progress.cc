@@ -6,8 +6,8 @@
 #include <unistd.h>
 #include <utility>
 
+#include "base/units.h"
 #include "drivers/memory_map/system_clock.h"
-#include "metrics/units.h"
 
 namespace fulmar::cli {
 
@@ -32,7 +32,7 @@ void WorkProgress::show(std::string_view what, std::uint64_t done, std::uint64_t
     const auto part = static_cast<double>(std::min(done, total));
     const auto whole = static_cast<double>(total);
     erase();
-    fmt::print(stderr, "{}: {} of {} ({}%){}", what, metrics::size_text(part), metrics::size_text(whole),
+    fmt::print(stderr, "{}: {} of {} ({}%){}", what, base::size_text(part), base::size_text(whole),
         static_cast<int>(100 * part / whole), is_terminal_ ? "" : "\n");
     is_drawn_ = is_terminal_;
 }

@@ -3,12 +3,12 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
-#include "metrics/units.h"
+#include "base/units.h"
 
 namespace fulmar::watch {
 namespace {
 
-using metrics::in_seconds;
+using base::in_seconds;
 using nlohmann::ordered_json;
 
 template <class T>

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "apps/watch/driver_view.h"
+#include "base/units.h"
 #include "layout/loss_report.h"
 #include "metrics/own_streams.h"
-#include "metrics/units.h"
 
 namespace fulmar::watch {
 namespace {
@@ -63,7 +63,7 @@ void add_recent_losses(Overview& overview, const metrics::Look& look) {
         if (row.missing > 0) {
             row.severity = metrics::Severity::kCritical;
             row.matter += std::string(row.matter.empty() ? "" : "; ") + "it has lost " +
-                          metrics::size_text(row.missing) + " for good";
+                          base::size_text(row.missing) + " for good";
         }
     }
 }

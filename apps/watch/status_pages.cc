@@ -8,11 +8,11 @@
 #include "apps/watch/monitor.h"
 #include "apps/watch/watch_page.h"
 #include "base/text_encoding.h"
+#include "base/units.h"
 #include "drivers/output/output.h"
 #include "drivers/secret_file/secret_file.h"
 #include "metrics/exposition.h"
 #include "metrics/member_reading.h"
-#include "metrics/units.h"
 
 namespace fulmar::watch {
 namespace {
@@ -77,7 +77,7 @@ void add_derived(Exposition& exposition, const Overview& overview) {
                                    label("session", std::to_string(row.session)) + "," +
                                    label("direction", row.is_receiving ? "in" : "out");
         exposition.add(kStreamBacklog, static_cast<double>(row.backlog), labels);
-        exposition.add(kStreamDelay, metrics::in_seconds(row.delay), labels);
+        exposition.add(kStreamDelay, base::in_seconds(row.delay), labels);
         if (row.missing > 0) {
             exposition.add(kStreamMissing, row.missing, labels);
         }
@@ -87,7 +87,7 @@ void add_derived(Exposition& exposition, const Overview& overview) {
             const std::string labels = label("cluster", std::to_string(row.cluster)) + "," +
                                        label("member", std::to_string(*row.member));
             exposition.add(kMemberLag, static_cast<double>(row.lag), labels);
-            exposition.add(kMemberDelay, metrics::in_seconds(row.delay), labels);
+            exposition.add(kMemberDelay, base::in_seconds(row.delay), labels);
         }
     }
     for (const metrics::ArchiveRow& row : overview.archives) {

@@ -3,16 +3,13 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/units.h"
 #include "cluster/snapshot_file.h"
 
 namespace fulmar::backup {
 namespace {
 
 using RoomOp = port::StorageRequest::Op;
-
-std::string whole_megabytes(std::uint64_t length) {
-    return std::to_string(length / 1'000'000) + " MB";
-}
 
 }  // namespace
 
@@ -28,10 +25,10 @@ void RoomCheck::on_answer(port::StorageCompletion& completion) {
         return take_listing(completion.entries);
     }
     if (length_ > leftover_length_ && length_ - leftover_length_ > completion.value) {
-        return fail({ErrorCode::kStorageSpace,
-            "its disk has room for " + whole_megabytes(completion.value + leftover_length_) +
-                ", and the restore needs " + whole_megabytes(length_ + 999'999) +
-                ": make room, or keep less of the log with --from"});
+        return fail({ErrorCode::kStorageSpace, "its disk has room for " +
+                                                   base::size_text(completion.value + leftover_length_) +
+                                                   ", and the restore needs " + base::size_text(length_) +
+                                                   ": make room, or keep less of the log with --from"});
     }
     finish();
 }

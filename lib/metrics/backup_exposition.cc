@@ -1,7 +1,7 @@
 #include "metrics/backup_exposition.h"
 
+#include "base/units.h"
 #include "metrics/exposition.h"
-#include "metrics/units.h"
 
 namespace fulmar::metrics {
 namespace {
@@ -34,7 +34,7 @@ std::string backup_exposition(const BackupFigures& figures) {
     add(kBackupIndex, figures.index);
     add(kBackupManifests, figures.manifests);
     add(kBackupLag, figures.lag_length);
-    add(kBackupDelay, in_seconds(figures.lag));
+    add(kBackupDelay, base::in_seconds(figures.lag));
     add(kBackupSnapshots, figures.snapshots_length);
     add(kBackupGap, figures.last_gap_ns / seconds(1).ns);
     if (figures.disk_free) {

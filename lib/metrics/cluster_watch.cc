@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/units.h"
 #include "cluster_member/member_counters.h"
 #include "cluster_member/member_health.h"
 #include "metrics/families.h"
 #include "metrics/member_reading.h"
 #include "metrics/trail.h"
-#include "metrics/units.h"
 #include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics {
@@ -72,16 +72,16 @@ void judge_inputs(ClusterRow& row, const CounterValues& own) {
 void judge_time_and_log(ClusterRow& row, const CounterValues& own) {
     if (const Duration ahead = nanoseconds(own.find(of_cluster::kTimeAhead).value_or(0));
         ahead > cluster::kTimeAheadMax) {
-        add_matter(
-            row, Severity::kWarning, "its time is ahead of the members' clocks by " + duration_text(ahead));
+        add_matter(row, Severity::kWarning,
+            "its time is ahead of the members' clocks by " + base::duration_text(ahead));
     }
     const auto needed = own.known(sequencer::counter_type::kLogNeeded);
     const auto allowed = own.known(sequencer::counter_type::kLogAllowed);
     // At level 2, judge_holder() names the application.
     if (needed && allowed && *needed > *allowed / 2 && !own.find(sequencer::counter_type::kOldestIndex)) {
         add_matter(row, Severity::kWarning,
-            "an application needs a snapshot: it starts from " + size_text(static_cast<double>(*needed)) +
-                " of log, and members keep " + size_text(static_cast<double>(*allowed)));
+            "an application needs a snapshot: it starts from " + base::size_text(*needed) +
+                " of log, and members keep " + base::size_text(*allowed));
     }
 }
 
@@ -99,7 +99,7 @@ void judge_retention(ClusterRow& row, const CounterValues& own) {
         const std::int64_t kept_ms =
             std::min(own.known(of_order::kTimeKeptMs).value_or(0), INT64_MAX / milliseconds(1).ns);
         add_matter(row, Severity::kWarning,
-            "it keeps only " + duration_text(milliseconds(kept_ms)) + " of log, less than `retention`");
+            "it keeps only " + base::duration_text(milliseconds(kept_ms)) + " of log, less than `retention`");
     }
     if (own.find(of_order::kSourceIds) >= sequencer::kSourceIdsAlarm) {
         add_matter(row, Severity::kWarning, "four fifths of the source ids are taken");
@@ -116,8 +116,7 @@ void judge_backup_claim(ClusterRow& row, const std::string& name, const CounterV
     } else if (state != BackupClaimState::kFine) {
         const bool is_half = state == BackupClaimState::kHalf;
         add_matter(row, is_half ? Severity::kWarning : Severity::kCritical,
-            who + " holds " +
-                size_text(static_cast<double>(values.known(of_cluster::kBackupClaimBytes).value_or(0))) +
+            who + " holds " + base::size_text(values.known(of_cluster::kBackupClaimBytes).value_or(0)) +
                 " of log, over " + (is_half ? "half" : "four fifths") + " of the limit");
     }
 }
@@ -128,8 +127,7 @@ void judge_holder(ClusterRow& row, const std::string& name, const CounterValues&
     using sequencer::SnapshotsState;
     const std::string who = "'" + name + "'";
     const std::string holds =
-        who + " holds " + size_text(static_cast<double>(values.known(of_order::kClaimBytes).value_or(0))) +
-        " of log";
+        who + " holds " + base::size_text(values.known(of_order::kClaimBytes).value_or(0)) + " of log";
     switch (values.state<ClaimState>(of_order::kClaimState).value_or(ClaimState::kFine)) {
         case ClaimState::kFine: break;
         case ClaimState::kHalf:

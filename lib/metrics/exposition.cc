@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/units.h"
 #include "cluster_member/member_counters.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
-#include "metrics/units.h"
 #include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics {
@@ -184,11 +184,11 @@ std::string Exposition::Histogram::lines(const Family& family, const std::string
     for (const auto& [bound, in_bucket] : counts) {
         count += static_cast<double>(in_bucket);
         if (bound != INT64_MAX) {
-            add_line("_bucket", "," + label("le", number(in_seconds(nanoseconds(bound)))), count);
+            add_line("_bucket", "," + label("le", number(base::in_seconds(nanoseconds(bound)))), count);
         }
     }
     add_line("_bucket", "," + label("le", "+Inf"), count);
-    add_line("_sum", "", in_seconds(nanoseconds(sum)));
+    add_line("_sum", "", base::in_seconds(nanoseconds(sum)));
     add_line("_count", "", count);
     return text;
 }

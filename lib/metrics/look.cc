@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "base/units.h"
 #include "layout/counters.h"
 #include "metrics/counter_fields.h"
 #include "metrics/trail.h"
-#include "metrics/units.h"
 
 namespace fulmar::metrics {
 
@@ -30,8 +30,9 @@ std::string Look::silence_of(std::int64_t client) const {
     constexpr std::int64_t kSilenceMaxMs = 3000;
     const auto found = heartbeats_.find(client);
     const std::int64_t silence = found == heartbeats_.end() ? 0 : lead_of(epoch_ms_, found->second.value);
-    return silence > kSilenceMaxMs ? "its process has been silent for " + duration_text(milliseconds(silence))
-                                   : "";
+    return silence > kSilenceMaxMs
+               ? "its process has been silent for " + base::duration_text(milliseconds(silence))
+               : "";
 }
 
 }  // namespace fulmar::metrics

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "base/units.h"
 #include "cluster_member/member_counters.h"
 #include "cluster_member/member_health.h"
 #include "metrics/member_reading.h"
-#include "metrics/units.h"
 #include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics {
@@ -124,7 +124,7 @@ void judge_clock(MemberRow& row, const MemberReading& member, const CounterValue
     const Duration size = nanoseconds(std::abs(row.clock_difference->ns));
     if (size > cluster::kClockDifferenceMax && !member.own.is_set(of_member::kClockWrong)) {
         add_matter(row, Severity::kWarning,
-            "its clock is wrong: " + duration_text(size) + (*difference > 0 ? " ahead" : " behind"));
+            "its clock is wrong: " + base::duration_text(size) + (*difference > 0 ? " ahead" : " behind"));
     }
 }
 
@@ -157,8 +157,7 @@ void judge_lag(MemberRow& row, Trail& trail, Instant now, std::int64_t commit) {
     row.lag = lead_of(commit, *row.position);
     row.delay = trail.lag(now, commit, *row.position);
     if (row.delay >= kBehindAfter) {
-        add_matter(row, Severity::kWarning,
-            "it is behind the committed log by " + size_text(static_cast<double>(row.lag)));
+        add_matter(row, Severity::kWarning, "it is behind the committed log by " + base::size_text(row.lag));
     }
 }
 

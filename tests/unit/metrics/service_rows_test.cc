@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "archive_server/counters.h"
+#include "base/units.h"
 #include "cluster_member/member_counters.h"
 #include "layout/port_counters.h"
 #include "looks.h"
@@ -8,7 +9,6 @@
 #include "metrics/own_streams.h"
 #include "metrics/port_rows.h"
 #include "metrics/source_rows.h"
-#include "metrics/units.h"
 #include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics::test {

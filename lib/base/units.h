@@ -8,10 +8,13 @@
 
 #include "fulmar/time.h"
 
-namespace fulmar::metrics {
+namespace fulmar::base {
 
 /// Returns a text such as `1.2 MB`.
 [[nodiscard]] std::string size_text(double bytes);
+[[nodiscard]] std::string size_text(std::integral auto bytes) {
+    return size_text(static_cast<double>(bytes));
+}
 /// Returns a text such as `250 us`, `3.0 s` or `12.5 h`.
 [[nodiscard]] std::string duration_text(Duration duration);
 /// Returns a text such as `1 session` or `2 sessions`.
@@ -24,4 +27,4 @@ template <std::integral Count>
     return static_cast<double>(duration.ns) / 1e9;
 }
 
-}  // namespace fulmar::metrics
+}  // namespace fulmar::base

@@ -1,10 +1,10 @@
-#include "metrics/units.h"
+#include "base/units.h"
 
 #include <array>
 #include <charconv>
 #include <span>
 
-namespace fulmar::metrics {
+namespace fulmar::base {
 namespace {
 
 std::string decimal_text(double value, int decimals) {
@@ -36,4 +36,4 @@ std::string duration_text(Duration duration) {
     return with_unit(static_cast<double>(duration.ns), std::array{"ns", "us", "ms", "s"});
 }
 
-}  // namespace fulmar::metrics
+}  // namespace fulmar::base
