@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "apps/fulmar/member_line.h"
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 
 namespace fulmar::cli {
 

@@ -18,7 +18,7 @@
 #include "base/printable.h"
 #include "base/units.h"
 #include "cluster/history.h"
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 
 namespace fulmar::cli {
 

@@ -14,7 +14,7 @@
 
 #include "cluster/seat.h"
 #include "cluster_member/consensus_links.h"
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {

@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "cluster/backup_claims.h"
-#include "cluster_member/member_health.h"
 #include "cluster_member/options.h"
+#include "health/member_health.h"
 
 namespace fulmar::cluster {
 

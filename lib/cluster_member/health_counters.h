@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "client/pending_counter.h"
-#include "cluster_member/member_health.h"
 #include "cluster_member/options.h"
 #include "cluster_member/time_histogram.h"
+#include "health/member_health.h"
 
 namespace fulmar::cluster {
 

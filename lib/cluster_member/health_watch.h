@@ -9,9 +9,9 @@
 
 #include "cluster_member/disk_room.h"
 #include "cluster_member/leader_time.h"
-#include "cluster_member/member_health.h"
 #include "cluster_member/peer_vitals.h"
 #include "cluster_member/standings.h"
+#include "health/member_health.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {

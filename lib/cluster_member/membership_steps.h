@@ -16,8 +16,8 @@
 
 #include "cluster/seat.h"
 #include "cluster_member/log_appender.h"
-#include "cluster_member/member_health.h"
 #include "cluster_member/options.h"
+#include "health/member_health.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {

@@ -8,9 +8,9 @@
 
 #include "cluster/vitals_schema.h"
 #include "cluster_member/consensus_links.h"
-#include "cluster_member/member_health.h"
 #include "cluster_member/options.h"
 #include "cluster_member/quorum_clock.h"
+#include "health/member_health.h"
 #include "port/clock.h"
 
 namespace fulmar::cluster {

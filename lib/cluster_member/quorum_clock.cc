@@ -6,7 +6,7 @@
 #include <functional>
 #include <span>
 
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 
 namespace fulmar::cluster {
 namespace {

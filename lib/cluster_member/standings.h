@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 #include "raft/membership.h"
 
 namespace fulmar::cluster {

@@ -13,7 +13,7 @@
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/log_publisher.h"
 #include "cluster_member/member_comparison.h"
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {

@@ -5,7 +5,7 @@
 
 #include "base/units.h"
 #include "cluster_member/member_counters.h"
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 #include "metrics/families.h"
 #include "metrics/member_reading.h"
 #include "metrics/trail.h"

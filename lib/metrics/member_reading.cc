@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "cluster_member/member_counters.h"
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 #include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
 #include "sequencer/leader/counters.h"

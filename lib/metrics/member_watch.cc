@@ -4,7 +4,7 @@
 
 #include "base/units.h"
 #include "cluster_member/member_counters.h"
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 #include "metrics/member_reading.h"
 #include "sequencer/leader/counters.h"
 

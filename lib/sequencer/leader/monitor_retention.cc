@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cluster_member/member_counters.h"
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 #include "sequencer/leader/monitor.h"
 
 namespace fulmar::sequencer {

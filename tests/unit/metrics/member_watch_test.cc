@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "cluster_member/member_counters.h"
-#include "cluster_member/member_health.h"
+#include "health/member_health.h"
 #include "looks.h"
 #include "metrics/member_reading.h"
 #include "sequencer/leader/counters.h"
