@@ -9,7 +9,7 @@ if with_drivers
     subdir('agent')
 endif
 if with_apps
-    foreach module : ['archive', 'archive_streams', 'raft', 'cluster', 'cluster_services', 'archive_server', 'cluster_log', 'cluster_member',
+    foreach module : ['archive', 'archive_streams', 'raft', 'cluster', 'cluster_services', 'archive_server', 'cluster_log', 'health', 'cluster_member',
             'sequencer/state', 'sequencer/snapshots', 'sequencer/places', 'sequencer/retention', 'sequencer/leader', 'backup', 'metrics']
         subdir(module)
     endforeach

@@ -12,6 +12,7 @@
 #include "apps/fulmar/cluster_status.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/member_troubles.h"
 #include "apps/fulmar/operator_line.h"
 #include "cluster/seat.h"
 #include "cluster/seat_schema.h"
@@ -167,8 +168,8 @@ std::string warnings_after(OperatorLine& line, OperatorVerb verb, bool is_finish
     std::string text;
     if (is_finished && changes_members(verb)) {
         const auto status = line.status();
-        const std::string warning = status ? even_voters_warning(*status, true) : "";
-        text = warning.empty() ? "" : "; " + warning;
+        const auto even = status ? cluster::even_voters(health_in(*status).voters) : std::nullopt;
+        text = even ? "; " + words_for(*even).text : "";
     }
     if (verb == OperatorVerb::kRemove) {
         text +=

@@ -42,7 +42,7 @@ std::vector<BackupStanding> backup_standings(const MemberStatus& status) {
     return standings;
 }
 
-void print_level(const MemberStatus& status, const Advice& advice) {
+void print_level(const MemberStatus& status, const health::Reader& reader) {
     const int level = status->get<"level">().value_or(0);
     if (level == 0) {
         return;  // The member is of an older version, or has applied nothing yet.
@@ -58,7 +58,7 @@ void print_level(const MemberStatus& status, const Advice& advice) {
         const std::string_view obstacles = status->data<"upgradeObstacles">();
         line += obstacles.empty()
                     ? fmt::format(": all members know level {}, and {} raises it for good", newest,
-                          advice.command("cluster upgrade"))
+                          config::advised({"cluster upgrade"}, reader.dir) + reader.where)
                     : fmt::format(": level {} has to wait, since {}", newest, base::printable(obstacles));
     }
     fmt::print("{}\n", line);
@@ -86,8 +86,8 @@ nlohmann::ordered_json history_json(const MemberStatus& status) {
         {"open_replays", status->get<"areReplaysOpen">().value_or(0) != 0}, {"backups", std::move(backups)}};
 }
 
-void print_history(const MemberStatus& status, const Advice& advice) {
-    print_level(status, advice);
+void print_history(const MemberStatus& status, const health::Reader& reader) {
+    print_level(status, reader);
     if (status->get<"areReplaysOpen">().value_or(0) != 0) {
         fmt::print("readers may replay the log without a login (`open-replays`)\n");
     }

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "apps/fulmar/cluster_history.h"
+#include "apps/fulmar/member_troubles.h"
 #include "base/units.h"
-#include "cluster/export_advice.h"
 #include "raft/types.h"
 
 namespace fulmar::cli {
@@ -50,133 +50,6 @@ SeenMember seen_by(const MemberStatus& status, std::int32_t id) {
     return {};
 }
 
-bool is_in_memory(const MemberStatus& status) {
-    return status->get<"durability">() == static_cast<std::uint8_t>(raft::Durability::kMemory);
-}
-
-bool is_first_start(const MemberStatus& status) {
-    bool names_disks = true;
-    for (const auto member : status->group<"members">()) {
-        names_disks = names_disks && (member.get<"isVoter">() == 0 || member.get<"diskHigh">() != 0 ||
-                                         member.get<"diskLow">() != 0);
-    }
-    return status->get<"leaderId">() < 0 && !names_disks;
-}
-
-/// A member that the others do not admit hears no leader, although they may have one.
-std::string look_elsewhere(const MemberStatus& status) {
-    std::string addresses;
-    for (const auto member : status->group<"members">()) {
-        if (!member.data<"ingress">().empty()) {
-            addresses += fmt::format(
-                "{}{}={}", addresses.empty() ? "" : ",", member.get<"id">(), member.data<"ingress">());
-        }
-    }
-    return fmt::format("`fulmar cluster status --members {}`", shell_word(addresses));
-}
-
-void advise_on_disks(const MemberStatus& status, const Advice& advice, std::vector<std::string>& lines) {
-    if (status->get<"needsRecovery">().value_or(0) != 0) {
-        // This directory may be the last copy of the log, so the advice that keeps it comes first.
-        lines.push_back(fmt::format("{}: see whether {} shows a leader",
-            is_in_memory(status)
-                ? "too many members have restarted under durability `memory`, and lost their votes"
-                : "too many members have other disks than this member's log names",
-            look_elsewhere(status)));
-        lines.emplace_back(
-            is_in_memory(status)
-                ? "only if no member leads: stop all members, and run `fulmar cluster recover DIR` with the `dir` "
-                  "of each; it says what may be lost, and how to go on"
-                : "only if no member leads: too many disks are lost, so stop a member that still has "
-                  "its disk, and run `fulmar cluster recover DIR` with the `dir` of its configuration");
-        lines.emplace_back(
-            "only if another member leads: this member's directory is old or another cluster's, so " +
-            cluster::export_first() +
-            "stop the member, move the directory aside, start with an empty one, and follow the leader's status");
-        return;
-    }
-    const char* const when = status->get<"leaderId">() < 0 ? "once the voters have a leader, " : "";
-    for (const std::int32_t id : members_that_are(status, Standing::kOtherDisk)) {
-        if (is_in_memory(status)) {
-            lines.push_back(fmt::format(
-                "member {} has restarted under durability `memory`, and has no vote until a leader takes it in{}",
-                id,
-                status->get<"leaderId">() < 0
-                    ? ": start every member, and the status then says whether the cluster needs `recover`"
-                    : ""));
-            continue;
-        }
-        lines.push_back(fmt::format("member {} has lost its disk and has no vote: {}take it in with {}", id,
-            when, advice.command(fmt::format("cluster replace {}", id))));
-    }
-    for (const std::int32_t id : members_that_are(status, Standing::kRemoved)) {
-        // A member that was removed hears no leader, so it cannot pass the command on.
-        const std::string words = fmt::format("cluster replace {}", id);
-        lines.push_back(fmt::format(
-            "member {} is configured, but not in the membership: to take it in, {}start it with an empty directory "
-            "and {}run {}; if it has left for good, delete it from [members]",
-            id, cluster::export_first(), when,
-            id == status->get<"memberId">() ? fmt::format("`fulmar {}` with another member's --dir", words)
-                                            : advice.command(words)));
-    }
-}
-
-void advise_on_clients(const MemberStatus& status, const Advice& advice, std::vector<std::string>& lines) {
-    if (const std::string_view trouble = status->data<"layerTrouble">(); !trouble.empty()) {
-        lines.push_back(base::printable(trouble));
-    }
-    if (status->get<"hasLostClients">().value_or(0) == 0) {
-        return;
-    }
-    std::vector<std::int32_t> others = members_that_are(status, Standing::kVoter);
-    std::erase(others, status->get<"memberId">());
-    lines.push_back(fmt::format("{}; start them, or {}", cluster::kLostClients,
-        others.empty() ? "repair its network"
-                       : "let another member lead with " +
-                             advice.command(fmt::format("cluster transfer {}", others.front()))));
-}
-
-/// Returns what is wrong and what helps, a line each.
-std::vector<std::string> troubles_of(const MemberStatus& status, const Advice& advice) {
-    std::vector<std::string> lines;
-    const std::int32_t own = status->get<"memberId">();
-    if (is_first_start(status)) {
-        lines.push_back(fmt::format(
-            "this member's directory is new: if the cluster has run before, {} says whether `replace` or `recover` "
-            "helps, and a member that it does not list needs `fulmar cluster add`",
-            look_elsewhere(status)));
-        lines.emplace_back(
-            "at a cluster's first start, a leader is elected when all voters are there; later a quorum is enough");
-    }
-    advise_on_disks(status, advice, lines);
-    advise_on_clients(status, advice, lines);
-    if (std::string warning = even_voters_warning(status); !warning.empty()) {
-        lines.push_back(std::move(warning));
-    }
-    if (status->get<"isSuspended">() != 0) {
-        lines.push_back("the cluster takes no commands until " + advice.command("cluster resume"));
-    }
-    if (status->get<"isClockWrong">().value_or(0) != 0) {
-        lines.push_back(fmt::format("the clock of member {} differs from a quorum's: correct it", own));
-    }
-    if (const std::int64_t ahead = status->get<"timeAhead">().value_or(0);
-        ahead > cluster::kTimeAheadMax.ns) {
-        lines.push_back(fmt::format(
-            "the cluster's time is {} ahead of the members' clocks, as after they were set back: check the clocks",
-            base::duration_text(nanoseconds(ahead))));
-    }
-    if (status->get<"isDiskLow">().value_or(0) != 0) {
-        lines.push_back(fmt::format(
-            "the disk of member {} is nearly full: first make room for two snapshots and a segment on every "
-            "member's disk; then run {}, and again when the status shows the new snapshot, so that old log is removed",
-            own, advice.command("cluster snapshot")));
-    }
-    if (const std::string_view why = status->data<"snapshotFailure">(); !why.empty()) {
-        lines.push_back(fmt::format("the last snapshot of member {} failed: {}", own, base::printable(why)));
-    }
-    return lines;
-}
-
 nlohmann::ordered_json members_json(const MemberStatus& status) {
     nlohmann::ordered_json members = nlohmann::ordered_json::array();
     for (const auto member : status->group<"members">()) {
@@ -194,22 +67,22 @@ nlohmann::ordered_json members_json(const MemberStatus& status) {
 }
 
 /// The member's own words have placeholders where a command needs its id and its directory.
-std::string unreadiness_of(const MemberStatus& status, const Advice& advice) {
+std::string unreadiness_of(const MemberStatus& status, const health::Reader& reader) {
     const std::int32_t own = status->get<"memberId">();
-    if (seen_by(status, own).standing != Standing::kOtherDisk || is_in_memory(status) ||
+    if (seen_by(status, own).standing != Standing::kOtherDisk || health_in(status).is_in_memory ||
         status->get<"needsRecovery">().value_or(0) != 0) {
         return std::string(status->data<"whyNotReady">());
     }
     return "the member has lost its disk and has no vote: take it in with " +
-           advice.command(fmt::format("cluster replace {}", own));
+           config::advised({"cluster replace", {std::to_string(own)}}, reader.dir) + reader.where;
 }
 
-nlohmann::ordered_json health_json(const MemberStatus& status, const Advice& advice) {
+nlohmann::ordered_json health_json(const MemberStatus& status, const health::Reader& reader) {
     const auto if_known = [](std::int64_t value) {
         return value < 0 ? nullptr : nlohmann::ordered_json(value);
     };
     return {{"standing", word(kStandings, status->get<"standing">().value_or(0))},
-        {"ready", status->data<"whyNotReady">().empty()}, {"why_not_ready", unreadiness_of(status, advice)},
+        {"ready", status->data<"whyNotReady">().empty()}, {"why_not_ready", unreadiness_of(status, reader)},
         {"failures_bearable", status->get<"failuresBearable">().value_or(0)},
         {"needs_recovery", status->get<"needsRecovery">().value_or(0) != 0},
         {"removed", members_that_are(status, Standing::kRemoved)},
@@ -224,7 +97,7 @@ nlohmann::ordered_json health_json(const MemberStatus& status, const Advice& adv
         {"driver_dir", status->data<"directory">()}};
 }
 
-nlohmann::ordered_json status_json(const MemberStatus& status, const Advice& advice) {
+nlohmann::ordered_json status_json(const MemberStatus& status, const health::Reader& reader) {
     nlohmann::ordered_json differences = nlohmann::ordered_json::array();
     for (const auto difference : status->group<"differences">()) {
         differences.push_back(difference.data<"text">());
@@ -239,9 +112,10 @@ nlohmann::ordered_json status_json(const MemberStatus& status, const Advice& adv
         {"position", status->get<"appliedPosition">()}, {"snapshot", status->get<"snapshotPosition">()},
         {"state_hash", fmt::format("{:016x}", status->get<"stateHash">())},
         {"sessions", status->get<"sessions">()}, {"members", members_json(status)},
-        {"differences", std::move(differences)}, {"advice", troubles_of(status, advice)}};
+        {"differences", std::move(differences)}};
+    object.update(troubles_json(troubles_in(status), reader));
     if (status->acting_version() >= kHealthVersion) {
-        object.update(health_json(status, advice));
+        object.update(health_json(status, reader));
     }
     object.update(history_json(status));
     return object;
@@ -262,7 +136,7 @@ void print_members(const MemberStatus& status) {
             has_lost_disk                  ? "no vote"
             : member.get<"isVoter">() != 0 ? "voter"
                                            : "learner",
-            has_lost_disk ? (is_in_memory(status) ? "restarted" : to_string(Standing::kOtherDisk))
+            has_lost_disk ? (health_in(status).is_in_memory ? "restarted" : to_string(Standing::kOtherDisk))
             : !is_heard   ? "not heard"
             : seen.standing == Standing::kCatchingUp ? to_string(Standing::kCatchingUp)
                                                      : "connected",
@@ -270,7 +144,7 @@ void print_members(const MemberStatus& status) {
     }
 }
 
-void print_health(const MemberStatus& status, const Advice& advice) {
+void print_health(const MemberStatus& status, const health::Reader& reader) {
     if (status->acting_version() < kHealthVersion) {
         fmt::print("this member is of an older version, and does not report its health\n");
         return;
@@ -278,11 +152,11 @@ void print_health(const MemberStatus& status, const Advice& advice) {
     const std::int32_t bearable = status->get<"failuresBearable">().value_or(0);
     if (bearable > 0) {
         fmt::print("the cluster can bear {}\n", base::count_text(bearable, "more failure"));
-    } else if (!is_first_start(status)) {  // A new member does not know who the voters are.
+    } else if (!health_in(status).is_new) {  // A new member does not know who the voters are.
         fmt::print("{}\n", bearable == 0 ? "the cluster can bear no more failures: the next one stops it"
                                          : "too few voters are there for a quorum");
     }
-    const std::string why = unreadiness_of(status, advice);
+    const std::string why = unreadiness_of(status, reader);
     fmt::print("member {} is {}{}", status->get<"memberId">(),
         why.empty() ? "ready" : "not ready: ", base::printable(why));
     if (const std::int64_t free = status->get<"diskFree">().value_or(-1); free >= 0) {
@@ -294,7 +168,7 @@ void print_health(const MemberStatus& status, const Advice& advice) {
     fmt::print("\n");
 }
 
-void print_status(const MemberStatus& status, const Advice& advice) {
+void print_status(const MemberStatus& status, const health::Reader& reader) {
     const std::int32_t leader = status->get<"leaderId">();
     fmt::print("member {}: {} in term {}, {}\n", status->get<"memberId">(),
         word(kRoles, status->get<"role">()), status->get<"term">(),
@@ -310,15 +184,13 @@ void print_status(const MemberStatus& status, const Advice& advice) {
         fmt::print("newest snapshot {}{}\n", snapshot,
             age < 0 ? "" : fmt::format(" ({} old)", base::duration_text(nanoseconds(age))));
     }
-    print_history(status, advice);
+    print_history(status, reader);
     print_members(status);
-    print_health(status, advice);
+    print_health(status, reader);
     for (const auto difference : status->group<"differences">()) {
         fmt::print("differs: {}\n", base::printable(difference.data<"text">()));
     }
-    for (const std::string& line : troubles_of(status, advice)) {
-        fmt::print("{}\n", line);
-    }
+    print_troubles(troubles_in(status), reader);
 }
 
 /// The line is closed before anything is printed, so that a closed pipe leaves no driver's directory behind.
@@ -328,22 +200,6 @@ Result<MemberStatus> fetch_status(const StatusOptions& options) {
 }
 
 }  // namespace
-
-std::string even_voters_warning(const MemberStatus& status, bool is_after_change) {
-    int voters = 0;
-    for (const auto member : status->group<"members">()) {
-        voters += member.get<"isVoter">() != 0 ? 1 : 0;
-    }
-    // A learner that is being taken in changes the number by itself.
-    const bool is_settled =
-        status->get<"leaderId">() >= 0 && members_that_are(status, Standing::kLearner).empty();
-    if (voters % 2 != 0 || !(is_settled || is_after_change)) {
-        return {};
-    }
-    return fmt::format(
-        "{} voters bear no more failures than {}, and need a larger quorum: promote or demote a member",
-        voters, voters - 1);
-}
 
 std::vector<std::int32_t> members_that_are(const MemberStatus& status, Standing standing) {
     std::vector<std::int32_t> ids;
@@ -368,12 +224,12 @@ Run add_cluster_status(CLI::App& cluster, const std::string& name) {
         if (!status) {
             return report("cluster " + name, status.error());
         }
-        const Advice advice(*options, *status);
+        const health::Reader reader = reader_of(*options, *status);
         if (options->common.json) {
-            print_json(status_json(*status, advice));
+            print_json(status_json(*status, reader));
             return kExitPass;
         }
-        print_status(*status, advice);
+        print_status(*status, reader);
         if (options->is_remote() && (*status)->get<"isServing">() == 0) {
             fmt::print("{}\n", own_view_note(*status));
         }

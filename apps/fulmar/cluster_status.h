@@ -17,7 +17,4 @@ namespace fulmar::cli {
 /// The verb has two names.
 Run add_cluster_status(CLI::App& cluster, const std::string& name);
 
-/// Returns a warning if the number of voters is even, and otherwise nothing.
-[[nodiscard]] std::string even_voters_warning(const MemberStatus& status, bool is_after_change = false);
-
 }  // namespace fulmar::cli

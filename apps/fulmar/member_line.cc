@@ -34,16 +34,10 @@ Result<std::unique_ptr<MemberLine>> open_line(const StatusOptions& options, std:
     return std::unique_ptr<MemberLine>(std::move(line));
 }
 
-Advice::Advice(const StatusOptions& options, const MemberStatus& status) {
+health::Reader reader_of(const StatusOptions& options, const MemberStatus& status) {
     const std::string_view told = status->data<"directory">();
-    dir_ = shell_word(told.empty() ? options.common.dir : told);
-    if (options.is_remote()) {
-        where_ = fmt::format(" on the machine of member {}", status->get<"memberId">());
-    }
-}
-
-std::string Advice::command(std::string_view words, std::string_view last) const {
-    return fmt::format("`fulmar {} --dir {}{}{}`{}", words, dir_, last.empty() ? "" : " ", last, where_);
+    return {told.empty() ? options.common.dir : std::string(told),
+        options.is_remote() ? fmt::format(" on the machine of member {}", status->get<"memberId">()) : ""};
 }
 
 std::string own_view_note(const MemberStatus& status) {

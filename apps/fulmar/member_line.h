@@ -17,6 +17,7 @@
 #include "cluster/operator_schema.h"
 #include "config/advice.h"
 #include "fulmar/sbe/decoder.h"
+#include "health/trouble.h"
 
 namespace fulmar::cli {
 
@@ -84,18 +85,8 @@ struct StatusOptions {
 [[nodiscard]] Result<std::unique_ptr<MemberLine>> open_line(
     const StatusOptions& options, std::string_view verb);
 
-/// Words the commands that a status recommends, so that they can be run as they stand.
-class Advice {
-  public:
-    Advice(const StatusOptions& options, const MemberStatus& status);
-
-    /// words: what follows `fulmar`. last: what has to come after --dir.
-    [[nodiscard]] std::string command(std::string_view words, std::string_view last = {}) const;
-
-  private:
-    std::string dir_;
-    std::string where_;
-};
+/// Returns how the operator who has asked for this status reaches its member.
+[[nodiscard]] health::Reader reader_of(const StatusOptions& options, const MemberStatus& status);
 
 /// Says why --members does not show the leader's view.
 [[nodiscard]] std::string own_view_note(const MemberStatus& status);

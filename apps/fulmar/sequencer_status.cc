@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "apps/fulmar/cluster_history.h"
+#include "apps/fulmar/member_troubles.h"
 #include "apps/fulmar/sequencer_retention.h"
 #include "apps/fulmar/sequencer_verbs.h"
 #include "apps/fulmar/sequencer_versions.h"
@@ -18,7 +19,6 @@
 #include "base/printable.h"
 #include "base/units.h"
 #include "cluster/history.h"
-#include "health/member_health.h"
 
 namespace fulmar::cli {
 
@@ -45,130 +45,77 @@ std::string_view inputs_word(InputVerdict inputs) {
     return inputs == InputVerdict::kTaken ? "taken" : inputs == InputVerdict::kHeld ? "held" : "refused";
 }
 
-std::string command_on(
-    const Advice& advice, std::string_view verb, const SourceStatus& source, std::string_view last = "") {
-    const std::string words = fmt::format("{}{}{}", shell_word(source.name), last.empty() ? "" : " ", last);
-    // A name that begins with a dash would be taken for an option.
-    return source.name.starts_with('-') ? advice.command(fmt::format("sequencer {}", verb), "-- " + words)
-                                        : advice.command(fmt::format("sequencer {} {}", verb, words));
-}
-
-/// A member words its advice without knowing how the operator reaches it.
-std::string with_commands(const sequencer::RetentionAlarm& alarm, const Advice& advice) {
-    std::string text = alarm.text;
-    for (const std::string_view verb : {"continue", "halt", "retire"}) {
-        const std::string plain =
-            fmt::format("`fulmar sequencer {} '{}'`", verb, base::printable(alarm.name));
-        if (const std::size_t at = text.find(plain); at != std::string::npos) {
-            text.replace(at, plain.size(), command_on(advice, verb, {.name = alarm.name}));
-        }
-    }
-    constexpr std::string_view kOfAll = "`fulmar sequencer snapshot`";
-    if (const std::size_t at = text.find(kOfAll); at != std::string::npos) {
-        text.replace(at, kOfAll.size(), advice.command("sequencer snapshot"));
-    }
-    return text;
-}
-
-bool fills_log(const SourceStatus& source, const OrderStatus& status) {
-    return std::ranges::any_of(status.retention.alarms, [&source](const sequencer::RetentionAlarm& alarm) {
-        return alarm.kind == sequencer::RetentionAlarmKind::kFull && alarm.name == source.name;
-    });
-}
-
-std::string cure_for_absence(const SourceStatus& application, const Advice& advice) {
-    const bool has_standby = application.counts && application.counts->standbys > 0;
-    return fmt::format("{}, or stop waiting for it with {}",
-        has_standby ? "let a standby write with " + command_on(advice, "promote", application) : "start it",
-        command_on(advice, "halt", application));
-}
-
-void advise_on(const SourceStatus& source, const OrderStatus& status, const Advice& advice,
-    std::vector<std::string>& lines) {
-    const std::string name = base::printable(source.name);
-    const bool is_awaited =
-        status.inputs != InputVerdict::kTaken && source.name == status.awaited && !fills_log(source, status);
-    const bool is_refusing = is_awaited && status.inputs == InputVerdict::kRefused;
-    if (source.versions) {
-        advise_on_versions(
-            name, *source.versions,
-            [&](std::string_view verb, std::string_view last) {
-                return command_on(advice, verb, source, last);
-            },
-            lines);
-    }
-    if (source.is_group && source.is_halted) {
-        lines.push_back(
-            fmt::format("{} is halted, so gateways' messages get no answer from it: to go on, {}", name,
-                source.counts && source.counts->standbys > 0
-                    ? "let a standby write with " + command_on(advice, "promote", source)
-                    : "start one of its replicas again with the same command line"));
-        if (status.retention.is_active) {
-            lines.back() +=
-                "; if it is gone for good, give up its state with " + command_on(advice, "retire", source);
-        }
-    } else if (source.is_held) {
-        lines.push_back(fmt::format(
-            "{} is held, since its replicas differ: {} lets it go on from the order as it is, {} ends "
-            "it",
-            name, command_on(advice, "continue", source), command_on(advice, "halt", source)));
-        if (is_awaited) {
-            lines.push_back(
-                fmt::format("gateways' messages {} meanwhile", is_refusing ? "are refused" : "wait"));
-        }
-    } else if (is_refusing) {
-        lines.push_back(fmt::format(
-            "gateways' messages are refused: {} is away; {}", name, cure_for_absence(source, advice)));
-    } else if (is_awaited) {
-        lines.push_back("gateways wait for " + name);
-    } else if (source.counts && source.counts->state == sequencer::ApplicationState::kAway) {
+sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStatus& status) {
+    const VersionStatus versions = source.versions.value_or(VersionStatus{});
+    const sequencer::RuleChange* hand_over = open_hand_over(versions);
+    // A follower or an older member tells no counts.
+    const bool is_missed = status.inputs == InputVerdict::kRefused && source.name == status.awaited;
+    const ReplicaCounts counts = source.counts.value_or(
+        ReplicaCounts{is_missed ? ApplicationState::kAway : ApplicationState::kRunning});
+    return {.name = source.name,
+        .state = source.is_halted ? ApplicationState::kHalted
+                 : source.is_held ? ApplicationState::kHeld
+                                  : counts.state,
         // Gateways wait only for an application that has written.
-        lines.push_back(fmt::format("{} is away; {}", name,
-            source.sequence == 0 || (source.versions && source.versions->is_optional)
-                ? "no gateway waits for it"
-                : cure_for_absence(source, advice)));
-    }
-    if (source.counts && source.counts->state == sequencer::ApplicationState::kStalled) {
-        lines.push_back(fmt::format(
-            "{} has stopped handling messages: see whether its replicas hang or have died, and start another one",
-            name));
-    }
-    // At level 2 the retention has alarms of its own.
-    if (source.log_claim != sequencer::LogClaim::kNone && !status.retention.is_active) {
-        lines.push_back(
-            fmt::format("{} {}: have a replica that was started with --snapshots store one, with {}", name,
-                source.log_claim == sequencer::LogClaim::kLost
-                    ? "cannot start again without a new snapshot, since the log that it needs is removed"
-                    : "has no snapshot, so the members keep the whole log for it",
-                command_on(advice, "snapshot", source)));
+        .is_awaited = source.sequence > 0 && !versions.is_optional,
+        .has_standby = counts.standbys > 0,
+        .has_diverged = counts.diverged > 0,
+        // At level 2 the retention has troubles of its own.
+        .log = status.retention.is_active ? LogClaim::kNone : source.log_claim,
+        .does_canary_differ =
+            std::ranges::any_of(source.canaries, [](const auto& each) { return each.differences > 0; }),
+        .can_be_retired = status.retention.is_active,
+        .is_optional = versions.is_optional,
+        .stopped_at = versions.stopped_at,
+        .is_skippable = versions.is_skippable,
+        .active_version = versions.active,
+        .is_handing_over = hand_over != nullptr,
+        .next_version = hand_over != nullptr ? std::optional(hand_over->to) : std::nullopt};
+}
+
+/// The member's list lacks the retention's alarms if it is full, or if the member is older.
+void add_unlisted_alarms(const sequencer::RetentionView& retention, health::Troubles& found) {
+    const health::Troubles listed = found;
+    for (const sequencer::RetentionAlarm& alarm : retention.alarms) {
+        const auto number = static_cast<std::size_t>(alarm.kind);
+        const health::Kind kind = number < sequencer::kRetentionAlarmKinds
+                                      ? sequencer::kTroubleOfAlarm.at(number)
+                                      : health::Kind::kOther;
+        if (std::ranges::none_of(
+                listed, [&](const auto& each) { return each.kind == kind && each.subject == alarm.name; })) {
+            found.push_back(health::Trouble{kind, alarm.name}.with("text", alarm.text));
+        }
     }
 }
 
-/// Returns what is wrong and what helps, a line each.
-std::vector<std::string> troubles_of(const OrderStatus& status, const Advice& advice) {
-    if (status.is_superseded) {
-        return {"the cluster has suspended itself, because another one has taken its place: see " +
-                advice.command("cluster status")};
+health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& member) {
+    using health::Kind;
+    health::Troubles found = troubles_in(member);
+    std::erase_if(found, [](const auto& each) { return each.severity() == health::Severity::kNotice; });
+    if (std::ranges::count(found, Kind::kSuperseded, &health::Trouble::kind) > 0) {
+        return found;  // Its applications have left for the other cluster.
     }
-    std::vector<std::string> lines;
-    if (status.has_lost_clients) {
-        lines.push_back(fmt::format("{}; see {}", cluster::kLostClients, advice.command("cluster status")));
+    if (status.inputs != InputVerdict::kTaken) {
+        found.push_back(
+            health::Trouble{status.inputs == InputVerdict::kHeld ? Kind::kInputsHeld : Kind::kInputsRefused}
+                .with("application", status.awaited));
     }
     for (const SourceStatus& source : status.sources) {
-        advise_on(source, status, advice, lines);
+        if (!source.is_group) {
+            continue;
+        }
+        std::ranges::move(troubles_of(signs_of(source, status)), std::back_inserter(found));
+        for (const ReplicaStatus& replica : source.versions.value_or(VersionStatus{}).inactive) {
+            if (replica.differs_at != 0) {
+                found.push_back(health::Trouble{Kind::kDiverged, source.name}
+                                    .with("replica", replica.name)
+                                    .with("index", replica.differs_at)
+                                    .with("version", replica.version.value_or(0)));
+            }
+        }
     }
-    for (const sequencer::RetentionAlarm& alarm : status.retention.alarms) {
-        lines.push_back(with_commands(alarm, advice));
-    }
-    if (status.is_suspended) {
-        lines.push_back(
-            "the cluster is suspended: all messages wait for " + advice.command("cluster resume"));
-    }
-    if (status.leader < 0) {
-        lines.push_back(
-            "nothing gets into the order without a leader: see " + advice.command("cluster status"));
-    }
-    return lines;
+    add_unlisted_alarms(status.retention, found);
+    return found;
 }
 
 template <class T>
@@ -237,7 +184,7 @@ nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus
     return entry;
 }
 
-nlohmann::ordered_json json_of(const OrderStatus& status, const Advice& advice) {
+nlohmann::ordered_json json_of(const OrderStatus& status) {
     nlohmann::ordered_json sources = nlohmann::ordered_json::array();
     for (const SourceStatus& source : status.sources) {
         sources.push_back(source_json(source, status));
@@ -245,8 +192,7 @@ nlohmann::ordered_json json_of(const OrderStatus& status, const Advice& advice) 
     nlohmann::ordered_json object{{"member", status.member}, {"leader", status.leader},
         {"serving", status.is_serving}, {"index", status.index}, {"time_ns", status.time_ns},
         {"rate", std::llround(status.rate)}, {"inputs", inputs_word(status.inputs)},
-        {"awaited", status.awaited}, {"sources", std::move(sources)},
-        {"advice", troubles_of(status, advice)}};
+        {"awaited", status.awaited}, {"sources", std::move(sources)}};
     if (!status.is_older) {
         const SourceStatus* holder = status.log_holder();
         object.update({{"suspended", status.is_suspended}, {"refused", status.refused},
@@ -322,7 +268,7 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
     }
 }
 
-void print_order(const OrderStatus& status, const MemberStatus& member, const Advice& advice) {
+void print_order(const OrderStatus& status, const MemberStatus& member, const health::Reader& reader) {
     fmt::print("index {}, {} a second; {}\n", status.index,
         base::count_text(std::llround(status.rate), "message"),
         status.leader < 0 ? std::string("no leader known")
@@ -330,7 +276,7 @@ void print_order(const OrderStatus& status, const MemberStatus& member, const Ad
     for (const SourceStatus& source : status.sources) {
         print_source(source, status);
     }
-    print_history(member, advice);
+    print_history(member, reader);
     if (status.retention.is_active) {
         print_retention(status.retention, status.time_ns);
     } else if (const SourceStatus* holder = status.log_holder()) {
@@ -342,45 +288,36 @@ void print_order(const OrderStatus& status, const MemberStatus& member, const Ad
         fmt::print("member {} has refused {} since it started\n", status.member,
             base::count_text(status.refused, "message"));
     }
-    for (const std::string& line : troubles_of(status, advice)) {
-        fmt::print("{}\n", line);
-    }
+    print_troubles(order_troubles(status, member), reader);
 }
 
 /// Names the command that shows the leader's view, which alone has the applications' states.
 void point_to_leader(const MemberStatus& member) {
     const std::int32_t leader = member->get<"leaderId">();
-    std::vector<std::string> addresses;
-    for (const auto each : member->group<"members">()) {
-        if (!each.data<"ingress">().empty()) {
-            addresses.push_back(fmt::format("{}={}", each.get<"id">(), each.data<"ingress">()));
-        }
-    }
     fmt::print("member {} leads, and knows how far the replicas are: {}\n", leader,
         member->acting_version() < kHealthVersion
             ? "run this command with its `driver-dir` as --dir"
-            : fmt::format("see `fulmar sequencer status --members {}`",
-                  shell_word(fmt::format("{}", fmt::join(addresses, ",")))));
+            : "see " + config::advised({"sequencer status", {}, {"--members", health_in(member).addresses}}));
 }
 
 Status show_order(const StatusOptions& options) {
     FULMAR_TRY(line, open_line(options, "sequencer"));
     FULMAR_TRY(status, view_order(*line));
     FULMAR_TRY(member, line->status());
-    status.has_lost_clients = member->get<"hasLostClients">().value_or(0) != 0;
     if (member->get<"level">().value_or(0) >= static_cast<int>(cluster::Level::kHistory)) {
         FULMAR_TRY(retention, view_retention(*line));
         status.retention = std::move(retention);
     }
     line.reset();  // A closed pipe must not leave a driver's directory behind.
-    const Advice advice(options, member);
+    const health::Reader reader = reader_of(options, member);
     if (options.common.json) {
-        nlohmann::ordered_json object = json_of(status, advice);
+        nlohmann::ordered_json object = json_of(status);
+        object.update(troubles_json(order_troubles(status, member), reader));
         object.update(history_json(member));
         print_json(object);
         return Done{};
     }
-    print_order(status, member, advice);
+    print_order(status, member, reader);
     if (!status.is_serving && options.is_remote()) {
         fmt::print("{}\n", own_view_note(member));
     } else if (!status.is_serving && member->get<"leaderId">() >= 0) {

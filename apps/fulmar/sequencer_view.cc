@@ -149,7 +149,6 @@ Result<OrderStatus> view_order(MemberLine& line) {
         .is_serving = answer->get<"isServing">() != 0,
         .is_older = answer->acting_version() < kHealthVersion,
         .is_suspended = answer->get<"isSuspended">().value_or(0) != 0,
-        .is_superseded = answer->get<"isSuspended">().value_or(0) == 2,
         .index = answer->get<"index">(),
         .time_ns = answer->get<"time">(),
         .inputs = answer->get<"inputs">(),

@@ -69,8 +69,6 @@ struct OrderStatus {
     bool is_serving = false;
     bool is_older = false;  ///< The member tells no states, versions and snapshots.
     bool is_suspended = false;
-    bool is_superseded = false;
-    bool has_lost_clients = false;  ///< from the member's status
     std::uint64_t index = 0;
     std::int64_t time_ns = 0;
     double rate = 0;  ///< indexes a second

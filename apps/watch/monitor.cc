@@ -5,20 +5,19 @@
 #include <thread>
 
 #include "apps/watch/recent_losses.h"
-#include "config/advice.h"
 #include "drivers/memory_map/system_clock.h"
 #include "metrics/delay_probe.h"
 #include "metrics/own_streams.h"
 
 namespace fulmar::watch {
 
-metrics::Look look_at(const DriverView& driver) {
+metrics::Look look_at(const DriverView& driver, std::string dir) {
     drivers::SystemClock clock;
     const std::int64_t epoch_ms = clock.epoch_ms();
     std::vector<observe::CounterView> counters;
     driver.counters().for_each(
         [&counters](const observe::CounterView& counter) { counters.push_back(counter); });
-    return {clock.now(), epoch_ms, std::move(counters)};
+    return {clock.now(), epoch_ms, std::move(counters), std::move(dir)};
 }
 
 Result<std::shared_ptr<const Overview>> Monitor::look() {
@@ -49,7 +48,7 @@ Overview Monitor::read(const DriverView& driver) {
     drivers::SystemClock clock;
     Overview overview{.dir = dir_, .pid = driver.cnc().pid(), .time_ms = clock.epoch_ms()};
     const CountersReader reader = driver.counters();
-    const metrics::Look look = look_at(driver);
+    const metrics::Look look = look_at(driver, dir_);
     looked_ = look.now();
 
     overview.streams = watches_.streams.rows(look);
@@ -71,14 +70,6 @@ Overview Monitor::read(const DriverView& driver) {
     overview.recordings = watches_.recordings.rows(look);
     overview.applications = watches_.applications.rows(look);
     metrics::mark_stopped_readers(overview.applications, overview.streams, look);
-    const auto add_directory = [this](auto& rows) {
-        for (auto& row : rows) {
-            row.matter = config::with_directory(std::move(row.matter), dir_);
-        }
-    };
-    add_directory(overview.clusters);
-    add_directory(overview.members);
-    add_directory(overview.sources);
     return overview;
 }
 

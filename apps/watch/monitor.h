@@ -16,7 +16,7 @@
 namespace fulmar::watch {
 
 /// owner: the result points into the driver's file.
-[[nodiscard]] metrics::Look look_at(const DriverView& driver);
+[[nodiscard]] metrics::Look look_at(const DriverView& driver, std::string dir = {});
 
 class Monitor {
   public:

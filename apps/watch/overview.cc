@@ -79,25 +79,41 @@ ordered_json fields_of(const metrics::PortRow& row) {
 }
 
 template <class Row>
-ordered_json list_of(const std::vector<Row>& rows) {
-    constexpr std::array kSeverities{"none", "notice", "warning", "critical"};
+ordered_json list_of(const std::vector<Row>& rows, const std::string& dir) {
     ordered_json list = ordered_json::array();
     for (const Row& row : rows) {
         ordered_json& fields = list.emplace_back(fields_of(row));
-        fields["severity"] = kSeverities[static_cast<std::size_t>(row.severity)];
+        fields["severity"] = to_string(row.severity);
         fields["matter"] = row.matter;
+        if constexpr (requires { row.troubles; }) {
+            fields["troubles"] = to_json(row.troubles, {.dir = dir, .row = Row::kAbout});
+        }
     }
     return list;
 }
 
 }  // namespace
 
+ordered_json to_json(const health::Troubles& troubles, const health::Reader& reader) {
+    ordered_json list = ordered_json::array();
+    for (const health::Trouble& trouble : troubles) {
+        const health::Words words = words_for(trouble, reader);
+        list.push_back({{"name", row_of(trouble.kind).name}, {"severity", to_string(trouble.severity())},
+            {"subject", trouble.subject}, {"text", words.text}, {"commands", words.commands}});
+    }
+    return list;
+}
+
 ordered_json to_json(const Overview& overview) {
     return {{"dir", overview.dir}, {"pid", overview.pid}, {"time_ms", overview.time_ms},
-        {"clusters", list_of(overview.clusters)}, {"sources", list_of(overview.sources)},
-        {"archives", list_of(overview.archives)}, {"members", list_of(overview.members)},
-        {"recordings", list_of(overview.recordings)}, {"applications", list_of(overview.applications)},
-        {"ports", list_of(overview.ports)}, {"streams", list_of(overview.streams)}};
+        {"clusters", list_of(overview.clusters, overview.dir)},
+        {"sources", list_of(overview.sources, overview.dir)},
+        {"archives", list_of(overview.archives, overview.dir)},
+        {"members", list_of(overview.members, overview.dir)},
+        {"recordings", list_of(overview.recordings, overview.dir)},
+        {"applications", list_of(overview.applications, overview.dir)},
+        {"ports", list_of(overview.ports, overview.dir)},
+        {"streams", list_of(overview.streams, overview.dir)}};
 }
 
 }  // namespace fulmar::watch

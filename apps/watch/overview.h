@@ -37,5 +37,6 @@ inline constexpr const char* kOverviewLists[] = {
     "streams", "members", "recordings", "applications", "clusters", "sources", "archives", "ports"};
 
 [[nodiscard]] nlohmann::ordered_json to_json(const Overview& overview);
+[[nodiscard]] nlohmann::ordered_json to_json(const health::Troubles& troubles, const health::Reader& reader);
 
 }  // namespace fulmar::watch

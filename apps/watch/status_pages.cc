@@ -37,6 +37,8 @@ constexpr Family kMemberDelay{
     "fulmar_cluster_member_lag_seconds", "How long a member has lacked a part of the committed log."};
 constexpr Family kArchiveDiskLow{
     "fulmar_archive_disk_low", "1 while an archive refuses new recordings because its disk is nearly full."};
+constexpr Family kTroubles{
+    "fulmar_troubles", "1 for each trouble that `fulmar top` shows, with the rule that alerts on it."};
 
 StatusPage readiness_of(const std::string& dir, const WhyNotReady& why_not_ready) {
     const auto driver = DriverView::open(dir);
@@ -71,6 +73,18 @@ StatusPage api_page(Monitor& monitor, const char* list) {
 /// Adds the figures that no single counter has.
 void add_derived(Exposition& exposition, const Overview& overview) {
     const auto label = &Exposition::label;
+    const auto add_troubles = [&](const auto& rows) {
+        for (const auto& row : rows) {
+            for (const health::Trouble& each : row.troubles) {
+                exposition.add(kTroubles, 1,
+                    label("trouble", row_of(each.kind).name) + "," + label("subject", each.subject) + "," +
+                        label("severity", to_string(each.severity())) + "," +
+                        label("rule", row_of(each.kind).alert));
+            }
+        }
+    };
+    [&](const auto&... lists) { (add_troubles(lists), ...); }(overview.clusters, overview.members,
+        overview.sources, overview.applications, overview.archives, overview.recordings, overview.ports);
     for (const metrics::StreamRow& row : overview.streams) {
         const std::string labels = label("channel", row.channel) + "," +
                                    label("stream", std::to_string(row.stream)) + "," +

@@ -4,8 +4,16 @@
 #include <string>
 
 #include "cluster/end_schema.h"
+#include "config/advice.h"
 
 namespace fulmar::backup {
+namespace {
+
+std::string retiring_command(const RunParts& parts, const std::string& name) {
+    return config::advised({"backup retire", {name}, {"--members", parts.visitor.options().members}});
+}
+
+}  // namespace
 
 int ClaimReport::poll(Instant now, std::int64_t position) {
     if (visit_ == 0) {
@@ -96,7 +104,7 @@ void ClaimReport::take(const ClaimList& list) {
             "the members know a backup '" + name + "' whose head " + to_hex(claim->head) +
                 " is not in this directory, so it is another backup or " +
                 (is_empty ? "its disk is not mounted yet: mount it, " : "this one has lost its end: ") +
-                "choose another --name, or end that claim with `fulmar backup retire " + name + "`"};
+                "choose another --name, or end that claim with " + retiring_command(parts_, name)};
         return;
     }
     logged_ = *claim;
@@ -109,8 +117,8 @@ void ClaimReport::tell_former_names(const ClaimList& list) const {
         if (options.on_notice && claim.name != options.name && parts_.chain.catalog().find(claim.head)) {
             options.on_notice(
                 "this backup has also run under the name '" + claim.name +
-                "', whose claim still holds the log: unless a copy goes on under that name, end it with `fulmar backup retire " +
-                claim.name + "`");
+                "', whose claim still holds the log: unless a copy goes on under that name, end it with " +
+                retiring_command(parts_, claim.name));
         }
     }
 }

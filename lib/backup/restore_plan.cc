@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "backup/eras.h"
+#include "config/advice.h"
 #include "sequencer/order/rebuild.h"
 
 namespace fulmar::backup {
@@ -80,7 +81,7 @@ Status check_skipped(const Catalog& catalog, const std::vector<std::string>& ski
 }
 
 std::string retiring_advice(const std::string& name) {
-    return ": after `fulmar sequencer retire " + name + "` it can begin empty";
+    return ": after " + config::advised({"sequencer retire", {name}}) + " it can begin empty";
 }
 
 class RestorePlanner {

@@ -15,7 +15,7 @@ inline constexpr const char* kOperatorChannel = "aeron:ipc?term-length=64k";
 inline constexpr std::int32_t kOperatorRequestStream = 7110;
 inline constexpr std::int32_t kOperatorAnswerStream = 7111;
 
-struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 6,
+struct OperatorSchema : sbe::Schema<"fulmar.cluster.operator", 7104, 7,
                             sbe::Description<"Commands to a member, and how it is.">> {};
 
 enum class OperatorVerb : std::uint8_t {
@@ -78,11 +78,11 @@ using PeerGroup = sbe::Group<"peers", 37, sbe::Since<5>, sbe::Field<"id", 38, st
 /// the latest version that it shares with a member. differences: where members differ and should not, a line
 /// each. The fields of version 5 are those of MemberHealth, with times in nanoseconds. snapshotAge is -1 if
 /// it is not known. whyNotReady is empty if the member is ready. directory is that of its media driver.
-/// layerTrouble is Layer::trouble(), or else a line on a backup or on the ring.
+/// layerTrouble has the troubles that a tool of version 6 cannot judge itself.
 ///
 /// Version 6 adds the level and the present Branch (history.h). upgradeObstacles says which members an
 /// upgrade waits for. backups is a run of BackupReached messages, and `clusterTime` is to be compared with
-/// theirs.
+/// theirs. Version 7 adds all troubles as values (health/trouble_list.h).
 struct StatusAnswer
     : sbe::Message<OperatorSchema, "StatusAnswer", 3, sbe::Field<"correlationId", 1, std::int64_t>,
           sbe::Field<"memberId", 2, std::int32_t>, sbe::Field<"leaderId", 3, std::int32_t>,
@@ -123,7 +123,8 @@ struct StatusAnswer
           sbe::Data<"directory", 44, sbe::VarUtf8, sbe::Since<5>>,
           sbe::Data<"layerTrouble", 46, sbe::VarUtf8, sbe::Since<5>>,
           sbe::Data<"upgradeObstacles", 55, sbe::VarUtf8, sbe::Since<6>>,
-          sbe::Data<"backups", 56, sbe::VarBytes, sbe::Since<6>>> {};
+          sbe::Data<"backups", 56, sbe::VarBytes, sbe::Since<6>>,
+          sbe::Data<"troubles", 57, sbe::VarBytes, sbe::Since<7>>> {};
 
 // The template ids 4, 5 and 8 are taken by a layer's answers and commands (cluster_member/layer.h). A command
 // begins with its correlationId.

@@ -47,10 +47,6 @@ void Founding::poll(Instant now) {
             call(member.id);
         }
     }
-    if (std::string line = trouble(); !line.empty() && line != warned_ && parts_.options.on_notice) {
-        warned_ = std::move(line);
-        parts_.options.on_notice("warning: " + warned_);
-    }
 }
 
 void Founding::on_heard(raft::MemberId member, Instant now) {
@@ -123,33 +119,15 @@ void Founding::on_outsider(const sbe::Decoder<MemberCall>& call, Instant now) {
     }
 }
 
-bool Founding::may_found_alone() const {
-    return lists_only_itself_ && parts_.options.may_found &&
-           std::ranges::any_of(parts_.node.membership().members, [this](const raft::Member& each) {
-               return each.id != parts_.options.id && !raft::stands_for_given_up(each);
-           });
-}
-
-std::string Founding::trouble() const {
-    if (may_found_alone()) {
-        return "this member's [members] lists only itself, so it could found a second cluster after losing its "
-               "disk: set `may-found = false` in its configuration, and restart it";
-    }
-    if (!is_new() || parts_.node.leader() != raft::kNobody) {
-        return {};
-    }
-    if (caller_) {
-        return "this member's directory is empty, but member " + std::to_string(*caller_) +
-               " knows it from an existing cluster, so it founds none: " +
-               (parts_.options.find(*caller_) == nullptr ? "restart it with that cluster's [members], and "
-                                                         : "") +
-               "follow `fulmar cluster status` on that member's host; if that cluster is no longer wanted, stop "
-               "its members and restart this one";
-    }
-    return parts_.options.may_found
-               ? ""
-               : "this member's directory is empty, and it waits for an existing cluster: check that its `dir` is "
-                 "mounted, or set `may-found = true` for a cluster's first start";
+void Founding::describe(MemberHealth& health) const {
+    health.is_new = is_new() && parts_.node.leader() == raft::kNobody;
+    health.may_found = parts_.options.may_found;
+    health.caller = caller_;
+    health.may_found_alone =
+        lists_only_itself_ && parts_.options.may_found &&
+        std::ranges::any_of(parts_.node.membership().members, [this](const raft::Member& each) {
+            return each.id != parts_.options.id && !raft::stands_for_given_up(each);
+        });
 }
 
 }  // namespace fulmar::cluster

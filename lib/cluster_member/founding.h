@@ -41,10 +41,8 @@ class Founding {
     }
     /// Whether this member's cluster was founded although an older one lists the member.
     [[nodiscard]] bool is_second(Instant now) const { return now < second_until_; }
-    /// Whether the cluster has other members, and this one would found another if it lost its directory.
-    [[nodiscard]] bool may_found_alone() const;
-    /// Says what is wrong and what helps, or nothing.
-    [[nodiscard]] std::string trouble() const;
+    /// Notes in the health what keeps the member from founding, or might let it found a second cluster.
+    void describe(MemberHealth& health) const;
 
   private:
     [[nodiscard]] bool is_new() const { return parts_.node.membership_position() == 0; }
@@ -59,7 +57,6 @@ class Founding {
     std::optional<raft::MemberId> caller_;
     Instant second_until_{};
     std::map<raft::MemberId, Instant> call_at_;
-    std::string warned_;
 };
 
 }  // namespace fulmar::cluster

@@ -1,7 +1,6 @@
 #include "cluster_member/health_watch.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <string>
 #include <utility>
 
@@ -14,31 +13,45 @@ namespace {
 
 constexpr Duration kHealthInterval = milliseconds(20);
 
-/// Returns a length of time such as "12 ms" or "3600 s".
-std::string rounded_time(Duration time) {
-    const std::int64_t ms = (std::abs(time.ns) + 500'000) / 1'000'000;
-    return ms < 10'000 ? std::to_string(ms) + " ms" : std::to_string((ms + 500) / 1'000) + " s";
+/// Clocks are set one after another, and members answer one after another. Some troubles count only after
+/// this time.
+constexpr Duration kTroubleSettles = seconds(1);
+
+/// Returns after how long the member's output names a trouble. It leaves out what every election or restart
+/// brings, and what another part reports with its cause.
+std::optional<Duration> warning_delay(const health::Trouble& trouble, const MemberHealth& own) {
+    using health::Kind;
+    switch (trouble.kind) {
+        case Kind::kSuperseded:
+        case Kind::kNeedsRecovery:
+        case Kind::kClientsLost:
+        case Kind::kDiskLow:
+        case Kind::kMayFoundAlone: return Duration{};
+        case Kind::kTimeAhead:
+        case Kind::kClaimHigh:
+        case Kind::kClaimNearLimit:
+        case Kind::kClaimLost: return kTroubleSettles;
+        case Kind::kClockWrong: return own.is_clock_wrong ? std::optional(kTroubleSettles) : std::nullopt;
+        case Kind::kNoLeader:
+            return own.is_new && (own.caller || !own.may_found) ? std::optional(Duration{}) : std::nullopt;
+        default: return std::nullopt;
+    }
 }
 
 }  // namespace
 
-bool HealthWatch::Lasting::is_due(bool is_troubled, Instant now) {
-    if (!is_troubled) {
-        *this = {};
-        return false;
-    }
-    since_ = since_.value_or(now);
-    return now - *since_ >= seconds(1) && !std::exchange(is_reported_, true);
-}
-
 HealthWatch::HealthWatch(const Parts& parts)
     : parts_(parts), vitals_(parts.options, parts.links, parts.clock), disk_(parts.storage) {
+    health_.id = parts.options.id;
     on_members();
 }
 
 void HealthWatch::on_members() {
     std::vector<PeerHealth> peers;
+    health_.addresses.clear();
     for (const MemberAddress& member : parts_.options.members) {
+        health_.addresses +=
+            (health_.addresses.empty() ? "" : ",") + std::to_string(member.id) + "=" + member.ingress;
         if (member.id != parts_.options.id) {
             peers.push_back(health_.peer(member.id));
         }
@@ -64,11 +77,25 @@ void HealthWatch::on_failed_query(const Error& error) {
     }
 }
 
-void HealthWatch::set_lost_clients(bool has_lost) {
-    if (!std::exchange(health_.has_lost_clients, has_lost) && has_lost) {
-        warn(std::string(kLostClients) +
-             "; start them, or let another member lead with `fulmar cluster transfer ID`");
+void HealthWatch::warn_of_troubles(Instant now) {
+    for (const health::Trouble& trouble : troubles_of(health_)) {
+        const std::optional<Duration> delay = warning_delay(trouble, health_);
+        if (!delay) {
+            continue;
+        }
+        Episode& episode = episodes_.try_emplace({trouble.kind, trouble.subject}, Episode{now}).first->second;
+        episode.seen = now;
+        if (now - episode.since < *delay || std::exchange(episode.is_reported, true)) {
+            continue;
+        }
+        // The manual's own steps pass through these two, so they count as no errors.
+        if (trouble.kind != health::Kind::kNoLeader && trouble.kind != health::Kind::kMayFoundAlone) {
+            warn(words_for(trouble).text);
+        } else if (parts_.options.on_notice) {
+            parts_.options.on_notice("warning: " + words_for(trouble).text);
+        }
     }
+    std::erase_if(episodes_, [now](const auto& each) { return each.second.seen != now; });
 }
 
 void HealthWatch::warn(std::string line) const {
@@ -84,7 +111,7 @@ void HealthWatch::look(Instant now) {
     look_at_seats();
     look_at_clocks(now);
     look_at_disk(now);
-    look_at_backups(now);
+    look_at_backups();
     health_.is_suspended = parts_.state.is_suspended();
     health_.snapshot_time_ns = parts_.snapshots.newest_time_ns();
     health_.snapshot_failure = parts_.snapshots.failure();
@@ -98,6 +125,7 @@ void HealthWatch::look(Instant now) {
             }
         }
     }
+    health_.is_snapshot_failing = !health_.snapshot_failure.empty();
 }
 
 void HealthWatch::look_at_members(Instant now) {
@@ -155,17 +183,8 @@ void HealthWatch::look_at_members(Instant now) {
         health_.standing = Standing::kRemoved;
     }
     // A member that has just installed a snapshot may judge by an old membership until it hears the leader.
-    if (lost_quorum_.is_due(health_.needs_recovery, now)) {
-        warn(
-            std::string(
-                health_.is_in_memory
-                    ? "too many members have restarted under durability `memory` to elect a leader: "
-                    : "too many members have other disks than this member's log names, so it can elect no leader: ") +
-            "if `fulmar cluster status --members ID=HOST:PORT,...` shows a leader, this directory is of another cluster; "
-            "if not, stop all members and run `fulmar cluster recover DIR` on the directory that has the "
-            "longest log");
-    }
-    health_.needs_recovery = lost_quorum_.has_lasted();
+    quorum_lost_at_ = health_.needs_recovery ? earlier(quorum_lost_at_, now) : Instant::never();
+    health_.needs_recovery = health_.needs_recovery && now - quorum_lost_at_ >= kTroubleSettles;
 }
 
 void HealthWatch::look_at_seats() {
@@ -189,63 +208,22 @@ void HealthWatch::look_at_clocks(Instant now) {
     health_.is_clock_wrong = verdict.is_own_wrong;
     const std::int64_t cluster_ns = std::max(time_.at(now), parts_.state.time_ns());
     health_.time_ahead = Duration{time_.is_known() ? cluster_ns - time_.quorum_at(now) : 0};
-    if (wrong_clock_.is_due(health_.is_clock_wrong, now)) {
-        warn("this member's clock is " + describe_clocks() +
-             ", so it campaigns last: check the time synchronisation of these machines");
-    }
-    if (time_ahead_.is_due(health_.time_ahead > kTimeAheadMax, now)) {
-        warn(
-            "the cluster's time is " + rounded_time(health_.time_ahead) +
-            " ahead of the members' clocks, which were set back; it never decreases, and loses 1 ms a second "
-            "until they agree: check the time synchronisation");
-    }
-}
-
-std::string HealthWatch::describe_clocks() const {
-    std::string text;
-    for (const PeerHealth& peer : health_.peers) {
-        if (peer.clock_difference && std::abs(peer.clock_difference->ns) > kClockDifferenceMax.ns) {
-            text += (text.empty() ? "" : " and ") + rounded_time(*peer.clock_difference) +
-                    (peer.clock_difference->ns < 0 ? " ahead of member " : " behind member ") +
-                    std::to_string(peer.id) + "'s";
-        }
-    }
-    return text;
 }
 
 void HealthWatch::look_at_disk(Instant now) {
     disk_.poll(now);
     health_.disk_free = disk_.free();
-    const std::int64_t reserve = parts_.options.disk_reserve();
-    const bool is_low = health_.disk_free >= 0 && health_.disk_free < reserve;
-    if (!std::exchange(health_.is_disk_low, is_low) && is_low) {
-        warn(
-            "the member's disk has less than " + std::to_string(reserve >> 20) +
-            " MiB free, and the member ends when it is full: first make room for two snapshots and a segment "
-            "on every member's disk; then run `fulmar cluster snapshot`, and again when the status shows the "
-            "new snapshot, so that old log is removed");
-    }
+    health_.is_disk_low = health_.disk_free >= 0 && health_.disk_free < parts_.options.disk_reserve();
 }
 
-void HealthWatch::look_at_backups(Instant now) {
+void HealthWatch::look_at_backups() {
     health_.backups.clear();
-    health_.backup_trouble.clear();
     const LogForBackups log = parts_.snapshots.log_for_backups();
     // A member that catches up has the claims of an earlier time.
     if (!parts_.state.limits_own_log() && health_.standing == Standing::kVoter) {
         for (const BackupClaim& claim : parts_.state.backups()) {
             health_.backups.push_back(judge_backup(claim, log));
         }
-    }
-    const auto worst = std::ranges::max_element(health_.backups, {}, &BackupHealth::state);
-    const BackupClaimState state = worst == health_.backups.end() ? BackupClaimState::kFine : worst->state;
-    if (state != BackupClaimState::kFine) {
-        health_.backup_trouble = describe_backup(*worst, log, parts_.options.members);
-    }
-    const bool is_lost = state == BackupClaimState::kLost;
-    const bool is_newly_high = high_backup_.is_due(state != BackupClaimState::kFine && !is_lost, now);
-    if (lost_backup_.is_due(is_lost, now) || is_newly_high) {
-        warn(health_.backup_trouble);
     }
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -43,10 +44,10 @@ class HealthWatch {
     void on_members();
     /// A query has failed. Only the first failure is reported, because clients choose how many there are.
     void on_failed_query(const Error& error);
-    void set_lost_clients(bool has_lost);
-    void set_lacks_ring(bool lacks) { health_.lacks_ring = lacks; }
-    void set_superseded(bool is_superseded) { health_.is_superseded = is_superseded; }
-    void set_may_found_alone(bool may) { health_.may_found_alone = may; }
+    /// The member's other parts note here what only they know.
+    [[nodiscard]] MemberHealth& facts() { return health_; }
+    /// Warns of the troubles that have begun. It follows each renewal, when the facts are complete.
+    void warn_of_troubles(Instant now);
     /// See PeerHistories::is_left_behind().
     void set_left_behind(bool is_left_behind) { is_left_behind_ = is_left_behind; }
     /// See PeerSettings::was_removed().
@@ -59,16 +60,10 @@ class HealthWatch {
     [[nodiscard]] std::int64_t clock_ns(Instant now) const { return vitals_.clocks().own_offset() + now.ns; }
 
   private:
-    /// Clocks are set one after another, so a difference is reported only after it has lasted.
-    class Lasting {
-      public:
-        /// Returns true once for each time that the trouble has lasted a second.
-        [[nodiscard]] bool is_due(bool is_troubled, Instant now);
-        [[nodiscard]] bool has_lasted() const { return is_reported_; }
-
-      private:
-        std::optional<Instant> since_;
-        bool is_reported_ = false;
+    struct Episode {
+        Instant since;
+        Instant seen{};
+        bool is_reported = false;
     };
 
     void look(Instant now);
@@ -76,8 +71,7 @@ class HealthWatch {
     void look_at_members(Instant now);
     void look_at_seats();
     void look_at_disk(Instant now);
-    void look_at_backups(Instant now);
-    [[nodiscard]] std::string describe_clocks() const;
+    void look_at_backups();
     void warn(std::string line) const;
 
     const Parts parts_;
@@ -89,11 +83,8 @@ class HealthWatch {
     bool is_left_behind_ = false;
     bool was_removed_ = false;
     Instant look_at_{};
-    Lasting lost_quorum_;
-    Lasting wrong_clock_;
-    Lasting time_ahead_;
-    Lasting high_backup_;
-    Lasting lost_backup_;
+    Instant quorum_lost_at_ = Instant::never();
+    std::map<std::pair<health::Kind, std::string>, Episode> episodes_;  // by kind and subject
 };
 
 }  // namespace fulmar::cluster

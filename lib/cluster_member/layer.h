@@ -16,6 +16,7 @@
 #include "cluster/state_layer.h"
 #include "fulmar/controlled_action.h"
 #include "fulmar/time.h"
+#include "health/trouble.h"
 #include "raft/types.h"
 
 namespace fulmar {
@@ -115,8 +116,8 @@ class Layer : public StateLayer {
     [[nodiscard]] virtual Instant next_due(Instant /*now*/) const { return Instant::never(); }
     /// Updates its counters. This is the last of the chores.
     virtual void update_counters(Instant /*now*/) {}
-    /// Returns a line for the member's status that says why the layer cannot serve, or nothing.
-    [[nodiscard]] virtual std::string_view trouble() const { return {}; }
+    /// Returns what the member's status is to list beside its own troubles.
+    [[nodiscard]] virtual health::Troubles troubles() const { return {}; }
     /// The member keeps the log in memory from this position on, as far as it can.
     [[nodiscard]] virtual std::int64_t read_until() const { return INT64_MAX; }
 

@@ -254,11 +254,14 @@ void Member::watch_health() {
     if (health_.poll(now_)) {
         watch_members();
         founding_.poll(now_);
-        health_.set_may_found_alone(founding_.may_found_alone());
         health_.set_left_behind(histories_.is_left_behind());
         health_.set_removed(comparison_.settings().was_removed());
-        health_.set_lacks_ring(log_->lacks_ring());
-        health_.set_lost_clients(sessions().has_lost_clients());
+        MemberHealth& facts = health_.facts();
+        founding_.describe(facts);
+        facts.lacks_ring = log_->lacks_ring();
+        facts.has_lost_clients = sessions().has_lost_clients();
+        facts.has_differences = !comparison_.differences().empty() || !histories_.differences().empty();
+        health_.warn_of_troubles(now_);
         health_counters_.set(health(), health_.time().at(now_));
         snapshots_.set_disk_free(health().disk_free);
     }
@@ -266,7 +269,8 @@ void Member::watch_health() {
 
 void Member::watch_other_clusters() {
     supersession_.poll(now_, is_serving());
-    health_.set_superseded(supersession_.is_superseded());
+    health_.facts().is_superseded = supersession_.is_superseded();
+    health_.facts().superseded_at = supersession_.branch().value_or(0);
     // A removed member never learns of a leader, so a client would wait for it in vain.
     const bool is_removed = node_.leader() == raft::kNobody && health().standing == Standing::kRemoved;
     clients_.turn_away(supersession_.is_superseded()

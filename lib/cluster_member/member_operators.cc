@@ -3,6 +3,7 @@
 
 #include "cluster/history_entries.h"
 #include "cluster_member/member.h"
+#include "health/trouble_list.h"
 #include "raft/given_up_disks.h"
 
 namespace fulmar::cluster {
@@ -10,6 +11,8 @@ namespace {
 
 /// What is left of an answer for them; the log has all.
 constexpr std::size_t kDifferencesBytesMax = 2 * 1024;
+/// The differences, the backups and the troubles share this much of an answer.
+constexpr std::size_t kListsBytesMax = std::size_t{5} * 1024;
 
 StatusRole status_role(raft::Role role) {
     switch (role) {
@@ -21,9 +24,6 @@ StatusRole status_role(raft::Role role) {
     }
     return StatusRole::kFollower;
 }
-
-/// The reason of a failed snapshot comes from a service, and may be long.
-constexpr std::size_t kSnapshotFailureMax = 512;
 
 void tell_health(
     sbe::Encoder<StatusAnswer>& answer, const MemberHealth& health, bool is_apart, std::int64_t clock_ns) {
@@ -52,18 +52,21 @@ void tell_health(
     answer.data<"snapshotFailure">(std::string_view(health.snapshot_failure).substr(0, kSnapshotFailureMax));
 }
 
-std::string worst_trouble(std::string_view of_layer, const MemberHealth& health) {
-    const std::string_view trouble = of_layer.empty() ? health.backup_trouble : of_layer;
-    if (trouble.empty() && health.leaving != raft::kNobody) {
-        const std::string id = std::to_string(health.leaving);
-        return "member " + id +
-               " loses its vote as soon as the other voters answer: start them, or withdraw that with `fulmar cluster promote " +
-               id + "`";
+/// Tools before version 7 of the schema print this line, and judge the other troubles themselves.
+std::string line_for_older_tools(const health::Troubles& troubles, const std::string& dir) {
+    using health::Kind;
+    constexpr std::size_t kLineMax = 1024;
+    constexpr std::array kUnknownToThem{Kind::kSuperseded, Kind::kSequencerDisabled, Kind::kClaimHigh,
+        Kind::kClaimNearLimit, Kind::kClaimLost, Kind::kVoterLeaving, Kind::kRingMissing,
+        Kind::kMayFoundAlone};
+    std::string line;
+    for (const health::Trouble& trouble : troubles) {
+        const std::string text = words_for(trouble, {dir}).text;
+        if (std::ranges::count(kUnknownToThem, trouble.kind) > 0 && line.size() + text.size() < kLineMax) {
+            line += (line.empty() ? "" : "; ") + text;
+        }
     }
-    if (trouble.empty() && health.lacks_ring) {
-        return "the member cannot make its member.ring, so commands take longer: check its disk and free space";
-    }
-    return std::string(trouble);
+    return line;
 }
 
 bool is_peer(const MemberHealth& health, raft::MemberId member, Standing standing) {
@@ -119,12 +122,16 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     }
     tell_health(answer, health(), is_apart(), clock_ns());
     answer.data<"directory">(client_.dir());
-    const std::string trouble =
-        supersession_.is_superseded()
-            ? supersession_.trouble()
-            : worst_trouble(layer_ ? layer_->trouble() : std::string_view(), health());
-    answer.data<"layerTrouble">(trouble.empty() ? founding_.trouble() : trouble);
+    health::Troubles troubles = troubles_of(health());
+    if (layer_) {
+        std::ranges::move(layer_->troubles(), std::back_inserter(troubles));
+    }
+    answer.data<"layerTrouble">(line_for_older_tools(troubles, client_.dir()));
     tell_history(answer);
+    const auto backups = encode_backup_claims(state_.backups());
+    answer.data<"backups">(backups);
+    const std::size_t used = std::min(kDifferencesBytesMax - room + backups.size(), kListsBytesMax);
+    answer.data<"troubles">(encode_troubles(troubles, kListsBytesMax - used));
 }
 
 void Member::tell_history(sbe::Encoder<StatusAnswer>& answer) const {
@@ -140,7 +147,6 @@ void Member::tell_history(sbe::Encoder<StatusAnswer>& answer) const {
         .set<"areReplaysOpen">(levels_.are_replays_open() ? 1 : 0)
         .set<"clusterTime">(health_.time().at(now_));
     answer.data<"upgradeObstacles">(levels_.upgrade_obstacles());
-    answer.data<"backups">(encode_backup_claims(state_.backups()));
 }
 
 std::string Member::why_not_serving() const {

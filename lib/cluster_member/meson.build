@@ -14,7 +14,7 @@ cluster_member_sources = files(
     'subscription_group.cc', 'succession.cc', 'supersession.cc',
     'visit.cc', 'visit_chunks.cc', 'visit_guest.cc', 'visit_log.cc', 'visit_login.cc',
     'visit_requests.cc', 'visit_server.cc', 'visit_tickets.cc')
-cluster_member_deps = [cluster_log_dep, cluster_dep, archive_streams_dep, raft_dep, client_dep]
+cluster_member_deps = [health_dep, cluster_log_dep, cluster_dep, archive_streams_dep, raft_dep, client_dep]
 cluster_member_lib = static_library('fulmar_cluster_member', cluster_member_sources,
     include_directories: lib_inc,
     dependencies: cluster_member_deps)

@@ -53,7 +53,7 @@ std::string left_behind_text(raft::MemberId recovered, raft::MemberId own, std::
            " was recovered without this member, and is not heard: " + export_first(branch) +
            "start this one with an empty directory, and run "
            "`fulmar cluster replace " +
-           std::to_string(own) + "` on the leader's host";
+           std::to_string(own) + " --dir DRIVER-DIR` on the leader's host";
 }
 
 }  // namespace
@@ -248,7 +248,7 @@ void PeerHistories::end_if_outnumbered(const Lineage& lineage, Instant now) {
             lineage_text(reports_.at(other).lineage) + "; check `dir` and [members], or " + export_first() +
             "move the directory aside, start with an empty one, and run "
             "`fulmar cluster replace " +
-            std::to_string(parts_.options.id) + "`"};
+            std::to_string(parts_.options.id) + " --dir DRIVER-DIR` on the leader's host"};
 }
 
 }  // namespace fulmar::cluster

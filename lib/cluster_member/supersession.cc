@@ -31,11 +31,7 @@ void Supersession::poll(Instant now, bool is_serving) {
     }
     const std::optional<std::int64_t> rival = had_leader_ ? find_rival(now) : std::nullopt;
     const std::optional<std::int64_t> suspended = noted(Note::kSuspended);
-    const bool was_superseded = is_superseded();
     branch_ = suspended && parts_.state.is_suspended() ? suspended : rival;
-    if (is_superseded() && !was_superseded && parts_.options.on_error) {
-        parts_.options.on_error({ErrorCode::kGeneric, trouble()});
-    }
     if (is_serving && suspended && !parts_.state.is_suspended()) {
         note_resumption(*suspended);
     } else if (is_serving && rival) {
@@ -188,18 +184,7 @@ void Supersession::end(raft::MemberId by) {
     error_ = {ErrorCode::kGeneric,
         given_up_text(by) + ": " + export_first(recovery_of(by).value_or(0)) +
             "empty this member's directory, start it, and take it in with `fulmar cluster replace " +
-            std::to_string(parts_.options.id) + "` on the leader's host"};
-}
-
-std::string Supersession::trouble() const {
-    if (!branch_) {
-        return {};
-    }
-    return std::string(*branch_ == kFoundedSecond ? "this cluster was founded by a member of an older one"
-                                                  : "another cluster was recovered from this one") +
-           ", so this one has suspended itself: " + export_first(*branch_) +
-           "restart its members with empty directories, and follow the other leader's status; to keep this cluster "
-           "instead, stop the other one, move its directories aside, and run `fulmar cluster resume`";
+            std::to_string(parts_.options.id) + " --dir DRIVER-DIR` on the leader's host"};
 }
 
 }  // namespace fulmar::cluster

@@ -39,8 +39,8 @@ class Supersession {
     [[nodiscard]] bool is_superseded() const { return branch_.has_value(); }
     /// Whether an operator has kept this cluster although it was superseded.
     [[nodiscard]] bool is_kept() const { return noted(Note::kResumed).has_value(); }
-    /// Says what has happened and what helps. It is empty unless the cluster is superseded.
-    [[nodiscard]] std::string trouble() const;
+    /// See MemberHealth::superseded_at.
+    [[nodiscard]] std::optional<std::int64_t> branch() const { return branch_; }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
   private:

@@ -10,12 +10,11 @@ namespace fulmar::config {
 namespace {
 
 bool lacks_member(std::string_view command) {
-    constexpr std::array<std::string_view, 10> kAskAMember{"sequencer ", "cluster status", "cluster members",
-        "cluster transfer", "cluster snapshot", "cluster suspend", "cluster resume", "cluster shutdown",
-        "cluster replace", "cluster remove"};
-    return std::ranges::any_of(
-               kAskAMember, [&](std::string_view verb) { return command.starts_with(verb); }) &&
-           command.find(" --dir") == std::string_view::npos &&
+    constexpr std::array<std::string_view, 5> kReadFiles{
+        "cluster log", "cluster verify", "cluster recover", "sequencer log", "sequencer tape"};
+    const auto begins = [&](std::string_view verb) { return command.starts_with(verb); };
+    return (begins("cluster ") || begins("sequencer ") || begins("errors")) &&
+           std::ranges::none_of(kReadFiles, begins) && command.find(" --dir") == std::string_view::npos &&
            command.find(" --member") == std::string_view::npos;
 }
 
@@ -29,14 +28,42 @@ std::string shell_word(std::string_view text) {
     if (!text.empty() && std::ranges::all_of(text, is_plain)) {
         return std::string(text);
     }
-    const bool needs_escapes = base::printable(text) != text;
+    // A backquote would seem to end the command.
+    const bool needs_escapes = base::printable(text) != text || text.find('`') != std::string_view::npos;
     std::string escaped;
     for (const char each : text) {
         escaped += each == '\''                    ? (needs_escapes ? "\\'" : "'\\''")
+                   : each == '`'                   ? "\\x60"
                    : each == '\\' && needs_escapes ? "\\\\"
                                                    : std::string(1, each);
     }
     return needs_escapes ? "$'" + base::printable(escaped) + "'" : "'" + escaped + "'";
+}
+
+bool Remedy::names_member() const {
+    return std::ranges::any_of(
+        options, [](const std::string& each) { return each == "--dir" || each == "--members"; });
+}
+
+std::string command_line(const Remedy& remedy, std::string_view dir) {
+    const auto joined = [](const std::vector<std::string>& words) {
+        std::string text;
+        for (const std::string& word : words) {
+            text += " " + shell_word(word);
+        }
+        return text;
+    };
+    const std::string options =
+        joined(remedy.options) + (dir.empty() || remedy.names_member() ? "" : " --dir " + shell_word(dir));
+    // A name that begins with a dash would be taken for an option.
+    const bool has_dash =
+        std::ranges::any_of(remedy.arguments, [](const std::string& each) { return each.starts_with('-'); });
+    return "fulmar " + remedy.verb +
+           (has_dash ? options + " --" + joined(remedy.arguments) : joined(remedy.arguments) + options);
+}
+
+std::string advised(const Remedy& remedy, std::string_view dir) {
+    return "`" + command_line(remedy, dir) + "`";
 }
 
 std::string with_directory(std::string text, std::string_view dir) {
@@ -48,9 +75,11 @@ std::string with_directory(std::string text, std::string_view dir) {
             break;
         }
         at = end + 1;
-        if (lacks_member(std::string_view(text).substr(begin, end - begin))) {
-            const std::string option = " --dir " + (dir.empty() ? "DRIVER-DIR" : shell_word(dir));
-            text.insert(end, option);
+        const std::string_view command = std::string_view(text).substr(begin, end - begin);
+        if (lacks_member(command)) {
+            const std::string option = " --dir " + shell_word(dir.empty() ? kSomeDirectory : dir);
+            const std::size_t options_end = command.find(" -- ");
+            text.insert(options_end < command.find('\'') ? begin + options_end : end, option);
             at += option.size();
         }
     }

@@ -1,5 +1,6 @@
 /// What a member knows about its own health and the cluster's. The status, the counters and the readiness
-/// probe all show this one value.
+/// probe all show this one value. Their readers rebuild it as far as they can, and judge it as the member
+/// does.
 /// threads: values.
 #pragma once
 
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "fulmar/time.h"
+#include "health/trouble.h"
 #include "raft/types.h"
 
 namespace fulmar::cluster {
@@ -43,10 +45,8 @@ inline constexpr Duration kClockDifferenceMax = seconds(1);
 /// The cluster's time raises an alarm when it is further ahead of the members' clocks than this.
 inline constexpr Duration kTimeAheadMax = milliseconds(10);
 
-/// The member's output and its status both say this while MemberHealth::has_lost_clients holds.
-inline constexpr std::string_view kLostClients =
-    "the leader's last clients have timed out, and none has connected since: either they died, or its ingress "
-    "address cannot be reached";
+/// The reason of a failed snapshot comes from a service, and may be long.
+inline constexpr std::size_t kSnapshotFailureMax = 512;
 
 /// The readiness probe and refused clients get this while MemberHealth::is_superseded holds.
 inline constexpr std::string_view kSupersededText =
@@ -72,9 +72,12 @@ struct BackupHealth {
     std::string name;
     std::int64_t bytes = 0;  ///< the log that it holds
     BackupClaimState state = BackupClaimState::kFine;
+    std::int64_t limit = 0;  ///< at which its claim gives way, if that is known
 };
 
 struct MemberHealth {
+    raft::MemberId id = raft::kNobody;
+    std::string addresses;  ///< of all members, as `--members` takes them
     Standing standing = Standing::kCatchingUp;
     bool has_leader = false;
     /// The other members whose addresses this one knows.
@@ -91,6 +94,11 @@ struct MemberHealth {
     bool is_suspended = false;
     /// Another cluster has taken this one's place (supersession.h).
     bool is_superseded = false;
+    std::int64_t superseded_at = 0;  ///< where the two logs part; negative if this cluster was founded second
+    bool has_differences = false;
+    bool is_new = false;  ///< Its log has no membership yet.
+    bool may_found = true;
+    std::optional<raft::MemberId> caller;  ///< It knows this new member from an existing cluster.
     /// With an empty directory this member could found a second cluster (founding.h).
     bool may_found_alone = false;
     /// This member leads, its last clients have timed out, and none has come since.
@@ -110,6 +118,7 @@ struct MemberHealth {
 
     /// The cluster's time at the newest snapshot on this member, or 0.  units: ns since 1970
     std::int64_t snapshot_time_ns = 0;
+    bool is_snapshot_failing = false;
     /// Why this member's last snapshot failed. It is empty if none has, or a later one succeeded.
     std::string snapshot_failure;
     /// So many queries failed, because a service threw or its answer was too long.
@@ -117,17 +126,15 @@ struct MemberHealth {
 
     /// It is empty where a layer limits the log, since that layer then watches the claims.
     std::vector<BackupHealth> backups;
-    /// Says what is wrong with the most endangered of these claims. It is empty if all are fine.
-    std::string backup_trouble;
 
     /// A member that is not among the peers counts as unreachable.
-    [[nodiscard]] PeerHealth peer(raft::MemberId id) const {
+    [[nodiscard]] PeerHealth peer(raft::MemberId member) const {
         for (const PeerHealth& each : peers) {
-            if (each.id == id) {
+            if (each.id == member) {
                 return each;
             }
         }
-        return {id, Standing::kUnreachable, std::nullopt, false};
+        return {member, Standing::kUnreachable, std::nullopt, false};
     }
 
     /// Says why the next member should not be stopped yet. It is empty if this member is ready.
@@ -153,5 +160,9 @@ struct MemberHealth {
                            : "";
     }
 };
+
+[[nodiscard]] health::Troubles troubles_of(const MemberHealth& health);
+/// Returns nothing for an odd number.
+[[nodiscard]] std::optional<health::Trouble> even_voters(int voters);
 
 }  // namespace fulmar::cluster

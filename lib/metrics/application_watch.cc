@@ -36,19 +36,16 @@ std::vector<ApplicationRow> ApplicationWatch::rows(const Look& look) {
         if (is_known && before->second.index > 0) {
             row.messages_per_s = rate_of(row.index, before->second.index, interval);
         }
-        row.matter = look.silence_of(key.second);
-        if (!row.matter.empty()) {
-            row.severity = Severity::kCritical;
+        if (const auto silence = look.silence_of(key.second)) {
+            add_trouble(row, *silence, look);
         } else if (is_known && before->second.waiting > 0 && row.waiting >= before->second.waiting &&
                    row.index == before->second.index) {
-            row.severity = Severity::kCritical;
-            row.matter = "its messages do not get into the order";
+            add_trouble(row, {health::Kind::kWriterStuck}, look);
         } else if (row.lag >= kBehindAfter) {
-            row.severity = Severity::kWarning;
-            row.matter = "it is behind the end of the order";
+            add_trouble(row, {health::Kind::kReaderBehind}, look);
         }
         if (row.failed_snapshots > 0) {
-            add_matter(row, Severity::kWarning, "its snapshots fail; its output says why");
+            add_trouble(row, {health::Kind::kReplicaSnapshotFailing}, look);
         }
         rows.push_back(row);
     }
@@ -74,8 +71,7 @@ void mark_stopped_readers(
             if (index != counters.end() && row.name == label_field(index->label, ": ", "\n") &&
                 row.messages_per_s == 0 && row.severity != Severity::kCritical) {
                 row.lag = std::max(row.lag, stream.delay);
-                add_matter(row, Severity::kCritical,
-                    "it has stopped reading the order; a handler may be blocked, or a snapshot takes long");
+                add_trouble(row, {health::Kind::kReaderStopped}, look);
             }
         }
     }

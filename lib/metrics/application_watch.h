@@ -25,6 +25,8 @@ struct ApplicationRow {
     std::int64_t failed_snapshots = 0;  ///< since the last one that it stored
     Severity severity = Severity::kNone;
     std::string matter;
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kProcess;
 };
 
 class ApplicationWatch {

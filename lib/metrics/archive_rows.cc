@@ -9,15 +9,15 @@
 namespace fulmar::metrics {
 namespace {
 
-void judge_archive(ArchiveRow& row) {
+void judge_archive(ArchiveRow& row, const Look& look) {
     if (row.is_disk_low) {
-        add_matter(row, Severity::kCritical, "its disk is nearly full, so it refuses new recordings");
+        add_trouble(row, {health::Kind::kArchiveDiskLow}, look);
     }
     if (row.damaged > 0) {
-        add_matter(row, Severity::kWarning, "a recording is damaged; `fulmar archive list` names it");
+        add_trouble(row, {health::Kind::kRecordingDamaged}, look);
     }
     if (row.unlisted > 0) {
-        add_matter(row, Severity::kWarning, "its catalog lacks recordings; `fulmar errors` says what to do");
+        add_trouble(row, {health::Kind::kRecordingUnlisted}, look);
     }
 }
 
@@ -51,12 +51,11 @@ std::vector<ArchiveRow> archive_rows(const Look& look) {
     }
     std::vector<ArchiveRow> rows;
     for (auto& [owner, row] : by_owner) {
-        const std::string silence = look.silence_of(owner);
-        row.is_silent = !silence.empty();
-        if (row.is_silent) {
-            add_matter(row, Severity::kCritical, silence);
+        if (const auto silence = look.silence_of(owner)) {
+            row.is_silent = true;
+            add_trouble(row, *silence, look);
         } else {
-            judge_archive(row);
+            judge_archive(row, look);
         }
         rows.push_back(std::move(row));
     }

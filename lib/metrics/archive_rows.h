@@ -25,6 +25,8 @@ struct ArchiveRow {
     bool is_silent = false;                 ///< Its figures are old.
     Severity severity = Severity::kNone;
     std::string matter;
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kProcess;
 };
 
 [[nodiscard]] std::vector<ArchiveRow> archive_rows(const Look& look);

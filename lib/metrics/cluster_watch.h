@@ -28,6 +28,8 @@ struct ClusterRow {
     std::optional<std::int64_t> gateways{};  ///< that are open
     Severity severity = Severity::kNone;
     std::string matter{};
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kCluster;
 };
 
 class ClusterWatch {

@@ -158,11 +158,10 @@ void Exposition::add(const observe::CounterView& counter) {
 void Exposition::add(const Look& look) {
     for (const observe::CounterView& counter : look.counters()) {
         if (counter.type_id == layout::counter_type::kClientHeartbeat) {
-            add(kClientUp, look.silence_of(counter.registration_id).empty() ? 1 : 0,
-                labels_of(kClientUp, counter));
+            add(kClientUp, look.silence_of(counter.registration_id) ? 0 : 1, labels_of(kClientUp, counter));
         }
         if (!is_renewed_by_client(family_of(counter.type_id, counter.key).by) ||
-            look.silence_of(counter.owner_id).empty()) {
+            !look.silence_of(counter.owner_id)) {
             add(counter);
         }
     }

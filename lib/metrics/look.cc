@@ -9,8 +9,8 @@
 
 namespace fulmar::metrics {
 
-Look::Look(Instant now, std::int64_t epoch_ms, std::vector<observe::CounterView> counters)
-    : now_(now), epoch_ms_(epoch_ms), counters_(std::move(counters)) {
+Look::Look(Instant now, std::int64_t epoch_ms, std::vector<observe::CounterView> counters, std::string dir)
+    : dir_(std::move(dir)), now_(now), epoch_ms_(epoch_ms), counters_(std::move(counters)) {
     for (const observe::CounterView& counter : counters_) {
         if (counter.type_id == layout::counter_type::kClientHeartbeat) {
             heartbeats_[counter.registration_id] = counter;
@@ -25,14 +25,15 @@ std::string Look::name_of(std::int64_t client) const {
     return name.empty() ? "client " + std::to_string(client) : std::string(name);
 }
 
-std::string Look::silence_of(std::int64_t client) const {
+std::optional<health::Trouble> Look::silence_of(std::int64_t client) const {
     // A client renews its heartbeat twice a second.
     constexpr std::int64_t kSilenceMaxMs = 3000;
     const auto found = heartbeats_.find(client);
     const std::int64_t silence = found == heartbeats_.end() ? 0 : lead_of(epoch_ms_, found->second.value);
-    return silence > kSilenceMaxMs
-               ? "its process has been silent for " + base::duration_text(milliseconds(silence))
-               : "";
+    if (silence <= kSilenceMaxMs) {
+        return std::nullopt;
+    }
+    return health::Trouble{health::Kind::kSilent}.with("time", base::duration_text(milliseconds(silence)));
 }
 
 }  // namespace fulmar::metrics

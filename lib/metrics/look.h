@@ -9,23 +9,26 @@
 #include <vector>
 
 #include "fulmar/time.h"
+#include "health/trouble.h"
 #include "observe/counters.h"
 
 namespace fulmar::metrics {
 
 class Look {
   public:
-    Look(Instant now, std::int64_t epoch_ms, std::vector<observe::CounterView> counters);
+    Look(
+        Instant now, std::int64_t epoch_ms, std::vector<observe::CounterView> counters, std::string dir = {});
 
+    [[nodiscard]] const std::string& dir() const { return dir_; }
     [[nodiscard]] Instant now() const { return now_; }
     [[nodiscard]] const std::vector<observe::CounterView>& counters() const { return counters_; }
     /// Returns the name that the client has given itself, or else a text such as `client 7`.
     [[nodiscard]] std::string name_of(std::int64_t client) const;
-    /// Says in words that the client's heartbeat has stopped, which makes its counters stale. Returns an
-    /// empty text for a client that is alive.
-    [[nodiscard]] std::string silence_of(std::int64_t client) const;
+    /// Returns a trouble if the client's heartbeat has stopped, which makes its counters stale.
+    [[nodiscard]] std::optional<health::Trouble> silence_of(std::int64_t client) const;
 
   private:
+    std::string dir_;
     Instant now_;
     std::int64_t epoch_ms_;
     std::vector<observe::CounterView> counters_;

@@ -34,6 +34,53 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
     return member.own;
 }
 
+cluster::PeerHealth peer_health(std::int32_t id, const CounterValues& values) {
+    using namespace cluster::counter_type;
+    using cluster::Standing;
+    const std::int64_t difference = values.find(kPeerClockDifference).value_or(0);
+    return {id,
+        !values.known(kPeerLink)    ? Standing::kRemoved
+        : !values.is_set(kPeerLink) ? Standing::kUnreachable
+                                    : values.state<Standing>(kPeerStanding).value_or(Standing::kVoter),
+        difference == 0 ? std::nullopt : std::optional(nanoseconds(std::max(difference, -INT64_MAX)))};
+}
+
+/// A counter that an older member or Aeron's lacks counts as fine.
+cluster::MemberHealth health_of(const MemberReading& member) {
+    using namespace cluster::counter_type;
+    const CounterValues& own = member.own;
+    cluster::MemberHealth health;
+    health.id = member.id.value_or(raft::kNobody);
+    health.standing = own.state<cluster::Standing>(kStanding).value_or(cluster::Standing::kVoter);
+    // A new counter holds 0 until the member sets it, and our term 0 never has a leader.
+    health.has_leader =
+        own.find(kLeaderId) != raft::kNobody && !(own.find(kStanding) && own.find(kTerm) == 0);
+    health.voters = static_cast<int>(own.find(kVoters).value_or(0));
+    health.leaving = static_cast<raft::MemberId>(own.known(kLeavingVoter).value_or(raft::kNobody));
+    health.failures_bearable = static_cast<int>(own.find(kFailuresBearable).value_or(1));
+    health.needs_recovery = own.is_set(kNeedsRecovery);
+    health.is_in_memory = own.is_set(kInMemory);
+    health.is_suspended = own.is_set(kSuspended);
+    health.is_superseded = own.is_set(kSuperseded);
+    health.has_differences = own.is_set(kDifferences);
+    health.may_found_alone = own.is_set(kMayFoundAlone);
+    health.has_lost_clients = own.is_set(kClientsLost);
+    health.is_clock_wrong = own.is_set(kClockWrong);
+    health.time_ahead = nanoseconds(own.find(kTimeAhead).value_or(0));
+    health.is_disk_low = own.is_set(kDiskLow);
+    health.lacks_ring = own.is_set(kRingMissing);
+    health.is_snapshot_failing = own.is_set(kSnapshotFailing);
+    for (const auto& [id, values] : member.peers) {
+        health.peers.push_back(peer_health(id, values));
+    }
+    for (const auto& [name, values] : member.backups) {
+        health.backups.push_back({name, values.known(kBackupClaimBytes).value_or(0),
+            values.state<cluster::BackupClaimState>(kBackupClaimState)
+                .value_or(cluster::BackupClaimState::kFine)});
+    }
+    return health;
+}
+
 }  // namespace
 
 bool MemberReading::leads() const {
@@ -64,25 +111,18 @@ std::vector<MemberReading> read_members(const Look& look) {
         if (role.value == 1) {
             member.own.set(kLeaderId, raft::kNobody);
         }
+        member.health = health_of(member);
         std::erase_if(member.peers, [](const auto& each) { return !each.second.known(kPeerLink); });
     }
     return members;
 }
 
 std::string why_member_is_not_ready(const Look& look) {
-    using namespace cluster::counter_type;
     for (const MemberReading& member : read_members(look)) {
-        cluster::MemberHealth health;
-        health.standing = member.own.state<cluster::Standing>(kStanding).value_or(cluster::Standing::kVoter);
-        // A new counter holds 0 until the member sets it, and our term 0 never has a leader.
-        const bool is_before_first_term = member.own.find(kStanding) && member.own.find(kTerm) == 0;
-        health.has_leader = member.own.find(kLeaderId) != raft::kNobody && !is_before_first_term;
-        if (!member.silence.empty()) {
-            return "the member does not work: " + member.silence;
+        if (member.silence) {
+            return "the member does not work: " + words_for(*member.silence).text;
         }
-        health.is_superseded = member.own.is_set(kSuperseded);
-        health.is_in_memory = member.own.is_set(kInMemory);
-        health.needs_recovery = member.own.is_set(kNeedsRecovery);
+        const cluster::MemberHealth& health = member.health;
         if (health.standing == cluster::Standing::kOtherDisk && member.id && !health.is_in_memory &&
             !health.needs_recovery) {
             // Anybody may read the probe, so it names no directory.

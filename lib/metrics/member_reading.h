@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "health/member_health.h"
 #include "metrics/counter_fields.h"
 #include "metrics/look.h"
 
@@ -18,13 +19,14 @@ struct MemberReading {
     std::int64_t client = 0;  ///< the owner of the counters
     std::int32_t cluster = 0;
     std::optional<std::int32_t> id;
-    std::string silence;  ///< See Look::silence_of().
+    std::optional<health::Trouble> silence;  ///< See Look::silence_of().
     CounterValues own;
     std::map<std::int32_t, CounterValues> peers;        ///< the other members of the membership, by id
     std::map<std::string, CounterValues> applications;  ///< by name
     std::map<std::string, CounterValues> gateways;      ///< by name
     std::map<std::string, CounterValues> holders;       ///< applications with a claim, by name
     std::map<std::string, CounterValues> backups;       ///< by name
+    cluster::MemberHealth health;                       ///< as far as the counters show it
 
     [[nodiscard]] bool leads() const;
 };

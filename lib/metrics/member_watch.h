@@ -33,6 +33,8 @@ struct MemberRow {
     std::optional<Duration> snapshot_age{};      ///< of the local member
     Severity severity = Severity::kNone;
     std::string matter;
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kMember;
 };
 
 class MemberWatch {

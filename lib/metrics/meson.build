@@ -4,4 +4,4 @@ metrics_lib = static_library('fulmar_metrics',
     'source_rows.cc', 'stream_watch.cc',
     include_directories: lib_inc,
     dependencies: [observe_dep, layout_dep, base_dep, archive_server_dep, cluster_member_dep, sequencer_client_dep])
-metrics_dep = declare_dependency(link_with: metrics_lib, include_directories: lib_inc, dependencies: [observe_dep, layout_dep, base_dep])
+metrics_dep = declare_dependency(link_with: metrics_lib, include_directories: lib_inc, dependencies: [health_dep, observe_dep, layout_dep, base_dep])

@@ -26,10 +26,10 @@ std::vector<PortRow> port_rows(const Look& look) {
             .sent = values.find(kPortTxPackets).value_or(0),
             .missed = values.find(kPortRxMissed).value_or(0)});
         if (!row.has_link) {
-            add_matter(row, Severity::kCritical, "it has no link");
+            add_trouble(row, {health::Kind::kPortWithoutLink}, look);
         }
         if (values.is_set(kPortGroupsRefused)) {
-            add_matter(row, Severity::kCritical, "its device does not let all multicast groups in");
+            add_trouble(row, {health::Kind::kPortRefusesGroups}, look);
         }
     }
     return rows;

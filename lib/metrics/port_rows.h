@@ -20,6 +20,8 @@ struct PortRow {
     std::int64_t missed = 0;
     Severity severity = Severity::kNone;
     std::string matter{};
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kProcess;
 };
 
 [[nodiscard]] std::vector<PortRow> port_rows(const Look& look);

@@ -52,12 +52,10 @@ std::vector<RecordingRow> RecordingWatch::rows(const Look& look) {
         row.bytes_per_s = rate_of(row.position, std::exchange(past.position, row.position), interval);
         row.backlog = lead_of(written[key], row.position);
         row.delay = past.trail.lag(look.now(), written[key], row.position);
-        row.matter = look.silence_of(key.first);
-        if (!row.matter.empty()) {
-            row.severity = Severity::kCritical;
+        if (const auto silence = look.silence_of(key.first)) {
+            add_trouble(row, *silence, look);
         } else if (row.delay >= kBehindAfter) {
-            row.severity = Severity::kWarning;
-            row.matter = "it waits for its disk to sync";
+            add_trouble(row, {health::Kind::kRecordingNotSynced}, look);
         }
         rows.push_back(std::move(row));
     }

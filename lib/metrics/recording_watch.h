@@ -26,6 +26,8 @@ struct RecordingRow {
     Duration delay{};          ///< The oldest of that data has waited for at least this long.
     Severity severity = Severity::kNone;
     std::string matter;
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kProcess;
 };
 
 class RecordingWatch {

@@ -2,24 +2,21 @@
 #pragma once
 
 #include <algorithm>
-#include <cstdint>
-#include <string_view>
+
+#include "health/trouble.h"
+#include "metrics/look.h"
 
 namespace fulmar::metrics {
 
-enum class Severity : std::uint8_t {
-    kNone,
-    kNotice,    ///< It may be intended, like a server that has no client yet.
-    kWarning,   ///< Messages are late, or a setting looks wrong.
-    kCritical,  ///< Something stands still or is gone.
-};
+using health::Severity;
 
 /// Adds a trouble to those that the row has already.
 template <class Row>
-void add_matter(Row& row, Severity severity, std::string_view matter) {
-    row.severity = std::max(row.severity, severity);
+void add_trouble(Row& row, const health::Trouble& trouble, const Look& look) {
+    row.severity = std::max(row.severity, trouble.severity());
     row.matter += row.matter.empty() ? "" : "; ";
-    row.matter += matter;
+    row.matter += words_for(trouble, {.dir = look.dir(), .row = Row::kAbout}).text;
+    row.troubles.push_back(trouble);
 }
 
 }  // namespace fulmar::metrics

@@ -12,54 +12,8 @@ namespace {
 
 namespace of_source = sequencer::counter_type;
 
-void judge_application(SourceRow& row, sequencer::ApplicationState state, const CounterValues& values) {
-    using sequencer::ApplicationState;
-    const bool is_awaited = values.is_set(of_source::kApplicationAwaited);
-    switch (state) {
-        case sequencer::ApplicationState::kRunning: break;
-        case sequencer::ApplicationState::kHalted:
-            return add_matter(row, Severity::kWarning,
-                "it is halted and answers no gateway's message; " +
-                    (row.standbys > 0 ? "run `fulmar sequencer promote '" + row.name + "'`"
-                                      : std::string("start a replica again to go on")));
-        case sequencer::ApplicationState::kStarting:
-            add_matter(
-                row, is_awaited ? Severity::kWarning : Severity::kNotice, "no replica has caught up yet");
-            break;
-        case sequencer::ApplicationState::kBehind:
-            add_matter(row, Severity::kWarning, "its fastest replica is behind the order");
-            break;
-        case sequencer::ApplicationState::kStalled:
-            add_matter(
-                row, Severity::kCritical, "it has stopped handling messages; a replica hangs or has died");
-            break;
-        case sequencer::ApplicationState::kAway:
-            add_matter(row, is_awaited ? Severity::kCritical : Severity::kWarning,
-                row.standbys > 0 ? "it has no live replica; run `fulmar sequencer promote '" + row.name + "'`"
-                : !is_awaited
-                    ? "it has no live replica; start one"
-                    : "it has no live replica; start one, or stop waiting for it with `fulmar sequencer halt '" +
-                          row.name + "'`, after which it answers no gateway's message");
-            break;
-        case sequencer::ApplicationState::kHeld:
-            add_matter(row, Severity::kCritical,
-                "it is held because its replicas disagree; run `fulmar sequencer continue '" + row.name +
-                    "'` or `fulmar sequencer halt '" + row.name + "'`");
-            break;
-    }
-    if (row.diverged > 0 && state != sequencer::ApplicationState::kHeld) {
-        add_matter(row, Severity::kWarning, "a replica has diverged; `fulmar sequencer status` names it");
-    }
-    const auto claim = values.state<sequencer::LogClaim>(of_source::kApplicationLog);
-    if (claim == sequencer::LogClaim::kLost) {
-        add_matter(row, Severity::kCritical, "it could not start again; run `fulmar sequencer snapshot`");
-    } else if (claim == sequencer::LogClaim::kWholeLog) {
-        add_matter(
-            row, Severity::kWarning, "members keep the whole log for it; run `fulmar sequencer snapshot`");
-    }
-}
-
-SourceRow application_row(std::int32_t cluster, const std::string& name, const CounterValues& values) {
+SourceRow application_row(
+    std::int32_t cluster, const std::string& name, const CounterValues& values, const Look& look) {
     SourceRow row{.cluster = cluster,
         .name = name,
         .state =
@@ -77,19 +31,20 @@ SourceRow application_row(std::int32_t cluster, const std::string& name, const C
     if (const auto age = values.known(of_source::kApplicationSnapshotAgeMs)) {
         row.snapshot_age = milliseconds(std::min(*age, INT64_MAX / milliseconds(1).ns));
     }
-    if (const std::int64_t index = values.known(of_source::kStoppedAt).value_or(0); index > 0) {
-        add_matter(row, values.known(of_source::kIsOptional) > 0 ? Severity::kWarning : Severity::kCritical,
-            "its replicas throw at index " + std::to_string(index) +
-                "; `fulmar sequencer status` says what helps");
-    }
-    if (values.known(of_source::kHandingOver) > 0) {
-        add_matter(row, Severity::kNotice, "it is handing over to another version");
-    }
-    if (const auto state = values.state<sequencer::ApplicationState>(of_source::kApplicationState)) {
-        judge_application(row, *state, values);
-    }
-    if (row.canary_differences > 0) {
-        add_matter(row, Severity::kNotice, "a canary differs; `fulmar sequencer status` says where");
+    const sequencer::ApplicationSigns signs{.name = name,
+        .state = values.state<sequencer::ApplicationState>(of_source::kApplicationState)
+                     .value_or(sequencer::ApplicationState::kRunning),
+        .is_awaited = values.is_set(of_source::kApplicationAwaited),
+        .has_standby = row.standbys > 0,
+        .has_diverged = row.diverged > 0,
+        .log = values.state<sequencer::LogClaim>(of_source::kApplicationLog)
+                   .value_or(sequencer::LogClaim::kNone),
+        .does_canary_differ = row.canary_differences > 0,
+        .is_optional = values.is_set(of_source::kIsOptional),
+        .stopped_at = static_cast<std::uint64_t>(values.known(of_source::kStoppedAt).value_or(0)),
+        .is_handing_over = values.is_set(of_source::kHandingOver)};
+    for (const health::Trouble& trouble : troubles_of(signs)) {
+        add_trouble(row, trouble, look);
     }
     return row;
 }
@@ -99,11 +54,11 @@ SourceRow application_row(std::int32_t cluster, const std::string& name, const C
 std::vector<SourceRow> source_rows(const Look& look) {
     std::vector<SourceRow> rows;
     for (const MemberReading& member : read_members(look)) {
-        if (!member.silence.empty()) {
+        if (member.silence) {
             continue;
         }
         for (const auto& [name, values] : member.applications) {
-            rows.push_back(application_row(member.cluster, name, values));
+            rows.push_back(application_row(member.cluster, name, values, look));
         }
         for (const auto& [name, values] : member.gateways) {
             rows.push_back({.cluster = member.cluster,

@@ -33,6 +33,8 @@ struct SourceRow {
     std::optional<std::int64_t> active_version{};
     Severity severity = Severity::kNone;
     std::string matter{};
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kApplication;
 };
 
 /// The most severe rows come first. Gateways that are open come before those that are gone.

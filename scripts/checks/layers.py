@@ -10,7 +10,7 @@ import tempfile
 
 # What the parts of a sequencer that run in a member stand on.
 ON_MEMBER = {'sequencer/order', 'sequencer/state', 'cluster_member', 'cluster_log', 'cluster', 'archive', 'raft', 'client',
-             'port', 'wire', 'base', 'fulmar'}
+             'health', 'config', 'port', 'wire', 'base', 'fulmar'}
 # What each module of lib/ may include besides itself; `fulmar` headers are the public vocabulary.
 ALLOWED = {
     'fulmar': {'base', 'term', 'wire', 'layout', 'client', 'observe', 'port', 'ring', 'config'},
@@ -42,7 +42,7 @@ ALLOWED = {
     'sequencer/retention': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places'},
     'sequencer/leader': ON_MEMBER | {'sequencer/snapshots', 'sequencer/places', 'sequencer/retention'},
     'backup': {'sequencer/order', 'sequencer/state', 'cluster_client', 'cluster_log', 'cluster', 'archive', 'raft', 'client',
-               'port', 'wire', 'base', 'fulmar'},
+               'config', 'port', 'wire', 'base', 'fulmar'},
     'archive_streams': {'archive', 'client', 'wire', 'base', 'fulmar'},
     'archive_client': {'archive', 'connecting', 'client', 'config', 'base', 'fulmar'},
     'archive_server': {'archive', 'archive_client', 'archive_streams', 'client', 'config', 'layout', 'observe', 'port', 'ring',
@@ -50,10 +50,11 @@ ALLOWED = {
     'cluster_client': {'cluster', 'connecting', 'client', 'config', 'wire', 'base', 'fulmar'},
     'cluster': {'archive', 'base', 'fulmar', 'port', 'raft', 'wire'},
     'cluster_services': {'base', 'fulmar'},
+    'health': {'cluster', 'raft', 'config', 'base', 'fulmar'},
     'cluster_member': {'archive', 'archive_streams', 'base', 'client', 'cluster', 'cluster_log', 'fulmar', 'layout',
-                       'port', 'raft', 'wire'},
+                       'health', 'config', 'port', 'raft', 'wire'},
     'metrics': {'archive_server', 'cluster_member', 'sequencer/client', 'sequencer/leader', 'observe', 'layout',
-                'base', 'fulmar'},
+                'health', 'base', 'fulmar'},
     'cluster_log': {'archive', 'base', 'cluster', 'fulmar', 'port', 'raft', 'wire'},
 }
 DPDK_ROOMS = ('pmd_glue', 'drivers/packet_dpdk', 'tests/dpdk', 'perf/micro', 'perf/instructions/echo_calls.cc')

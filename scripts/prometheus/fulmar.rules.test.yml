@@ -908,3 +908,16 @@ tests:
             exp_annotations:
               summary: Backup b has missed a part of the log.
               description: The members purged it before it was copied. Find out why the backup was away or slow.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_troubles{instance="a",trouble="catching_up",subject="2",severity="warning",rule="FulmarTroubleLasts"}', values: '_x13 1x24'}
+      - {series: 'fulmar_troubles{instance="a",trouble="starting",subject="audit",severity="notice",rule="FulmarTroubleLasts"}', values: '1x36'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarTroubleLasts}
+      - eval_time: 3m
+        alertname: FulmarTroubleLasts
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, trouble: catching_up, subject: "2"}
+            exp_annotations:
+              summary: a has shown the trouble catching_up of 2 for a minute.
+              description: "`fulmar top` describes it, and says what helps."

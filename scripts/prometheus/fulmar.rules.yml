@@ -44,6 +44,13 @@ groups:
         annotations:
           summary: The driver watched by {{ $labels.instance }} has dropped a client that was silent.
           description: "`fulmar history` names the client. Start it again."
+      # The table of troubles names this rule for those that usually pass by themselves.
+      - alert: FulmarTroubleLasts
+        expr: count without (rule) (fulmar_troubles{rule="FulmarTroubleLasts", severity!="notice"})
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} has shown the trouble {{ $labels.trouble }} of {{ $labels.subject }} for a minute."
+          description: "`fulmar top` describes it, and says what helps."
       - alert: FulmarAgentStalled
         expr: increase(fulmar_agent_long_cycles_total[5m]) > 5
         labels: {severity: warning}

@@ -121,7 +121,7 @@ def full_member_disk(world):
     world.leave_room(disk, 1024)
 
 
-@trouble('FulmarSequencerRefusing', "it refuses the gateways' messages", timeout=AWAY_MAX)
+@trouble('FulmarSequencerRefusing', "gateways' messages are refused", timeout=AWAY_MAX)
 def refusing_sequencer(world):
     yield world.start_service()
     world.replica.stop()
@@ -145,7 +145,7 @@ def start_wrong_replicas(world, *names):
     return replicas
 
 
-@trouble('FulmarReplicaDiverged', 'a replica has diverged')
+@trouble('FulmarReplicaDiverged', 'a replica that has diverged')
 def diverged_replica(world):
     yield world.start_service()
     [wrong] = start_wrong_replicas(world, 'b')

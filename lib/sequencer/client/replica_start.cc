@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "config/advice.h"
 
 namespace fulmar::sequencer {
 
@@ -100,8 +101,9 @@ std::string ReplicaStart::why_inactive() const {
     if (build.has(active) || may_run_beside || parts_.options.canary || takes_over()) {
         return "";
     }
-    return "`fulmar sequencer switch " + parts_.replica.group() + " --to " + std::to_string(build.newest) +
-           "`, since version " + std::to_string(active) + " is active";
+    return config::advised(
+               {"sequencer switch", {parts_.replica.group()}, {"--to", std::to_string(build.newest)}}) +
+           ", since version " + std::to_string(active) + " is active";
 }
 
 bool ReplicaStart::may_begin_with(std::uint32_t version, const Place& place) const {
@@ -280,9 +282,11 @@ void ReplicaStart::load() {
         parts_.options.canary ? "correct the program, or run the canary with --from-start"
         : takes_over()        ? "correct its load_snapshot"
         : candidate_.file.empty()
-            ? "correct the program, or withdraw the snapshot with `fulmar sequencer snapshot " +
-                  parts_.replica.group() + " --drop " + std::to_string(begun_.snapshot.index) +
-                  " --dir DIR` on a member's machine, where DIR is its `driver-dir`"
+            ? "correct the program, or withdraw the snapshot with " +
+                  config::advised({"sequencer snapshot", {parts_.replica.group()},
+                                      {"--drop", std::to_string(begun_.snapshot.index)}},
+                      "DIR") +
+                  " on a member's machine, where DIR is its `driver-dir`"
             : "move it out of the folder to begin from the snapshot before it, or from the log";
     error_.emplace(
         EndReason::kSnapshotUnusable, describe(candidate_) + ": " + loaded.error().message + "; " + advice);

@@ -9,6 +9,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "health/application_signs.h"
+
 namespace fulmar::sequencer {
 
 namespace counter_type {
@@ -99,23 +101,6 @@ enum class InputState : std::uint8_t {
     kHeld = 1,       ///< They wait for an application.
     kRefused = 2,    ///< An application has been away or held for longer than `away-max`.
     kSuspended = 3,  ///< They wait for `fulmar cluster resume`.
-};
-
-enum class ApplicationState : std::uint8_t {
-    kRunning = 0,
-    kStarting = 1,  ///< A replica is connected, but none has caught up.
-    kBehind = 2,    ///< Its fastest replica is more than `lead-max` messages behind.
-    kAway = 3,      ///< It has no replica that can answer.
-    kHeld = 4,      ///< Its replicas disagree, and an operator has to decide.
-    kHalted = 5,    ///< An operator has ended it, and nobody waits for it.
-    kStalled = 6,   ///< It has unhandled messages, and has made no progress for some seconds.
-};
-
-/// Whether an application can start again from the log that this member has.
-enum class LogClaim : std::uint8_t {
-    kNone = 0,      ///< It has a snapshot and the log after it, or it needs no log.
-    kWholeLog = 1,  ///< It has no snapshot, so the members keep the whole log for it.
-    kLost = 2,      ///< The log that it needs is removed. Only a new snapshot lets it start again.
 };
 
 /// How near a claim is to the limit.

@@ -3,6 +3,8 @@
 #include <array>
 #include <cstdio>
 
+#include "health/trouble.h"
+
 namespace fulmar::sequencer {
 namespace {
 
@@ -42,9 +44,9 @@ std::string describe_dispute(const SourceState& application, bool is_held) {
         }
     }
     const std::string outcome =
-        is_held
-            ? "it is held until an operator decides: `fulmar sequencer continue " + application.name +
-                  "` accepts the order as correct, `fulmar sequencer halt " + application.name + "` ends it"
+        is_held ? words_for(health::Trouble{health::Kind::kHeld, application.name},
+                      {.row = health::About::kApplication})
+                      .text
         : application.dispute.verdict() == Dispute::Verdict::kNone
             ? "a replica that differs stops writing"
             : "a replica that differs stops writing; there is no majority, so `sequencer.on-divergence` lets the application continue";

@@ -11,8 +11,12 @@
 namespace fulmar::sequencer {
 namespace {
 
-constexpr std::string_view kNoSequencer =
-    "this cluster is no sequencer: its members have no [sequencer] table with `enabled = true`";
+std::string why_no_sequencer(const cluster::Layer& layer) {
+    const health::Troubles troubles = layer.troubles();
+    return troubles.empty()
+               ? "this cluster is no sequencer: its members have no [sequencer] table with `enabled = true`"
+               : words_for(troubles.front()).text;
+}
 
 /// Keeps the order of a member whose sequencer is not enabled, and says that nobody serves it.
 class DisabledLayer final : public OrderLayer {
@@ -28,11 +32,10 @@ class DisabledLayer final : public OrderLayer {
         return applied().index() > 0 && member_state_.history().level >= cluster::Level::kHistory;
     }
 
-    [[nodiscard]] std::string_view trouble() const override {
+    [[nodiscard]] health::Troubles troubles() const override {
         return applied().index() == 0
-                   ? ""
-                   : "this member holds a sequencer's order, but its sequencer is not enabled, so it serves no "
-                     "gateway and no application: restart it with `enabled = true` in its [sequencer] table";
+                   ? health::Troubles()
+                   : health::Troubles{{health::Kind::kSequencerDisabled, std::to_string(options_.id)}};
     }
     void update_counters(Instant /*now*/) override {
         if (applied().index() == 0) {
@@ -42,7 +45,7 @@ class DisabledLayer final : public OrderLayer {
             counter_ = cluster::counter_about(
                 options_.id, options_, client_, counter_type::kDisabled, "Sequencer disabled");
             if (options_.on_error) {
-                options_.on_error({ErrorCode::kGeneric, std::string(trouble())});
+                options_.on_error({ErrorCode::kGeneric, why_no_sequencer(*this)});
             }
         }
         if (counter_.poll()) {
@@ -97,11 +100,11 @@ Status OrderLayer::apply_rare(
 
 Result<std::span<const std::byte>> OrderLayer::answer(
     const cluster::OperatorQuestion& /*question*/, Instant /*now*/, std::span<std::byte> /*buffer*/) {
-    return fail(ErrorCode::kNotSupported, std::string(trouble().empty() ? kNoSequencer : trouble()));
+    return fail(ErrorCode::kNotSupported, why_no_sequencer(*this));
 }
 
 void OrderLayer::obey(std::span<const std::byte> /*command*/, Instant /*now*/, CommandDone done) {
-    done({trouble().empty() ? kNoSequencer : trouble()});
+    done({why_no_sequencer(*this)});
 }
 
 }  // namespace fulmar::sequencer

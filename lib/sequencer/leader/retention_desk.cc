@@ -5,7 +5,7 @@
 
 #include "cluster/state_machine.h"
 #include "cluster_log/log_store.h"
-#include "cluster_member/backup_health.h"
+#include "cluster_member/health_watch.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "raft/node.h"
 #include "sequencer/leader/leader.h"
@@ -130,8 +130,8 @@ LogLimits RetentionDesk::limits() const {
     return limits_of(rooms, member_.consensus.membership().quorum(), member_.options.segment_length);
 }
 
-std::string RetentionDesk::backup_remedy(std::string_view name) const {
-    return cluster::backup_remedy(name, member_.options.members);
+std::string_view RetentionDesk::member_addresses() const {
+    return member_.health.health().addresses;
 }
 
 void RetentionDesk::warn(const std::string& line) {

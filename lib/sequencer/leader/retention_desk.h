@@ -70,9 +70,9 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
         return places_.at_or_before_time(time_ns);
     }
     [[nodiscard]] std::optional<Place> oldest_place() const override { return places_.oldest(); }
-    [[nodiscard]] std::string_view snapshots_trouble() const override { return snapshots_.trouble(); }
+    [[nodiscard]] health::Troubles snapshot_troubles() const override { return snapshots_.troubles(); }
     [[nodiscard]] std::span<const KeptSnapshot> lost_snapshots() const override { return snapshots_.lost(); }
-    [[nodiscard]] std::string backup_remedy(std::string_view name) const override;
+    [[nodiscard]] std::string_view member_addresses() const override;
     void warn(const std::string& line) override;
     [[nodiscard]] std::optional<std::int64_t> leading_term() const override;
     [[nodiscard]] EntryStamp stamp() const override;

@@ -118,6 +118,13 @@ class SequencerLayer final : public OrderLayer {
         }
     }
 
+    [[nodiscard]] health::Troubles troubles() const override {
+        health::Troubles all;
+        std::ranges::transform(
+            desk_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);
+        return all;
+    }
+
     Result<std::span<const std::byte>> answer(
         const cluster::OperatorQuestion& question, Instant now, std::span<std::byte> buffer) override {
         if (question.verb == cluster::OperatorVerb::kRetention) {
@@ -139,7 +146,6 @@ class SequencerLayer final : public OrderLayer {
             .clock_ns = member_.health.clock_ns(now),
             .leads = leads(),
             .is_suspended = member_.state.is_suspended(),
-            .is_superseded = member_.health.health().is_superseded,
             .claims = &claims()};
         return question.verb == cluster::OperatorVerb::kStandbys ? encode_standbys(view, question, buffer)
                                                                  : encode_status(view, question, buffer);

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/printable.h"
+#include "base/units.h"
 #include "sequencer/leader/leader.h"
 
 namespace fulmar::sequencer {
@@ -13,14 +13,6 @@ constexpr Duration kHoldWarningAfter = seconds(2);
 /// An application that keeps failing must not flood the output.
 constexpr Duration kInputWarningInterval = seconds(5);
 constexpr std::int64_t kNearLimitPercent = 80;
-
-std::string quoted_name(std::string_view name) {
-    return "'" + base::printable(name) + "'";
-}
-
-std::string in_mebibytes(std::int64_t bytes) {
-    return std::to_string(bytes >> 20) + " MiB";
-}
 
 }  // namespace
 
@@ -35,37 +27,22 @@ void ServiceWarnings::check_inputs(Instant now, InputState inputs, Duration stop
     }
     reported_inputs_ = inputs;
     quiet_until_ = now + kInputWarningInterval;
-    warn(std::string("gateways' messages are ") + (inputs == InputState::kHeld ? "held" : "refused") +
-         " at index " + std::to_string(applied_.index()) + ": " + why_stopped());
+    health::Trouble stop{
+        inputs == InputState::kHeld ? health::Kind::kInputsHeld : health::Kind::kInputsRefused};
+    warn(words_for(stop.with("index", applied_.index())).text + ", since " + words_for(why_stopped()).text);
 }
 
-std::string ServiceWarnings::why_stopped() const {
+health::Trouble ServiceWarnings::why_stopped() const {
     const std::string& name = leader_.admission().awaited();
+    if (const LogPressure cause = leader_.admission().cause(); cause != LogPressure::kNone) {
+        return {cause == LogPressure::kReserve ? health::Kind::kDiskAtReserve : health::Kind::kLogFull, name};
+    }
     const SourceState* application = applied_.find(name);
-    const std::string subject = quoted_name(name);
-    if (leader_.admission().cause() == LogPressure::kReserve) {
-        return "the members' disks have only their reserve left; free space on them";
-    }
-    if (leader_.admission().cause() == LogPressure::kFull) {
-        return "the log is full until " + subject +
-               " has a new snapshot; see that a replica runs and can take one, or give up its state with `fulmar sequencer retire " +
-               subject + "`";
-    }
-    switch (
-        application == nullptr ? ApplicationState::kAway : health_of(*application, applied_, leader_).state) {
-        case ApplicationState::kStarting: return subject + " has no replica that has caught up yet";
-        case ApplicationState::kBehind:
-        case ApplicationState::kStalled:
-            return subject +
-                   " is more than `sequencer.lead-max` messages behind; see whether its replicas hang";
-        case ApplicationState::kHeld:
-            return "the replicas of " + subject + " disagree; decide with `fulmar sequencer continue " +
-                   subject + "` or `fulmar sequencer halt " + subject + "`";
-        default: break;
-    }
-    return subject +
-           " has no replica that answers; start one, promote a standby, or stop waiting for it with " +
-           "`fulmar sequencer halt " + subject + "`";
+    const ApplicationHealth its =
+        application == nullptr ? ApplicationHealth{} : health_of(*application, applied_, leader_);
+    const health::Troubles found = troubles_of(ApplicationSigns{
+        .name = name, .state = its.state, .is_awaited = true, .has_standby = its.standbys > 0});
+    return found.empty() ? health::Trouble{health::Kind::kAway, name} : found.front();
 }
 
 void ServiceWarnings::check_log(const SourceState& application, const LogExtent& log) {
@@ -85,22 +62,13 @@ void ServiceWarnings::check_log(const SourceState& application, const LogExtent&
     if (risk == LogRisk::kNone) {
         return;
     }
-    const std::string name = quoted_name(application.name);
-    const bool has_snapshot = application.newest_snapshot() != nullptr;
-    const std::string lack = name + (has_snapshot ? " has only an old snapshot" : " has no snapshot");
-    const std::string limit = in_mebibytes(log.allowed) + " (`sequencer.log-max`, or the disk's room)";
-    const std::string fix = has_snapshot ? "run `fulmar sequencer snapshot " + name + "`"
-                                         : std::string("run a replica with --snapshots FOLDER");
-    if (risk == LogRisk::kLost) {
-        warn(lack + " and this member has removed log that it needs, so it cannot start again: keep its " +
-             "replicas running, and if one has --snapshots, run `fulmar sequencer snapshot " + name + "`");
-    } else if (risk == LogRisk::kNearLimit) {
-        warn(lack + " and needs " + in_mebibytes(needed) + " of log; beyond " + limit +
-             " it cannot start again: " + fix);
-    } else {
-        warn(lack + ", so the members keep the whole log for it; beyond " + limit +
-             " it cannot start again: " + fix);
-    }
+    health::Trouble trouble{
+        risk == LogRisk::kLost ? health::Kind::kCannotRestart : health::Kind::kNeedsSnapshot,
+        application.name};
+    trouble.when("old", application.newest_snapshot() != nullptr)
+        .with("limit", base::size_text(log.allowed))
+        .with("size", risk == LogRisk::kNearLimit ? base::size_text(needed) : "");
+    warn(words_for(trouble).text);
 }
 
 void ServiceWarnings::warn(std::string text) const {

@@ -23,7 +23,7 @@ class ServiceWarnings {
   private:
     enum class LogRisk : std::uint8_t { kNone, kWholeLog, kNearLimit, kLost };
 
-    [[nodiscard]] std::string why_stopped() const;
+    [[nodiscard]] health::Trouble why_stopped() const;
     void warn(std::string text) const;
 
     const cluster::MemberOptions& options_;

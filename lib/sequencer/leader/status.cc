@@ -124,9 +124,7 @@ Result<std::span<const std::byte>> encode_status(
         .set<"index">(view.applied.index())
         .set<"time">(view.applied.time_ns())
         .set<"clock">(view.clock_ns)
-        .set<"isSuspended">(view.is_superseded  ? 2
-                            : view.is_suspended ? 1
-                                                : 0)
+        .set<"isSuspended">(view.is_suspended ? 1 : 0)
         .set<"refused">(view.leader.counts().refused_in_log)
         .set<"beginPosition">(view.log.begin)
         .set<"endPosition">(view.consensus_end)

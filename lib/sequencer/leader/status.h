@@ -29,7 +29,6 @@ struct StatusView {
     std::int64_t clock_ns = 0;
     bool leads = false;
     bool is_suspended = false;
-    bool is_superseded = false;      ///< The status then has 2 in isSuspended.
     const Claims* claims = nullptr;  ///< It says which names are retired.
 };
 

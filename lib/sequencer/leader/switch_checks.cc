@@ -22,10 +22,10 @@ bool is_serving(const Attendance& replica) {
 Status check_changeable(const SwitchFacts& facts) {
     const ClaimedApplication& application = facts.application;
     if (const RuleChange* open = application.rules.hand_over()) {
-        return fail(ErrorCode::kGeneric, quote(application.name) + " is handing over to version " +
-                                             std::to_string(open->to) +
-                                             ": wait for that, or end it with `fulmar sequencer switch " +
-                                             quote(application.name) + " --cancel`");
+        return fail(
+            ErrorCode::kGeneric, quote(application.name) + " is handing over to version " +
+                                     std::to_string(open->to) + ": wait for that, or end it with " +
+                                     config::advised({"sequencer switch", {application.name}, {"--cancel"}}));
     }
     if (facts.source != nullptr && facts.source->dispute.verdict() != Dispute::Verdict::kNone) {
         return fail(ErrorCode::kGeneric,

@@ -118,11 +118,8 @@ void Retention::plan() {
         oldest.time_ns = is_time_known ? std::min(root.time_ns, order_.time_ns()) : earliest_known_time();
     }
     view_ = describe_retention(at, {claims, plan_, asks_, oldest, retention_.has_value(),
-                                       [this](std::string_view name) { return host_.backup_remedy(name); }});
+                                       host_.member_addresses(), host_.snapshot_troubles()});
     view_.oldest.time_ns = is_time_known ? oldest.time_ns : 0;
-    if (const std::string_view trouble = host_.snapshots_trouble(); !trouble.empty()) {
-        view_.alarms.push_back({RetentionAlarmKind::kSnapshotsLacking, "", std::string(trouble)});
-    }
     if (!term_) {
         return;
     }

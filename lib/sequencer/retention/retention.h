@@ -39,12 +39,12 @@ class RetentionHost {
     [[nodiscard]] virtual std::optional<Place> place_at_or_before(std::int64_t position) const = 0;
     [[nodiscard]] virtual std::optional<Place> place_before_time(std::int64_t time_ns) const = 0;
     [[nodiscard]] virtual std::optional<Place> oldest_place() const = 0;
-    /// Returns a line that says why this member lacks snapshots, or nothing.
-    [[nodiscard]] virtual std::string_view snapshots_trouble() const = 0;
+    /// Returns which members lack snapshots, and why.
+    [[nodiscard]] virtual health::Troubles snapshot_troubles() const = 0;
     /// Returns the listed snapshots that no voter holds any more.
     [[nodiscard]] virtual std::span<const KeptSnapshot> lost_snapshots() const = 0;
-    /// Says how to help a backup that is behind.
-    [[nodiscard]] virtual std::string backup_remedy(std::string_view name) const = 0;
+    /// Returns them as `--members` takes them.
+    [[nodiscard]] virtual std::string_view member_addresses() const = 0;
     virtual void warn(const std::string& line) = 0;
 
     /// Returns the term if this member leads and serves.

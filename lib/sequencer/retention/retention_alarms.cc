@@ -2,31 +2,18 @@
 
 #include <algorithm>
 
+#include "base/units.h"
 #include "sequencer/retention/starts.h"
 #include "sequencer/retention/wording.h"
 
 namespace fulmar::sequencer {
 namespace {
 
-using Alarm = RetentionAlarmKind;
-
 /// An alarm that returns within this time is not printed again.
 constexpr Duration kAlarmMemory = seconds(60);
 
-std::string size_text(std::int64_t bytes) {
-    return bytes >= std::int64_t{10} << 20 ? std::to_string(bytes >> 20) + " MiB"
-                                           : std::to_string(bytes >> 10) + " KiB";
-}
-
-std::string time_text(Duration duration) {
-    const std::int64_t whole = duration.ns / seconds(1).ns;
-    return whole >= 7200  ? std::to_string(whole / 3600) + " h"
-           : whole >= 120 ? std::to_string(whole / 60) + " min"
-                          : std::to_string(whole) + " s";
-}
-
 std::string limit_text(const LogLimits& limits) {
-    return size_text(limits.claims) +
+    return base::size_text(limits.claims) +
            (limits.limited_by ? " (the room on the disk of member " + std::to_string(*limits.limited_by) + ")"
                               : " (`sequencer.log-max`)");
 }
@@ -37,10 +24,6 @@ std::string holder_text(const LogHolder& holder) {
                                                               : "application ";
     return kind + quote(holder.name) +
            (holder.detail.empty() ? "" : " (" + base::printable(holder.detail) + ")");
-}
-
-std::string or_retire(std::string_view name) {
-    return "; if it is gone for good, give up its state with `fulmar sequencer retire " + quote(name) + "`";
 }
 
 class AlarmFinder {
@@ -57,94 +40,86 @@ class AlarmFinder {
             check_application(application);
         }
         if (const std::size_t taken = at_.order.sources().size(); taken >= OrderState::kSourcesMax / 5 * 4) {
-            raise(Alarm::kSourceIds, "",
-                std::to_string(taken) +
-                    " of the 65,535 source ids are taken, and none is ever reused: let gateways "
-                    "and applications open under names that they have had before");
+            raise(Trouble{Kind::kSourceIdsLow}.with("taken", taken));
+        }
+        for (const Trouble& trouble : facts_.of_snapshots) {
+            add(trouble);
         }
     }
 
   private:
+    using Kind = health::Kind;
+    using Trouble = health::Trouble;
+
+    void add(const Trouble& trouble) {
+        const auto kind = static_cast<RetentionAlarmKind>(
+            std::ranges::find(kTroubleOfAlarm, trouble.kind) - kTroubleOfAlarm.begin());
+        view_.alarms.push_back(
+            {kind, trouble.subject, words_for(trouble).text, trouble.figures.contains("backup"), trouble});
+    }
     /// A name has each kind of alarm once.
-    void raise(Alarm kind, const std::string& name, std::string text, bool is_of_backup = false) {
+    void raise(const Trouble& trouble) {
         const auto is_same = [&](const RetentionAlarm& each) {
-            return each.kind == kind && each.name == name && each.is_of_backup == is_of_backup;
+            return each.trouble.kind == trouble.kind && each.name == trouble.subject &&
+                   each.is_of_backup == trouble.figures.contains("backup");
         };
         if (std::ranges::none_of(view_.alarms, is_same)) {
-            view_.alarms.push_back({kind, name, std::move(text), is_of_backup});
+            add(trouble);
         }
     }
 
     void check_limits() {
         if (at_.limits.at_reserve) {
-            raise(Alarm::kReserve, "",
-                "the disk of member " + std::to_string(*at_.limits.at_reserve) +
-                    " has only its reserve left" +
-                    (at_.limits.holds_gateways ? ", so gateways' messages are held" : "") +
-                    ": free space on it");
+            raise(Trouble{Kind::kDiskAtReserve}
+                      .with("member", *at_.limits.at_reserve)
+                      .when("holds", at_.limits.holds_gateways));
         }
-        if (const std::string& name = facts_.plan.filled_by; at_.end >= facts_.plan.full_at) {
-            raise(Alarm::kFull, name,
-                "the log after the last snapshot of " + quote(name) + " has reached " +
-                    limit_text(at_.limits) +
-                    ", so gateways' messages are held and then refused: see that a replica runs and can take a snapshot" +
-                    or_retire(name));
+        if (at_.end >= facts_.plan.full_at) {
+            raise(Trouble{Kind::kLogFull, facts_.plan.filled_by}.with("limit", limit_text(at_.limits)));
         }
         if (view_.is_shortened && facts_.is_retention_set) {
-            raise(Alarm::kShortened, "",
-                "the members keep " + time_text(view_.time_kept) +
-                    " of log, which is less than `sequencer.retention` (" + time_text(at_.retention) +
-                    "), because they have room for " + size_text(at_.limits.history) +
-                    ": raise `sequencer.log-max`, free disk space, or lower the retention");
+            raise(Trouble{Kind::kRetentionShortened}
+                      .with("kept", base::duration_text(view_.time_kept))
+                      .with("wanted", base::duration_text(at_.retention))
+                      .with("room", base::size_text(at_.limits.history)));
         }
     }
 
     /// Nobody is advised to give up an application that runs.
-    [[nodiscard]] std::string or_retire_idle(const std::string& name) const {
+    [[nodiscard]] bool is_idle(const std::string& name) const {
         const ClaimedApplication* application = at_.claims.find(name);
         const SourceState* source = at_.order.find(name);
         const auto is_present = [this](const Attendee& replica) { return replica.is_present(at_.now); };
-        const bool is_running =
-            (source != nullptr && !source->writers.empty()) ||
-            (application != nullptr && std::ranges::any_of(at_.attendees.of(application->id), is_present));
-        return is_running ? "" : or_retire(name);
+        return (source == nullptr || source->writers.empty()) &&
+               (application == nullptr ||
+                   std::ranges::none_of(at_.attendees.of(application->id), is_present));
     }
 
-    [[nodiscard]] std::string remedy_for(const LogHolder& holder) const {
-        if (holder.kind == HolderKind::kBackup) {
-            return facts_.backup_remedy(holder.name);
-        }
-        return (holder.is_lost ? "keep its replicas running until one has taken a snapshot"
-                   : holder.kind == HolderKind::kOldReplica
-                       ? "run a replica that takes snapshots"
-                       : "see that a replica runs and can take a snapshot") +
-               or_retire_idle(holder.name);
+    [[nodiscard]] Trouble about(const LogHolder& holder, Kind kind) const {
+        Trouble trouble = Trouble{kind, holder.name}.with("it", holder_text(holder));
+        return holder.kind == HolderKind::kBackup
+                   ? trouble.when("backup", true).with("members", facts_.members)
+                   : trouble.when("lost", holder.is_lost).when("idle", is_idle(holder.name));
     }
 
     void check_claim(const Claim& claim) {
         const LogHolder& holder = claim.holder;
-        const bool is_backup = holder.kind == HolderKind::kBackup;
         if (claim.is_quiet) {
             return;
         }
         if (holder.is_lost) {
-            return raise(Alarm::kLost, holder.name,
-                "the members have removed log that " + holder_text(holder) +
-                    (is_backup ? " lacks, so it will have a gap: " : " needs, so it cannot start again: ") +
-                    remedy_for(holder),
-                is_backup);
+            return raise(about(holder, Kind::kClaimLost));
         }
         const std::int64_t held = at_.end - claim.watched;
         const bool is_full = claim.firm && at_.end >= *claim.firm + claim.limit;
         if (holder.kind == HolderKind::kReader || is_full || held < at_.limits.claims / 2) {
             return;
         }
-        raise(held >= at_.limits.claims / 5 * 4 ? Alarm::kFourFifths : Alarm::kHalf, holder.name,
-            holder_text(holder) + " holds " + size_text(held) + " of log, and at " +
-                (claim.limit > at_.limits.claims ? size_text(claim.limit) : limit_text(at_.limits)) +
-                (claim.firm ? " gateways' messages will be held: " : " its claim gives way: ") +
-                remedy_for(holder),
-            is_backup);
+        raise(about(holder, held >= at_.limits.claims / 5 * 4 ? Kind::kClaimNearLimit : Kind::kClaimHigh)
+                  .with("size", base::size_text(held))
+                  .with("limit",
+                      claim.limit > at_.limits.claims ? base::size_text(claim.limit) : limit_text(at_.limits))
+                  .when("firm", claim.firm.has_value()));
     }
 
     void check_lost(const ClaimedApplication& application) {
@@ -154,13 +129,10 @@ class AlarmFinder {
             return;
         }
         const bool can_start = start_of(at_, application, lost->version) >= at_.begin;
-        raise(Alarm::kSnapshotsLacking, application.name,
-            "no member holds the snapshot of " + quote(application.name) + " at index " +
-                std::to_string(lost->place.index) + " any more, so " +
-                (can_start
-                        ? "its replicas start from an earlier place: run one, and the leader asks it for a new snapshot"
-                        : "only a replica that runs or has it in its folder can take a new one: keep such a replica running") +
-                (can_start ? "" : or_retire_idle(application.name)));
+        raise(Trouble{Kind::kSnapshotsLacking, application.name}
+                  .with("index", lost->place.index)
+                  .when("can_start", can_start)
+                  .when("idle", !can_start && is_idle(application.name)));
     }
 
     void check_application(const ClaimedApplication& application) {
@@ -169,21 +141,16 @@ class AlarmFinder {
         for (const VersionUse& use : application.versions) {
             if (!use.unusable.empty() && at_.is_recent(use.seen_ns)) {
                 is_stub = true;
-                raise(Alarm::kUnusable, application.name,
-                    quote(application.name) + " (version " + std::to_string(use.version) +
-                        ") has no usable snapshots (" + base::printable(use.unusable) +
-                        "), so it cannot start again once the log is purged: implement take_snapshot and load_snapshot; if its state was only empty, the leader will ask again");
+                raise(Trouble{Kind::kSnapshotsUnusable, application.name}
+                          .with("version", use.version)
+                          .with("reason", use.unusable));
             }
         }
         if (at_.is_disputed(application)) {
-            raise(Alarm::kDisputed, application.name,
-                quote(application.name) +
-                    " takes no snapshots while its replicas differ: " + dispute_advice(application.name));
+            raise({Kind::kSnapshotsDisputed, application.name});
         } else if (const std::string_view failure = facts_.asks.failure_of(application.id);
                    !failure.empty() && !is_stub) {
-            raise(Alarm::kSnapshotFailed, application.name,
-                "the last snapshot of " + quote(application.name) +
-                    " has failed, and the leader will ask again: " + std::string(failure));
+            raise(Trouble{Kind::kSnapshotsFailing, application.name}.with("reason", failure));
         }
     }
 

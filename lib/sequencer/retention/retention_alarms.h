@@ -20,8 +20,8 @@ struct ViewFacts {
     const SnapshotAsks& asks;
     Place oldest;
     bool is_retention_set = false;
-    /// Says how to help the backup of this name.
-    std::function<std::string(std::string_view)> backup_remedy{};
+    std::string_view members{};  ///< as `--members` takes them
+    const health::Troubles& of_snapshots;
 };
 [[nodiscard]] RetentionView describe_retention(const Situation& at, const ViewFacts& facts);
 

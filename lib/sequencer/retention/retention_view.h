@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "fulmar/time.h"
+#include "health/trouble.h"
 #include "raft/types.h"
 #include "sequencer/order/keeping_schema.h"
 
@@ -49,12 +51,19 @@ enum class RetentionAlarmKind : std::uint8_t {
     kSnapshotsLacking = 10,  ///< A member cannot get an application's snapshot, or all have lost it.
 };
 inline constexpr std::size_t kRetentionAlarmKinds = 11;
+/// Each alarm is a trouble of this kind. The numbers above are those of a released message.
+inline constexpr std::array<health::Kind, kRetentionAlarmKinds> kTroubleOfAlarm{health::Kind::kClaimHigh,
+    health::Kind::kClaimNearLimit, health::Kind::kClaimLost, health::Kind::kLogFull,
+    health::Kind::kDiskAtReserve, health::Kind::kRetentionShortened, health::Kind::kSnapshotsUnusable,
+    health::Kind::kSnapshotsFailing, health::Kind::kSnapshotsDisputed, health::Kind::kSourceIdsLow,
+    health::Kind::kSnapshotsLacking};
 
 struct RetentionAlarm {
     RetentionAlarmKind kind = RetentionAlarmKind::kHalf;
     std::string name;           ///< whom it is about, or nothing
     std::string text;           ///< one printable line that says what is wrong and what to do
     bool is_of_backup = false;  ///< Only the member knows this.
+    health::Trouble trouble{};  ///< Only the member knows this.
 };
 
 struct ApplicationRetention {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/printable.h"
+#include "config/advice.h"
 
 namespace fulmar::sequencer {
 
@@ -14,8 +15,8 @@ namespace fulmar::sequencer {
 }
 
 [[nodiscard]] inline std::string dispute_advice(std::string_view name) {
-    return "decide with `fulmar sequencer continue " + quote(name) + "` or `fulmar sequencer halt " +
-           quote(name) + "`";
+    return "decide with " + config::advised({"sequencer continue", {std::string(name)}}) + " or " +
+           config::advised({"sequencer halt", {std::string(name)}});
 }
 
 }  // namespace fulmar::sequencer

@@ -65,7 +65,7 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
     [[nodiscard]] bool is_complete(raft::MemberId member) const;
     [[nodiscard]] Status check_dismissal(raft::MemberId member, std::int64_t released) const;
     [[nodiscard]] std::vector<LogAllowance> allowances() const;
-    [[nodiscard]] std::string_view trouble() const { return trouble_; }
+    [[nodiscard]] const health::Troubles& troubles() const { return troubles_; }
 
   private:
     [[nodiscard]] bool is_listed(const SnapshotKey& key) const override { return listed().contains(key); }
@@ -117,7 +117,7 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
     MemberHoldings own_;
     MemberHoldings told_;
     std::vector<KeptSnapshot> lost_;
-    std::string trouble_;
+    health::Troubles troubles_;
 };
 
 // ---- a turn
@@ -395,29 +395,25 @@ void ApplicationSnapshots::Parts::look_for_trouble() {
     const bool are_lost = std::ranges::all_of(lacked, was_lost) ||
                           peers_.lack_alike(held, member_.options.id, member_.consensus.membership(), now_);
     lost_ = are_lost ? lacked : std::vector<KeptSnapshot>();
-    trouble_.clear();
+    troubles_.clear();
+    const auto blame = [this](raft::MemberId member) -> health::Trouble& {
+        return troubles_.emplace_back(health::Trouble{health::Kind::kSnapshotsLacking})
+            .with("member", member);
+    };
     if (own_.is_troubled && !are_lost) {
-        trouble_ = "member " + std::to_string(member_.options.id) + " lacks " + lacked.front().file_name() +
-                   (copies_->lacks_room_for(lacked.front())
-                           ? ", and has no room for it: make room on its disk"
-                           : ", and no other member has sent it: start the members that are down, or remove "
-                             "those that are gone for good");
+        blame(member_.options.id)
+            .with("file", lacked.front().file_name())
+            .when("no_room", copies_->lacks_room_for(lacked.front()));
         if (!was_troubled && member_.options.on_error) {
-            member_.options.on_error({ErrorCode::kGeneric, trouble_});
+            member_.options.on_error({ErrorCode::kGeneric, words_for(troubles_.back()).text});
         }
-        return;
     }
     for (const raft::Member& member : member_.consensus.membership().members) {
         const MemberHoldings* peer = peers_.find(member, now_);
         if (peer != nullptr && peer->is_troubled && (lost_.empty() || peer->held_digest != held)) {
-            trouble_ = "member " + std::to_string(member.id) +
-                       " cannot get an application's snapshot: that member's output says why";
+            blame(member.id);
         } else if (peer != nullptr && !member.is_voter && leads() && !has_claimed_log(*peer)) {
-            trouble_ = "member " + std::to_string(member.id) +
-                       " gets no vote, because its log begins at position " +
-                       std::to_string(peer->log_begin) +
-                       " and older log is claimed: run `fulmar sequencer snapshot` twice, which moves the "
-                       "applications' claims";
+            blame(member.id).with("position", peer->log_begin);
         }
     }
 }
@@ -469,8 +465,8 @@ std::vector<LogAllowance> ApplicationSnapshots::allowances() const {
     return parts_->allowances();
 }
 
-std::string_view ApplicationSnapshots::trouble() const {
-    return parts_->trouble();
+const health::Troubles& ApplicationSnapshots::troubles() const {
+    return parts_->troubles();
 }
 
 }  // namespace fulmar::sequencer

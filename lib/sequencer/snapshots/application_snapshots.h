@@ -53,9 +53,9 @@ class ApplicationSnapshots {
     [[nodiscard]] Status check_dismissal(raft::MemberId member, std::int64_t released) const;
     /// Returns this member's allowance, and then that of each voter that it hears.
     [[nodiscard]] std::vector<LogAllowance> allowances() const;
-    /// Returns a line for an alarm, or nothing: a member has long lacked a snapshot that is not lost, or a
+    /// A member has long lacked a snapshot that is not lost, or a
     /// joining member cannot get the claimed log.
-    [[nodiscard]] std::string_view trouble() const;
+    [[nodiscard]] const health::Troubles& troubles() const;
 
   private:
     class Parts;

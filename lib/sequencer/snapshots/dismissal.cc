@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/printable.h"
+#include "config/advice.h"
 
 namespace fulmar::sequencer {
 
@@ -30,8 +31,10 @@ Status check_last_copies(std::span<const ClaimedApplication> applications, raft:
             const std::string name = "'" + base::printable(application.name) + "'";
             return fail(ErrorCode::kResourceTemporarilyUnavailable,
                 "member " + std::to_string(member) + " may have the last copy of the state of " + name +
-                    ": let it run until the other voters have fetched the snapshots, take a new one with `fulmar sequencer snapshot " +
-                    name + "`, or give up that state with `fulmar sequencer retire " + name + "`");
+                    ": let it run until the other voters have fetched the snapshots, take a new one with " +
+                    config::advised({"sequencer snapshot", {application.name}}) +
+                    ", or give up that state with " +
+                    config::advised({"sequencer retire", {application.name}}));
         }
     }
     return Done{};

@@ -78,7 +78,7 @@ class Claims(SystemTest):
         self.assertEqual(self.status()['awaited'], 'audit')
         self.assertEqual(self.send()['answered'], 0)
         self.assertRegex(self.leader.output(), r"application 'audit' \(version \d+\) holds")
-        self.assertIn("the log after the last snapshot of 'audit' has reached 2048 KiB", self.leader.output())
+        self.assertIn("the log is full until 'audit' has a new snapshot, since it has reached 2.1 MB", self.leader.output())
         retention = self.status()['retention']
         self.assertEqual((retention['holders'][0]['name'], retention['holders'][0]['kind']), ('audit', 'required'))
         self.assertGreaterEqual(retention['holders'][0]['bytes'], LOG_MAX)

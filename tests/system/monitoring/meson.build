@@ -3,3 +3,8 @@ foreach name : ['alert_rules', 'http_limits', 'service_view']
     test('system ' + name.replace('_', ' '), system_python, args: files(name + '.py'), env: system_env,
         depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer], suite: ['system', 'patient'], timeout: 300, is_parallel: true)
 endforeach
+trouble_peer = executable('trouble_peer', 'trouble_peer.cc', dependencies: [example_deps, watch_dep],
+    override_options: 'optimization=0', build_by_default: false)
+system_env.set('TROUBLE_PEER', trouble_peer.full_path())
+test('system troubles', system_python, args: files('troubles.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, fulmar_node_exe, sequencer_peer, trouble_peer], timeout: 300, kwargs: patient)

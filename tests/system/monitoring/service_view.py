@@ -62,7 +62,7 @@ class ServiceView(SequencerTest):
             self.assertNotIn('sequencer feed', well)
             self.assert_fits(well)
             replica.stop()
-            troubled = top.picture_with("it refuses the gateways' messages")
+            troubled = top.picture_with("gateways' messages are refused")
             self.assertTrue(troubled.startswith('\033[1;31m'), troubled)
             self.assert_fits(troubled)
             os.write(top.screen, b'a')
@@ -90,7 +90,7 @@ class ServiceView(SequencerTest):
         self.assertEqual(self.peer('ask', '--count', 3).wait(60), 0)
         replica.child.send_signal(signal.SIGSTOP)
         gateway = self.peer('ask', '--name', 'waiting', '--count', 3)
-        await_that(lambda: 'counter has stopped handling messages' in self.status(), 'the status says so')
+        await_that(lambda: "'counter' has stopped handling messages" in self.status(), 'the status says so')
         self.assertIn('it has stopped handling messages', run([FULMAR, 'top', '--once', '--dir', self.leader.driver_dir]).stdout)
         metrics = samples(run([FULMAR, 'metrics', '--dir', self.leader.driver_dir]).stdout)
         labels = '{cluster="0",member="0",name="counter",state="stalled"}'

@@ -122,7 +122,7 @@ class LostDisks(ClusterTest):
 
         leader, *_ = self.start_sound_cluster()
         self.verb(leader, 'snapshot')
-        await_that(lambda: 'the last snapshot' in self.verb(leader, 'status').stdout, 'no snapshot fits', 30)
+        await_that(lambda: 'last snapshot failed' in self.verb(leader, 'status').stdout, 'no snapshot fits', 30)
         advice = self.verb(leader, 'status').stdout
         self.assertIn("first make room for two snapshots and a segment on every member's disk", advice)
         for member in MEMBERS:
@@ -134,7 +134,7 @@ class LostDisks(ClusterTest):
             await_that(lambda: self.status(leader)['snapshot'] > before, 'the status shows the new snapshot', 30)
         self.await_cut()
         self.assertEqual(self.start_put('more', 'x' * 30_000).wait(), 0)
-        self.assertNotIn('the last snapshot', self.verb(leader, 'status').stdout)
+        self.assertNotIn('last snapshot failed', self.verb(leader, 'status').stdout)
 
     def empty(self, member):
         self.assertEqual(self.nodes[member].stop(), 0)

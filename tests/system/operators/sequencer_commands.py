@@ -59,7 +59,7 @@ class SequencerCommands(SequencerTest):
         self.assert_refused(self.at(self.follower(), 'continue', 'counter'), 1, "'counter' is not held")
         self.assert_says(follow(self.status(), 'halt'), "'counter' is halted")
         self.assertTrue(self.source('counter')['halted'])
-        self.assertIn("counter is halted, so gateways' messages get no answer", self.status())
+        self.assertIn("'counter' is halted, so gateways' messages get no answer", self.status())
         self.peer('count', '--replica', 'c', '--standby')
         await_that(lambda: 'sequencer promote' in self.status(), 'advice to promote the standby', 30)
         self.assert_done(follow(self.status(), 'promote'))

@@ -15,12 +15,8 @@ TEST_CASE("backup health: a claim is an alarm from half of its limit on, and whe
     CHECK(judge(1'000).state == BackupClaimState::kFourFifths);
     CHECK(judge(999).state == BackupClaimState::kLost);
 
-    std::vector<MemberAddress> members(2);
-    members[0].id = 0;
-    members[0].ingress = "a:1";
-    members[1].id = 1;
-    members[1].ingress = "b:1";
-    const std::string text = describe_backup(judge(999), log, members);
-    CHECK(text.starts_with("this member has removed log that backup 'tape' lacks"));
-    CHECK(text.ends_with("`fulmar backup retire 'tape' --members 0=a:1,1=b:1`"));
+    const std::string text =
+        words_for(troubles_of(MemberHealth{.addresses = "0=a:1,1=b:1", .backups = {judge(999)}}).back()).text;
+    CHECK(text.starts_with("the members have removed log that backup 'tape' lacks"));
+    CHECK(text.ends_with("`fulmar backup retire tape --members 0=a:1,1=b:1`"));
 }

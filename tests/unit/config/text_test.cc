@@ -167,6 +167,8 @@ TEST_CASE("advice: a command that asks a member gets its directory") {
     using fulmar::config::with_directory;
     CHECK(with_directory("`fulmar sequencer halt 'a'` or `fulmar cluster status`.", "/my dir") ==
           "`fulmar sequencer halt 'a' --dir '/my dir'` or `fulmar cluster status --dir '/my dir'`.");
+    CHECK(with_directory("`fulmar cluster promote 2`, `fulmar sequencer halt -- -a`", "/d") ==
+          "`fulmar cluster promote 2 --dir /d`, `fulmar sequencer halt --dir /d -- -a`");
     CHECK(with_directory("`fulmar cluster replace 2`", "") == "`fulmar cluster replace 2 --dir DRIVER-DIR`");
     for (const std::string whole :
         {"`fulmar cluster status --dir /a`", "`fulmar sequencer status --members 0=a:1`",

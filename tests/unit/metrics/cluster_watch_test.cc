@@ -31,13 +31,13 @@ TEST_CASE("cluster watch: it warns when the next failure stops a cluster that co
     using namespace cluster::counter_type;
     CHECK(cluster_matter({}).empty());
     CHECK(cluster_matter({{kFailuresBearable, 0}}) == "the next failure of a member stops it");
-    CHECK(cluster_matter({{kFailuresBearable, 0}, {kPeerLink, -1}}).ends_with("`fulmar cluster replace ID`"));
+    CHECK(cluster_matter({{kFailuresBearable, 0}, {kPeerLink, -1}}).ends_with("take the removed members in"));
     CHECK(cluster_matter({{kFailuresBearable, 0}, {kPeerLink, -1}, {kVoters, 3}}).ends_with("stops it"));
     CHECK(cluster_matter({{kLeavingVoter, 0}}).starts_with("member 0 loses its vote"));
     CHECK(
         cluster_matter({{kFailuresBearable, -2}, {kStanding, static_cast<int>(cluster::Standing::kRemoved)}})
             .empty());
-    CHECK(cluster_matter({{kVoters, 4}}).starts_with("it has an even number of voters"));
+    CHECK(cluster_matter({{kVoters, 4}}).starts_with("4 voters bear no more failures than 3"));
     CHECK(cluster_matter({{kVoters, 5}}).empty());
     const std::vector<MadeCounter> one_of_two{
         {kNodeRole, 2}, {kLeaderId, 0}, {kPeerLink, 1, "", {0, 1}}, {kFailuresBearable, 0}};
@@ -54,8 +54,8 @@ TEST_CASE("cluster watch: a short hold is normal, and a long one, a refusal and 
               .empty());
     CHECK(cluster_matter(
         {{sequencer::counter_type::kInputs, 1}, {sequencer::counter_type::kInputsStoppedMs, 2000}})
-              .ends_with("wait for an application"));
-    CHECK(cluster_matter({{sequencer::counter_type::kInputs, 2}}) == "it refuses the gateways' messages");
+              .ends_with("gateways' messages are held"));
+    CHECK(cluster_matter({{sequencer::counter_type::kInputs, 2}}) == "gateways' messages are refused");
     CHECK(cluster_matter({{sequencer::counter_type::kInputs, -1}, {kSuspended, 1}})
               .ends_with("`fulmar cluster resume`"));
     CHECK(cluster_matter({{kSuspended, 1}, {kSuperseded, 1}})
@@ -66,9 +66,10 @@ TEST_CASE("cluster watch: it warns of time that is ahead, and of log that an app
     using namespace cluster::counter_type;
     CHECK(cluster_matter({{kTimeAhead, milliseconds(1).ns}, {sequencer::counter_type::kLogNeeded, 500}})
               .empty());
-    CHECK(cluster_matter({{kTimeAhead, seconds(5).ns}}).ends_with("clocks by 5.0 s"));
+    CHECK(cluster_matter({{kTimeAhead, seconds(5).ns}})
+              .starts_with("its time is ahead of the members' clocks by 5.0 s"));
     CHECK(cluster_matter({{sequencer::counter_type::kLogNeeded, 501}})
-              .starts_with("an application needs a snapshot"));
+              .starts_with("an application has only an old snapshot and needs 501 B"));
 }
 
 TEST_CASE("cluster watch: it names who holds the log, and whose snapshots are missing") {
@@ -79,18 +80,18 @@ TEST_CASE("cluster watch: it names who holds the log, and whose snapshots are mi
             {type, value, "", key_with_name("audit")}});
     };
     CHECK(about_audit(of_order::kClaimState, 0).empty());
-    CHECK(
-        about_audit(of_order::kClaimState, 2) == "'audit' holds 900 B of log, over four fifths of the limit");
-    CHECK(about_audit(of_order::kClaimState, 4).ends_with("`fulmar sequencer retire 'audit'`"));
-    CHECK(about_audit(cluster::counter_type::kBackupClaimState, 1) ==
-          "backup 'audit' holds 0 B of log, over half of the limit");
-    CHECK(about_audit(cluster::counter_type::kBackupClaimState, 3) ==
-          "the log that backup 'audit' needs is removed");
-    CHECK(about_audit(of_order::kSnapshotsState, 2) == "'audit' has no usable snapshots");
+    CHECK(about_audit(of_order::kClaimState, 2)
+              .starts_with("'audit' holds 900 B of log, over four fifths of the limit"));
+    CHECK(about_audit(of_order::kClaimState, 4).ends_with("`fulmar sequencer retire audit`"));
+    CHECK(about_audit(cluster::counter_type::kBackupClaimState, 1)
+              .starts_with("backup 'audit' holds 0 B of log, over half of the limit"));
+    CHECK(about_audit(cluster::counter_type::kBackupClaimState, 3)
+              .starts_with("the members have removed log that backup 'audit' lacks"));
+    CHECK(about_audit(of_order::kSnapshotsState, 2).starts_with("'audit' has no usable snapshots"));
     CHECK(
         cluster_matter({{of_order::kDiskAtReserve, 1}}).starts_with("a member's disk has only its reserve"));
     CHECK(cluster_matter({{of_order::kRetentionShortened, 1}, {of_order::kTimeKeptMs, 5000}})
-              .starts_with("it keeps only 5.0 s"));
+              .starts_with("the members keep 5.0 s"));
     CHECK(cluster_matter({{of_order::kSourceIds, 52'427}}).empty());
     CHECK_FALSE(cluster_matter({{of_order::kSourceIds, 52'428}}).empty());
 }

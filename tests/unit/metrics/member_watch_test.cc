@@ -70,24 +70,26 @@ TEST_CASE("member watch: it names a lost disk, a full disk, a failed snapshot an
     const auto restarted =
         with({{kInMemory, 1}, {kStanding, static_cast<int>(cluster::Standing::kOtherDisk)}})[1];
     CHECK(restarted.standing == "restarted");
-    CHECK(restarted.matter == "it has restarted, and has no vote until a leader takes it in");
+    CHECK(restarted.matter ==
+          "it has restarted under durability `memory`, and has no vote until a leader takes it in");
     CHECK(with({{kMayFoundAlone, 1}})[1].matter.ends_with("`may-found = false`"));
-    CHECK(with({{kRingMissing, 1}})[1].matter.starts_with("it cannot make its ring"));
+    CHECK(with({{kRingMissing, 1}})[1].matter.starts_with("it cannot make its member.ring"));
     const auto removed = with({{kStanding, static_cast<int>(cluster::Standing::kRemoved)}});
     REQUIRE(removed.size() == 1);
-    CHECK(removed[0].matter == "it was removed from the cluster");
+    CHECK(removed[0].matter == "it is configured, but not in the membership: see `fulmar cluster status`");
     const auto lost = with({{kPeerStanding, static_cast<int>(cluster::Standing::kOtherDisk), "", {0, 2}}})[2];
     CHECK(lost.severity == Severity::kCritical);
-    CHECK(lost.matter == "it has lost its disk and has no vote; run `fulmar cluster replace 2`");
+    CHECK(lost.matter == "it has lost its disk and has no vote: take it in with `fulmar cluster replace 2`");
     const MadeCounter other_disk{kPeerStanding, static_cast<int>(cluster::Standing::kOtherDisk), "", {0, 2}};
     CHECK(with({other_disk, {kNeedsRecovery, 1}})[2].matter == "it has lost its disk and has no vote");
-    CHECK(with({{kDiskLow, 1}, {kSnapshotFailing, 1}})[1].matter ==
-          "its disk is nearly full; make room, as `fulmar cluster status` says; its last snapshot failed; "
-          "`fulmar errors` says why");
+    const std::string both = with({{kDiskLow, 1}, {kSnapshotFailing, 1}})[1].matter;
+    CHECK(both.starts_with("its disk is nearly full: first make room"));
+    CHECK(both.ends_with("; its last snapshot failed: `fulmar errors` says why"));
     CHECK(!with({{kDiskFree, -1}})[1].disk_free);
 
     const MadeCounter an_hour_behind{kPeerClockDifference, -seconds(3600).ns, "", {0, 2}};
-    CHECK(with({an_hour_behind})[2].matter == "its clock is wrong: 60.0 min behind");
+    CHECK(with({an_hour_behind})[2].matter ==
+          "its clock is wrong (60.0 min behind), so it campaigns last: check the time synchronisation");
     const auto rows = with({an_hour_behind, {kClockWrong, 1}});
     CHECK(rows[1].severity == Severity::kWarning);
     CHECK(rows[2].matter.empty());

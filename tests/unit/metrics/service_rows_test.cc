@@ -49,10 +49,11 @@ TEST_CASE("source rows: an application's trouble is as severe as its effect on t
     CHECK(engine_row(sequencer::ApplicationState::kAway, {{sequencer::counter_type::kApplicationAwaited, 1}})
               .severity == Severity::kCritical);
     CHECK(engine_row(sequencer::ApplicationState::kAway, {{sequencer::counter_type::kStandbys, 1}})
-              .matter.ends_with("`fulmar sequencer promote 'engine'`"));
-    CHECK(engine_row(sequencer::ApplicationState::kAway).matter == "it has no live replica; start one");
+              .matter.ends_with("`fulmar sequencer promote engine`; no gateway waits for it"));
+    CHECK(engine_row(sequencer::ApplicationState::kAway).matter ==
+          "it has no live replica: start one; no gateway waits for it");
     CHECK(engine_row(sequencer::ApplicationState::kAway, {{sequencer::counter_type::kApplicationAwaited, 1}})
-              .matter.ends_with("halt 'engine'`, after which it answers no gateway's message"));
+              .matter.ends_with("do without its answers by `fulmar sequencer halt engine`"));
     CHECK(engine_row(sequencer::ApplicationState::kStalled).state == "stalled");
     CHECK(engine_row(sequencer::ApplicationState::kStalled).severity == Severity::kCritical);
     CHECK(engine_row(sequencer::ApplicationState::kHeld).severity == Severity::kCritical);
@@ -65,13 +66,13 @@ TEST_CASE("source rows: an application's trouble is as severe as its effect on t
     CHECK(engine_row(sequencer::ApplicationState::kHalted, {{sequencer::counter_type::kApplicationLog, 2}})
               .severity == Severity::kWarning);
     CHECK(engine_row(sequencer::ApplicationState::kHalted, {{sequencer::counter_type::kStandbys, 1}})
-              .matter.ends_with("`fulmar sequencer promote 'engine'`"));
+              .matter.ends_with("`fulmar sequencer promote engine`"));
 }
 
 TEST_CASE("units: only a count of one is singular") {
-    CHECK(count_text(0, "session") == "0 sessions");
-    CHECK(count_text(1U, "session") == "1 session");
-    CHECK(count_text(2, "session") == "2 sessions");
+    CHECK(base::count_text(0, "session") == "0 sessions");
+    CHECK(base::count_text(1U, "session") == "1 session");
+    CHECK(base::count_text(2, "session") == "2 sessions");
 }
 
 TEST_CASE("source rows: open gateways come first, and a former leader shows none") {

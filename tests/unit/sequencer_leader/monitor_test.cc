@@ -96,7 +96,7 @@ TEST_CASE("monitor: an application that goes away shows, and so does each refuse
     CHECK(at.shows(kSequencerIndex, at.applied.index()));
     REQUIRE(at.said.size() == 1);
     CHECK(at.said[0].starts_with("gateways' messages are refused at index"));
-    CHECK(at.said[0].ends_with("`fulmar sequencer halt 'engine'`"));
+    CHECK(at.said[0].ends_with("`fulmar sequencer halt engine`"));
     at.disconnect(at.gateway.session);
     at.watch();
     CHECK(at.shows(kGatewayState, GatewayState::kGone, "gate"));
@@ -177,7 +177,7 @@ TEST_CASE("monitor: it warns once at each step towards an application that canno
     CHECK(at.shows(kApplicationLog, LogClaim::kLost, "engine"));
     REQUIRE(at.said.size() == 3);
     CHECK(at.said[0].starts_with("'engine' has no snapshot, so the members keep the whole log"));
-    CHECK(at.said[1].starts_with("'engine' has no snapshot and needs 90 MiB"));
+    CHECK(at.said[1].starts_with("'engine' has no snapshot and needs 94.4 MB"));
     CHECK(at.said[2].find("cannot start again") != std::string::npos);
     at.tell_snapshot(89 << 20);
     at.watch(milliseconds(1200));

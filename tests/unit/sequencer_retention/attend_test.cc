@@ -72,7 +72,7 @@ TEST_CASE("attend: an application that joins a full log has time for its first s
     CHECK(at.retention.pressure() == LogPressure::kNone);
     CHECK(at.answer(late).ask != 0);
     at.grow(1);
-    CHECK(has(at.alarm(RetentionAlarmKind::kFourFifths), "at 80 MiB gateways' messages will be held"));
+    CHECK(has(at.alarm(RetentionAlarmKind::kFourFifths), "at 83.9 MB gateways' messages will be held"));
     CHECK_FALSE(has(at.alarm(RetentionAlarmKind::kFourFifths), "retire"));
 }
 

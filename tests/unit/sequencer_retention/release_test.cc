@@ -48,7 +48,7 @@ TEST_CASE("retention: a time that an operator has set releases the log, and has 
     CHECK(at.retention.view().time_kept >= seconds(30));
     CHECK(at.said.empty());
     at.grow(100);
-    CHECK(has(at.alarm(Alarm::kShortened), "less than `sequencer.retention` (30 s)"));
+    CHECK(has(at.alarm(Alarm::kShortened), "less than `sequencer.retention` (30.0 s)"));
     CHECK(at.said.size() == 1);
 }
 
@@ -98,7 +98,7 @@ TEST_CASE("retention: a required application keeps its last snapshot, and holds 
     Attendance returning = engine;
     at.stop(engine);
     at.grow(25);
-    CHECK(has(at.alarm(Alarm::kHalf), "application 'engine' (version 1) holds 35 MiB"));
+    CHECK(has(at.alarm(Alarm::kHalf), "application 'engine' (version 1) holds 36.7 MB"));
     at.grow(20);
     CHECK(has(at.alarm(Alarm::kFourFifths), "gateways' messages will be held"));
     at.grow(18);
@@ -210,7 +210,7 @@ TEST_CASE("retention: an optional application that is down keeps its claim until
     CHECK(at.released() <= last.place.position);
     at.grow(60);
     at.run(seconds(60));
-    CHECK(has(at.alarm(Alarm::kLost), "give up its state with `fulmar sequencer retire 'feed'`"));
+    CHECK(has(at.alarm(Alarm::kLost), "give up its state with `fulmar sequencer retire feed`"));
 }
 
 TEST_CASE("retention: an upgraded log does not say when it began") {

@@ -170,9 +170,9 @@ class RetentionScene final : private RetentionHost {
         return last_place([time_ns](const Place& each) { return each.time_ns < time_ns; });
     }
     std::optional<Place> oldest_place() const override { return place_at_or_before(begin); }
-    std::string_view snapshots_trouble() const override { return {}; }
+    health::Troubles snapshot_troubles() const override { return {}; }
     std::span<const KeptSnapshot> lost_snapshots() const override { return lost; }
-    std::string backup_remedy(std::string_view /*name*/) const override { return "help the backup"; }
+    std::string_view member_addresses() const override { return "0=a:1"; }
     void warn(const std::string& line) override { said.push_back(line); }
     std::optional<std::int64_t> leading_term() const override {
         return term == 0 ? std::nullopt : std::optional(term);

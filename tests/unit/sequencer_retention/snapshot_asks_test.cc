@@ -176,7 +176,7 @@ TEST_CASE("asks: no snapshot is taken or dropped while the replicas are evenly s
     CHECK_FALSE(at.retention.may_keep(at.snapshot_here(a), "a", {}));
     CHECK_FALSE(at.retention.withdraw("engine", older.place.index));
     CHECK(at.released() <= older.place.position);
-    CHECK(has(at.alarm(RetentionAlarmKind::kDisputed), "fulmar sequencer continue 'engine'"));
+    CHECK(has(at.alarm(RetentionAlarmKind::kDisputed), "fulmar sequencer continue engine"));
 
     at.put(at.log.instruct(ControlVerb::kContinue, "engine"));
     at.step();

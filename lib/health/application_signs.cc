@@ -1,0 +1,46 @@
+#include "health/application_signs.h"
+
+namespace fulmar::sequencer {
+
+health::Troubles troubles_of(const ApplicationSigns& of) {
+    using health::Kind;
+    health::Troubles found;
+    const auto add = [&](Kind kind) -> health::Trouble& {
+        return found.emplace_back(health::Trouble{kind, of.name});
+    };
+    if (of.stopped_at != 0) {
+        add(Kind::kThrows)
+            .with("index", of.stopped_at)
+            .when("mild", of.is_optional)
+            .when("skippable", of.is_skippable.value_or(false))
+            .with("version", of.is_skippable.value_or(true) ? "" : std::to_string(of.active_version));
+    }
+    if (of.is_handing_over) {
+        add(Kind::kHandingOver).with("version", of.next_version ? std::to_string(*of.next_version) : "");
+    }
+    switch (of.state) {
+        case ApplicationState::kRunning: break;
+        case ApplicationState::kStarting: add(Kind::kStarting).when("mild", !of.is_awaited); break;
+        case ApplicationState::kBehind: add(Kind::kApplicationBehind); break;
+        case ApplicationState::kStalled: add(Kind::kStalled); break;
+        case ApplicationState::kHeld: add(Kind::kHeld); break;
+        case ApplicationState::kAway:
+            add(Kind::kAway).when("standby", of.has_standby).when("mild", !of.is_awaited);
+            break;
+        case ApplicationState::kHalted:
+            add(Kind::kHalted).when("standby", of.has_standby).when("idle", of.can_be_retired);
+            return found;
+    }
+    if (of.has_diverged && of.state != ApplicationState::kHeld) {
+        add(Kind::kDiverged);
+    }
+    if (of.log != LogClaim::kNone) {
+        add(of.log == LogClaim::kLost ? Kind::kCannotRestart : Kind::kNeedsSnapshot);
+    }
+    if (of.does_canary_differ) {
+        add(Kind::kCanaryDiffers);
+    }
+    return found;
+}
+
+}  // namespace fulmar::sequencer

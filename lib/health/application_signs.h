@@ -1,0 +1,50 @@
+/// Judges one application of a sequencer. The leader, the status and `top` each give it the facts that they
+/// have.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "health/trouble.h"
+
+namespace fulmar::sequencer {
+
+enum class ApplicationState : std::uint8_t {
+    kRunning = 0,
+    kStarting = 1,  ///< A replica is connected, but none has caught up.
+    kBehind = 2,    ///< Its fastest replica is more than `lead-max` messages behind.
+    kAway = 3,      ///< It has no replica that can answer.
+    kHeld = 4,      ///< Its replicas disagree, and an operator has to decide.
+    kHalted = 5,    ///< An operator has ended it, and nobody waits for it.
+    kStalled = 6,   ///< It has unhandled messages, and has made no progress for some seconds.
+};
+
+/// Whether an application can start again from the log that this member has.
+enum class LogClaim : std::uint8_t {
+    kNone = 0,      ///< It has a snapshot and the log after it, or it needs no log.
+    kWholeLog = 1,  ///< It has no snapshot, so the members keep the whole log for it.
+    kLost = 2,      ///< The log that it needs is removed. Only a new snapshot lets it start again.
+};
+
+struct ApplicationSigns {
+    std::string name;
+    ApplicationState state = ApplicationState::kRunning;
+    bool is_awaited = false;  ///< Gateways wait for it unless it runs.
+    bool has_standby = false;
+    bool has_diverged = false;
+    LogClaim log = LogClaim::kNone;
+    bool does_canary_differ = false;
+    bool can_be_retired = false;
+    bool is_optional = false;
+    std::uint64_t stopped_at = 0;  ///< the index at which its replicas throw, or 0
+    std::optional<bool> is_skippable{};
+    std::uint32_t active_version = 0;
+    bool is_handing_over = false;
+    std::optional<std::uint32_t> next_version{};
+};
+
+[[nodiscard]] health::Troubles troubles_of(const ApplicationSigns& of);
+
+}  // namespace fulmar::sequencer

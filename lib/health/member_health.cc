@@ -1,0 +1,208 @@
+#include "health/member_health.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "base/units.h"
+#include "cluster/export_advice.h"
+
+namespace fulmar::cluster {
+namespace {
+
+using health::Kind;
+
+bool is_far(const PeerHealth& peer) {
+    return peer.clock_difference && std::abs(peer.clock_difference->ns) > kClockDifferenceMax.ns;
+}
+
+class MemberJudge {
+  public:
+    explicit MemberJudge(const MemberHealth& of) : of_(of) {}
+
+    health::Troubles judge() && {
+        judge_service();
+        // A member that was removed knows nothing about the others any more.
+        if (of_.standing == Standing::kRemoved) {
+            judge_standing(of_.id, of_.standing);
+            return std::move(found_);
+        }
+        judge_quorum();
+        judge_self();
+        for (const PeerHealth& peer : of_.peers) {
+            judge_standing(peer.id, peer.standing);
+        }
+        judge_clocks();
+        for (const BackupHealth& backup : of_.backups) {
+            judge_backup(backup);
+        }
+        return std::move(found_);
+    }
+
+  private:
+    health::Trouble& add(Kind kind) { return add(kind, of_.id); }
+    health::Trouble& add(Kind kind, raft::MemberId member) {
+        const bool is_of_member = row_of(kind).about == health::About::kMember;
+        return found_.emplace_back(health::Trouble{kind, is_of_member ? std::to_string(member) : ""});
+    }
+    /// A reader of counters is sent to the status for such long advice.
+    [[nodiscard]] std::string export_advice(std::int64_t branch = 0) const {
+        return of_.addresses.empty() ? "" : export_first(branch);
+    }
+    [[nodiscard]] std::ptrdiff_t peers_that_are(Standing standing) const {
+        return std::ranges::count(of_.peers, standing, &PeerHealth::standing);
+    }
+
+    void judge_service() {
+        if (of_.is_superseded) {
+            add(Kind::kSuperseded)
+                .with("export", export_advice(of_.superseded_at))
+                .when("second", of_.superseded_at < 0);
+        } else if (of_.is_suspended) {
+            add(Kind::kSuspended);
+        }
+    }
+
+    void judge_quorum() {
+        if (of_.needs_recovery) {
+            add(Kind::kNeedsRecovery)
+                .when("memory", of_.is_in_memory)
+                .with("members", of_.addresses)
+                .with("export", export_advice());
+        } else if (of_.failures_bearable < 0 && !of_.is_new) {
+            add(Kind::kNoQuorum);
+        } else if (of_.failures_bearable == 0 &&
+                   std::ssize(of_.peers) - peers_that_are(Standing::kPermanentLearner) >= 2) {
+            // A cluster that is configured with one or two voters never bears a failure, so that is no news.
+            add(Kind::kNoSpareVoter)
+                .when("removed", of_.voters < 3 && peers_that_are(Standing::kRemoved) > 0);
+        }
+        if (of_.leaving != raft::kNobody) {
+            add(Kind::kVoterLeaving).with("member", of_.leaving);
+        }
+        // A learner that is being taken in changes the number by itself.
+        const bool is_settled =
+            of_.has_leader && of_.standing != Standing::kLearner && peers_that_are(Standing::kLearner) == 0;
+        if (const auto even = even_voters(of_.voters); even && is_settled) {
+            found_.push_back(*even);
+        }
+    }
+
+    void judge_self() {
+        if (!of_.has_leader) {
+            health::Trouble& trouble = add(Kind::kNoLeader)
+                                           .when("new", of_.is_new)
+                                           .when("waits", of_.is_new && !of_.may_found)
+                                           .with("members", of_.addresses);
+            if (of_.is_new && of_.caller) {
+                trouble.with("caller", *of_.caller)
+                    .when("unlisted", std::ranges::count(of_.peers, *of_.caller, &PeerHealth::id) == 0);
+            }
+        }
+        judge_standing(of_.id, of_.standing);
+        if (of_.has_differences) {
+            add(Kind::kMembersDiffer);
+        }
+        if (of_.has_lost_clients) {
+            const auto other = std::ranges::find(of_.peers, Standing::kVoter, &PeerHealth::standing);
+            add(Kind::kClientsLost).with("other", other == of_.peers.end() ? "" : std::to_string(other->id));
+        }
+        if (of_.is_disk_low) {
+            add(Kind::kDiskLow).with("free", of_.disk_free < 0 ? "" : base::size_text(of_.disk_free));
+        }
+        if (of_.may_found_alone) {
+            add(Kind::kMayFoundAlone);
+        }
+        if (of_.lacks_ring) {
+            add(Kind::kRingMissing);
+        }
+        if (of_.is_snapshot_failing) {
+            add(Kind::kSnapshotFailing).with("reason", of_.snapshot_failure.substr(0, kSnapshotFailureMax));
+        }
+    }
+
+    void judge_standing(raft::MemberId member, Standing standing) {
+        switch (standing) {
+            case Standing::kVoter:
+            case Standing::kPermanentLearner: break;
+            case Standing::kCatchingUp:
+            case Standing::kLearner:
+                add(Kind::kCatchingUp, member).when("learner", standing == Standing::kLearner);
+                break;
+            case Standing::kOtherDisk:
+                add(of_.is_in_memory ? Kind::kRestarted : Kind::kLostDisk, member)
+                    .when("recover", of_.needs_recovery)
+                    .when("leaderless", !of_.has_leader);
+                break;
+            case Standing::kUnreachable: add(Kind::kUnreachable, member); break;
+            case Standing::kRemoved:
+                // A member that was removed hears no leader, so it cannot pass a command on.
+                add(Kind::kRemoved, member)
+                    .with("export", of_.needs_recovery ? "" : export_advice())
+                    .when("own", member == of_.id)
+                    .when("mild", member != of_.id);
+                break;
+        }
+    }
+
+    /// A difference is a peer's fault only if the own clock agrees with a quorum.
+    void judge_clocks() {
+        std::string own;
+        for (const PeerHealth& peer : of_.peers) {
+            if (!is_far(peer)) {
+                continue;
+            }
+            const std::int64_t ns = peer.clock_difference.value_or(Duration{}).ns;
+            const std::string size = base::duration_text(nanoseconds(std::abs(ns)));
+            own += (own.empty() ? "" : " and ") + size + (ns < 0 ? " ahead of member " : " behind member ") +
+                   std::to_string(peer.id) + "'s";
+            if (!of_.is_clock_wrong && peer.standing != Standing::kUnreachable) {
+                add(Kind::kClockWrong, peer.id).with("difference", size + (ns > 0 ? " ahead" : " behind"));
+            }
+        }
+        if (of_.is_clock_wrong) {
+            add(Kind::kClockWrong).with("difference", own);
+        }
+        if (of_.time_ahead > kTimeAheadMax) {
+            add(Kind::kTimeAhead).with("time", base::duration_text(of_.time_ahead));
+        }
+    }
+
+    void judge_backup(const BackupHealth& backup) {
+        if (backup.state == BackupClaimState::kFine) {
+            return;
+        }
+        health::Trouble& trouble = add(backup.state == BackupClaimState::kLost   ? Kind::kClaimLost
+                                       : backup.state == BackupClaimState::kHalf ? Kind::kClaimHigh
+                                                                                 : Kind::kClaimNearLimit);
+        trouble.subject = backup.name;
+        trouble.with("it", "backup '" + backup.name + "'")
+            .when("backup", true)
+            .with("size", base::size_text(backup.bytes))
+            .with("members", of_.addresses);
+        if (backup.limit > 0) {
+            trouble.with(
+                "limit", base::size_text(backup.limit) + " (`backup-log-max`, or the room on the disk)");
+        }
+    }
+
+    const MemberHealth& of_;
+    health::Troubles found_;
+};
+
+}  // namespace
+
+health::Troubles troubles_of(const MemberHealth& health) {
+    return MemberJudge(health).judge();
+}
+
+std::optional<health::Trouble> even_voters(int voters) {
+    if (voters <= 0 || voters % 2 != 0) {
+        return std::nullopt;
+    }
+    return health::Trouble{Kind::kEvenVoters}
+        .with("voters", voters)
+        .with("fewer", voters - 1)
+        .when("mild", voters == 2);
+}
+
+}  // namespace fulmar::cluster

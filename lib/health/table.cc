@@ -1,0 +1,281 @@
+#include "health/table.h"
+
+#include <algorithm>
+#include <array>
+
+namespace fulmar::health {
+namespace {
+
+using enum About;
+using enum Severity;
+
+constexpr std::string_view kClaimRemedy =
+    "[[see that `fulmar backup run` runs and keeps up, or end its claim with <backup retire {subject} "
+    "--members {members}>|{?backup}see that `fulmar backup run` runs and keeps up|"
+    "{?lost}keep its replicas running until one has taken a snapshot|"
+    "see that a replica runs and can take a snapshot]]"
+    "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]";
+
+constexpr auto kTable = std::to_array<KindRow>({
+    // A cluster as a whole
+    {Kind::kSuperseded, "superseded", kCritical, kCluster, "fulmar_cluster_superseded",
+        "FulmarClusterSuperseded",
+        "[[{?second}this cluster was founded by a member of an older one|"
+        "{?export}another cluster was recovered from this one|"
+        "another cluster has taken its place]], so {it} has suspended itself",
+        "[[{export}restart its members with empty directories, and follow the other leader's status; to "
+        "keep this cluster instead, stop the other one, move its directories aside, and run <cluster "
+        "resume>|<cluster status> says what to do]]"},
+    {Kind::kNeedsRecovery, "needs_recovery", kCritical, kCluster, "fulmar_cluster_needs_recovery",
+        "FulmarClusterNeedsRecovery",
+        "too many members have [[{?memory}restarted under durability `memory`|"
+        "other disks than this member's log names]], so no leader can be elected",
+        "[[see whether <cluster status --members {members}> shows a leader; only if no member leads, stop "
+        "all members, and run `fulmar cluster recover DIR` with the `dir` of each that has kept it, which "
+        "says how to go on; only if another member leads, this member's directory is old or another "
+        "cluster's, so {export}stop the member, move the directory aside, start with an empty one, and "
+        "follow the leader's status|if no member leads, <cluster status> says how to recover]]"},
+    {Kind::kNoQuorum, "no_quorum", kCritical, kCluster, "fulmar_cluster_leader", "FulmarClusterWithoutLeader",
+        "too few members are left to go on"},
+    {Kind::kNoSpareVoter, "no_spare_voter", kWarning, kCluster, "fulmar_cluster_failures_bearable",
+        "FulmarClusterCannotBearFailure", "the next failure of a member stops {it}",
+        "[[{?removed}<cluster status> says how to take the removed members in]]"},
+    {Kind::kVoterLeaving, "voter_leaving", kWarning, kCluster, "fulmar_cluster_leaving_voter",
+        "FulmarClusterVoterLeaving", "member {member} loses its vote as soon as the other voters answer",
+        "start them, or withdraw that with <cluster promote {member}>"},
+    {Kind::kEvenVoters, "even_voters", kWarning, kCluster, "fulmar_cluster_voters", "FulmarClusterEvenVoters",
+        "{voters} voters bear no more failures than {fewer}, and need a larger quorum",
+        "promote or demote a member"},
+    {Kind::kSuspended, "suspended", kWarning, kCluster, "fulmar_cluster_suspended", "FulmarClusterSuspended",
+        "{it} is suspended", "all commands and messages wait for <cluster resume>"},
+    {Kind::kTimeAhead, "time_ahead", kWarning, kCluster, "fulmar_cluster_time_ahead_seconds",
+        "FulmarClusterTimeAhead", "{its} time is ahead of the members' clocks by {time}",
+        "it loses 1 ms a second until they agree, so check why the clocks were set back"},
+    {Kind::kInputsRefused, "inputs_refused", kCritical, kCluster, "fulmar_sequencer_inputs",
+        "FulmarSequencerRefusing", "gateways' messages are refused[[ at index {index}]]"},
+    {Kind::kInputsHeld, "inputs_held", kWarning, kCluster, "fulmar_sequencer_inputs_stopped_seconds",
+        "FulmarSequencerHolding", "gateways' messages are held[[ at index {index}]][[ for '{application}']]"},
+    {Kind::kDiskAtReserve, "disk_at_reserve", kCritical, kCluster, "fulmar_sequencer_disk_at_reserve",
+        "FulmarDiskAtReserve",
+        "[[the disk of member {member}|"
+        "a member's disk]] has only its reserve left[[{?holds}, so gateways' messages are held]]",
+        "free space on it[[{?member}|; <sequencer status> names it]]"},
+    {Kind::kRetentionShortened, "retention_shortened", kWarning, kCluster,
+        "fulmar_sequencer_retention_shortened", "FulmarRetentionShortened",
+        "the members keep {kept} of log, which is less than `sequencer.retention`[[ ({wanted}), because "
+        "they have room for {room}]]",
+        "raise `sequencer.log-max`, free disk space, or lower the retention"},
+    {Kind::kSourceIdsLow, "source_ids_low", kWarning, kCluster, "fulmar_sequencer_source_ids",
+        "FulmarSourceIdsLow", "{taken} of the 65,535 source ids are taken, and none is ever reused",
+        "let gateways and applications open under names that they have had before"},
+
+    // One member
+    {Kind::kNoLeader, "no_leader", kCritical, kMember, "fulmar_cluster_leader", "FulmarClusterWithoutLeader",
+        "{it} knows no leader[[; its directory is empty, but member {caller} knows it from an existing "
+        "cluster, so it founds none|{?waits}; its directory is empty, and it waits for an existing cluster|"
+        "{?new}; its directory is new]]",
+        "[[{?unlisted}restart it with that cluster's [members], and ]]"
+        "[[{?caller}follow `fulmar cluster status --dir DRIVER-DIR` on that member's host; if that cluster "
+        "is no longer wanted, stop its members and restart this one|"
+        "{?waits}check that its `dir` is mounted, or set `may-found = true` for a cluster's first start|"
+        "{?new}if the cluster has run before, <cluster status --members {members}> says whether `replace` "
+        "or `recover` helps, and a member that it does not list needs `add`; at a cluster's first start, a "
+        "leader is elected when all voters are there]]"},
+    {Kind::kUnreachable, "unreachable", kCritical, kMember, "fulmar_cluster_peer_link",
+        "FulmarClusterMemberUnreachable", "{it} cannot be reached"},
+    {Kind::kLostDisk, "lost_disk", kCritical, kMember, "fulmar_cluster_standing",
+        "FulmarClusterMemberLostDisk", "{it} has lost its disk and has no vote",
+        "[[{?recover}|"
+        "{?leaderless}once the voters have a leader, take it in with <cluster replace {subject}>|"
+        "take it in with <cluster replace {subject}>]]"},
+    {Kind::kRestarted, "restarted", kCritical, kMember, "fulmar_cluster_standing",
+        "FulmarClusterMemberLostDisk",
+        "{it} has restarted under durability `memory`, and has no vote until a leader takes it in",
+        "[[{?recover}|"
+        "{?leaderless}start every member, and the status then says whether the cluster needs `recover`]]"},
+    {Kind::kRemoved, "removed", kWarning, kMember, "fulmar_cluster_standing", "FulmarClusterMemberRemoved",
+        "{it} is configured, but not in the membership",
+        "[[to take it in, {export}start it with an empty directory, and once the voters have a leader, run "
+        "|see <cluster status>]]"
+        "[[{?export}{?own}<cluster replace {subject} --dir DRIVER-DIR> with the `driver-dir` of another "
+        "member|{?export}<cluster replace {subject}>]]"
+        "[[{?export}; if it has left for good, delete it from [members] on each member]]"},
+    {Kind::kCatchingUp, "catching_up", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} [[{?learner}has no vote until it has caught up|{?unheard}does not follow the leader's log yet|"
+        "is catching up with the log]]"},
+    {Kind::kMemberBehind, "member_behind", kWarning, kMember, "fulmar_cluster_member_lag_seconds",
+        "FulmarClusterMemberBehind", "{it} is behind the committed log by {size}"},
+    {Kind::kMembersDiffer, "members_differ", kCritical, kMember, "fulmar_cluster_differences",
+        "FulmarClusterMembersDiffer", "members differ", "<cluster status> says how"},
+    {Kind::kSequencerDisabled, "sequencer_disabled", kCritical, kMember, "fulmar_sequencer_disabled",
+        "FulmarSequencerDisabled",
+        "{it} holds an order, but its sequencer is not enabled, so it serves no gateway and no application",
+        "restart it with `enabled = true` in its [sequencer] table"},
+    {Kind::kClientsLost, "clients_lost", kWarning, kMember, "fulmar_cluster_clients_lost",
+        "FulmarClusterClientsLost", "{its} last clients have timed out, and none has connected since",
+        "either they died, or its ingress address cannot be reached; start them, or [[let another member "
+        "lead with <cluster transfer {other}>|repair its network]]"},
+    {Kind::kDiskLow, "disk_low", kCritical, kMember, "fulmar_cluster_disk_low", "FulmarClusterDiskLow",
+        "{its} disk is nearly full[[ ({free} free)]]",
+        "first make room for two snapshots and a segment on every member's disk; then run <cluster "
+        "snapshot>, and again when the status shows the new snapshot, so that old log is removed"},
+    {Kind::kMayFoundAlone, "may_found_alone", kWarning, kMember, "fulmar_cluster_may_found_alone",
+        "FulmarClusterMayFoundAlone",
+        "{it} lists only itself in [members], so it could found a second cluster after losing its disk",
+        "restart it with `may-found = false`"},
+    {Kind::kRingMissing, "ring_missing", kWarning, kMember, "fulmar_cluster_ring_missing",
+        "FulmarClusterRingMissing", "{it} cannot make its member.ring, so commands take longer",
+        "check its disk and free space; <errors> has the reason"},
+    {Kind::kSnapshotFailing, "snapshot_failing", kWarning, kMember, "fulmar_cluster_snapshot_failing",
+        "FulmarClusterSnapshotFailing", "{its} last snapshot failed", "[[{reason}|<errors> says why]]"},
+    {Kind::kClockWrong, "clock_wrong", kWarning, kMember, "fulmar_cluster_clock_wrong",
+        "FulmarClusterClockWrong", "{its} clock is wrong[[ ({difference})]], so it campaigns last",
+        "check the time synchronisation"},
+
+    // An application, or another holder of the log
+    {Kind::kThrows, "throws", kCritical, kApplication, "fulmar_sequencer_stopped_at_index",
+        "FulmarApplicationThrows", "{it} throws [[{?version}outside on_message ]]at index {index}",
+        "[[start a corrected build of version {version}|"
+        "{?skippable}correct the build, or pass that message with <sequencer skip {subject} {index}>|"
+        "<sequencer status> says what helps]]"},
+    {Kind::kHandingOver, "handing_over", kNotice, kApplication, "fulmar_sequencer_handing_over",
+        "FulmarHandOverSlow", "{it} is handing over to [[version {version}|another version]]",
+        "<sequencer switch {subject} --cancel> ends that"},
+    {Kind::kHalted, "halted", kWarning, kApplication, "fulmar_sequencer_application_state",
+        "FulmarApplicationHalted", "{it} is halted, so gateways' messages get no answer from it",
+        "to go on, [[{?standby}let a standby write with <sequencer promote {subject}>|"
+        "start one of its replicas again with the same command line]]"
+        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
+    {Kind::kStarting, "starting", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} has no replica that has caught up yet"},
+    {Kind::kApplicationBehind, "application_behind", kWarning, kApplication, "fulmar_troubles",
+        "FulmarTroubleLasts", "{it} is more than `sequencer.lead-max` messages behind",
+        "see whether its replicas hang"},
+    {Kind::kStalled, "stalled", kCritical, kApplication, "fulmar_sequencer_application_state",
+        "FulmarApplicationStalled", "{it} has stopped handling messages",
+        "see whether its replicas hang or have died, and start another one"},
+    {Kind::kAway, "away", kCritical, kApplication, "fulmar_sequencer_application_state",
+        "FulmarApplicationAway", "{it} has no live replica",
+        "[[{?standby}let a standby write with <sequencer promote {subject}>|start one]]"
+        "[[{?mild}; no gateway waits for it|, or do without its answers by <sequencer halt {subject}>]]"},
+    {Kind::kHeld, "held", kCritical, kApplication, "fulmar_sequencer_application_state",
+        "FulmarApplicationHeld", "{it} is held because its replicas disagree",
+        "<sequencer continue {subject}> accepts the order as correct, <sequencer halt {subject}> ends the "
+        "application"},
+    {Kind::kDiverged, "diverged", kWarning, kApplication, "fulmar_sequencer_replicas_diverged",
+        "FulmarReplicaDiverged",
+        "[[replica '{replica}' of {it} differs from the active version at index {index}|"
+        "{it} has a replica that has diverged]]",
+        "[[if that is meant, start it with --await-switch and run <sequencer switch {subject} --to "
+        "{version}>|<sequencer status> names it]]"},
+    {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",
+        "{it} has a canary that differs", "<sequencer status> says where"},
+    {Kind::kNeedsSnapshot, "needs_snapshot", kWarning, kApplication, "fulmar_sequencer_log_needed_bytes",
+        "FulmarApplicationNeedsSnapshot",
+        "{it} has [[{?old}only an old|no]] snapshot[[ and needs {size} of log|"
+        ", so the members keep the whole log for it]]"
+        "[[; beyond {limit} (`sequencer.log-max`, or the disk's room) it cannot start again]]",
+        "have a replica that was started with --snapshots store one, with [[<sequencer snapshot {subject}>|"
+        "<sequencer snapshot>]]"},
+    {Kind::kCannotRestart, "cannot_restart", kCritical, kApplication, "fulmar_sequencer_application_log",
+        "FulmarApplicationCannotRestart",
+        "{it} cannot start again without a new snapshot, since the log that it needs is removed",
+        "keep its replicas running, and have one that takes snapshots store one, with <sequencer snapshot "
+        "{subject}>"},
+    {Kind::kClaimHigh, "claim_high", kWarning, kApplication, "fulmar_sequencer_claim", "FulmarClaimHigh",
+        "{it} holds {size} of log, over half of the limit[[; at {limit} {?firm}gateways' messages will be "
+        "held|; at {limit} its claim gives way]]",
+        kClaimRemedy},
+    {Kind::kClaimNearLimit, "claim_near_limit", kCritical, kApplication, "fulmar_sequencer_claim",
+        "FulmarClaimNearLimit",
+        "{it} holds {size} of log, over four fifths of the limit[[; at {limit} {?firm}gateways' messages "
+        "will be held|; at {limit} its claim gives way]]",
+        kClaimRemedy},
+    {Kind::kClaimLost, "claim_lost", kCritical, kApplication, "fulmar_sequencer_claim", "FulmarClaimLost",
+        "the members have removed log that {it} [[{?backup}lacks, so it will have a gap|"
+        "needs, so it cannot start again]]",
+        kClaimRemedy},
+    {Kind::kLogFull, "log_full", kCritical, kApplication, "fulmar_sequencer_claim", "FulmarClaimNearLimit",
+        "the log is full until {it} has a new snapshot[[, since it has reached {limit}]]",
+        "see that a replica runs and can take one; if it is gone for good, give up its state with "
+        "<sequencer retire {subject}>"},
+    {Kind::kSnapshotsUnusable, "snapshots_unusable", kWarning, kApplication, "fulmar_sequencer_snapshots",
+        "FulmarSnapshotsNotKept",
+        "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it cannot start again once"
+        " the log is purged",
+        "implement take_snapshot and load_snapshot; if its state was only empty, the leader will ask again"},
+    {Kind::kSnapshotsFailing, "snapshots_failing", kWarning, kApplication, "fulmar_sequencer_snapshots",
+        "FulmarSnapshotsNotKept", "the last snapshot of {it} has failed, and the leader will ask again",
+        "[[{reason}|<sequencer status> says why]]"},
+    {Kind::kSnapshotsDisputed, "snapshots_disputed", kWarning, kApplication, "fulmar_sequencer_snapshots",
+        "FulmarSnapshotsNotKept", "{it} takes no snapshots while its replicas differ",
+        "decide with <sequencer continue {subject}> or <sequencer halt {subject}>"},
+    {Kind::kSnapshotsLacking, "snapshots_lacking", kWarning, kApplication,
+        "fulmar_sequencer_snapshots_lacking", "FulmarSnapshotsLacking",
+        "[[no member holds the snapshot of {it} at index {index} any more|"
+        "member {member} lacks {file}, and {?no_room}has no room for it|"
+        "member {member} lacks {file}, and no other member has sent it|"
+        "member {member} gets no vote, because its log begins at position {position} and older log is "
+        "claimed|member {member} cannot get an application's snapshot|"
+        "a member lacks a snapshot or claimed log]]",
+        "[[{?can_start}its replicas start from an earlier place, so run one, and the leader asks it for a "
+        "new snapshot|"
+        "{?index}only a replica that runs or has it in its folder can take a new one, so keep such a "
+        "replica running|{?no_room}make room on its disk|"
+        "{?file}start the members that are down, or remove those that are gone for good|"
+        "{?position}run <sequencer snapshot> twice, which moves the applications' claims|"
+        "{?member}that member's output says why|see <sequencer status>]]"
+        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
+
+    // A process or a device, which only its driver's counters show
+    {Kind::kSilent, "silent", kCritical, kProcess, "fulmar_client_up", "FulmarClientSilent",
+        "its process has been silent for {time}"},
+    {Kind::kWriterStuck, "writer_stuck", kCritical, kProcess, "fulmar_sequencer_waiting_messages",
+        "FulmarSequencerWriterStuck", "its messages do not get into the order"},
+    {Kind::kReaderBehind, "reader_behind", kWarning, kProcess, "fulmar_sequencer_lag_seconds",
+        "FulmarSequencerReaderBehind", "it is behind the end of the order"},
+    {Kind::kReaderStopped, "reader_stopped", kCritical, kProcess, "fulmar_subscriber_position_bytes",
+        "FulmarSubscriberStandsStill", "it has stopped reading the order",
+        "a handler may be blocked, or a snapshot takes long"},
+    {Kind::kReplicaSnapshotFailing, "replica_snapshot_failing", kWarning, kProcess,
+        "fulmar_sequencer_failed_snapshots", "FulmarReplicaSnapshotFailing", "its snapshots fail",
+        "its output says why"},
+    {Kind::kArchiveDiskLow, "archive_disk_low", kCritical, kProcess, "fulmar_archive_disk_low",
+        "FulmarArchiveDiskLow", "its disk is nearly full, so it refuses new recordings"},
+    {Kind::kRecordingDamaged, "recording_damaged", kWarning, kProcess, "fulmar_archive_recordings_damaged",
+        "FulmarRecordingDamaged", "a recording is damaged", "<archive list> names it"},
+    {Kind::kRecordingUnlisted, "recording_unlisted", kWarning, kProcess, "fulmar_archive_recordings_unlisted",
+        "FulmarRecordingUnlisted", "its catalog lacks recordings", "<errors> says what to do"},
+    {Kind::kRecordingNotSynced, "recording_not_synced", kWarning, kProcess,
+        "fulmar_recording_written_position_bytes", "FulmarRecordingNotSynced",
+        "it waits for its disk to sync"},
+    {Kind::kPortWithoutLink, "port_without_link", kCritical, kProcess, "fulmar_port_link",
+        "FulmarPortWithoutLink", "it has no link"},
+    {Kind::kPortRefusesGroups, "port_refuses_groups", kCritical, kProcess, "fulmar_port_groups_refused",
+        "FulmarPortRefusesGroups", "its device does not let all multicast groups in"},
+
+    // What a member of another version says
+    {Kind::kOther, "other", kWarning, kCluster, "", "",
+        "[[the member reports '{kind}', which only a later `fulmar` can explain|"
+        "{count} more troubles do not fit into the status|the member reports a trouble]]"},
+});
+static_assert(kTable.size() == static_cast<std::size_t>(Kind::kOther) + 1 &&
+                  std::ranges::adjacent_find(kTable, std::greater_equal(), &KindRow::kind) == kTable.end(),
+    "each kind has its row, in order");
+
+}  // namespace
+
+std::string_view to_string(Severity severity) {
+    constexpr std::array kNames{"none", "notice", "warning", "critical"};
+    return kNames.at(static_cast<std::size_t>(severity));
+}
+
+std::span<const KindRow> table() {
+    return kTable;
+}
+
+const KindRow& row_of(Kind kind) {
+    return kTable.at(static_cast<std::size_t>(kind));
+}
+
+}  // namespace fulmar::health

@@ -1,0 +1,114 @@
+/// The table of troubles: each state that stops or endangers the service, with its words and its alert
+/// (lib/decisions/0080).
+/// threads: constants.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+namespace fulmar::health {
+
+/// Nothing stores or sends these numbers. KindRow::name is what stays the same.
+enum class Kind : std::uint8_t {
+    // A cluster as a whole
+    kSuperseded,
+    kNeedsRecovery,
+    kNoQuorum,
+    kNoSpareVoter,
+    kVoterLeaving,
+    kEvenVoters,
+    kSuspended,
+    kTimeAhead,
+    kInputsRefused,
+    kInputsHeld,
+    kDiskAtReserve,
+    kRetentionShortened,
+    kSourceIdsLow,
+    // One member
+    kNoLeader,
+    kUnreachable,
+    kLostDisk,
+    kRestarted,
+    kRemoved,
+    kCatchingUp,
+    kMemberBehind,
+    kMembersDiffer,
+    kSequencerDisabled,
+    kClientsLost,
+    kDiskLow,
+    kMayFoundAlone,
+    kRingMissing,
+    kSnapshotFailing,
+    kClockWrong,
+    // An application, or another holder of the log
+    kThrows,
+    kHandingOver,
+    kHalted,
+    kStarting,
+    kApplicationBehind,
+    kStalled,
+    kAway,
+    kHeld,
+    kDiverged,
+    kCanaryDiffers,
+    kNeedsSnapshot,
+    kCannotRestart,
+    kClaimHigh,
+    kClaimNearLimit,
+    kClaimLost,
+    kLogFull,
+    kSnapshotsUnusable,
+    kSnapshotsFailing,
+    kSnapshotsDisputed,
+    kSnapshotsLacking,
+    // A process or a device, which only its driver's counters show
+    kSilent,
+    kWriterStuck,
+    kReaderBehind,
+    kReaderStopped,
+    kReplicaSnapshotFailing,
+    kArchiveDiskLow,
+    kRecordingDamaged,
+    kRecordingUnlisted,
+    kRecordingNotSynced,
+    kPortWithoutLink,
+    kPortRefusesGroups,
+    // What a member of another version says
+    kOther,
+};
+
+enum class Severity : std::uint8_t {
+    kNone,
+    kNotice,    ///< It may be intended, like a server that has no client yet.
+    kWarning,   ///< Messages are late, or a setting looks wrong.
+    kCritical,  ///< Something stands still or is gone.
+};
+[[nodiscard]] std::string_view to_string(Severity severity);
+
+enum class About : std::uint8_t { kCluster, kMember, kApplication, kProcess };
+
+/// A member knows more figures than its counters show, so `sentence` and `remedy` adapt to what is known:
+///
+/// | form | meaning |
+/// |---|---|
+/// | `{it}`, `{its}` | whom it is about; a pronoun in that one's own row of `top` |
+/// | `{subject}`, `{size}` | Trouble::subject, or the figure of that name |
+/// | `{?idle}` | no text, but the figure must be there |
+/// | `[[one|other]]` | the first choice whose figures are all there, or nothing |
+/// | `<cluster promote {member}>` | a config::Remedy: a verb of the tool, and its arguments |
+struct KindRow {
+    Kind kind;
+    std::string_view name;
+    Severity severity;
+    About about;
+    std::string_view metric;  ///< the counter as Prometheus names it
+    std::string_view alert;   ///< in scripts/prometheus/fulmar.rules.yml; a notice may have none
+    std::string_view sentence;
+    std::string_view remedy{};
+};
+
+[[nodiscard]] std::span<const KindRow> table();
+[[nodiscard]] const KindRow& row_of(Kind kind);
+
+}  // namespace fulmar::health

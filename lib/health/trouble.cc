@@ -1,0 +1,145 @@
+#include "health/trouble.h"
+
+#include <algorithm>
+
+#include "base/printable.h"
+#include "config/advice.h"
+
+namespace fulmar::health {
+namespace {
+
+/// Removes the text up to the first `end`, and `end` itself. Returns that text.
+std::string_view take_until(std::string_view& text, std::string_view end) {
+    const std::string_view taken = text.substr(0, text.find(end));
+    text.remove_prefix(std::min(text.size(), taken.size() + end.size()));
+    return taken;
+}
+
+/// Fills in the forms that KindRow describes. A figure is never read as a form, since users choose some.
+class FormFiller {
+  public:
+    FormFiller(const Trouble& trouble, const Reader& reader) : trouble_(trouble), reader_(reader) {}
+
+    void fill(std::string_view form, Words& words) const {
+        while (!form.empty()) {
+            fill_choice(take_until(form, "[["), words);
+            fill_choice(choose(take_until(form, "]]")), words);
+        }
+    }
+
+  private:
+    [[nodiscard]] std::string name_of_subject() const {
+        switch (row_of(trouble_.kind).about) {
+            case About::kMember: return "member " + trouble_.subject;
+            case About::kApplication:
+                return trouble_.subject.empty() ? "an application" : "'" + trouble_.subject + "'";
+            default: return "the cluster";
+        }
+    }
+
+    /// Returns an empty text if the figure is unknown.
+    [[nodiscard]] std::string figure(std::string_view name) const {
+        if (const auto found = trouble_.figures.find(name); found != trouble_.figures.end()) {
+            return found->second;
+        }
+        if (name == "it" || name == "its") {
+            return reader_.row == row_of(trouble_.kind).about
+                       ? std::string(name)
+                       : name_of_subject() + (name == "its" ? "'s" : "");
+        }
+        return name == "subject" ? trouble_.subject : "";
+    }
+
+    [[nodiscard]] bool knows_figures_of(std::string_view choice) const {
+        for (take_until(choice, "{"); !choice.empty(); take_until(choice, "{")) {
+            const std::string_view name = take_until(choice, "}");
+            if (figure(name.substr(name.starts_with('?') ? 1 : 0)).empty()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    [[nodiscard]] std::string_view choose(std::string_view choices) const {
+        while (!choices.empty()) {
+            if (const std::string_view choice = take_until(choices, "|"); knows_figures_of(choice)) {
+                return choice;
+            }
+        }
+        return {};
+    }
+
+    [[nodiscard]] std::string with_figures(std::string_view form) const {
+        std::string text;
+        while (!form.empty()) {
+            text += take_until(form, "{");
+            text += form.empty() ? "" : figure(take_until(form, "}"));
+        }
+        return text;
+    }
+
+    [[nodiscard]] config::Remedy remedy_of(std::string_view form) const {
+        config::Remedy remedy;
+        while (!form.empty()) {
+            const std::string_view word = take_until(form, " ");
+            if (word.starts_with("--") || !remedy.options.empty()) {
+                remedy.options.push_back(with_figures(word));
+            } else if (word.starts_with('{')) {
+                remedy.arguments.push_back(with_figures(word));
+            } else {
+                remedy.verb.append(remedy.verb.empty() ? "" : " ").append(word);
+            }
+        }
+        return remedy;
+    }
+
+    void fill_choice(std::string_view form, Words& words) const {
+        while (!form.empty()) {
+            words.text += base::printable(with_figures(take_until(form, "<")));
+            if (const std::string_view command = take_until(form, ">"); !command.empty()) {
+                const config::Remedy remedy = remedy_of(command);
+                const std::string line = config::command_line(remedy, reader_.dir);
+                words.text += "`" + line + "`" + (remedy.names_member() ? "" : reader_.where);
+                if (!command.ends_with(config::kSomeDirectory)) {
+                    words.commands.push_back(line);
+                }
+            }
+        }
+    }
+
+    const Trouble& trouble_;
+    const Reader& reader_;
+};
+
+}  // namespace
+
+Trouble& Trouble::with(std::string_view figure, std::string_view value) {
+    if (!value.empty()) {
+        figures[std::string(figure)] = value;
+    }
+    return *this;
+}
+
+Severity Trouble::severity() const {
+    const Severity usual = row_of(kind).severity;
+    return !figures.contains("mild")      ? usual
+           : usual == Severity::kCritical ? Severity::kWarning
+                                          : Severity::kNotice;
+}
+
+Words words_for(const Trouble& trouble, const Reader& reader) {
+    if (const auto own = trouble.figures.find("text"); own != trouble.figures.end()) {
+        return {config::with_directory(base::printable(own->second), reader.dir)};
+    }
+    const FormFiller filler(trouble, reader);
+    Words words;
+    filler.fill(row_of(trouble.kind).sentence, words);
+    const std::size_t sentence_length = words.text.size();
+    filler.fill(row_of(trouble.kind).remedy, words);
+    if (words.text.size() > sentence_length) {
+        words.text.insert(sentence_length, ": ");
+    }
+    return words;
+}
+
+}  // namespace fulmar::health

@@ -1,0 +1,48 @@
+/// A trouble as a value, and the words that the table has for it.
+/// threads: values and pure functions.
+#pragma once
+
+#include <concepts>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "health/table.h"
+
+namespace fulmar::health {
+
+struct Trouble {
+    Kind kind = Kind::kOther;
+    std::string subject{};  ///< a member's id, or the name of an application or a backup
+    /// The kind's row says which figures it uses. Every kind takes these: `mild` lowers the severity by one
+    /// step, `it` replaces the subject's usual name, and `text` has an older member's own words.
+    std::map<std::string, std::string, std::less<>> figures{};
+
+    /// An empty value counts as unknown.
+    Trouble& with(std::string_view figure, std::string_view value);
+    Trouble& with(std::string_view figure, std::integral auto value) {
+        return with(figure, std::to_string(value));
+    }
+    Trouble& when(std::string_view figure, bool is_so) { return with(figure, is_so ? "yes" : ""); }
+
+    [[nodiscard]] Severity severity() const;
+    bool operator==(const Trouble&) const = default;
+};
+using Troubles = std::vector<Trouble>;
+
+/// Who reads about a trouble, and how a command of theirs reaches the member.
+struct Reader {
+    std::string dir{};           ///< the member's `driver-dir`, if it is known
+    std::string where{};         ///< It follows each command that uses `dir`.
+    std::optional<About> row{};  ///< The text stands in a row that names such a subject already.
+};
+
+struct Words {
+    std::string text;                     ///< one printable line that says what is wrong and what helps
+    std::vector<std::string> commands{};  ///< those in the text that can be run as they stand
+};
+[[nodiscard]] Words words_for(const Trouble& trouble, const Reader& reader = {});
+
+}  // namespace fulmar::health

@@ -1,0 +1,105 @@
+"""Each row of the table of troubles shows everywhere and has an alert, and the tool takes its commands as they are printed."""
+import os
+import re
+import shlex
+import signal
+import unittest
+
+from alert_rules import RULES
+from browser import CHROMIUM, Browser
+from harness import FULMAR, await_that, json_lines, main, run
+from metrics import read
+from sequencer_rig import SequencerTest
+
+PEER = os.environ['TROUBLE_PEER']
+ODD_NAME = "-it's `a` $name {it}"
+TABLE = json_lines(run([PEER, f'--name={ODD_NAME}']).stdout)
+
+
+def top(directory):
+    rows = json_lines(run([FULMAR, 'top', '--dir', directory, '--once', '--json']).stdout)
+    return {each['name']: each for row in rows for each in row.get('troubles', [])}
+
+
+def status(directory, verb='cluster'):
+    told = json_lines(run([FULMAR, verb, 'status', '--dir', directory, '--json']).stdout)[-1]
+    return {each['name']: each for each in told['troubles']}
+
+
+class Troubles(SequencerTest):
+    def await_all(self, look, rows):
+        """Some troubles begin only when they have lasted."""
+        found = {}
+        try:
+            await_that(lambda: found.update(look()) or all(row['name'] in found for row in rows), 'all troubles', 30)
+        finally:
+            self.assertEqual({row['name']: found.get(row['name'], {}).get('severity') for row in rows},
+                             {row['name']: row['severity'] for row in rows})
+        return found
+
+    @unittest.skipUnless(CHROMIUM, 'chromium is missing; run scripts/setup --checks')
+    def test_each_shows_in_top_the_status_the_metrics_and_the_page(self):
+        directory = self.driver('-Daeron.client.liveness.timeout=60s', '-Daeron.publication.unblock.timeout=90s',
+                                directory=f'{self.scratch}/ill').dir
+        peer = self.start([PEER, '--dir', directory])
+        await_that(lambda: '\nill\n' in peer.stdout, 'the counters', 60, peer)
+        address = self.start([FULMAR, 'metrics', '--dir', directory, '--http', '0']).await_line('http://').split(' ')[0]
+        shown = self.await_all(lambda: top(directory), [row for row in TABLE if row['name'] != 'silent'])
+        told = self.await_all(lambda: status(directory), [row for row in TABLE if row['in_status']])
+        for verb, troubles in ((['top', '--once'], shown), (['cluster', 'status'], told)):
+            text = run([FULMAR, *verb, '--dir', directory]).stdout
+            self.assertEqual([name for name, each in troubles.items() if each['text'] not in text], [], text)
+            self.assertNotRegex(text, r'\[\[|\]\]|[{}]')
+
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(address)
+
+        def on_page():
+            text = browser.texts('body')[0]
+            return {name: each for name, each in shown.items() if each['text'] in text}
+        self.await_all(on_page, shown.values())
+        metrics = read(f'{address}metrics')[1]
+        self.assertEqual([row['metric'] for row in TABLE if f'\n{row["metric"]}{{' not in metrics], [])
+        self.assertLessEqual(set(shown), set(re.findall(r'^fulmar_troubles\{trouble="(\w+)"', metrics, re.M)))
+
+        peer.child.send_signal(signal.SIGSTOP)
+        self.addCleanup(peer.kill)
+        self.await_all(lambda: top(directory), [row for row in TABLE if row['name'] == 'silent'])
+        await_that(lambda: 'its process has been silent' in browser.texts('body')[0], 'the silence on the page', 30)
+
+    def test_each_has_an_alert_on_its_metric(self):
+        rules = dict(re.findall(r'- alert: (\w+)\n(.*?)annotations:', RULES, re.S))
+        self.assertGreater(len(TABLE), 50)
+        for row in TABLE:
+            if row['alert'] or row['severity'] != 'notice':
+                self.assertRegex(rules[row['alert']], rf'\b{row["metric"]}\b', row['name'])
+
+    def test_the_tool_takes_each_command_of_the_table_and_of_the_alerts(self):
+        self.members(1)
+        archive = f'{self.scratch}/archive'
+        self.start([os.environ['FULMAR_ARCHIVE'], '--dir', archive, '--archive-dir', f'{archive}.d']).await_line('ready in')
+        commands = {each for row in TABLE for each in row['commands']}
+        commands |= {re.sub(r'\{\{.*?\}\}|\bID\b', '1', each) for each in re.findall(r'`(fulmar [^`]*DRIVER-DIR)`', RULES)}
+        self.assertGreater(len(commands), 20)
+        for command in sorted(commands):
+            line = command.replace('DRIVER-DIR', archive if ' archive ' in command else str(self.leader.driver_dir))
+            done = run(['bash', '-c', line.replace('MEMBERS', self.cluster.ingress()).replace('fulmar', shlex.quote(FULMAR), 1)])
+            with self.subTest(command):
+                # Only the member can know that it has no such member or application.
+                self.assertIn(done.returncode, (0, 1), done.output())
+                self.assertNotRegex(done.stderr, 'no driver|no member|--help')
+                if '$name' in command:
+                    self.assertIn(ODD_NAME, done.stderr)
+
+    def test_two_at_once_both_show(self):
+        self.members(3)
+        self.assertEqual(run([FULMAR, 'cluster', 'suspend', '--dir', self.leader.driver_dir]).returncode, 0)
+        next(member for member in self.cluster.members if member is not self.leader).kill()
+        both = [row for row in TABLE if row['name'] in ('suspended', 'unreachable')]
+        for look in (top, status, lambda directory: status(directory, 'sequencer')):
+            self.await_all(lambda: look(self.leader.driver_dir), both)
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,1 @@
+unit_groups += {'health': {'files': files('trouble_test.cc'), 'deps': [health_dep]}}

@@ -1,0 +1,51 @@
+#include "health/trouble.h"
+
+#include <doctest/doctest.h>
+
+#include "health/member_health.h"
+#include "health/trouble_list.h"
+
+namespace fulmar::health::test {
+
+TEST_CASE("troubles: none hides another, and a command names the member's directory") {
+    cluster::MemberHealth health{.id = 0,
+        .standing = cluster::Standing::kVoter,
+        .has_leader = true,
+        .leaving = 2,
+        .failures_bearable = 1};
+    health.lacks_ring = health.may_found_alone = true;
+    health.backups = {
+        {"east", 10, cluster::BackupClaimState::kHalf}, {"west", 0, cluster::BackupClaimState::kLost}};
+    const Troubles found = troubles_of(health);
+    REQUIRE(found.size() == 5);
+    CHECK(words_for(found[0], {"/my dir"}).commands ==
+          std::vector<std::string>{"fulmar cluster promote 2 --dir '/my dir'"});
+    CHECK(std::ranges::is_permutation(decode_troubles(encode_troubles(found, 1024)), found));
+}
+
+TEST_CASE("troubles: a user's text stays text") {
+    const Words words =
+        words_for(Trouble{Kind::kSnapshotsFailing, "{it}"}.with("reason", "<cluster shutdown> [[a|b]]\n"));
+    CHECK(
+        words.text ==
+        "the last snapshot of '{it}' has failed, and the leader will ask again: <cluster shutdown> [[a|b]]\\x0a");
+    CHECK(words.commands.empty());
+}
+
+TEST_CASE("troubles: a full list keeps the most severe, and counts the rest") {
+    Troubles all(100, Trouble{Kind::kHalted, "engine"});
+    all.push_back({Kind::kDiskLow, "1"});
+    const Troubles told = decode_troubles(encode_troubles(all, 200));
+    CHECK(told.front() == all.back());
+    CHECK(words_for(told.back())
+              .text.starts_with(std::to_string(all.size() - told.size() + 1) + " more troubles"));
+}
+
+TEST_CASE("troubles: a later member's kind is named, and a damaged list is no good news") {
+    std::vector<std::byte> bytes = encode_troubles({{Kind::kHalted, ""}}, 200);
+    *std::ranges::find(bytes, std::byte{'h'}) = std::byte{'s'};
+    CHECK(words_for(decode_troubles(bytes).at(0)).text.starts_with("the member reports 'salted'"));
+    CHECK(decode_troubles(std::span(bytes).first(bytes.size() - 1)).at(0).kind == Kind::kOther);
+}
+
+}  // namespace fulmar::health::test
