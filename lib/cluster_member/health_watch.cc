@@ -41,7 +41,10 @@ std::optional<Duration> warning_delay(const health::Trouble& trouble, const Memb
 }  // namespace
 
 HealthWatch::HealthWatch(const Parts& parts)
-    : parts_(parts), vitals_(parts.options, parts.links, parts.clock), disk_(parts.storage) {
+    : parts_(parts),
+      vitals_(parts.options, parts.links, parts.clock),
+      disk_(parts.storage),
+      counters_(parts.options, parts.client) {
     health_.id = parts.options.id;
     on_members();
 }
@@ -77,7 +80,8 @@ void HealthWatch::on_failed_query(const Error& error) {
     }
 }
 
-void HealthWatch::warn_of_troubles(Instant now) {
+void HealthWatch::publish(Instant now) {
+    counters_.set(health_, time_.at(now));
     for (const health::Trouble& trouble : troubles_of(health_)) {
         const std::optional<Duration> delay = warning_delay(trouble, health_);
         if (!delay) {

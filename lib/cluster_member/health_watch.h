@@ -1,4 +1,5 @@
-/// Keeps a member's MemberHealth and its time current, and warns when a trouble begins.
+/// Keeps a member's MemberHealth and its time current, shows them in counters, and warns when a trouble
+/// begins.
 /// threads: the member's.
 #pragma once
 
@@ -9,6 +10,7 @@
 #include <string>
 
 #include "cluster_member/disk_room.h"
+#include "cluster_member/health_counters.h"
 #include "cluster_member/leader_time.h"
 #include "cluster_member/peer_vitals.h"
 #include "cluster_member/standings.h"
@@ -26,6 +28,7 @@ class HealthWatch {
     /// All of these outlive the watch.
     struct Parts {
         const MemberOptions& options;
+        Client& client;
         port::Clock& clock;
         archive::StorageHub& storage;
         ConsensusLinks& links;
@@ -46,8 +49,10 @@ class HealthWatch {
     void on_failed_query(const Error& error);
     /// The member's other parts note here what only they know.
     [[nodiscard]] MemberHealth& facts() { return health_; }
-    /// Warns of the troubles that have begun. It follows each renewal, when the facts are complete.
-    void warn_of_troubles(Instant now);
+    /// Sets the counters, and warns of the troubles that have begun. It follows each renewal, when the facts
+    /// are complete.
+    void publish(Instant now);
+    [[nodiscard]] HealthCounters& counters() { return counters_; }
     /// See PeerHistories::is_left_behind().
     void set_left_behind(bool is_left_behind) { is_left_behind_ = is_left_behind; }
     /// See PeerSettings::was_removed().
@@ -80,6 +85,7 @@ class HealthWatch {
     CatchingUp catching_up_;
     DiskRoom disk_;
     MemberHealth health_;
+    HealthCounters counters_;
     bool is_left_behind_ = false;
     bool was_removed_ = false;
     Instant look_at_{};

@@ -98,36 +98,24 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       reader_(storage_, *log_, opening.log().facts().commit),
       snapshots_({options_, client_, storage_, links_, node_, streams_.catchup(), *log_, state_}, opening,
           seed_of(init.draw)),
-      health_({options_, *ports.clock, storage_, links_, node_, former_, state_, snapshots_}),
-      histories_({options_, links_, former_, state_}, opening.log().history().lineage()),
-      book_({options_, node_, links_, state_, health_.health()}, opening.log().history().seats()),
-      founding_({options_, node_, links_, histories_, book_}),
-      visits_(options_, client_, init.draw, [this](Visit& visit) { on_visit(visit); }),
-      cluster_requests_({options_, storage_, node_, *log_, state_, snapshots_, health_}),
-      levels_({options_, node_, links_, histories_, state_, appender_}, derive(init.draw, "history")),
+      health_({options_, client_, *ports.clock, storage_, links_, node_, former_, state_, snapshots_}),
+      membership_({options_, node_, links_, former_, comparison_, state_, health_.health(), appender_},
+          opening.log().history(), derive(init.draw, "history")),
       clients_({options_, client_, node_, state_, appender_, health_}),
+      requests_(client_, init.draw, {options_, storage_, node_, *log_, state_, snapshots_, health_},
+          {options_, state_, clients_.leadership(), appender_}, [this](Visit& visit) { on_visit(visit); }),
       hand_over_(options_, node_, links_, comparison_),
       succession_({options_, node_, links_, comparison_, health_.health(), streams_.publisher(),
           state_.sessions(), clients_.sessions()}),
-      backups_({options_, state_, clients_.leadership(), appender_}),
       layer_(options_.layer.make
                  ? options_.layer.make({options_, client_, storage_, node_, *log_, state_, snapshots_,
                        health_, clients_.leadership(), clients_.sessions(), appender_, links_,
-                       visits_.tickets(), seed_of(derive(init.draw, "layer"))})
+                       requests_.server().tickets(), seed_of(derive(init.draw, "layer"))})
                  : nullptr),
-      membership_({options_, node_, state_, health_.health(), appender_}),
-      supersession_(
-          {options_, node_, state_, links_, former_, histories_, founding_, membership_, appender_}),
-      seats_({options_, node_, state_, health_.health(), former_, histories_, levels_, comparison_, book_,
-          membership_}),
       desk_(client_, {options_, links_, clients_.leadership(), layer_.get()}),
-      counters_(options_, client_),
-      health_counters_(options_, client_) {
-    const auto notice = [this] {
-        return histories_.notice(is_serving() || health().has_leader, supersession_.is_superseded(),
-            supersession_.is_kept(), now_);
-    };
-    visits_.set_notice(notice);
+      counters_(options_, client_) {
+    const auto notice = [this] { return membership_.notice(is_serving() || health().has_leader, now_); };
+    requests_.server().set_notice(notice);
     clients_.sessions().set_notice(notice);
     if (layer_) {
         state_.install(*layer_);
@@ -139,7 +127,7 @@ Member::~Member() = default;
 
 bool Member::is_ready() const {
     return links_.is_open() && streams_.follower().is_open() && clients_.is_open() && desk_.is_open() &&
-           visits_.is_open();
+           requests_.is_open();
 }
 
 int Member::poll(Instant now) {
@@ -177,7 +165,7 @@ int Member::move_messages_with_chores() {
     work += take_log(true);
     work += votes_.poll();
     watch_other_clusters();
-    if (!founding_.is_barred()) {
+    if (!membership_.founding.is_barred()) {
         node_.tick(now_);
     }
     if (layer_) {
@@ -211,7 +199,7 @@ int Member::do_chores() {
         return work;
     }
     comparison_.poll(now_);
-    histories_.poll(now_);
+    membership_.histories.poll(now_);
     watch_health();
     work += streams_.maintain(now_);
     const int moved = move_messages_with_chores();
@@ -225,7 +213,7 @@ int Member::do_chores_after_messages() {
     if (node_.is_leader_late() && links_.probe_unreachable(node_.leader(), now_)) {
         node_.on_leader_unreachable();
     }
-    work += serve_visitors();
+    work += requests_.poll(now_, present_leader(node_));
     if (layer_) {
         const Result<int> done = layer_->do_chores(now_);
         if (done) {
@@ -235,13 +223,14 @@ int Member::do_chores_after_messages() {
         }
     }
     streams_.read_older_terms(now_);
-    membership_.watch(now_);
-    levels_.watch();
+    membership_.steps.watch(now_);
+    membership_.levels.watch();
     watch_ring(*log_, state_.history().level, options_);
     work += streams_.catchup().poll(now_) + desk_.poll(now_, *this);
     counters_.set({node_.role(), node_.term(), log_->written(), log_->durable(), node_.commit(),
         links_.counts().refused, clients_.ingress().counts().refused,
-        comparison_.differences().size() + histories_.differences().size(), state_.history().level});
+        comparison_.differences().size() + membership_.histories.differences().size(),
+        state_.history().level});
     counters_.set_progress(now_, node_, links_, state_.position());
     if (layer_) {
         layer_->update_counters(now_);
@@ -253,33 +242,33 @@ int Member::do_chores_after_messages() {
 void Member::watch_health() {
     if (health_.poll(now_)) {
         watch_members();
-        founding_.poll(now_);
-        health_.set_left_behind(histories_.is_left_behind());
+        membership_.founding.poll(now_);
+        health_.set_left_behind(membership_.histories.is_left_behind());
         health_.set_removed(comparison_.settings().was_removed());
         MemberHealth& facts = health_.facts();
-        founding_.describe(facts);
+        membership_.founding.describe(facts);
         facts.lacks_ring = log_->lacks_ring();
         facts.has_lost_clients = sessions().has_lost_clients();
-        facts.has_differences = !comparison_.differences().empty() || !histories_.differences().empty();
-        health_.warn_of_troubles(now_);
-        health_counters_.set(health(), health_.time().at(now_));
+        facts.has_differences =
+            !comparison_.differences().empty() || !membership_.histories.differences().empty();
+        health_.publish(now_);
         snapshots_.set_disk_free(health().disk_free);
     }
 }
 
 void Member::watch_other_clusters() {
-    supersession_.poll(now_, is_serving());
-    health_.facts().is_superseded = supersession_.is_superseded();
-    health_.facts().superseded_at = supersession_.branch().value_or(0);
+    membership_.supersession.poll(now_, is_serving());
+    health_.facts().is_superseded = membership_.supersession.is_superseded();
+    health_.facts().superseded_at = membership_.supersession.branch().value_or(0);
     // A removed member never learns of a leader, so a client would wait for it in vain.
     const bool is_removed = node_.leader() == raft::kNobody && health().standing == Standing::kRemoved;
-    clients_.turn_away(supersession_.is_superseded()
+    clients_.turn_away(membership_.supersession.is_superseded()
                            ? kSupersededText
                            : std::string_view(is_removed ? "this member was removed" : ""));
 }
 
 void Member::watch_members() {
-    if (book_.poll(now_)) {
+    if (membership_.book.poll(now_)) {
         links_.on_members(now_);
         comparison_.on_members();
         health_.on_members();
@@ -291,7 +280,7 @@ void Member::watch_members() {
         }
     }
     streams_.publisher().set_seats(state_.seats());
-    visits_.set_members(book_.members_now());
+    requests_.server().set_members(membership_.book.members_now());
 }
 
 /// What has come of the log goes to its files, and the consensus hears of it.
@@ -303,7 +292,7 @@ int Member::take_log(bool polls_files) {
         return 0;
     }
     if (const auto update = streams_.report_progress()) {
-        health_counters_.sync_times().watch(update->end, update->durable, now_);
+        health_.counters().sync_times().watch(update->end, update->durable, now_);
         ++work;
     }
     return work;
@@ -331,7 +320,7 @@ int Member::run_consensus() {
         }
     }
     if (is_serving()) {
-        health_counters_.commit_times().watch(node_.log_end(), node_.commit(), now_);
+        health_.counters().commit_times().watch(node_.log_end(), node_.commit(), now_);
     }
     return work;
 }
@@ -371,23 +360,17 @@ int Member::serve_clients() {
     return work + clients_.poll(now_);
 }
 
-int Member::serve_visitors() {
-    const int work = visits_.poll(now_, present_leader(node_), cluster_requests_.open_replays());
-    return work + cluster_requests_.poll(now_);
-}
-
-/// The server refuses a visit that nobody takes.
 void Member::on_visit(Visit& visit) {
-    if (!cluster_requests_.on_visit(visit) && !clients_.on_visit(visit) && !backups_.on_visit(visit, now_) &&
-        layer_) {
+    if (!clients_.on_visit(visit) && layer_) {
         (void)layer_->on_visit(visit);
     }
 }
 
 void Member::check_errors() {
-    const std::array errors{&log_->error(), &votes_.error(), &links_.error(), &supersession_.error(),
-        &histories_.error(), &streams_.error(), &clients_.error(), &reader_.error(), &desk_.error(),
-        &snapshots_.error(), &visits_.error()};
+    const std::array errors{&log_->error(), &votes_.error(), &links_.error(),
+        &membership_.supersession.error(), &membership_.histories.error(), &streams_.error(),
+        &clients_.error(), &reader_.error(), &desk_.error(), &snapshots_.error(),
+        &requests_.server().error()};
     for (const std::optional<Error>* error : errors) {
         if (*error) {
             return fail(**error);
@@ -407,15 +390,16 @@ void Member::fail(const Error& error) {
 
 bool Member::on_comparison(const Direction& way, std::span<const std::byte> message) {
     if (hears(way.from)) {
-        founding_.on_heard(way.from, now_);
+        membership_.founding.on_heard(way.from, now_);
     }
     // A member that refuses this one is of another cluster, so its health and its state count for nothing.
-    if (former_.on_message(way, message) || histories_.on_message(way, message, now_) ||
+    if (former_.on_message(way, message) || membership_.histories.on_message(way, message, now_) ||
         former_.is_refused_by(way.from) || comparison_.on_message(way, message) ||
         health_.on_message(way, message) || desk_.on_message(way, message) ||
         succession_.on_message(way, message) ||
-        (hears(way.from) && (snapshots_.on_message(way, message) || book_.on_message(way, message, now_) ||
-                                supersession_.on_message(way, message)))) {
+        (hears(way.from) &&
+            (snapshots_.on_message(way, message) || membership_.book.on_message(way, message, now_) ||
+                membership_.supersession.on_message(way, message)))) {
         return true;
     }
     return layer_ && message.size() >= sbe::header_length<Command> && hears(way.from) &&
@@ -424,14 +408,14 @@ bool Member::on_comparison(const Direction& way, std::span<const std::byte> mess
 }
 
 void Member::on_consensus(const raft::Message& message) {
-    if (!former_.hears(message.from, message.disk) || !histories_.hears(message.from)) {
+    if (!former_.hears(message.from, message.disk) || !membership_.histories.hears(message.from)) {
         return;
     }
     if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) {
         streams_.follower().on_leader_end(message.term, heartbeat->log_end);
     }
-    membership_.on_heard(message.from, message.disk);
-    if (std::holds_alternative<raft::VoteRequest>(message.body) && founding_.is_barred()) {
+    membership_.steps.on_heard(message.from, message.disk);
+    if (std::holds_alternative<raft::VoteRequest>(message.body) && membership_.founding.is_barred()) {
         return;
     }
     node_.step(message, now_);

@@ -17,32 +17,24 @@
 #include "cluster_log/log_opening.h"
 #include "cluster_log/log_reader.h"
 #include "cluster_log/log_store.h"
-#include "cluster_member/backup_desk.h"
 #include "cluster_member/chore_schedule.h"
 #include "cluster_member/client_service.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/former_members.h"
-#include "cluster_member/founding.h"
 #include "cluster_member/hand_over.h"
-#include "cluster_member/health_counters.h"
 #include "cluster_member/health_watch.h"
 #include "cluster_member/layer.h"
-#include "cluster_member/level_steps.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/log_streams.h"
 #include "cluster_member/member_comparison.h"
 #include "cluster_member/member_counters.h"
 #include "cluster_member/member_opening.h"
-#include "cluster_member/membership_steps.h"
+#include "cluster_member/membership_parts.h"
 #include "cluster_member/operator_desk.h"
 #include "cluster_member/options.h"
-#include "cluster_member/peer_histories.h"
-#include "cluster_member/seat_desk.h"
+#include "cluster_member/request_router.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "cluster_member/succession.h"
-#include "cluster_member/supersession.h"
-#include "cluster_member/visit_requests.h"
-#include "cluster_member/visit_server.h"
 #include "cluster_member/vote_keeper.h"
 #include "port/clock.h"
 #include "raft/node.h"
@@ -133,7 +125,6 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     int apply(std::int64_t limit);
     void after_applying();
     int serve_clients();
-    int serve_visitors();
     void on_visit(Visit& visit);
     void check_errors();
     void fail(const Error& error);
@@ -174,16 +165,16 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
 
     void on_session(raft::MemberId member) override {
         former_.on_session(member);
-        histories_.on_session(member);
+        membership_.histories.on_session(member);
         comparison_.on_session(member);
     }
     /// Returns whether what another member says counts.
     [[nodiscard]] bool hears(raft::MemberId member) const {
-        return former_.hears(member) && histories_.hears(member);
+        return former_.hears(member) && membership_.histories.hears(member);
     }
     void on_consensus(const raft::Message& message) override;
     [[nodiscard]] bool on_unsealed(std::span<const std::byte> datagram) override {
-        return founding_.on_call(datagram, now_);
+        return membership_.founding.on_call(datagram, now_);
     }
     [[nodiscard]] bool on_comparison(const Direction& way, std::span<const std::byte> message) override;
     void on_catchup(raft::MemberId from, const sbe::Decoder<CatchupRequest>& request) override {
@@ -193,7 +184,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
         streams_.catchup().stop(from, stop.get<"sessionId">());
     }
 
-    MemberOptions options_;  // Only book_ changes them.
+    MemberOptions options_;  // Only the address book changes them.
     Client& client_;
     archive::StorageHub& storage_;
     const std::function<void()> flush_;
@@ -215,32 +206,22 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     LogReader reader_;
     SnapshotKeeper snapshots_;
     bool is_state_held_ = false;  // by a snapshot; valid while messages are applied
+
     HealthWatch health_;
-    PeerHistories histories_;
-    AddressBook book_;
-    Founding founding_;
-
-    // Visitors
-    VisitServer visits_;
-    ClusterRequests cluster_requests_;
-
-    // Leading
     LogAppender appender_;
+    MembershipParts membership_;
+
+    // Serving
     bool has_begun_term_ = false;  // its first event is in the log
-    LevelSteps levels_;
     ClientService clients_;
+    RequestRouter requests_;
     HandOver hand_over_;
     Succession succession_;
-    BackupDesk backups_;
     std::unique_ptr<Layer> layer_;
 
     // Operators
-    MembershipSteps membership_;
-    Supersession supersession_;
-    SeatDesk seats_;
     OperatorDesk desk_;
     MemberCounters counters_;
-    HealthCounters health_counters_;
     bool is_shutdown_asked_ = false;
 
     std::optional<Error> error_;

@@ -9,15 +9,15 @@ void Member::obey(const raft::Order& order) {
     if (order.kind == raft::Order::Kind::kLead) {
         has_begun_term_ = false;
     } else if (order.kind == raft::Order::Kind::kTruncate) {
-        histories_.on_truncate(order.position);
+        membership_.histories.on_truncate(order.position);
     } else if (order.kind == raft::Order::Kind::kStop) {
         if (has_led) {
             appender_.close();
             clients_.sessions().clear();
             has_begun_term_ = false;
         }
-        health_counters_.commit_times().give_up(now_);
-        health_counters_.sync_times().give_up(now_);
+        health_.counters().commit_times().give_up(now_);
+        health_.counters().sync_times().give_up(now_);
     }
 }
 
@@ -46,9 +46,9 @@ void Member::update_leadership() {
     }
     const bool serves = node_.role() == raft::Role::kLeader && has_begun_term_ && streams_.is_leading() &&
                         state_.position() > streams_.order().position && !comparison_.is_apart() &&
-                        (is_serving() || levels_.settle_first_level());
+                        (is_serving() || membership_.levels.settle_first_level());
     if (serves && !is_serving()) {
-        health_counters_.commit_times().forget();
+        health_.counters().commit_times().forget();
     }
     clients_.set_leadership({node_.term(), node_.leader(), serves}, now_);
 }
@@ -74,7 +74,7 @@ int Member::attend_leadership() {
             node_.allow_follower_commit();
         }
         renew_stream();
-        membership_.poll(layer_.get());
+        membership_.steps.poll(layer_.get());
         ask_for_snapshot();
     }
     return work;
@@ -90,7 +90,7 @@ void Member::renew_stream() {
     const std::size_t awaited = streams_.publisher().followers_needed();
     const std::size_t needed = node_.membership().majority() - 1;
     const bool hands_over = !state_.seats().empty() &&
-                            (awaited != needed || membership_.should_hand_over()) &&
+                            (awaited != needed || membership_.steps.should_hand_over()) &&
                             hand_over_.to_another(state_.seats(), now_);
     if (awaited > needed && !hands_over) {
         node_.step_down();

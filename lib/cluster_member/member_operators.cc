@@ -111,7 +111,8 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     }
     auto differences = answer.group<"differences">();
     std::size_t room = kDifferencesBytesMax;
-    for (const std::vector<std::string>* lines : {&histories_.differences(), &comparison_.differences()}) {
+    for (const std::vector<std::string>* lines :
+        {&membership_.histories.differences(), &comparison_.differences()}) {
         for (const std::string& line : *lines) {
             const std::string_view text = std::string_view(line).substr(0, room);
             room -= text.size();
@@ -144,9 +145,9 @@ void Member::tell_history(sbe::Encoder<StatusAnswer>& answer) const {
         .set<"historyLow">(branch.id.low)
         .set<"branchPosition">(branch.position)
         .set<"branchCause">(static_cast<std::uint8_t>(branch.cause))
-        .set<"areReplaysOpen">(levels_.are_replays_open() ? 1 : 0)
+        .set<"areReplaysOpen">(membership_.levels.are_replays_open() ? 1 : 0)
         .set<"clusterTime">(health_.time().at(now_));
-    answer.data<"upgradeObstacles">(levels_.upgrade_obstacles());
+    answer.data<"upgradeObstacles">(membership_.levels.upgrade_obstacles());
 }
 
 std::string Member::why_not_serving() const {
@@ -163,7 +164,7 @@ Status Member::on_add(std::int32_t member, std::string_view address, std::string
     if (!is_serving()) {
         return fulmar::fail(ErrorCode::kGeneric, why_not_serving());
     }
-    return seats_.add(member, address, ingress, now_);
+    return membership_.commands.add(member, address, ingress, now_);
 }
 
 Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
@@ -207,12 +208,12 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
         case OperatorVerb::kSnapshot: return append_action(ClusterAction::kSnapshot);
         case OperatorVerb::kSuspend: return append_action(ClusterAction::kSuspend);
         case OperatorVerb::kResume: return append_action(ClusterAction::kResume);
-        case OperatorVerb::kUpgrade: return levels_.upgrade();
-        case OperatorVerb::kReplace: return seats_.replace(member);
+        case OperatorVerb::kUpgrade: return membership_.levels.upgrade();
+        case OperatorVerb::kReplace: return membership_.commands.replace(member);
         case OperatorVerb::kAdd: return on_add(member, {}, {});  // It is refused, since it has no address.
-        case OperatorVerb::kPromote: return seats_.promote(member);
-        case OperatorVerb::kDemote: return seats_.dismiss(member, SeatPart::kLearner, layer());
-        case OperatorVerb::kRemove: return seats_.dismiss(member, SeatPart::kRemoved, layer());
+        case OperatorVerb::kPromote: return membership_.commands.promote(member);
+        case OperatorVerb::kDemote: return membership_.commands.dismiss(member, SeatPart::kLearner, layer());
+        case OperatorVerb::kRemove: return membership_.commands.dismiss(member, SeatPart::kRemoved, layer());
         default: break;  // Questions change nothing.
     }
     return Done{};

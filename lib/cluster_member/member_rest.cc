@@ -12,7 +12,7 @@ Instant Member::next_due() const {
                            !node_.is_leader_late() && is_serving() == streams_.is_leading() &&
                            !hand_over_.is_leaving();
     const Instant look = earlier(base::next_look(now_, is_steady), chores_.next_look());
-    const Instant consensus = founding_.is_barred() ? Instant::never() : node_.next_due();
+    const Instant consensus = membership_.founding.is_barred() ? Instant::never() : node_.next_due();
     const Instant own = earlier(earlier(consensus, log_->next_due()), clients_.next_due(now_));
     return earlier(earlier(look, own), layer_ ? layer_->next_due(now_) : Instant::never());
 }
