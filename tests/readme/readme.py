@@ -184,7 +184,7 @@ class Commands(PageTest):
         for text in TROUBLES:
             self.assertIn(text, shell.stdout + shell.stderr)
         folders = ('apps/watch', 'lib/agent', 'lib/cluster', 'lib/cluster_client', 'lib/cluster_member', 'lib/metrics',
-                   'lib/sequencer/client', 'pmd_glue')
+                   'lib/health', 'lib/sequencer/client', 'pmd_glue')
         sources = ''.join(file.read_text(encoding='utf-8') for folder in folders for file in (ROOT / folder).rglob('*.[ch]*'))
         for text in {*quoted(page, 'what a program says'), *quoted(page, '`fulmar top` says')} - TROUBLES.keys():
             self.assertIn(text, sources)

@@ -59,7 +59,7 @@ test('sim together', simulate, args: ['--profile', 'together', '--seed', '98', '
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
     link_with: [sim_history, sim_profiles],
-    dependencies: [sim_world_dep, cluster_services_dep, get_variable('flags_dep', []), quick_link_dep])
+    dependencies: [sim_world_dep, cluster_services_dep, flags_dep, quick_link_dep])
 foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together']
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],
         suite: ['sim', 'sim-shipped'], timeout: 180)
