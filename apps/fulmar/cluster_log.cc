@@ -95,7 +95,7 @@ class LogText {
                say(position, "message", fmt::format("session {}: {}{} B", session, text, payload.size()),
                    payload);
     }
-    static std::string seat_text(const cluster::Seat& seat) {
+    static std::string seat_text(const cluster::ClusterSeat& seat) {
         const char* const part = seat.part == cluster::SeatPart::kVoter     ? "vote"
                                  : seat.part == cluster::SeatPart::kLearner ? "stay a learner"
                                                                             : "be removed";

@@ -55,7 +55,7 @@ net::IpStackOptions stack_options(
 }
 
 /// So many buffers of one queue the other one may hold: in a ring, in hand, and in its thread's cache.
-constexpr std::uint32_t kHandedBuffers = HandOver::kCapacity + HandOver::kBurst + 384;
+constexpr std::uint32_t kHandedBuffers = PacketRelay::kCapacity + PacketRelay::kBurst + 384;
 
 }  // namespace
 
@@ -107,8 +107,8 @@ DpdkPort::DpdkPort(
 /// The sender at each end should be joined to the receiver at the other. So the first memif joins the
 /// client's sender and the server's receiver, and the second one the other two.
 void DpdkPort::make_two_queues(const DpdkPortOptions& options, const net::IpStackOptions& stack) {
-    to_receiver_ = std::make_unique<HandOver>();
-    to_sender_ = std::make_unique<HandOver>();
+    to_receiver_ = std::make_unique<PacketRelay>();
+    to_sender_ = std::make_unique<PacketRelay>();
     DpdkQueueParts receiver{devices_.front().get(), 0, true, to_sender_.get(), to_receiver_.get()};
     DpdkQueueParts sender{devices_.back().get(), 0, queue_pairs_ > 1, to_receiver_.get(), to_sender_.get()};
     if (devices_.size() == 1 && queue_pairs_ > 1) {

@@ -81,9 +81,9 @@ class DpdkPort final : public port::PacketPort {
     int prefix_length_;
     std::uint16_t queue_pairs_;
     const pmd_glue::PortParts parts_;
-    Devices devices_;                        ///< one, or a memif for each queue
-    std::unique_ptr<HandOver> to_receiver_;  ///< none: one queue
-    std::unique_ptr<HandOver> to_sender_;
+    Devices devices_;                           ///< one, or a memif for each queue
+    std::unique_ptr<PacketRelay> to_receiver_;  ///< none: one queue
+    std::unique_ptr<PacketRelay> to_sender_;
     std::shared_ptr<PortGroups> groups_ = std::make_shared<PortGroups>();
     std::vector<std::unique_ptr<DpdkQueue>> queues_;
     DpdkQueue* sender_ = nullptr;

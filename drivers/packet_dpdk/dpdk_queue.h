@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "drivers/packet_dpdk/dpdk_binding.h"
-#include "drivers/packet_dpdk/hand_over.h"
+#include "drivers/packet_dpdk/packet_relay.h"
 #include "drivers/packet_dpdk/port_groups.h"
 #include "drivers/packet_dpdk/udp_ports.h"
 #include "drivers/packet_dpdk/vlan_tag.h"
@@ -31,10 +31,10 @@ namespace fulmar::drivers {
 /// The device that a queue works with, and what it shares with the rest of its port.
 struct DpdkQueueParts {
     pmd_glue::Device* device = nullptr;
-    std::uint16_t index = 0;       ///< of the device's queue pair
-    bool has_pair = true;          ///< false: the port's other queue alone works with the device
-    HandOver* to_other = nullptr;  ///< none: the port has one queue
-    HandOver* from_other = nullptr;
+    std::uint16_t index = 0;          ///< of the device's queue pair
+    bool has_pair = true;             ///< false: the port's other queue alone works with the device
+    PacketRelay* to_other = nullptr;  ///< none: the port has one queue
+    PacketRelay* from_other = nullptr;
     PortGroups* groups = nullptr;
     std::uint16_t vlan = 0;  ///< 0: frames carry no tag
 };
@@ -126,8 +126,8 @@ class DpdkQueue final : public port::PacketQueue {
     [[nodiscard]] port::Binding* find_binding(std::uint16_t udp_port) const;
 
     pmd_glue::Device& device_;
-    HandOver* to_other_;
-    HandOver* from_other_;
+    PacketRelay* to_other_;
+    PacketRelay* from_other_;
     pmd_glue::RegionGuard* guard_;
     rte_mempool* pool_;
     std::uint16_t port_id_;

@@ -11,8 +11,8 @@
 
 #include "agent/agent_commands.h"
 #include "agent/channel_endpoint.h"
-#include "agent/claims.h"
 #include "agent/crowd.h"
+#include "agent/producer_search.h"
 #include "agent/sweep.h"
 #include "fulmar/time.h"
 #include "port/clock.h"
@@ -118,7 +118,7 @@ class Sender {
     transport::Schedule<transport::NetworkPublication> publications_;
     std::vector<std::pair<transport::NetworkPublication*, Instant>> at_rest_;  ///< of one duty cycle
     Crowd<transport::NetworkPublication> crowd_{context_.crowd};
-    Claims claims_;
+    ProducerSearch claims_;
     transport::NetworkPublication* expected_ = nullptr;
     std::vector<SendChannelEndpoint*> multi_destination_;  ///< endpoints
     std::size_t round_robin_ = 0;

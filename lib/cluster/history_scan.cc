@@ -65,7 +65,7 @@ void HistoryScan::take_message(std::span<const std::byte> message, std::int64_t 
     if (sbe::Decoder<MembershipMessage>::decode(message)) {
         return used_.on_membership();
     }
-    if (const std::optional<Seat> seat = decode_seat(message)) {
+    if (const std::optional<ClusterSeat> seat = decode_seat(message)) {
         seats_[seat->id] = *seat;
         return;
     }

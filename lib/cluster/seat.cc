@@ -42,7 +42,7 @@ std::string ports_after(std::string_view address, int ports) {
            std::to_string(seat_port(address) + ports);
 }
 
-std::vector<std::byte> encode_seat(const Seat& seat) {
+std::vector<std::byte> encode_seat(const ClusterSeat& seat) {
     std::vector<std::byte> bytes(sbe::encoded_length<MemberSeat> + seat.address.size() + seat.ingress.size());
     sbe::Encoder<MemberSeat> entry(bytes);
     entry.set<"term">(seat.term).set<"position">(seat.position).set<"memberId">(seat.id);
@@ -53,12 +53,12 @@ std::vector<std::byte> encode_seat(const Seat& seat) {
     return bytes;
 }
 
-std::optional<Seat> decode_seat(std::span<const std::byte> bytes) {
+std::optional<ClusterSeat> decode_seat(std::span<const std::byte> bytes) {
     const auto entry = sbe::Decoder<MemberSeat>::decode(bytes);
     if (!entry) {
         return std::nullopt;
     }
-    Seat seat{.id = entry->get<"memberId">(),
+    ClusterSeat seat{.id = entry->get<"memberId">(),
         .part = static_cast<SeatPart>(entry->get<"part">()),
         .address = std::string(entry->data<"address">()),
         .ingress = std::string(entry->data<"ingress">()),

@@ -22,7 +22,7 @@ enum class SeatPart : std::uint8_t { kVoter = 0, kLearner = 1, kRemoved = 2 };
 /// No member with a higher id can be added.
 inline constexpr raft::MemberId kAddedIdMax = 1023;
 
-struct Seat {
+struct ClusterSeat {
     raft::MemberId id = raft::kNobody;
     SeatPart part = SeatPart::kVoter;
     /// `host:port` as in [members] and [ingress]. Both are empty unless the member was added by a command.
@@ -32,10 +32,10 @@ struct Seat {
     raft::Term term = 0;
     std::int64_t position = 0;
 
-    bool operator==(const Seat&) const = default;
+    bool operator==(const ClusterSeat&) const = default;
 };
 
-using Seats = std::map<raft::MemberId, Seat>;
+using Seats = std::map<raft::MemberId, ClusterSeat>;
 
 [[nodiscard]] inline SeatPart part_in(const Seats& seats, raft::MemberId member) {
     const auto found = seats.find(member);
@@ -49,8 +49,8 @@ using Seats = std::map<raft::MemberId, Seat>;
 [[nodiscard]] std::string ports_after(std::string_view address, int ports);
 
 /// Returns a MemberSeat (seat_schema.h).
-[[nodiscard]] std::vector<std::byte> encode_seat(const Seat& seat);
+[[nodiscard]] std::vector<std::byte> encode_seat(const ClusterSeat& seat);
 /// Returns nothing if the bytes are no MemberSeat, or none that a leader writes.
-[[nodiscard]] std::optional<Seat> decode_seat(std::span<const std::byte> bytes);
+[[nodiscard]] std::optional<ClusterSeat> decode_seat(std::span<const std::byte> bytes);
 
 }  // namespace fulmar::cluster

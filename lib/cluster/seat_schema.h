@@ -15,7 +15,7 @@ struct SeatSchema : sbe::Schema<"fulmar.cluster.seats", 7140, 1,
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kFast;
 };
 
-/// The log entry. Its fields are those of Seat (seat.h).
+/// The log entry. Its fields are those of ClusterSeat (seat.h).
 struct MemberSeat : sbe::Message<SeatSchema, "MemberSeat", 1, sbe::Field<"term", 1, std::int64_t>,
                         sbe::Field<"position", 2, std::int64_t>, sbe::Field<"memberId", 3, std::int32_t>,
                         sbe::Field<"part", 4, std::uint8_t>, sbe::Data<"address", 5, sbe::VarAscii>,

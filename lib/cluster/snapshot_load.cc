@@ -162,7 +162,7 @@ Status SnapshotLoad::on(const sbe::Decoder<SnapshotBackup>& backup, std::span<co
 }
 
 Status SnapshotLoad::on(const sbe::Decoder<SnapshotSeat>& record, std::span<const std::byte>) {
-    const std::optional<Seat> seat = decode_seat(record.data<"seat">());
+    const std::optional<ClusterSeat> seat = decode_seat(record.data<"seat">());
     if (!seat || seat->position >= state_.position || state_.history.level < Level::kFast ||
         !state_.seats.emplace(seat->id, *seat).second) {
         return refuse("its member's seat is invalid");

@@ -375,7 +375,7 @@ Status StateMachine::apply_membership(std::span<const std::byte> message) {
 }
 
 Status StateMachine::apply_seat(std::span<const std::byte> message) {
-    const std::optional<Seat> seat = decode_seat(message);
+    const std::optional<ClusterSeat> seat = decode_seat(message);
     if (!seat || seat->position >= state_.position || state_.history.level < Level::kFast) {
         return refuse("a member's seat is invalid");
     }

@@ -1,5 +1,5 @@
 /// Fetches a file from a member with several requests under way, and hands its bytes out in order.
-/// cluster::FileChunks is the other end. All bytes come from the member that has answered first.
+/// cluster::ChunkServer is the other end. All bytes come from the member that has answered first.
 /// threads: the visitor's.  errors: failure(), which stays.
 #pragma once
 

@@ -26,27 +26,27 @@ AddressBook::AddressBook(const Parts& parts, const Seats& stored)
     }
 }
 
-void AddressBook::note(const Seat& seat) {
+void AddressBook::note(const ClusterSeat& seat) {
     if (seat.address.empty()) {
         return;
     }
-    Seat& known = entries_.try_emplace(seat.id, Entry{seat}).first->second.seat;
+    ClusterSeat& known = entries_.try_emplace(seat.id, Entry{seat}).first->second.seat;
     if (std::tie(seat.term, seat.position) > std::tie(known.term, known.position)) {
         known = seat;
     }
 }
 
-void AddressBook::announce(const Seat& seat, Instant now) {
+void AddressBook::announce(const ClusterSeat& seat, Instant now) {
     note(seat);
     entries_.at(seat.id).announced_until = now + kAnnouncedFor;
 }
 
-const Seat* AddressBook::find(raft::MemberId member) const {
+const ClusterSeat* AddressBook::find(raft::MemberId member) const {
     const auto found = entries_.find(member);
     return found == entries_.end() ? nullptr : &found->second.seat;
 }
 
-MemberAddress AddressBook::address_of(const Seat& seat) const {
+MemberAddress AddressBook::address_of(const ClusterSeat& seat) const {
     return {.id = seat.id,
         .ingress = seat.ingress,
         .consensus = ports_after(seat.address, 1),
@@ -60,7 +60,7 @@ bool AddressBook::on_message(const Direction& way, std::span<const std::byte> me
     if (!known || direction_of(*known) != way) {
         return false;
     }
-    const std::optional<Seat> seat = decode_seat(known->data<"seat">());
+    const std::optional<ClusterSeat> seat = decode_seat(known->data<"seat">());
     if (!seat || seat->address.empty()) {
         return false;
     }
@@ -72,7 +72,7 @@ bool AddressBook::on_message(const Direction& way, std::span<const std::byte> me
     return true;
 }
 
-std::optional<Instant> AddressBook::call(const Seat& seat, Instant now) {
+std::optional<Instant> AddressBook::call(const ClusterSeat& seat, Instant now) {
     if (called_ && called_->seat.id != seat.id) {
         return std::nullopt;
     }
@@ -113,7 +113,7 @@ bool AddressBook::is_in_use(const Entry& entry, Instant now) const {
 bool AddressBook::renew_members(Instant now) {
     std::vector<MemberAddress> members = configured_;
     for (MemberAddress& member : members) {
-        const Seat* seat = find(member.id);
+        const ClusterSeat* seat = find(member.id);
         if (seat != nullptr && !is_seat_address(member.ingress)) {
             // A member that listens on all addresses of its host must still tell clients one of them.
             member.ingress = seat->ingress;
@@ -123,7 +123,7 @@ bool AddressBook::renew_members(Instant now) {
             member.feed = address_of(*seat).feed;
         }
     }
-    const auto add = [&](const Seat& seat) {
+    const auto add = [&](const ClusterSeat& seat) {
         if (std::ranges::count(members, seat.id, &MemberAddress::id) == 0) {
             members.push_back(address_of(seat));
         }

@@ -39,16 +39,16 @@ class AddressBook {
     /// Returns false if the message is no SeatKnown.
     [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Instant now);
     /// Keeps the seat's address, unless a later one is known.
-    void note(const Seat& seat);
+    void note(const ClusterSeat& seat);
     /// Uses this address for the next moments, whatever the membership says. The seat has an address.
-    void announce(const Seat& seat, Instant now);
+    void announce(const ClusterSeat& seat, Instant now);
     /// Returns the last seat with an address, or null.
-    [[nodiscard]] const Seat* find(raft::MemberId member) const;
-    [[nodiscard]] MemberAddress address_of(const Seat& seat) const;
+    [[nodiscard]] const ClusterSeat* find(raft::MemberId member) const;
+    [[nodiscard]] MemberAddress address_of(const ClusterSeat& seat) const;
 
     /// Calls a member that is about to be added, for the next moments. Returns since when it is called, or
     /// nothing while another one is.
-    [[nodiscard]] std::optional<Instant> call(const Seat& seat, Instant now);
+    [[nodiscard]] std::optional<Instant> call(const ClusterSeat& seat, Instant now);
     void hang_up() { called_.reset(); }
 
     /// Returns a MembersNow for visitors. It is empty if no member has a seat, or this member is not up to
@@ -57,11 +57,11 @@ class AddressBook {
 
   private:
     struct Entry {
-        Seat seat;
+        ClusterSeat seat;
         Instant announced_until{};  ///< Another member has it in its membership.
     };
     struct Called {
-        Seat seat;
+        ClusterSeat seat;
         Instant since;
         Instant until;
     };

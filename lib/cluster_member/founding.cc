@@ -62,7 +62,7 @@ void Founding::call(raft::MemberId member) {
         return;  // Its history is not known yet.
     }
     const Branch first = own.history.branches.empty() ? Branch{} : own.history.branches.front();
-    const Seat* seat = parts_.book.find(parts_.options.id);
+    const ClusterSeat* seat = parts_.book.find(parts_.options.id);
     const std::vector<std::byte> address = seat != nullptr ? encode_seat(*seat) : std::vector<std::byte>();
     std::vector<std::byte> bytes = encode_visit<MemberCall>(
         [&](sbe::Encoder<MemberCall>& message) {
@@ -113,7 +113,7 @@ void Founding::on_outsider(const sbe::Decoder<MemberCall>& call, Instant now) {
     const bool answers = is_new() ||
                          !parts_.node.membership().admits(parts_.options.id, parts_.node.disk()) ||
                          recovered_at(own, {call.get<"historyHigh">(), call.get<"historyLow">()});
-    if (const std::optional<Seat> seat = decode_seat(call.data<"seat">());
+    if (const std::optional<ClusterSeat> seat = decode_seat(call.data<"seat">());
         answers && seat && !seat->address.empty()) {
         parts_.book.announce(*seat, now);
     }

@@ -21,9 +21,9 @@
 #include "cluster_member/client_service.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/former_members.h"
-#include "cluster_member/hand_over.h"
 #include "cluster_member/health_watch.h"
 #include "cluster_member/layer.h"
+#include "cluster_member/leader_transfer.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/log_streams.h"
 #include "cluster_member/member_comparison.h"
@@ -215,7 +215,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     bool has_begun_term_ = false;  // its first event is in the log
     ClientService clients_;
     RequestRouter requests_;
-    HandOver hand_over_;
+    LeaderTransfer hand_over_;
     Succession succession_;
     std::unique_ptr<Layer> layer_;
 

@@ -5,9 +5,9 @@
 #include "cluster_member/address_book.h"
 #include "cluster_member/founding.h"
 #include "cluster_member/level_steps.h"
+#include "cluster_member/membership_commands.h"
 #include "cluster_member/membership_steps.h"
 #include "cluster_member/peer_histories.h"
-#include "cluster_member/seat_desk.h"
 #include "cluster_member/supersession.h"
 
 namespace fulmar::cluster {
@@ -48,7 +48,7 @@ struct MembershipParts {
     LevelSteps levels;
     MembershipSteps steps;
     Supersession supersession;
-    SeatDesk commands;
+    MembershipCommands commands;
 };
 
 }  // namespace fulmar::cluster

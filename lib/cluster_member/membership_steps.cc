@@ -143,7 +143,7 @@ bool MembershipSteps::promote(const Layer* layer) {
 }
 
 /// A voter that died just before the command still looks sound, but it has not acknowledged the seat.
-bool MembershipSteps::is_dismissal_due(const Seat& seat) const {
+bool MembershipSteps::is_dismissal_due(const ClusterSeat& seat) const {
     const raft::Member* listed = seat.part == SeatPart::kVoter ? nullptr : node_.membership().find(seat.id);
     return listed != nullptr && (listed->is_voter || seat.part == SeatPart::kRemoved) &&
            check_quorum_without(seat.id, seat.part, seat.position + 1).has_value();
@@ -283,7 +283,7 @@ Status MembershipSteps::check_quorum_without(
             ": first start, replace or remove what `fulmar cluster status` shows as missing");
 }
 
-Status MembershipSteps::log_seat(Seat& seat) {
+Status MembershipSteps::log_seat(ClusterSeat& seat) {
     // Under Durability::kAll the last seat may wait for the very voter that this one removes.
     const bool waits = is_seat_on_its_way() && options_.durability != raft::Durability::kAll;
     if (waits || is_step_on_its_way() || !node_.membership().names_disks() ||

@@ -62,7 +62,7 @@ class MembershipSteps {
     [[nodiscard]] Status check_quorum_without(
         raft::MemberId member, SeatPart part, std::int64_t position = -1) const;
     /// Sets the seat's term and position, and appends it.
-    [[nodiscard]] Status log_seat(Seat& seat);
+    [[nodiscard]] Status log_seat(ClusterSeat& seat);
 
     /// Appends a membership. Returns false if the log or the consensus does not take it now.
     [[nodiscard]] bool propose(const raft::Membership& next);
@@ -81,7 +81,7 @@ class MembershipSteps {
     void on_other_disk(raft::MemberId member, const raft::DiskId& known, const raft::DiskId& disk);
     [[nodiscard]] bool is_step_on_its_way() const;
     [[nodiscard]] bool is_seat_on_its_way() const;
-    [[nodiscard]] bool is_dismissal_due(const Seat& seat) const;
+    [[nodiscard]] bool is_dismissal_due(const ClusterSeat& seat) const;
     [[nodiscard]] bool follow_seats();
     [[nodiscard]] bool name_disks();
     [[nodiscard]] bool take_in();

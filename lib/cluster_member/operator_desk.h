@@ -11,7 +11,7 @@
 #include "cluster_member/operator_answers.h"
 #include "cluster_member/operator_commands.h"
 #include "cluster_member/operator_handler.h"
-#include "cluster_member/status_server.h"
+#include "cluster_member/remote_status.h"
 #include "fulmar/client.h"
 
 namespace fulmar::cluster {
@@ -39,7 +39,7 @@ class OperatorDesk {
     client::Requested<ExclusivePublication> answers_;
     OperatorAnswers encoder_;
     OperatorCommands commands_;
-    StatusServer server_;
+    RemoteStatus server_;
     std::optional<Error> error_;
 };
 

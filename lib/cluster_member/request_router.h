@@ -4,8 +4,8 @@
 
 #include <utility>
 
-#include "cluster_member/backup_desk.h"
-#include "cluster_member/visit_requests.h"
+#include "cluster_member/backup_requests.h"
+#include "cluster_member/cluster_requests.h"
 #include "cluster_member/visit_server.h"
 
 namespace fulmar::cluster {
@@ -15,7 +15,7 @@ class RequestRouter {
     /// `others` gets the requests that are about neither the log nor a backup. The server refuses one that
     /// nobody takes.
     RequestRouter(Client& client, const Secret& draw, const ClusterRequests::Parts& log,
-        const BackupDesk::Parts& backups, VisitServer::Handler others)
+        const BackupRequests::Parts& backups, VisitServer::Handler others)
         : server_(log.options, client, draw,
               [this, others = std::move(others)](Visit& visit) {
                   if (!log_.on_visit(visit) && !backups_.on_visit(visit, now_)) {
@@ -37,7 +37,7 @@ class RequestRouter {
   private:
     VisitServer server_;
     ClusterRequests log_;
-    BackupDesk backups_;
+    BackupRequests backups_;
     Instant now_{};
 };
 

@@ -78,7 +78,7 @@ class VisitServer {
     SubscriptionGroup requests_;
     std::vector<std::shared_ptr<VisitGuest>> guests_;
     Instant now_;
-    std::int64_t logins_ = std::int64_t{1} << 62;  // The ids of StatusServer's logins begin at 1.
+    std::int64_t logins_ = std::int64_t{1} << 62;  // The ids of RemoteStatus's logins begin at 1.
     std::function<std::vector<std::byte>()> make_notice_;
     std::vector<std::byte> members_;
     std::uint64_t members_changes_ = 0;

@@ -1,7 +1,7 @@
 // Files, the log and replays reach visitors whole, and only those who may have them.
 #include "cluster_client/visit_download.h"
 #include "cluster_client/visit_log.h"
-#include "cluster_member/visit_chunks.h"
+#include "cluster_member/chunk_server.h"
 #include "cluster_member/visit_log.h"
 #include "tests/scenario/visit_stage.h"
 #include "wire/frame.h"
@@ -46,7 +46,7 @@ class Transfers {
     }
 
     FeedMember& member_;
-    cluster::FileChunks files_;
+    cluster::ChunkServer files_;
     cluster::LogChunks log_;
 };
 

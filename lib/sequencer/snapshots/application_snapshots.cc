@@ -97,7 +97,7 @@ class ApplicationSnapshots::Parts final : private Uploads::Host {
 
     const cluster::LayerPorts member_;
     SnapshotLedger& ledger_;
-    cluster::FileChunks chunks_;
+    cluster::ChunkServer chunks_;
     KeptFiles files_;
     Uploads uploads_;
     PeerHoldings peers_;

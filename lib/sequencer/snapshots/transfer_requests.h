@@ -3,8 +3,8 @@
 /// threads: the member's.  errors: go to the visitor.
 #pragma once
 
+#include "cluster_member/chunk_server.h"
 #include "cluster_member/visit.h"
-#include "cluster_member/visit_chunks.h"
 #include "sequencer/snapshots/kept_files.h"
 #include "sequencer/snapshots/uploads.h"
 
@@ -13,7 +13,7 @@ namespace fulmar::sequencer {
 struct TransferDesk {
     Uploads& uploads;
     KeptFiles& files;
-    cluster::FileChunks& chunks;
+    cluster::ChunkServer& chunks;
     bool leads = false;
     bool keeps_snapshots = false;  ///< The cluster's level lets it.
     Instant now{};

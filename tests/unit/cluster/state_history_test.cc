@@ -210,18 +210,20 @@ TEST_CASE("history: a snapshot has new records only from level 2 on, and gives e
 }
 
 TEST_CASE("history: a seat that no leader writes is refused") {
-    const auto refusal = [](const Seat& seat, Level level) {
+    const auto refusal = [](const ClusterSeat& seat, Level level) {
         Log log;
         begin(log, 1, BranchCause::kCreated, 0, level);
         log.add(encode_seat(seat));
         return refusal_of(log);
     };
-    const Seat sound{3, SeatPart::kLearner, "host:20000", "other:20000"};
+    const ClusterSeat sound{3, SeatPart::kLearner, "host:20000", "other:20000"};
     CHECK(refusal(sound, Level::kFast).empty());
     CHECK(refusal(sound, Level::kHistory).ends_with("seat is invalid"));
-    for (const Seat& seat : {Seat{.id = -1}, Seat{.id = 3, .part = static_cast<SeatPart>(3)},
-             Seat{.id = 3, .address = "host:20000"}, Seat{.id = 3, .address = "a|b:1", .ingress = "a:1"},
-             Seat{.id = 3, .position = 1 << 20}}) {
+    for (const ClusterSeat& seat :
+        {ClusterSeat{.id = -1}, ClusterSeat{.id = 3, .part = static_cast<SeatPart>(3)},
+            ClusterSeat{.id = 3, .address = "host:20000"},
+            ClusterSeat{.id = 3, .address = "a|b:1", .ingress = "a:1"},
+            ClusterSeat{.id = 3, .position = 1 << 20}}) {
         CHECK(refusal(seat, Level::kFast).ends_with("seat is invalid"));
     }
 }

@@ -7,7 +7,7 @@ namespace fulmar::cluster::test {
 
 TEST_CASE("address book: an added member keeps its ingress address unless [ingress] names another") {
     MemberAddress listed = ClusterScene::address_of(1);
-    const Seat seat{.id = 1, .address = listed.ingress, .ingress = "10.77.0.9:30000"};
+    const ClusterSeat seat{.id = 1, .address = listed.ingress, .ingress = "10.77.0.9:30000"};
     std::string expected = seat.ingress;
     SUBCASE("it is only in [members]") {}
     SUBCASE("it is also in [ingress]") {

@@ -330,7 +330,7 @@ TEST_CASE("seats: a learner that is recovered keeps its vote") {
     scene.recover(1);
     scene.start(1);
     REQUIRE(scene.await_leader() == 1);
-    const Seat& seat = scene.member(1).state().seats().at(1);
+    const ClusterSeat& seat = scene.member(1).state().seats().at(1);
     CHECK(seat.part == SeatPart::kVoter);
     CHECK(seat.address == ClusterScene::address_of(1).ingress);
 }

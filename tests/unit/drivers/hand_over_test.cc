@@ -1,11 +1,11 @@
 // Packets between the two queues of a port, on one thread and on two. Also run under ThreadSanitizer.
-#include "drivers/packet_dpdk/hand_over.h"
-
 #include <array>
 #include <thread>
 #include <vector>
 
 #include <doctest/doctest.h>
+
+#include "drivers/packet_dpdk/packet_relay.h"
 
 /// A buffer, whose content whoever holds it may write.
 struct rte_mbuf {
@@ -13,10 +13,10 @@ struct rte_mbuf {
 };
 
 using fulmar::drivers::HandedPacket;
-using fulmar::drivers::HandOver;
+using fulmar::drivers::PacketRelay;
 
 TEST_CASE("hand_over: packets arrive in order with what is said of them") {
-    HandOver hand_over;
+    PacketRelay hand_over;
     std::array<rte_mbuf, 3> buffers;
     hand_over.add({&buffers[0], HandedPacket::Kind::kFrame});
     hand_over.add({&buffers[1], HandedPacket::Kind::kLocal, 7, 9});
@@ -36,8 +36,8 @@ TEST_CASE("hand_over: packets arrive in order with what is said of them") {
 }
 
 TEST_CASE("hand_over: what finds no room comes back to the giver and is counted") {
-    HandOver hand_over;
-    std::vector<rte_mbuf> buffers(HandOver::kCapacity + 10);
+    PacketRelay hand_over;
+    std::vector<rte_mbuf> buffers(PacketRelay::kCapacity + 10);
     std::vector<rte_mbuf*> refused;
     for (rte_mbuf& buffer : buffers) {
         hand_over.add({&buffer});
@@ -46,29 +46,29 @@ TEST_CASE("hand_over: what finds no room comes back to the giver and is counted"
         }
     }
     REQUIRE(refused.size() == 10);
-    CHECK(refused.front() == &buffers[HandOver::kCapacity]);
+    CHECK(refused.front() == &buffers[PacketRelay::kCapacity]);
     CHECK(hand_over.dropped() == 10);
-    CHECK(hand_over.handed() == HandOver::kCapacity);
+    CHECK(hand_over.handed() == PacketRelay::kCapacity);
 
     std::vector<rte_mbuf*> frames;
     frames.reserve(buffers.size());
     for (rte_mbuf& buffer : buffers) {
         frames.push_back(&buffer);
     }
-    CHECK(hand_over.give_to_send(frames) == HandOver::kCapacity);
+    CHECK(hand_over.give_to_send(frames) == PacketRelay::kCapacity);
     CHECK(hand_over.give_to_send(frames) == 0);
     CHECK(hand_over.dropped() == 10);
 }
 
 TEST_CASE("hand_over: between two threads each buffer has one owner, and none is lost") {
     constexpr std::uint64_t kPackets = 50'000;
-    HandOver there;
-    HandOver back;
-    std::vector<rte_mbuf> buffers(3 * HandOver::kCapacity);
+    PacketRelay there;
+    PacketRelay back;
+    std::vector<rte_mbuf> buffers(3 * PacketRelay::kCapacity);
     std::uint64_t out_of_order = 0;
     std::thread taker([&] {
-        std::array<HandedPacket, HandOver::kBurst> taken;
-        std::array<rte_mbuf*, HandOver::kBurst> returned;
+        std::array<HandedPacket, PacketRelay::kBurst> taken;
+        std::array<rte_mbuf*, PacketRelay::kBurst> returned;
         for (std::uint64_t expected = 0; expected < kPackets;) {
             const std::size_t count = there.take(taken);
             for (std::size_t i = 0; i < count; ++i) {
@@ -89,14 +89,14 @@ TEST_CASE("hand_over: between two threads each buffer has one owner, and none is
     for (rte_mbuf& buffer : buffers) {
         free.push_back(&buffer);
     }
-    std::array<rte_mbuf*, HandOver::kBurst> returned;
+    std::array<rte_mbuf*, PacketRelay::kBurst> returned;
     const auto take_back = [&] {
         const std::size_t count = back.take_to_send(returned);
         free.insert(free.end(), returned.begin(), returned.begin() + static_cast<std::ptrdiff_t>(count));
     };
     for (std::uint64_t next = 0; next < kPackets;) {
         std::size_t added = 0;
-        for (; added < HandOver::kBurst && !free.empty() && next < kPackets; ++added) {
+        for (; added < PacketRelay::kBurst && !free.empty() && next < kPackets; ++added) {
             free.back()->number = next++;
             there.add({free.back()});
             free.pop_back();

@@ -13,7 +13,7 @@
 
 namespace fulmar::cluster {
 
-class SeatDesk {
+class MembershipCommands {
   public:
     /// All of these outlive the desk.
     struct Parts {
@@ -28,7 +28,7 @@ class SeatDesk {
         AddressBook& book;
         MembershipSteps& steps;
     };
-    explicit SeatDesk(const Parts& parts) : parts_(parts) {}
+    explicit MembershipCommands(const Parts& parts) : parts_(parts) {}
 
     /// Logs nothing until the member has answered at that address, so the first call only begins to ask it.
     [[nodiscard]] Status add(
@@ -41,14 +41,14 @@ class SeatDesk {
   private:
     [[nodiscard]] Status check_level() const;
     [[nodiscard]] Status check_listed(raft::MemberId member) const;
-    [[nodiscard]] Status check_place(const Seat& seat) const;
-    [[nodiscard]] Status check_repetition(const Seat& seat) const;
-    [[nodiscard]] Status check_reuse(const Seat& seat) const;
-    [[nodiscard]] Status check_ingress(const Seat& seat) const;
-    [[nodiscard]] Status check_fit(const Seat& seat) const;
+    [[nodiscard]] Status check_place(const ClusterSeat& seat) const;
+    [[nodiscard]] Status check_repetition(const ClusterSeat& seat) const;
+    [[nodiscard]] Status check_reuse(const ClusterSeat& seat) const;
+    [[nodiscard]] Status check_ingress(const ClusterSeat& seat) const;
+    [[nodiscard]] Status check_fit(const ClusterSeat& seat) const;
     /// Returns the member's last seat with an address, or null.
-    [[nodiscard]] const Seat* seat_of(raft::MemberId member) const;
-    [[nodiscard]] Result<raft::DiskId> hear(const Seat& seat, Instant now);
+    [[nodiscard]] const ClusterSeat* seat_of(raft::MemberId member) const;
+    [[nodiscard]] Result<raft::DiskId> hear(const ClusterSeat& seat, Instant now);
     [[nodiscard]] Status log_part(raft::MemberId member, SeatPart part);
 
     const Parts parts_;

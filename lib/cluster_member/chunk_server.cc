@@ -1,4 +1,4 @@
-#include "cluster_member/visit_chunks.h"
+#include "cluster_member/chunk_server.h"
 
 #include <algorithm>
 #include <deque>
@@ -15,7 +15,7 @@ constexpr Duration kChunkFileIdleMax = seconds(2);
 }  // namespace
 
 /// Reads for one request after the other.
-class FileChunks::File final : public archive::StorageTask {
+class ChunkServer::File final : public archive::StorageTask {
   public:
     struct Read {
         VisitReply reply;
@@ -112,11 +112,11 @@ class FileChunks::File final : public archive::StorageTask {
     bool is_retired_ = false;
 };
 
-FileChunks::FileChunks(archive::StorageHub& hub) : hub_(hub) {}
+ChunkServer::ChunkServer(archive::StorageHub& hub) : hub_(hub) {}
 
-FileChunks::~FileChunks() = default;
+ChunkServer::~ChunkServer() = default;
 
-void FileChunks::serve(Visit& visit, const std::string& name, std::int64_t offset, std::int32_t max) {
+void ChunkServer::serve(Visit& visit, const std::string& name, std::int64_t offset, std::int32_t max) {
     if (offset < 0 || max <= 0 || max > kVisitChunkMax) {
         return visit.refuse(
             VisitFault::kRefused, "a request for " + name + " has the offset " + std::to_string(offset) +
@@ -138,7 +138,7 @@ void FileChunks::serve(Visit& visit, const std::string& name, std::int64_t offse
     file->add({visit.defer(), offset, max});
 }
 
-void FileChunks::forget(std::string_view name) {
+void ChunkServer::forget(std::string_view name) {
     for (const auto& file : files_) {
         if (file->serves(name)) {
             file->retire();
@@ -146,7 +146,7 @@ void FileChunks::forget(std::string_view name) {
     }
 }
 
-int FileChunks::poll(Instant now) {
+int ChunkServer::poll(Instant now) {
     int work = 0;
     std::erase_if(files_, [&](const auto& file) {
         work += file->turn(now);

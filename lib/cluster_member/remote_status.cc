@@ -1,4 +1,4 @@
-#include "cluster_member/status_server.h"
+#include "cluster_member/remote_status.h"
 
 #include <algorithm>
 #include <utility>
@@ -14,12 +14,12 @@ constexpr int kRemoteRequestsMax = 8;
 
 }  // namespace
 
-StatusServer::StatusServer(const MemberOptions& options, Client& client, OperatorAnswers& answers)
+RemoteStatus::RemoteStatus(const MemberOptions& options, Client& client, OperatorAnswers& answers)
     : options_(options), client_(client), answers_(answers), requests_(client) {
     requests_.listen(own_addresses(options, &MemberAddress::ingress), kOperatorRequestStream);
 }
 
-int StatusServer::poll(Instant now, OperatorHandler& handler) {
+int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
     int work = requests_.open() + requests_.poll([&](Subscription& subscription) {
         return subscription.poll(
             [&](std::span<const std::byte> message, const Header& header) {
@@ -45,7 +45,7 @@ int StatusServer::poll(Instant now, OperatorHandler& handler) {
     return work;
 }
 
-void StatusServer::take(const sbe::Decoder<RemoteRequest>& request, Instant now) {
+void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, Instant now) {
     const std::string endpoint(request.data<"endpoint">());
     auto visitor = std::ranges::find(visitors_, endpoint, &Visitor::endpoint);
     if (visitor == visitors_.end()) {
@@ -65,7 +65,7 @@ void StatusServer::take(const sbe::Decoder<RemoteRequest>& request, Instant now)
         .credentials = {credentials.begin(), credentials.end()}};
 }
 
-void StatusServer::answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler) {
+void RemoteStatus::answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler) {
     if (!log_in(visitor, question, now)) {
         return;
     }
@@ -77,7 +77,7 @@ void StatusServer::answer(Visitor& visitor, const Question& question, Instant no
         {});
 }
 
-bool StatusServer::log_in(Visitor& visitor, const Question& question, Instant now) {
+bool RemoteStatus::log_in(Visitor& visitor, const Question& question, Instant now) {
     using Kind = archive::Authenticator::Decision::Kind;
     archive::Authenticator* const authenticator = options_.authenticator;
     if (authenticator == nullptr) {

@@ -15,9 +15,9 @@
 
 namespace fulmar::agent {
 
-class Claims {
+class ProducerSearch {
   public:
-    explicit Claims(layout::Bell bell) : bell_(bell) {}
+    explicit ProducerSearch(layout::Bell bell) : bell_(bell) {}
 
     void add(transport::NetworkPublication& publication) {
         const Entry entry{&publication, publication.log().metadata(), 0};

@@ -1,4 +1,4 @@
-#include "cluster_member/visit_requests.h"
+#include "cluster_member/cluster_requests.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "cluster_member/backup_desk.h"
+#include "cluster_member/backup_requests.h"
 
 #include <algorithm>
 
@@ -10,7 +10,7 @@
 
 namespace fulmar::cluster {
 
-bool BackupDesk::on_visit(Visit& visit, Instant now) {
+bool BackupRequests::on_visit(Visit& visit, Instant now) {
     const auto report = sbe::Decoder<ReportBackup>::decode(visit.request());
     const auto retirement = sbe::Decoder<RetireBackup>::decode(visit.request());
     if (!report && !retirement && !sbe::Decoder<ListBackups>::decode(visit.request())) {
@@ -22,7 +22,7 @@ bool BackupDesk::on_visit(Visit& visit, Instant now) {
     return true;
 }
 
-bool BackupDesk::admit(Visit& visit) const {
+bool BackupRequests::admit(Visit& visit) const {
     if (!visit.require_login()) {
         return false;
     }
@@ -35,7 +35,7 @@ bool BackupDesk::admit(Visit& visit) const {
     return !visit.is_taken();
 }
 
-bool BackupDesk::take(Visit& visit, const sbe::Decoder<ReportBackup>& report, Instant now) {
+bool BackupRequests::take(Visit& visit, const sbe::Decoder<ReportBackup>& report, Instant now) {
     const std::string_view name = report.data<"name">();
     const std::int64_t position = report.get<"position">();
     const BackupClaim* claim = find(name);
@@ -73,7 +73,7 @@ bool BackupDesk::take(Visit& visit, const sbe::Decoder<ReportBackup>& report, In
     return true;
 }
 
-bool BackupDesk::take(Visit& visit, const sbe::Decoder<RetireBackup>& request) {
+bool BackupRequests::take(Visit& visit, const sbe::Decoder<RetireBackup>& request) {
     const MemberOptions& options = parts_.options;
     const bool has_admins = !options.admins.empty();
     if (has_admins ? !options.is_admin(visit.principal()) : !options.may_run_backups(visit.principal())) {
@@ -89,20 +89,20 @@ bool BackupDesk::take(Visit& visit, const sbe::Decoder<RetireBackup>& request) {
     return true;
 }
 
-const BackupClaim* BackupDesk::find(std::string_view name) const {
+const BackupClaim* BackupRequests::find(std::string_view name) const {
     const std::span<const BackupClaim> claims = parts_.state.backups();
     const auto found = std::ranges::find(claims, name, &BackupClaim::name);
     return found == claims.end() ? nullptr : &*found;
 }
 
-bool BackupDesk::may_log(std::string_view name, Instant now) {
+bool BackupRequests::may_log(std::string_view name, Instant now) {
     std::erase_if(logged_at_, [&](const auto& each) { return now - each.second >= kEntryInterval; });
     // Until a retirement is applied, the state still has its claim, and a report would bring that back.
     return parts_.state.position() >= parts_.appender.backups_retired_until() &&
            logged_at_.size() < BackupClaims::kBackupsMax && !logged_at_.contains(name);
 }
 
-void BackupDesk::answer(Visit& visit) const {
+void BackupRequests::answer(Visit& visit) const {
     visit.answer(encode_visit<BackupList>([&](sbe::Encoder<BackupList>& list) {
         const HistoryId history = parts_.state.history().id();
         list.set<"historyHigh">(history.high).set<"historyLow">(history.low);

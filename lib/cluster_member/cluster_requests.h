@@ -9,9 +9,9 @@
 
 #include "archive/directory_listing.h"
 #include "cluster/visit_description.h"
+#include "cluster_member/chunk_server.h"
 #include "cluster_member/options.h"
 #include "cluster_member/visit.h"
-#include "cluster_member/visit_chunks.h"
 #include "cluster_member/visit_log.h"
 #include "cluster_member/visit_tickets.h"
 
@@ -56,7 +56,7 @@ class ClusterRequests {
 
     const Parts member_;
     LogChunks log_;
-    FileChunks files_;
+    ChunkServer files_;
     std::unique_ptr<archive::DirectoryListing> listing_;  // one for all who wait for a description
     std::vector<VisitReply> describes_;
     Instant now_;

@@ -12,10 +12,10 @@
 
 namespace fulmar::cluster {
 
-class HandOver {
+class LeaderTransfer {
   public:
     /// All four outlive this object.
-    HandOver(const MemberOptions& options, raft::Node& node, const ConsensusLinks& links,
+    LeaderTransfer(const MemberOptions& options, raft::Node& node, const ConsensusLinks& links,
         const MemberComparison& comparison)
         : options_(options), node_(node), links_(links), comparison_(comparison) {}
 

@@ -23,12 +23,12 @@
 
 namespace fulmar::cluster {
 
-class StatusServer {
+class RemoteStatus {
   public:
     static constexpr std::size_t kVisitorsMax = 64;
 
     /// All three outlive this object.
-    StatusServer(const MemberOptions& options, Client& client, OperatorAnswers& answers);
+    RemoteStatus(const MemberOptions& options, Client& client, OperatorAnswers& answers);
 
     int poll(Instant now, OperatorHandler& handler);
     [[nodiscard]] bool is_open() const { return requests_.is_open(); }

@@ -19,15 +19,15 @@
 
 namespace fulmar::cluster {
 
-class FileChunks {
+class ChunkServer {
   public:
     static constexpr std::size_t kFilesMax = 32;
     static constexpr std::size_t kReadsMax = 64;
 
-    explicit FileChunks(archive::StorageHub& hub);
-    ~FileChunks();
-    FileChunks(const FileChunks&) = delete;
-    FileChunks& operator=(const FileChunks&) = delete;
+    explicit ChunkServer(archive::StorageHub& hub);
+    ~ChunkServer();
+    ChunkServer(const ChunkServer&) = delete;
+    ChunkServer& operator=(const ChunkServer&) = delete;
 
     /// Takes the visit, and answers it with a FileChunk. It checks `offset` and `max`, but not the login.
     void serve(Visit& visit, const std::string& name, std::int64_t offset, std::int32_t max);

@@ -1,11 +1,11 @@
-#include "cluster_member/hand_over.h"
+#include "cluster_member/leader_transfer.h"
 
 #include <algorithm>
 #include <vector>
 
 namespace fulmar::cluster {
 
-void HandOver::if_apart() {
+void LeaderTransfer::if_apart() {
     if (!comparison_.is_apart() || node_.transfer_target() != raft::kNobody) {
         return;
     }
@@ -23,7 +23,7 @@ void HandOver::if_apart() {
     }
 }
 
-bool HandOver::to_another(const Seats& seats, Instant now) {
+bool LeaderTransfer::to_another(const Seats& seats, Instant now) {
     if (node_.transfer_target() != raft::kNobody || now < ask_at_) {
         return node_.transfer_target() != raft::kNobody;
     }
@@ -39,7 +39,7 @@ bool HandOver::to_another(const Seats& seats, Instant now) {
     return node_.transfer(best).has_value();
 }
 
-void HandOver::begin_leaving(Instant now) {
+void LeaderTransfer::begin_leaving(Instant now) {
     if (leave_by_) {
         return;
     }
@@ -51,7 +51,7 @@ void HandOver::begin_leaving(Instant now) {
     }
 }
 
-bool HandOver::leaves_now(Instant now) {
+bool LeaderTransfer::leaves_now(Instant now) {
     if (!leave_by_ || has_left_) {
         return false;
     }

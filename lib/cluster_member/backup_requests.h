@@ -20,7 +20,7 @@ struct BackupClaim;
 struct Leadership;
 struct MemberOptions;
 
-class BackupDesk {
+class BackupRequests {
   public:
     static constexpr Duration kEntryInterval = milliseconds(200);
 
@@ -32,7 +32,7 @@ class BackupDesk {
         LogAppender& appender;
     };
 
-    explicit BackupDesk(const Parts& parts) : parts_(parts) {}
+    explicit BackupRequests(const Parts& parts) : parts_(parts) {}
 
     /// Returns false if the request is not one of its own.
     bool on_visit(Visit& visit, Instant now);

@@ -1,4 +1,4 @@
-#include "cluster_member/seat_desk.h"
+#include "cluster_member/membership_commands.h"
 
 #include <algorithm>
 #include <string>
@@ -21,14 +21,14 @@ std::string seated_name(raft::MemberId member) {
 }  // namespace
 
 /// The book reads the state only now and then, and a new leader may get a command before that.
-const Seat* SeatDesk::seat_of(raft::MemberId member) const {
+const ClusterSeat* MembershipCommands::seat_of(raft::MemberId member) const {
     if (const auto applied = parts_.state.seats().find(member); applied != parts_.state.seats().end()) {
         parts_.book.note(applied->second);
     }
     return parts_.book.find(member);
 }
 
-Status SeatDesk::check_level() const {
+Status MembershipCommands::check_level() const {
     if (const Level level = parts_.state.history().level; level < Level::kFast) {
         return fail(
             ErrorCode::kGeneric, "this command needs level 3, and the cluster is at level " +
@@ -38,7 +38,7 @@ Status SeatDesk::check_level() const {
     return Done{};
 }
 
-Status SeatDesk::check_listed(raft::MemberId member) const {
+Status MembershipCommands::check_listed(raft::MemberId member) const {
     if (parts_.node.membership().find(member) == nullptr) {
         return fail(ErrorCode::kGeneric,
             seated_name(member) + " is not in the membership: `fulmar cluster status` lists the members");
@@ -46,7 +46,7 @@ Status SeatDesk::check_listed(raft::MemberId member) const {
     return Done{};
 }
 
-Status SeatDesk::check_place(const Seat& seat) const {
+Status MembershipCommands::check_place(const ClusterSeat& seat) const {
     if (seat.id < 0 || seat.id > kAddedIdMax) {
         return fail(
             ErrorCode::kGeneric, "a new member's id must be between 0 and " + std::to_string(kAddedIdMax));
@@ -69,8 +69,8 @@ Status SeatDesk::check_place(const Seat& seat) const {
 }
 
 /// An operator may repeat a command whose answer was lost.
-Status SeatDesk::check_repetition(const Seat& seat) const {
-    const Seat* known = seat_of(seat.id);
+Status MembershipCommands::check_repetition(const ClusterSeat& seat) const {
+    const ClusterSeat* known = seat_of(seat.id);
     if (known != nullptr && known->address == seat.address && known->ingress == seat.ingress &&
         !parts_.node.membership().find(seat.id)->is_voter &&
         parts_.health.peer(seat.id).standing != Standing::kOtherDisk) {
@@ -83,8 +83,8 @@ Status SeatDesk::check_repetition(const Seat& seat) const {
 }
 
 /// A program keeps the address that its own list has for an id, so an id never moves.
-Status SeatDesk::check_reuse(const Seat& seat) const {
-    const Seat* known = seat_of(seat.id);
+Status MembershipCommands::check_reuse(const ClusterSeat& seat) const {
+    const ClusterSeat* known = seat_of(seat.id);
     const MemberAddress* listed = parts_.options.find(seat.id);
     const bool stays = known != nullptr ? known->ingress == seat.ingress
                                         : listed != nullptr && listed->ingress == seat.ingress;
@@ -97,7 +97,7 @@ Status SeatDesk::check_reuse(const Seat& seat) const {
 }
 
 /// Nothing can be compared for a member that listens on several addresses.
-Status SeatDesk::check_ingress(const Seat& seat) const {
+Status MembershipCommands::check_ingress(const ClusterSeat& seat) const {
     const PeerSettings::Told* told = parts_.comparison.settings().find(seat.id);
     if (told == nullptr) {
         return Done{};
@@ -113,7 +113,7 @@ Status SeatDesk::check_ingress(const Seat& seat) const {
     return Done{};
 }
 
-Status SeatDesk::check_fit(const Seat& seat) const {
+Status MembershipCommands::check_fit(const ClusterSeat& seat) const {
     FULMAR_TRY_VOID(parts_.levels.check_newcomer(seat.id));
     if (!parts_.former.hears(seat.id)) {
         return fail(ErrorCode::kGeneric, seated_name(seat.id) + " has a disk that was given up: " +
@@ -123,7 +123,7 @@ Status SeatDesk::check_fit(const Seat& seat) const {
     return check_ingress(seat);
 }
 
-Result<raft::DiskId> SeatDesk::hear(const Seat& seat, Instant now) {
+Result<raft::DiskId> MembershipCommands::hear(const ClusterSeat& seat, Instant now) {
     const std::optional<Instant> since = parts_.book.call(seat, now);
     if (!since) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable, "another member is being added: try again");
@@ -148,8 +148,9 @@ Result<raft::DiskId> SeatDesk::hear(const Seat& seat, Instant now) {
     return *disk;
 }
 
-Status SeatDesk::add(raft::MemberId member, std::string_view address, std::string_view ingress, Instant now) {
-    Seat seat{
+Status MembershipCommands::add(
+    raft::MemberId member, std::string_view address, std::string_view ingress, Instant now) {
+    ClusterSeat seat{
         member, SeatPart::kLearner, std::string(address), std::string(ingress.empty() ? address : ingress)};
     FULMAR_TRY_VOID(check_level());
     FULMAR_TRY_VOID(check_place(seat));
@@ -163,14 +164,14 @@ Status SeatDesk::add(raft::MemberId member, std::string_view address, std::strin
     return parts_.steps.add(member, disk);
 }
 
-Status SeatDesk::log_part(raft::MemberId member, SeatPart part) {
-    const Seat* known = seat_of(member);
-    Seat seat = known != nullptr ? *known : Seat{.id = member};
+Status MembershipCommands::log_part(raft::MemberId member, SeatPart part) {
+    const ClusterSeat* known = seat_of(member);
+    ClusterSeat seat = known != nullptr ? *known : ClusterSeat{.id = member};
     seat.part = part;
     return parts_.steps.log_seat(seat);
 }
 
-Status SeatDesk::promote(raft::MemberId member) {
+Status MembershipCommands::promote(raft::MemberId member) {
     FULMAR_TRY_VOID(check_level());
     FULMAR_TRY_VOID(check_listed(member));
     if (!parts_.node.membership().find(member)->is_voter) {
@@ -190,7 +191,7 @@ Status SeatDesk::promote(raft::MemberId member) {
     return log_part(member, SeatPart::kVoter);
 }
 
-Status SeatDesk::dismiss(raft::MemberId member, SeatPart part, const Layer* layer) {
+Status MembershipCommands::dismiss(raft::MemberId member, SeatPart part, const Layer* layer) {
     if (part != SeatPart::kRemoved) {
         FULMAR_TRY_VOID(check_level());
     } else if (!check_listed(member) && part_in(parts_.state.seats(), member) == part) {
@@ -210,9 +211,9 @@ Status SeatDesk::dismiss(raft::MemberId member, SeatPart part, const Layer* laye
     return is_urgent ? parts_.steps.dismiss(member, part) : Status(Done{});
 }
 
-Status SeatDesk::replace(raft::MemberId member) {
+Status MembershipCommands::replace(raft::MemberId member) {
     if (parts_.options.find(member) == nullptr && parts_.state.history().level >= Level::kFast) {
-        const Seat* known = seat_of(member);
+        const ClusterSeat* known = seat_of(member);
         return fail(ErrorCode::kGeneric,
             seated_name(member) +
                 " has no address in the leader's configuration: start it, and run `fulmar cluster add " +

@@ -32,7 +32,7 @@ struct HandedPacket {
     std::uint32_t destination_group = 0;  ///< 0: the port's own address
 };
 
-class HandOver {
+class PacketRelay {
   public:
     static constexpr std::size_t kCapacity = 512;  ///< packets of each sort
     static constexpr std::size_t kBurst = port::kBurstMax;
