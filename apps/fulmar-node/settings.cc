@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "cluster_member/member_addresses.h"
+#include "cluster_member/membership/member_addresses.h"
 #include "config/duration.h"
 #include "config/protocol_limits.h"
 #include "config/size.h"

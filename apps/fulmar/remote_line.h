@@ -1,4 +1,4 @@
-/// Questions to the members of a cluster over the network (cluster_member/remote_status.h).
+/// Questions to the members of a cluster over the network (cluster_member/operators/remote_status.h).
 #pragma once
 
 #include <memory>

@@ -1,7 +1,7 @@
 #include "cluster_member/client_service.h"
 
 #include "cluster/end_schema.h"
-#include "cluster_member/health_watch.h"
+#include "cluster_member/health/health_watch.h"
 
 namespace fulmar::cluster {
 

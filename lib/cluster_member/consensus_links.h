@@ -19,8 +19,8 @@
 #include "cluster/catchup_messages.h"
 #include "cluster/consensus_messages.h"
 #include "cluster/member_auth.h"
-#include "cluster_member/backup_refusals.h"
 #include "cluster_member/options.h"
+#include "cluster_member/requests/backup_refusals.h"
 #include "cluster_member/subscription_group.h"
 #include "fulmar/client.h"
 

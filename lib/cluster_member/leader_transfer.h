@@ -7,7 +7,7 @@
 
 #include "cluster/seat.h"
 #include "cluster_member/consensus_links.h"
-#include "cluster_member/member_comparison.h"
+#include "cluster_member/health/member_comparison.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {

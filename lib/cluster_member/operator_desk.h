@@ -8,10 +8,10 @@
 #include <span>
 
 #include "client/requested.h"
-#include "cluster_member/operator_answers.h"
-#include "cluster_member/operator_commands.h"
-#include "cluster_member/operator_handler.h"
-#include "cluster_member/remote_status.h"
+#include "cluster_member/operators/operator_answers.h"
+#include "cluster_member/operators/operator_commands.h"
+#include "cluster_member/operators/operator_handler.h"
+#include "cluster_member/operators/remote_status.h"
 #include "fulmar/client.h"
 
 namespace fulmar::cluster {

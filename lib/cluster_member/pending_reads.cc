@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cluster/end_schema.h"
-#include "cluster_member/health_watch.h"
+#include "cluster_member/health/health_watch.h"
 
 namespace fulmar::cluster {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "cluster/state_machine.h"
 #include "cluster_member/client_sessions.h"
-#include "cluster_member/visit.h"
+#include "cluster_member/requests/visit.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {

@@ -11,8 +11,8 @@
 #include "cluster/session_table.h"
 #include "cluster_member/client_sessions.h"
 #include "cluster_member/consensus_links.h"
+#include "cluster_member/health/member_comparison.h"
 #include "cluster_member/log_publisher.h"
-#include "cluster_member/member_comparison.h"
 #include "health/member_health.h"
 #include "raft/node.h"
 

@@ -16,8 +16,8 @@
 #include <doctest/doctest.h>
 
 #include "cluster/log_messages.h"
+#include "cluster_member/requests/visit_server.h"
 #include "cluster_member/subscription_group.h"
-#include "cluster_member/visit_server.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/feed_reader.h"
 #include "sequencer/leader/feed_publisher.h"

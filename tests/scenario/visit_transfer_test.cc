@@ -1,8 +1,8 @@
 // Files, the log and replays reach visitors whole, and only those who may have them.
 #include "cluster_client/visit_download.h"
 #include "cluster_client/visit_log.h"
-#include "cluster_member/chunk_server.h"
-#include "cluster_member/visit_log.h"
+#include "cluster_member/requests/chunk_server.h"
+#include "cluster_member/requests/visit_log.h"
 #include "tests/scenario/visit_stage.h"
 #include "wire/frame.h"
 

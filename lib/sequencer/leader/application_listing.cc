@@ -4,7 +4,7 @@
 
 #include "cluster/state_machine.h"
 #include "cluster_member/client_connects.h"
-#include "cluster_member/visit.h"
+#include "cluster_member/requests/visit.h"
 #include "sequencer/order/application_list.h"
 
 namespace fulmar::sequencer {

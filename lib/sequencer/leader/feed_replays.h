@@ -19,7 +19,7 @@
 #include "cluster_log/log_store.h"
 #include "cluster_member/log_replay.h"
 #include "cluster_member/options.h"
-#include "cluster_member/visit_tickets.h"
+#include "cluster_member/requests/visit_tickets.h"
 #include "fulmar/sbe/decoder.h"
 #include "sequencer/order/schema.h"
 

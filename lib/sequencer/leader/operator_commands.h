@@ -1,5 +1,6 @@
-/// Carries out the commands of operators who use a member's directory (cluster_member/operator_commands.h).
-/// Commands that arrive on a session are in control_requests.h, which passes some of them on to this class.
+/// Carries out the commands of operators who use a member's directory
+/// (cluster_member/operators/operator_commands.h). Commands that arrive on a session are in
+/// control_requests.h, which passes some of them on to this class.
 /// threads: the member's.  bounds: kPendingMax commands wait; more are refused.
 #pragma once
 

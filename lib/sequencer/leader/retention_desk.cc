@@ -5,7 +5,7 @@
 
 #include "cluster/state_machine.h"
 #include "cluster_log/log_store.h"
-#include "cluster_member/health_watch.h"
+#include "cluster_member/health/health_watch.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "raft/node.h"
 #include "sequencer/leader/leader.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cluster_member/layer.h"
-#include "cluster_member/visit.h"
+#include "cluster_member/requests/visit.h"
 #include "sequencer/leader/canary_roster.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/switch_desk.h"

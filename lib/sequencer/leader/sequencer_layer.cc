@@ -5,8 +5,8 @@
 
 #include "base/bytes.h"
 #include "base/plant.h"
-#include "cluster_member/health_watch.h"
-#include "cluster_member/operator_handler.h"
+#include "cluster_member/health/health_watch.h"
+#include "cluster_member/operators/operator_handler.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "sequencer/leader/application_listing.h"
 #include "sequencer/leader/control_requests.h"

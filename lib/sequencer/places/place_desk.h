@@ -7,7 +7,7 @@
 #include <string>
 
 #include "cluster_member/layer.h"
-#include "cluster_member/visit.h"
+#include "cluster_member/requests/visit.h"
 #include "sequencer/order/claims.h"
 #include "sequencer/places/history_verdict.h"
 #include "sequencer/places/index_rebuild.h"

@@ -10,7 +10,7 @@
 #include "cluster/state_machine.h"
 #include "cluster_member/client_connects.h"
 #include "cluster_member/consensus_links.h"
-#include "cluster_member/health_watch.h"
+#include "cluster_member/health/health_watch.h"
 #include "cluster_member/log_appender.h"
 #include "cluster_member/snapshot_keeper.h"
 #include "fulmar/sbe/dispatch.h"

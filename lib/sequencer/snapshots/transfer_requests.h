@@ -3,8 +3,8 @@
 /// threads: the member's.  errors: go to the visitor.
 #pragma once
 
-#include "cluster_member/chunk_server.h"
-#include "cluster_member/visit.h"
+#include "cluster_member/requests/chunk_server.h"
+#include "cluster_member/requests/visit.h"
 #include "sequencer/snapshots/kept_files.h"
 #include "sequencer/snapshots/uploads.h"
 

@@ -1,5 +1,5 @@
 // Which address a member tells its clients, where its configuration and a seat in the log both name one.
-#include "cluster_member/address_book.h"
+#include "cluster_member/membership/address_book.h"
 
 #include "tests/unit/cluster_member/cluster_scene.h"
 

@@ -1,5 +1,5 @@
 // When a backup's claim in a plain cluster is an alarm.
-#include "cluster_member/backup_health.h"
+#include "cluster_member/health/backup_health.h"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // Aeron's ClusterBackup asks at a member's consensus port, and is told that there is nothing to copy.
-#include "cluster_member/backup_refusals.h"
+#include "cluster_member/requests/backup_refusals.h"
 
 #include "cluster/client_messages.h"
 #include "cluster_member/consensus_links.h"

@@ -1,5 +1,5 @@
 /// What members' configurations say of each other's addresses: what is named, and what is rightly different.
-#include "cluster_member/member_addresses.h"
+#include "cluster_member/membership/member_addresses.h"
 
 #include <doctest/doctest.h>
 

@@ -1,9 +1,9 @@
 // Which time a leader writes when the members' clocks agree, differ, and are set.
-#include "cluster_member/quorum_clock.h"
+#include "cluster_member/health/quorum_clock.h"
 
 #include <doctest/doctest.h>
 
-#include "cluster_member/leader_time.h"
+#include "cluster_member/health/leader_time.h"
 
 using namespace fulmar;
 using namespace fulmar::cluster;

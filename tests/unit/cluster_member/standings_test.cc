@@ -1,9 +1,9 @@
 // Which members the cluster can count on, and how many more failures it bears.
-#include "cluster_member/standings.h"
+#include "cluster_member/health/standings.h"
 
 #include <doctest/doctest.h>
 
-#include "cluster_member/time_histogram.h"
+#include "cluster_member/health/time_histogram.h"
 
 using namespace fulmar;
 using namespace fulmar::cluster;

@@ -1,5 +1,5 @@
 /// Who differs from a quorum, by hashes that arrive in any order, late, or never.
-#include "cluster_member/state_hashes.h"
+#include "cluster_member/health/state_hashes.h"
 
 #include <doctest/doctest.h>
 

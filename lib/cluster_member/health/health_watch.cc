@@ -1,0 +1,234 @@
+#include "cluster_member/health/health_watch.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "cluster/state_machine.h"
+#include "cluster_member/membership/former_members.h"
+#include "cluster_member/snapshot_keeper.h"
+
+namespace fulmar::cluster {
+namespace {
+
+constexpr Duration kHealthInterval = milliseconds(20);
+
+/// Clocks are set one after another, and members answer one after another. Some troubles count only after
+/// this time.
+constexpr Duration kTroubleSettles = seconds(1);
+
+/// Returns after how long the member's output names a trouble. It leaves out what every election or restart
+/// brings, and what another part reports with its cause.
+std::optional<Duration> warning_delay(const health::Trouble& trouble, const MemberHealth& own) {
+    using health::Kind;
+    switch (trouble.kind) {
+        case Kind::kSuperseded:
+        case Kind::kNeedsRecovery:
+        case Kind::kClientsLost:
+        case Kind::kDiskLow:
+        case Kind::kMayFoundAlone: return Duration{};
+        case Kind::kTimeAhead:
+        case Kind::kClaimHigh:
+        case Kind::kClaimNearLimit:
+        case Kind::kClaimLost: return kTroubleSettles;
+        case Kind::kClockWrong: return own.is_clock_wrong ? std::optional(kTroubleSettles) : std::nullopt;
+        case Kind::kNoLeader:
+            return own.is_new && (own.caller || !own.may_found) ? std::optional(Duration{}) : std::nullopt;
+        default: return std::nullopt;
+    }
+}
+
+}  // namespace
+
+HealthWatch::HealthWatch(const Parts& parts)
+    : parts_(parts),
+      vitals_(parts.options, parts.links, parts.clock),
+      disk_(parts.storage),
+      counters_(parts.options, parts.client) {
+    health_.id = parts.options.id;
+    on_members();
+}
+
+void HealthWatch::on_members() {
+    std::vector<PeerHealth> peers;
+    health_.addresses.clear();
+    for (const MemberAddress& member : parts_.options.members) {
+        health_.addresses +=
+            (health_.addresses.empty() ? "" : ",") + std::to_string(member.id) + "=" + member.ingress;
+        if (member.id != parts_.options.id) {
+            peers.push_back(health_.peer(member.id));
+        }
+    }
+    health_.peers = std::move(peers);
+    look_at_ = {};
+}
+
+bool HealthWatch::on_message(const Direction& way, std::span<const std::byte> message) {
+    if (!vitals_.on_message(way, message, {health_.standing, !parts_.snapshots.failure().empty()})) {
+        return false;
+    }
+    if (!time_.is_known()) {
+        look_at_ = {};
+    }
+    return true;
+}
+
+void HealthWatch::on_failed_query(const Error& error) {
+    if (health_.failed_queries++ == 0) {
+        warn("a query has failed, and its client got the reason; further failures are only counted: " +
+             error.message);
+    }
+}
+
+void HealthWatch::publish(Instant now) {
+    counters_.set(health_, time_.at(now));
+    for (const health::Trouble& trouble : troubles_of(health_)) {
+        const std::optional<Duration> delay = warning_delay(trouble, health_);
+        if (!delay) {
+            continue;
+        }
+        Episode& episode = episodes_.try_emplace({trouble.kind, trouble.subject}, Episode{now}).first->second;
+        episode.seen = now;
+        if (now - episode.since < *delay || std::exchange(episode.is_reported, true)) {
+            continue;
+        }
+        // The manual's own steps pass through these two, so they count as no errors.
+        if (trouble.kind != health::Kind::kNoLeader && trouble.kind != health::Kind::kMayFoundAlone) {
+            warn(words_for(trouble).text);
+        } else if (parts_.options.on_notice) {
+            parts_.options.on_notice("warning: " + words_for(trouble).text);
+        }
+    }
+    std::erase_if(episodes_, [now](const auto& each) { return each.second.seen != now; });
+}
+
+void HealthWatch::warn(std::string line) const {
+    if (parts_.options.on_error) {
+        parts_.options.on_error({ErrorCode::kGeneric, std::move(line)});
+    }
+}
+
+void HealthWatch::look(Instant now) {
+    look_at_ = now + (time_.is_known() ? kHealthInterval : parts_.options.heartbeat_interval / 4);
+    vitals_.poll(now, !time_.is_known());
+    look_at_members(now);
+    look_at_seats();
+    look_at_clocks(now);
+    look_at_disk(now);
+    look_at_backups();
+    health_.is_suspended = parts_.state.is_suspended();
+    health_.snapshot_time_ns = parts_.snapshots.newest_time_ns();
+    health_.snapshot_failure = parts_.snapshots.failure();
+    // A leader takes no snapshots. It copies those of its followers, so their failures are its own.
+    if (health_.snapshot_failure.empty() && parts_.node.role() == raft::Role::kLeader) {
+        for (const PeerHealth& peer : health_.peers) {
+            const auto told = vitals_.told(peer.id);
+            if (told && told->is_snapshot_failing && vitals_.answers(peer.id, now)) {
+                health_.snapshot_failure = "member " + std::to_string(peer.id) +
+                                           " could not take it, and that member's status and output say why";
+            }
+        }
+    }
+    health_.is_snapshot_failing = !health_.snapshot_failure.empty();
+}
+
+void HealthWatch::look_at_members(Instant now) {
+    const raft::Node& node = parts_.node;
+    const raft::Membership& membership = node.membership();
+    const bool leads = node.role() == raft::Role::kLeader;
+    // A follower that asks for votes still names the leader that it has lost.
+    health_.has_leader = node.leader() != raft::kNobody && (leads || node.hears_leader());
+
+    // A new leader's commit position is an old one until its term's first event is committed.
+    const std::int64_t leader_commit = leads ? node.commit() : node.leader_commit();
+    const bool has_term = node.terms().last_term() == node.term();
+    const bool is_current = !has_term || leader_commit > node.terms().entries().back().base;
+    catching_up_.look({.leader_commit = health_.has_leader && is_current ? leader_commit : 0,
+                          .commit = node.commit(),
+                          .applied = has_term ? parts_.state.position() : 0},
+        now);
+    const bool is_sound = catching_up_.is_caught_up() && node.missing_until() == 0;
+    const SeatPart own_part = part_in(parts_.state.seats(), parts_.options.id);
+    health_.standing = standing_of({.id = parts_.options.id,
+                                       .disk = node.disk(),
+                                       .told = is_sound ? Standing::kVoter : Standing::kCatchingUp,
+                                       .stays_learner = own_part == SeatPart::kLearner},
+        membership);
+    // The leader may stop sending before the membership without this member has arrived.
+    if ((own_part == SeatPart::kRemoved || was_removed_) && !health_.has_leader) {
+        health_.standing = Standing::kRemoved;
+    }
+
+    std::size_t sound_peers = 0;
+    std::size_t silent_peers = 0;
+    for (PeerHealth& peer : health_.peers) {
+        const bool lags = leads && node.acknowledged_by(peer.id) < 0;
+        const Standing told = vitals_.told(peer.id)
+                                  .value_or(PeerVitals::Told{lags ? Standing::kCatchingUp : Standing::kVoter})
+                                  .standing;
+        peer.answers = vitals_.answers(peer.id, now);
+        peer.standing = standing_of({peer.id, peer.answers, parts_.former.disk_of(peer.id), told,
+                                        part_in(parts_.state.seats(), peer.id) == SeatPart::kLearner},
+            membership);
+        peer.clock_difference = vitals_.clocks().difference(peer.id, now);
+        sound_peers += peer.answers && told == Standing::kVoter ? 1 : 0;
+        silent_peers += peer.answers ? 0 : 1;
+    }
+    count_failures(health_, parts_.options.id, membership, parts_.options.durability);
+    // A member that joins with an old snapshot knows only the disks of that time. A quorum of voters knows
+    // better. Its peers answer one after the other, so one that is still silent may complete that quorum.
+    if (health_.standing == Standing::kOtherDisk && sound_peers > 0 &&
+        sound_peers + silent_peers >= membership.majority()) {
+        health_.needs_recovery = false;
+    }
+    // A second recovery would start a second cluster.
+    if (health_.needs_recovery && is_left_behind_) {
+        health_.needs_recovery = false;
+        health_.standing = Standing::kRemoved;
+    }
+    // A member that has just installed a snapshot may judge by an old membership until it hears the leader.
+    quorum_lost_at_ = health_.needs_recovery ? earlier(quorum_lost_at_, now) : Instant::never();
+    health_.needs_recovery = health_.needs_recovery && now - quorum_lost_at_ >= kTroubleSettles;
+}
+
+void HealthWatch::look_at_seats() {
+    const std::vector<raft::Member>& members = parts_.node.membership().members;
+    const auto leaving = std::ranges::find_if(members, [this](const raft::Member& each) {
+        return each.is_voter && part_in(parts_.state.seats(), each.id) != SeatPart::kVoter;
+    });
+    // A member that is behind has the seats of an earlier time.
+    health_.leaving =
+        leaving != members.end() && health_.why_not_ready().empty() ? leaving->id : raft::kNobody;
+}
+
+void HealthWatch::look_at_clocks(Instant now) {
+    const QuorumClock::Verdict verdict = vitals_.clocks().judge(parts_.node.membership(), now);
+    if (verdict.offset) {
+        time_.aim_at(*verdict.offset);
+    }
+    time_.advance(now, parts_.node.role() == raft::Role::kLeader);
+    parts_.node.campaign_last(verdict.is_own_wrong);
+
+    health_.is_clock_wrong = verdict.is_own_wrong;
+    const std::int64_t cluster_ns = std::max(time_.at(now), parts_.state.time_ns());
+    health_.time_ahead = Duration{time_.is_known() ? cluster_ns - time_.quorum_at(now) : 0};
+}
+
+void HealthWatch::look_at_disk(Instant now) {
+    disk_.poll(now);
+    health_.disk_free = disk_.free();
+    health_.is_disk_low = health_.disk_free >= 0 && health_.disk_free < parts_.options.disk_reserve();
+}
+
+void HealthWatch::look_at_backups() {
+    health_.backups.clear();
+    const LogForBackups log = parts_.snapshots.log_for_backups();
+    // A member that catches up has the claims of an earlier time.
+    if (!parts_.state.limits_own_log() && health_.standing == Standing::kVoter) {
+        for (const BackupClaim& claim : parts_.state.backups()) {
+            health_.backups.push_back(judge_backup(claim, log));
+        }
+    }
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,96 @@
+/// Keeps a member's MemberHealth and its time current, shows them in counters, and warns when a trouble
+/// begins.
+/// threads: the member's.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "cluster_member/health/disk_room.h"
+#include "cluster_member/health/health_counters.h"
+#include "cluster_member/health/leader_time.h"
+#include "cluster_member/health/peer_vitals.h"
+#include "cluster_member/health/standings.h"
+#include "health/member_health.h"
+#include "raft/node.h"
+
+namespace fulmar::cluster {
+
+class FormerMembers;
+class SnapshotKeeper;
+class StateMachine;
+
+class HealthWatch {
+  public:
+    /// All of these outlive the watch.
+    struct Parts {
+        const MemberOptions& options;
+        Client& client;
+        port::Clock& clock;
+        archive::StorageHub& storage;
+        ConsensusLinks& links;
+        raft::Node& node;
+        const FormerMembers& former;
+        const StateMachine& state;
+        const SnapshotKeeper& snapshots;
+    };
+    explicit HealthWatch(const Parts& parts);
+
+    /// Returns whether it has renewed the health, which it does every few milliseconds.
+    bool poll(Instant now) { return now >= look_at_ && (look(now), true); }
+    /// Returns false if the message is none of VitalsMessages.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message);
+    /// MemberOptions::members has changed.
+    void on_members();
+    /// A query has failed. Only the first failure is reported, because clients choose how many there are.
+    void on_failed_query(const Error& error);
+    /// The member's other parts note here what only they know.
+    [[nodiscard]] MemberHealth& facts() { return health_; }
+    /// Sets the counters, and warns of the troubles that have begun. It follows each renewal, when the facts
+    /// are complete.
+    void publish(Instant now);
+    [[nodiscard]] HealthCounters& counters() { return counters_; }
+    /// See PeerHistories::is_left_behind().
+    void set_left_behind(bool is_left_behind) { is_left_behind_ = is_left_behind; }
+    /// See PeerSettings::was_removed().
+    void set_removed(bool was_removed) { was_removed_ = was_removed; }
+
+    [[nodiscard]] const MemberHealth& health() const { return health_; }
+    [[nodiscard]] LeaderTime& time() { return time_; }
+    [[nodiscard]] const LeaderTime& time() const { return time_; }
+    /// Returns this member's own wall clock.  units: ns since 1970
+    [[nodiscard]] std::int64_t clock_ns(Instant now) const { return vitals_.clocks().own_offset() + now.ns; }
+
+  private:
+    struct Episode {
+        Instant since;
+        Instant seen{};
+        bool is_reported = false;
+    };
+
+    void look(Instant now);
+    void look_at_clocks(Instant now);
+    void look_at_members(Instant now);
+    void look_at_seats();
+    void look_at_disk(Instant now);
+    void look_at_backups();
+    void warn(std::string line) const;
+
+    const Parts parts_;
+    PeerVitals vitals_;
+    LeaderTime time_;
+    CatchingUp catching_up_;
+    DiskRoom disk_;
+    MemberHealth health_;
+    HealthCounters counters_;
+    bool is_left_behind_ = false;
+    bool was_removed_ = false;
+    Instant look_at_{};
+    Instant quorum_lost_at_ = Instant::never();
+    std::map<std::pair<health::Kind, std::string>, Episode> episodes_;  // by kind and subject
+};
+
+}  // namespace fulmar::cluster

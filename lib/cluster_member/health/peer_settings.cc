@@ -1,0 +1,82 @@
+#include "cluster_member/health/peer_settings.h"
+
+#include <algorithm>
+
+#include "base/printable.h"
+#include "cluster/comparison_schema.h"
+#include "cluster/seat.h"
+#include "cluster/settings_schema.h"
+
+namespace fulmar::cluster {
+namespace {
+
+std::string differing_setting(const sbe::Decoder<OwnSettings>& theirs, const MemberOptions& own) {
+    const auto line = [&](const std::string& key, const std::string& there, const std::string& here) {
+        return "member " + std::to_string(theirs.get<"from">()) + " has " + key + " = " + there +
+               ", and member " + std::to_string(own.id) + " has " + here;
+    };
+    const auto mode = [](std::size_t number) {
+        return std::string(number < raft::kDurabilityNames.size() ? raft::kDurabilityNames[number] : "?");
+    };
+    if (const std::int32_t length = theirs.get<"logTermLength">(); length != own.log_term_length) {
+        return line("log-term-length", std::to_string(length), std::to_string(own.log_term_length));
+    }
+    if (const std::int32_t mtu = theirs.get<"logMtu">(); mtu != own.log_mtu) {
+        return line("log-mtu", std::to_string(mtu), std::to_string(own.log_mtu));
+    }
+    if (const auto here = static_cast<std::uint8_t>(own.durability); theirs.get<"durability">() != here) {
+        return line("durability", mode(theirs.get<"durability">()), mode(here));
+    }
+    return {};
+}
+
+}  // namespace
+
+void PeerSettings::tell(raft::MemberId to) {
+    links_.send<OwnSettings>(to, [&](sbe::Encoder<OwnSettings>& message) {
+        const MemberAddress& own = *options_.find(options_.id);
+        const bool is_usual = is_seat_address(own.ingress) && ports_after(own.ingress, 1) == own.consensus;
+        const bool is_outside = node_.role() == raft::Role::kLeader &&
+                                node_.membership().find(to) == nullptr &&
+                                node_.membership_position() <= node_.commit();
+        message.set<"logTermLength">(options_.log_term_length)
+            .set<"logMtu">(options_.log_mtu)
+            .set<"durability">(static_cast<std::uint8_t>(options_.durability))
+            .set<"isOutside">(is_outside ? 1 : 0);
+        message.data<"ingress">(options_.further_own.empty()
+                                    ? std::string_view(own.ingress).substr(0, is_usual ? 0 : kComparedTextMax)
+                                    : "*");
+    });
+}
+
+bool PeerSettings::on_message(const Direction& way, std::span<const std::byte> message) {
+    const auto theirs = sbe::Decoder<OwnSettings>::decode(message);
+    if (!theirs || direction_of(*theirs) != way) {
+        return false;
+    }
+    Told& told = told_[way.from];
+    told.difference = differing_setting(*theirs, options_);
+    told.lacks_us = theirs->get<"isOutside">() != 0;
+    if (told.ingress != theirs->data<"ingress">()) {
+        told.ingress = base::printable(theirs->data<"ingress">());
+    }
+    return true;
+}
+
+const PeerSettings::Told* PeerSettings::find(raft::MemberId member) const {
+    const auto found = told_.find(member);
+    return found != told_.end() && links_.is_connected(member) ? &found->second : nullptr;
+}
+
+bool PeerSettings::is_awaited(raft::MemberId member) const {
+    return links_.protocol(member) >= SettingsSchema::kProtocol && find(member) == nullptr;
+}
+
+bool PeerSettings::was_removed() const {
+    const raft::Membership& own = node_.membership();
+    return own.names_disks() && std::ranges::any_of(told_, [this](const auto& each) {
+        return each.second.lacks_us && links_.is_connected(each.first);
+    });
+}
+
+}  // namespace fulmar::cluster

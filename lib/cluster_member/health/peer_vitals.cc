@@ -1,0 +1,93 @@
+#include "cluster_member/health/peer_vitals.h"
+
+#include <algorithm>
+
+#include "fulmar/sbe/dispatch.h"
+
+namespace fulmar::cluster {
+namespace {
+
+constexpr Duration kVitalsInterval = milliseconds(100);
+/// A member that has not answered for this long, and for two election timeouts, is unreachable.
+constexpr Duration kVitalsSilenceMax = seconds(1);
+
+}  // namespace
+
+PeerVitals::PeerVitals(const MemberOptions& options, ConsensusLinks& links, port::Clock& clock)
+    : options_(options), links_(links), clock_(clock), clocks_(options.id) {
+    read_own_clock();
+}
+
+void PeerVitals::read_own_clock() {
+    // The thread may be preempted between two calls, so the better of two readings counts.
+    for (int i = 0; i < 2; ++i) {
+        const Instant begin = clock_.now();
+        const std::int64_t wall_ns = clock_.epoch_ns();
+        clocks_.on_reading(options_.id, begin, clock_.now(), wall_ns);
+    }
+}
+
+void PeerVitals::poll(Instant now, bool is_urgent) {
+    const Duration interval =
+        is_urgent ? std::min(options_.heartbeat_interval, kVitalsInterval) : kVitalsInterval;
+    if (asked_ && now - *asked_ < interval) {
+        return;
+    }
+    asked_ = now;
+    read_own_clock();
+    for (const MemberAddress& member : options_.members) {
+        if (!links_.is_connected(member.id)) {
+            continue;
+        }
+        if (links_.protocol(member.id) >= VitalsSchema::kProtocol) {
+            links_.send<VitalsQuestion>(
+                member.id, [now](auto& question) { question.template set<"askedAt">(now.ns); });
+        } else if (links_.has_session(member.id)) {
+            clocks_.on_untold(member.id, now);
+            peers_[member.id] = {.heard = now};
+        }
+    }
+}
+
+bool PeerVitals::on_message(const Direction& way, std::span<const std::byte> message, Told own) {
+    bool is_taken = false;
+    (void)sbe::dispatch<VitalsMessages>(message, [&](const auto& vitals) {
+        if (direction_of(vitals) == way) {
+            is_taken = true;
+            on(way.from, vitals, own);
+        }
+    });
+    return is_taken;
+}
+
+void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsQuestion>& question, Told own) {
+    links_.send<VitalsAnswer>(from, [&](auto& answer) {
+        answer.template set<"askedAt">(question.get<"askedAt">())
+            .template set<"clock">(clock_.epoch_ns())
+            .template set<"standing">(static_cast<std::uint8_t>(own.standing))
+            .template set<"isSnapshotFailing">(own.is_snapshot_failing ? 1 : 0);
+    });
+}
+
+void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answer, Told /*own*/) {
+    // The turn's time was read before this message arrived, and would make the round trip look shorter.
+    const Instant now = clock_.now();
+    clocks_.on_reading(from, Instant{answer.get<"askedAt">()}, now, answer.get<"clock">());
+    const std::uint8_t standing = answer.get<"standing">();
+    const bool is_known = standing <= static_cast<std::uint8_t>(Standing::kPermanentLearner);
+    peers_[from] = {now, Told{is_known ? static_cast<Standing>(standing) : Standing::kCatchingUp,
+                             answer.get<"isSnapshotFailing">() != 0}};
+}
+
+bool PeerVitals::answers(raft::MemberId member, Instant now) const {
+    const auto found = peers_.find(member);
+    return found != peers_.end() &&
+           now - found->second.heard <= std::max(kVitalsSilenceMax, options_.election_timeout * 2);
+}
+
+std::optional<PeerVitals::Told> PeerVitals::told(raft::MemberId member) const {
+    const auto found = peers_.find(member);
+    return found == peers_.end() ? std::nullopt : found->second.told;
+}
+
+}  // namespace fulmar::cluster

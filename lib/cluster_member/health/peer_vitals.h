@@ -1,0 +1,57 @@
+/// Reads this member's wall clock and asks the other members for theirs and for their standing.
+/// threads: the member's.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+
+#include "cluster/vitals_schema.h"
+#include "cluster_member/consensus_links.h"
+#include "cluster_member/health/quorum_clock.h"
+#include "cluster_member/options.h"
+#include "health/member_health.h"
+#include "port/clock.h"
+
+namespace fulmar::cluster {
+
+class PeerVitals {
+  public:
+    /// What a member says of itself.
+    struct Told {
+        Standing standing = Standing::kCatchingUp;
+        bool is_snapshot_failing = false;
+    };
+
+    PeerVitals(const MemberOptions& options, ConsensusLinks& links, port::Clock& clock);
+
+    /// Asks whoever is due. is_urgent: the clocks are needed now, so it asks as often as leaders beat.
+    void poll(Instant now, bool is_urgent);
+    /// Answers with `own`, or takes an answer. Returns false if the message is none of VitalsMessages.
+    [[nodiscard]] bool on_message(const Direction& way, std::span<const std::byte> message, Told own);
+
+    [[nodiscard]] const QuorumClock& clocks() const { return clocks_; }
+    /// Returns whether a member answers. For an older build, an open session counts as an answer.
+    [[nodiscard]] bool answers(raft::MemberId member, Instant now) const;
+    /// Returns what a member last said of itself. An older build says nothing.
+    [[nodiscard]] std::optional<Told> told(raft::MemberId member) const;
+
+  private:
+    struct Peer {
+        Instant heard{};
+        std::optional<Told> told;
+    };
+
+    void read_own_clock();
+    void on(raft::MemberId from, const sbe::Decoder<VitalsQuestion>& question, Told own);
+    void on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answer, Told own);
+
+    const MemberOptions& options_;
+    ConsensusLinks& links_;
+    port::Clock& clock_;
+    QuorumClock clocks_;
+    std::map<raft::MemberId, Peer> peers_;
+    std::optional<Instant> asked_;
+};
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,57 @@
+/// Checks the operators' commands that change the members, and logs them as seats (cluster/seat.h).
+/// MembershipSteps carries the seats out, also under the next leader.
+/// threads: the member's, while it leads and serves.
+/// errors: one line saying why not; kResourceTemporarilyUnavailable if the same command may succeed in a moment.
+#pragma once
+
+#include "cluster_member/health/member_comparison.h"
+#include "cluster_member/membership/address_book.h"
+#include "cluster_member/membership/former_members.h"
+#include "cluster_member/membership/level_steps.h"
+#include "cluster_member/membership/peer_histories.h"
+#include "cluster_member/membership_steps.h"
+
+namespace fulmar::cluster {
+
+class MembershipCommands {
+  public:
+    /// All of these outlive the desk.
+    struct Parts {
+        const MemberOptions& options;
+        const raft::Node& node;
+        const StateMachine& state;
+        const MemberHealth& health;
+        const FormerMembers& former;
+        const PeerHistories& histories;
+        const LevelSteps& levels;
+        const MemberComparison& comparison;
+        AddressBook& book;
+        MembershipSteps& steps;
+    };
+    explicit MembershipCommands(const Parts& parts) : parts_(parts) {}
+
+    /// Logs nothing until the member has answered at that address, so the first call only begins to ask it.
+    [[nodiscard]] Status add(
+        raft::MemberId member, std::string_view address, std::string_view ingress, Instant now);
+    [[nodiscard]] Status promote(raft::MemberId member);
+    /// Demotes or removes a member. `layer` may be null.
+    [[nodiscard]] Status dismiss(raft::MemberId member, SeatPart part, const Layer* layer);
+    [[nodiscard]] Status replace(raft::MemberId member);
+
+  private:
+    [[nodiscard]] Status check_level() const;
+    [[nodiscard]] Status check_listed(raft::MemberId member) const;
+    [[nodiscard]] Status check_place(const ClusterSeat& seat) const;
+    [[nodiscard]] Status check_repetition(const ClusterSeat& seat) const;
+    [[nodiscard]] Status check_reuse(const ClusterSeat& seat) const;
+    [[nodiscard]] Status check_ingress(const ClusterSeat& seat) const;
+    [[nodiscard]] Status check_fit(const ClusterSeat& seat) const;
+    /// Returns the member's last seat with an address, or null.
+    [[nodiscard]] const ClusterSeat* seat_of(raft::MemberId member) const;
+    [[nodiscard]] Result<raft::DiskId> hear(const ClusterSeat& seat, Instant now);
+    [[nodiscard]] Status log_part(raft::MemberId member, SeatPart part);
+
+    const Parts parts_;
+};
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,31 @@
+#include "cluster_member/operators/operator_answers.h"
+
+namespace fulmar::cluster {
+
+std::span<const std::byte> OperatorAnswers::status(
+    OperatorHandler& handler, const OperatorQuestion& question, Instant now) {
+    const std::int64_t id = question.correlation_id;
+    if (question.verb == OperatorVerb::kStatus) {
+        sbe::Encoder<StatusAnswer> answer(buffer_);
+        answer.set<"correlationId">(id);
+        handler.on_status(answer);
+        const auto bytes = answer.finish();
+        return bytes ? *bytes
+                     : outcome(id, {"the status is longer than 8 KiB: give the members shorter addresses"});
+    }
+    if (layer_ == nullptr) {
+        return outcome(id, kUnknownCommand);
+    }
+    const auto bytes = layer_->answer(question, now, buffer_);
+    return bytes ? *bytes : outcome(id, {bytes.error().message});
+}
+
+std::span<const std::byte> OperatorAnswers::outcome(
+    std::int64_t correlation_id, const CommandOutcome& outcome) {
+    sbe::Encoder<OperatorAnswer> answer(buffer_);
+    answer.set<"correlationId">(correlation_id).set<"isTransient">(outcome.is_transient ? 1 : 0);
+    answer.data<"refusal">(outcome.refusal.substr(0, kAnswerMax - sbe::encoded_length<OperatorAnswer>));
+    return *answer.finish();
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,35 @@
+/// Encodes a member's answers to its operators. The bytes of an answer are valid until the next one.
+/// threads: the member's.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "cluster/operator_schema.h"
+#include "cluster_member/layer.h"
+#include "cluster_member/operators/operator_handler.h"
+
+namespace fulmar::cluster {
+
+class OperatorAnswers {
+  public:
+    /// The layer may be null. It outlives this object.
+    explicit OperatorAnswers(Layer* layer) : layer_(layer) {}
+
+    /// Returns the status that is asked for, or a refusal.
+    [[nodiscard]] std::span<const std::byte> status(
+        OperatorHandler& handler, const OperatorQuestion& question, Instant now);
+    [[nodiscard]] std::span<const std::byte> outcome(
+        std::int64_t correlation_id, const CommandOutcome& outcome);
+
+  private:
+    /// A stream of kOperatorChannel takes no longer message.
+    static constexpr std::size_t kAnswerMax = 8 * 1024;
+
+    Layer* layer_;
+    std::vector<std::byte> buffer_ = std::vector<std::byte>(kAnswerMax);
+};
+
+}  // namespace fulmar::cluster

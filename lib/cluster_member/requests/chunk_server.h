@@ -1,0 +1,45 @@
+/// Answers visitors with parts of files in the member's directory. A file stays open between requests.
+/// cluster_client::ChunkDownload is the other end.
+///
+/// threads: the member's. It may be destroyed only together with the Storage.
+/// errors: go to the visitor: kGone for a file that is not there, kRefused for one that cannot be read.
+/// bounds: kFilesMax open files and kReadsMax requests. Another request is told kAgain.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "archive/storage_hub.h"
+#include "cluster_member/requests/visit.h"
+#include "fulmar/time.h"
+
+namespace fulmar::cluster {
+
+class ChunkServer {
+  public:
+    static constexpr std::size_t kFilesMax = 32;
+    static constexpr std::size_t kReadsMax = 64;
+
+    explicit ChunkServer(archive::StorageHub& hub);
+    ~ChunkServer();
+    ChunkServer(const ChunkServer&) = delete;
+    ChunkServer& operator=(const ChunkServer&) = delete;
+
+    /// Takes the visit, and answers it with a FileChunk. It checks `offset` and `max`, but not the login.
+    void serve(Visit& visit, const std::string& name, std::int64_t offset, std::int32_t max);
+    /// The name now stands for another file or for none, so the next request opens it again.
+    void forget(std::string_view name);
+    int poll(Instant now);
+
+  private:
+    class File;
+
+    archive::StorageHub& hub_;
+    std::vector<std::unique_ptr<File>> files_;
+};
+
+}  // namespace fulmar::cluster

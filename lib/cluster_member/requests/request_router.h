@@ -1,0 +1,44 @@
+/// Takes the requests that need no session, and gives each to the part that answers it.
+/// threads: the member's.
+#pragma once
+
+#include <utility>
+
+#include "cluster_member/requests/backup_requests.h"
+#include "cluster_member/requests/cluster_requests.h"
+#include "cluster_member/requests/visit_server.h"
+
+namespace fulmar::cluster {
+
+class RequestRouter {
+  public:
+    /// `others` gets the requests that are about neither the log nor a backup. The server refuses one that
+    /// nobody takes.
+    RequestRouter(Client& client, const Secret& draw, const ClusterRequests::Parts& log,
+        const BackupRequests::Parts& backups, VisitServer::Handler others)
+        : server_(log.options, client, draw,
+              [this, others = std::move(others)](Visit& visit) {
+                  if (!log_.on_visit(visit) && !backups_.on_visit(visit, now_)) {
+                      others(visit);
+                  }
+              }),
+          log_(log),
+          backups_(backups) {}
+
+    int poll(Instant now, raft::MemberId leader) {
+        now_ = now;
+        const int work = server_.poll(now, leader, log_.open_replays());
+        return work + log_.poll(now);
+    }
+
+    [[nodiscard]] VisitServer& server() { return server_; }
+    [[nodiscard]] bool is_open() const { return server_.is_open(); }
+
+  private:
+    VisitServer server_;
+    ClusterRequests log_;
+    BackupRequests backups_;
+    Instant now_{};
+};
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,53 @@
+#include "cluster_member/requests/visit.h"
+
+#include "base/bytes.h"
+#include "cluster_member/requests/visit_guest.h"
+
+namespace fulmar::cluster {
+
+VisitReply& VisitReply::operator=(VisitReply&& other) noexcept {
+    if (this != &other) {
+        const VisitReply former(std::move(*this));
+        guest_ = std::move(other.guest_);
+        request_id_ = other.request_id_;
+    }
+    return *this;
+}
+
+VisitReply::~VisitReply() {
+    refuse(VisitFault::kAgain, "the member has given the request up");
+}
+
+void VisitReply::answer(std::span<const std::byte> bytes) {
+    if (const auto guest = std::exchange(guest_, {}).lock()) {
+        guest->close(request_id_, VisitFault::kNone, bytes);
+    }
+}
+
+void VisitReply::refuse(VisitFault fault, std::string_view text) {
+    FULMAR_ASSERT(fault != VisitFault::kNone, "a refusal has a fault");
+    if (const auto guest = std::exchange(guest_, {}).lock()) {
+        guest->close(request_id_, fault, std::as_bytes(std::span(text)));
+    }
+}
+
+std::size_t VisitReply::answer_max() const {
+    const auto guest = guest_.lock();
+    return guest ? guest->answer_max() : 0;
+}
+
+std::uint16_t Visit::schema_id() const {
+    constexpr std::size_t kSchemaAt = 4;
+    constexpr std::size_t kHeaderBytes = 8;
+    return request_.size() < kHeaderBytes ? 0 : base::load_le<std::uint16_t>(request_.data(), kSchemaAt);
+}
+
+bool Visit::require_login() {
+    if (!is_logged_in()) {
+        refuse(VisitFault::kNotLoggedIn,
+            "`open-replays` covers only replays, and this request needs a login: give --credentials-file");
+    }
+    return is_logged_in();
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,87 @@
+#include "cluster_member/requests/visit_guest.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/bytes.h"
+
+namespace fulmar::cluster {
+namespace {
+
+/// A visitor closes its streams after three seconds without a request.
+constexpr Duration kGuestSilenceMax = seconds(4);
+constexpr Duration kGuestConnectPatience = seconds(3);
+
+/// Most visitors get a few short answers, so a sparse log saves both drivers from filling three terms.
+std::string guest_channel(const VisitGuest::Name& name) {
+    return "aeron:udp?endpoint=" + std::string(name.endpoint) +
+           "|term-length=" + std::to_string(visit_streams(name.is_bulk).term_length) +
+           "|sparse=true|linger=0";
+}
+
+}  // namespace
+
+VisitGuest::VisitGuest(const House& house, const Name& name, Instant now)
+    : house_(house),
+      visitor_id_(name.visitor_id),
+      endpoint_(name.endpoint),
+      is_bulk_(name.is_bulk),
+      egress_(house.client, guest_channel(name), visit_streams(name.is_bulk).answer_stream_id),
+      heard_at_(now),
+      connected_at_(now) {}
+
+int VisitGuest::poll(Instant now) {
+    if (egress_.is_connected()) {
+        connected_at_ = now;
+    }
+    return egress_.poll();
+}
+
+bool VisitGuest::has_left(Instant now) const {
+    return egress_.is_broken() || now - heard_at_ > kGuestSilenceMax ||
+           now - connected_at_ > kGuestConnectPatience;
+}
+
+bool VisitGuest::open(std::int64_t request_id) {
+    if (std::ranges::find(open_, request_id) != open_.end()) {
+        post(request_id, VisitStep::kWorking);
+        return false;
+    }
+    if (open_.size() == kOpenMax || !egress_.has_room()) {
+        constexpr std::string_view kText = "the member has too many answers under way for this program";
+        post(request_id, VisitStep::kAnswer, std::as_bytes(std::span(kText)), VisitFault::kAgain);
+        return false;
+    }
+    open_.push_back(request_id);
+    return true;
+}
+
+void VisitGuest::close(std::int64_t request_id, VisitFault fault, std::span<const std::byte> bytes) {
+    std::erase(open_, request_id);
+    if (bytes.size() <= answer_max()) {
+        return post(request_id, VisitStep::kAnswer, bytes, fault);
+    }
+    const std::string text = "the answer has " + std::to_string(bytes.size()) +
+                             " bytes, and this visitor takes " + std::to_string(answer_max()) +
+                             ": ask for less at a time";
+    post(request_id, VisitStep::kAnswer, std::as_bytes(std::span(text)), VisitFault::kRefused);
+}
+
+void VisitGuest::post(
+    std::int64_t request_id, VisitStep step, std::span<const std::byte> bytes, VisitFault fault) {
+    std::array<std::byte, 512> buffer;
+    sbe::Encoder<VisitAnswer> answer(buffer);
+    answer.set<"visitorId">(visitor_id_).set<"requestId">(request_id).set<"leaderId">(house_.leader);
+    answer.set<"step">(static_cast<std::uint8_t>(step)).set<"fault">(static_cast<std::uint8_t>(fault));
+    const MemberAddress* leader =
+        fault == VisitFault::kNotLeader ? house_.options.find(house_.leader) : nullptr;
+    if (leader != nullptr && is_plain_endpoint(leader->ingress)) {
+        answer.data<"leader">(leader->ingress);
+    }
+    // The envelope ends with the length of `bytes`, which follow it without a copy.
+    const std::span<std::byte> head = *answer.finish();
+    base::store_le(head.last(sizeof(std::uint32_t)).data(), 0, static_cast<std::uint32_t>(bytes.size()));
+    egress_.post(head, bytes);
+}
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,87 @@
+/// Takes the requests of visitors, logs them in, and hands each request to a handler (lib/decisions/0048).
+///
+/// Every member does this, also without a leader. A visit writes nothing into the log. Requests come on a
+/// stream of their own, and do not wait behind clients.
+/// threads: the member's.  errors: error(), which stays.
+/// bounds: kGuestsMax normal and kBulkGuestsMax bulk visitors. One more takes the place of the one that has been
+/// silent longest, whose next request opens its way back again.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "cluster_member/options.h"
+#include "cluster_member/requests/visit.h"
+#include "cluster_member/requests/visit_guest.h"
+#include "cluster_member/requests/visit_tickets.h"
+#include "cluster_member/subscription_group.h"
+#include "fulmar/fragment_assembler.h"
+#include "fulmar/sbe/decoder.h"
+
+namespace fulmar::cluster {
+
+class VisitServer {
+  public:
+    static constexpr std::size_t kGuestsMax = 1024;
+    static constexpr std::size_t kBulkGuestsMax = 64;
+
+    using Handler = std::function<void(Visit&)>;
+
+    /// The options and the client outlive the server. draw: the member's secret randomness.
+    VisitServer(const MemberOptions& options, Client& client, const Secret& draw, Handler handler);
+    VisitServer(const VisitServer&) = delete;
+    VisitServer& operator=(const VisitServer&) = delete;
+
+    /// leader: who leads as far as this member knows, or raft::kNobody.
+    int poll(Instant now, raft::MemberId leader, OpenReplays open_replays);
+
+    [[nodiscard]] const VisitTickets& tickets() const { return tickets_; }
+    [[nodiscard]] std::size_t guests() const { return guests_.size(); }
+    [[nodiscard]] bool is_open() const { return requests_.is_open(); }
+    [[nodiscard]] const std::optional<Error>& error() const { return requests_.error(); }
+    /// `make` returns the HistoryNotice that visitors get, or no bytes.
+    void set_notice(std::function<std::vector<std::byte>()> make) { make_notice_ = std::move(make); }
+    /// Each visitor gets this MembersNow before its next answer, unless it is empty.
+    void set_members(const std::vector<std::byte>& members) {
+        if (members != members_) {
+            members_ = members;
+            ++members_changes_;
+        }
+    }
+
+  private:
+    struct Taker {
+        VisitServer* server;
+        void operator()(std::span<const std::byte> message, const Header& /*header*/) const {
+            server->take(message);
+        }
+    };
+
+    void take(std::span<const std::byte> message);
+    /// Returns null if the endpoint is not valid.
+    [[nodiscard]] std::shared_ptr<VisitGuest> guest_of(const VisitGuest::Name& name);
+    void make_room(bool is_bulk);
+    void serve(const std::shared_ptr<VisitGuest>& guest, const sbe::Decoder<VisitRequest>& request);
+    void log_in(VisitGuest& guest, const sbe::Decoder<VisitLogin>& login);
+    void reject(VisitGuest& guest, std::int64_t request_id, bool has_credentials);
+
+    VisitGuest::House house_;
+    const Handler handler_;
+    VisitTickets tickets_;
+    FragmentAssembler<Taker> assembler_;
+    SubscriptionGroup requests_;
+    std::vector<std::shared_ptr<VisitGuest>> guests_;
+    Instant now_;
+    std::int64_t logins_ = std::int64_t{1} << 62;  // The ids of RemoteStatus's logins begin at 1.
+    std::function<std::vector<std::byte>()> make_notice_;
+    std::vector<std::byte> members_;
+    std::uint64_t members_changes_ = 0;
+};
+
+}  // namespace fulmar::cluster

@@ -1,0 +1,44 @@
+// A ticket is its code, one byte that says whether the holder has logged in, and the principal.
+#include "cluster_member/requests/visit_tickets.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "base/assert.h"
+
+namespace fulmar::cluster {
+namespace {
+
+Secret ticket_secret(const Secret& draw) {
+    constexpr std::string_view kPurpose = "fulmar visit tickets";
+    return MacKey(draw).sign(std::as_bytes(std::span(kPurpose)));
+}
+
+}  // namespace
+
+VisitTickets::VisitTickets(bool are_needed, const Secret& draw)
+    : are_needed_(are_needed), key_(ticket_secret(draw)) {}
+
+std::vector<std::byte> VisitTickets::issue(const Holder& holder) const {
+    FULMAR_ASSERT(holder.principal.size() <= kPrincipalMax, "the principal fits into a ticket");
+    std::vector<std::byte> ticket(kMacBytes + 1 + holder.principal.size());
+    const std::span<std::byte> content = std::span(ticket).subspan(kMacBytes);
+    content[0] = static_cast<std::byte>(holder.is_logged_in);
+    std::ranges::copy(holder.principal, content.begin() + 1);
+    key_.sign(content, std::span(ticket).first<kMacBytes>());
+    return ticket;
+}
+
+std::optional<VisitTickets::Holder> VisitTickets::check(std::span<const std::byte> ticket) const {
+    if (!are_needed_) {
+        return Holder{.is_logged_in = true};
+    }
+    if (ticket.size() <= kMacBytes || ticket.size() > kVisitTicketMax ||
+        !key_.is_signed(ticket.subspan(kMacBytes), ticket.first<kMacBytes>())) {
+        return std::nullopt;
+    }
+    const Holder holder{ticket[kMacBytes] != std::byte{0}, ticket.subspan(kMacBytes + 1)};
+    return holder.is_logged_in || open_ == OpenReplays::kOn ? std::optional(holder) : std::nullopt;
+}
+
+}  // namespace fulmar::cluster
