@@ -7,7 +7,7 @@
 
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_verbs.h"
-#include "apps/fulmar/member_log.h"
+#include "apps/fulmar/stored/member_log.h"
 #include "base/bytes.h"
 #include "drivers/flags/number_flags.h"
 #include "wire/frame.h"

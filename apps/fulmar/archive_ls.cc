@@ -6,7 +6,7 @@
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_text.h"
 #include "apps/fulmar/archive_verbs.h"
-#include "apps/fulmar/member_log.h"
+#include "apps/fulmar/stored/member_log.h"
 
 namespace fulmar::cli {
 

@@ -9,11 +9,11 @@
 #include <utility>
 #include <vector>
 
-#include "apps/fulmar/cluster_status.h"
+#include "apps/fulmar/cluster/member_troubles.h"
+#include "apps/fulmar/cluster/operator_line.h"
+#include "apps/fulmar/cluster/status.h"
 #include "apps/fulmar/cluster_verbs.h"
 #include "apps/fulmar/command.h"
-#include "apps/fulmar/member_troubles.h"
-#include "apps/fulmar/operator_line.h"
 #include "cluster/seat.h"
 #include "cluster/seat_schema.h"
 #include "cluster/visit_schema.h"

@@ -9,9 +9,9 @@
 
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/cluster_verbs.h"
-#include "apps/fulmar/member_log.h"
-#include "apps/fulmar/order_notes.h"
 #include "apps/fulmar/recording_file.h"
+#include "apps/fulmar/stored/member_log.h"
+#include "apps/fulmar/stored/order_notes.h"
 #include "archive/segment.h"
 #include "base/printable.h"
 #include "cluster/command_schema.h"

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "apps/fulmar/backup_verbs.h"
+#include "apps/fulmar/backup/verbs.h"
 #include "apps/fulmar/command.h"
 #include "config/text.h"
 #include "drivers/flags/number_flags.h"

@@ -1,7 +1,7 @@
 // Exports of the order: what is selected, how it is written, and what happens when a part is missing.
 #include <nlohmann/json.hpp>
 
-#include "apps/fulmar/order_export.h"
+#include "apps/fulmar/stored/order_export.h"
 #include "base/prng.h"
 #include "drivers/output/escapes.h"
 #include "fulmar/sbe/schema_xml.h"

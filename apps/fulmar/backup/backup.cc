@@ -1,0 +1,26 @@
+// fulmar backup: a copy of a cluster's history in a directory.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "apps/fulmar/backup/verbs.h"
+
+namespace fulmar::cli {
+
+Run add_backup(CLI::App& app) {
+    auto* group = app.add_subcommand(
+        "backup", "copy a cluster's log and snapshots into a directory, check the copy, and restore from it");
+    group->require_subcommand(1);
+    const std::vector<std::pair<std::string, Run>> verbs{{"run", add_backup_run(*group)},
+        {"list", add_backup_list(*group)}, {"verify", add_backup_verify(*group)},
+        {"prune", add_backup_prune(*group)}, {"restore", add_backup_restore(*group)},
+        {"retire", add_backup_retire(*group)}};
+    return [group, verbs] {
+        const auto chosen =
+            std::ranges::find_if(verbs, [&](const auto& verb) { return group->got_subcommand(verb.first); });
+        return chosen->second();
+    };
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,68 @@
+#include "apps/fulmar/cluster/member_line.h"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "apps/fulmar/cluster/operator_line.h"
+#include "apps/fulmar/cluster/remote_line.h"
+#include "base/bytes.h"
+
+namespace fulmar::cli {
+
+std::shared_ptr<StatusOptions> add_status_options(CLI::App& verb) {
+    auto options = std::make_shared<StatusOptions>();
+    add_common(verb, options->common);
+    add_member_login(verb, options->login, "a client");
+    verb.get_option("--members")->required(false);
+    verb.footer(
+        "With --dir alone this is the view of the member whose `driver-dir` that is. With --members it is the\n"
+        "leader's view, from any machine; the tool starts a driver of its own if the machine has none.");
+    return options;
+}
+
+Result<std::unique_ptr<MemberLine>> open_line(const StatusOptions& options, std::string_view verb) {
+    if (options.is_remote()) {
+        return open_remote_line(options.common, verb, options.login);
+    }
+    Common common = options.common;
+    if (const auto others = other_member_directories(common.dir); others.size() == 1) {
+        common.dir = others.front();
+        fmt::print(stderr, "fulmar {}: asking this machine's member in {}\n", verb, shell_word(common.dir));
+    }
+    FULMAR_TRY(line, OperatorLine::open(common, verb, options.login.timeout()));
+    return std::unique_ptr<MemberLine>(std::move(line));
+}
+
+health::Reader reader_of(const StatusOptions& options, const MemberStatus& status) {
+    const std::string_view told = status->data<"directory">();
+    return {told.empty() ? options.common.dir : std::string(told),
+        options.is_remote() ? fmt::format(" on the machine of member {}", status->get<"memberId">()) : ""};
+}
+
+std::string own_view_note(const MemberStatus& status) {
+    const std::int32_t leader = status->get<"leaderId">();
+    const std::int32_t own = status->get<"memberId">();
+    return fmt::format("this is the view of member {}, since {}", own,
+        leader < 0 || leader == own
+            ? std::string("no member serves clients")
+            : fmt::format("member {} does not answer: it is out of reach, or of an older version", leader));
+}
+
+void print_outcome(const Common& common, const std::string& text, bool is_finished) {
+    if (common.json) {
+        print_json({{"pass", true}, {"finished", is_finished}, {"outcome", text}});
+    } else {
+        fmt::print("{}\n", base::printable(text));
+    }
+}
+
+std::optional<std::int64_t> correlation_of(std::span<const std::byte> answer) {
+    constexpr std::size_t kAt = sbe::header_length<cluster::OperatorAnswer>;
+    if (answer.size() < kAt + sizeof(std::int64_t)) {
+        return std::nullopt;
+    }
+    return base::load_le<std::int64_t>(answer.data(), kAt);
+}
+
+}  // namespace fulmar::cli

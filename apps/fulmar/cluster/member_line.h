@@ -1,0 +1,102 @@
+/// A way to ask one member how it is: by its driver's directory, or over the network.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "apps/fulmar/cluster/member_options.h"
+#include "apps/fulmar/command.h"
+#include "base/printable.h"
+#include "cluster/operator_schema.h"
+#include "config/advice.h"
+#include "fulmar/sbe/decoder.h"
+#include "health/trouble.h"
+
+namespace fulmar::cli {
+
+/// From this version of the operators' schema on, a member tells its health, takes a sequencer's commands by
+/// its directory, and passes commands on to its leader.
+inline constexpr std::uint16_t kHealthVersion = 5;
+
+/// A member's answer of type M, together with its bytes.
+template <class M>
+class MemberAnswer {
+  public:
+    /// errors: the member has refused, or its answer cannot be read.
+    [[nodiscard]] static Result<MemberAnswer> read(std::vector<std::byte> bytes) {
+        auto kept = std::make_shared<const std::vector<std::byte>>(std::move(bytes));
+        if (const auto decoder = sbe::Decoder<M>::decode(*kept)) {
+            return MemberAnswer(std::move(kept), *decoder);
+        }
+        const auto refused = sbe::Decoder<cluster::OperatorAnswer>::decode(*kept);
+        return fail(ErrorCode::kGeneric,
+            refused ? base::printable(refused->template data<"refusal">())
+                    : "the member's answer cannot be read: use the `fulmar` of the member's version");
+    }
+
+    const sbe::Decoder<M>& operator*() const { return decoder_; }
+    const sbe::Decoder<M>* operator->() const { return &decoder_; }
+
+  private:
+    MemberAnswer(std::shared_ptr<const std::vector<std::byte>> bytes, const sbe::Decoder<M>& decoder)
+        : bytes_(std::move(bytes)), decoder_(decoder) {}
+
+    std::shared_ptr<const std::vector<std::byte>> bytes_;
+    sbe::Decoder<M> decoder_;
+};
+
+using MemberStatus = MemberAnswer<cluster::StatusAnswer>;
+
+class MemberLine {
+  public:
+    MemberLine() = default;
+    virtual ~MemberLine() = default;
+    MemberLine(const MemberLine&) = delete;
+    MemberLine& operator=(const MemberLine&) = delete;
+
+    /// Waits for the answer, which is returned as it came. member: whom the verb is about.
+    /// errors: nobody answers in time, or a signal came.
+    [[nodiscard]] virtual Result<std::vector<std::byte>> ask(
+        cluster::OperatorVerb verb, std::int32_t member) = 0;
+
+    [[nodiscard]] Result<MemberStatus> status() {
+        FULMAR_TRY(bytes, ask(cluster::OperatorVerb::kStatus, -1));
+        return MemberStatus::read(std::move(bytes));
+    }
+};
+
+/// The options of a verb that shows a status.
+struct StatusOptions {
+    Common common;
+    MemberLogin login{.timeout_s = 5};
+
+    [[nodiscard]] bool is_remote() const { return !login.addresses.members.empty(); }
+};
+
+[[nodiscard]] std::shared_ptr<StatusOptions> add_status_options(CLI::App& verb);
+/// With --members the line leads to the leader if that answers, and else to the member that knows most.
+[[nodiscard]] Result<std::unique_ptr<MemberLine>> open_line(
+    const StatusOptions& options, std::string_view verb);
+
+/// Returns how the operator who has asked for this status reaches its member.
+[[nodiscard]] health::Reader reader_of(const StatusOptions& options, const MemberStatus& status);
+
+/// Says why --members does not show the leader's view.
+[[nodiscard]] std::string own_view_note(const MemberStatus& status);
+
+/// Says what a command did, as a line or as JSON. is_finished is false if its effect is still to come.
+void print_outcome(const Common& common, const std::string& text, bool is_finished = true);
+
+using config::shell_word;
+
+/// The correlation id with which each answer of a member begins.
+[[nodiscard]] std::optional<std::int64_t> correlation_of(std::span<const std::byte> answer);
+
+}  // namespace fulmar::cli

@@ -1,0 +1,294 @@
+// fulmar cluster recover: lets a cluster go on from one member that is left after a quorum of disks was lost,
+// or after a quorum has restarted under durability `memory`.
+#include <algorithm>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "apps/fulmar/archive_storage.h"
+#include "apps/fulmar/cluster/held_applications.h"
+#include "apps/fulmar/cluster/member_line.h"
+#include "apps/fulmar/cluster/survivor.h"
+#include "apps/fulmar/cluster_verbs.h"
+#include "backup/utc_text.h"
+#include "cluster/export_advice.h"
+#include "cluster/snapshot_search.h"
+#include "cluster_log/log_opening.h"
+#include "cluster_log/quorum_recovery.h"
+#include "drivers/archive_runtime/directory_lock.h"
+#include "drivers/flags/number_flags.h"
+#include "raft/given_up_disks.h"
+
+namespace fulmar::cli {
+
+namespace {
+
+struct RecoverOptions {
+    std::string dir;
+    bool json = false;
+    std::vector<raft::MemberId> given_up;
+};
+
+/// All members but the one that is left.
+std::vector<raft::MemberId> others(const Survivor& survivor, raft::MemberId own) {
+    std::vector<raft::MemberId> ids;
+    for (const raft::Member& member : survivor.membership().members) {
+        if (member.id != own && !raft::stands_for_given_up(member)) {
+            ids.push_back(member.id);
+        }
+    }
+    std::sort(ids.begin(), ids.end());
+    return ids;
+}
+
+/// As --give-up takes them.
+std::string list_of(const std::vector<raft::MemberId>& ids) {
+    return ids.empty() ? "none" : fmt::format("{}", fmt::join(ids, ","));
+}
+
+/// Takes an id, or `none`, which becomes raft::kNobody.
+CLI::Validator id_or_none() {
+    const auto check = [](std::string& text) {
+        if (text != "none") {
+            return drivers::non_negative()(text);
+        }
+        text = std::to_string(raft::kNobody);
+        return std::string();
+    };
+    return {check, "ID|none"};
+}
+
+bool ran_in_memory(const Survivor& survivor) {
+    return survivor.promise.owner != raft::kNobody;
+}
+
+nlohmann::ordered_json json_of(const cluster::HistoryId& id) {
+    return id.is_set() ? nlohmann::ordered_json(to_string(id)) : nullptr;
+}
+
+/// `done` is empty if nothing was changed.
+nlohmann::ordered_json json_of(
+    const Survivor& survivor, raft::MemberId own, const std::optional<cluster::BranchPlan>& done) {
+    nlohmann::ordered_json members = nlohmann::ordered_json::array();
+    for (const raft::Member& member : survivor.membership().members) {
+        if (!raft::stands_for_given_up(member)) {
+            members.push_back({{"id", member.id}, {"voter", member.is_voter},
+                {"disk", fmt::format("{:016x}{:016x}", member.disk.high, member.disk.low)},
+                {"given_up", member.id != own}});
+        }
+    }
+    return {{"member", own}, {"log_begin", survivor.log.start_position}, {"log_end", survivor.log_end},
+        {"last_term", survivor.last_term}, {"snapshot", survivor.snapshot}, {"members", std::move(members)},
+        {"lost_behind", survivor.log_end}, {"frames_end", survivor.frames_end},
+        {"ring_bytes", survivor.ring.bytes.size()},
+        {"next_term", done ? done->term : survivor.least_next_term()}, {"changed", done.has_value()},
+        {"level", static_cast<int>(survivor.history.level)}, {"history", json_of(survivor.history.id())},
+        {"next_history", json_of(done ? done->history : cluster::HistoryId{})},
+        {"in_memory", ran_in_memory(survivor)}};
+}
+
+void print_plan(
+    const Survivor& survivor, raft::MemberId own, const std::string& dir, const sequencer::Place& cut) {
+    const std::vector<raft::MemberId> lost = others(survivor, own);
+    fmt::print("{} belongs to member {}: its log goes from {} to {}, and its last leadership term is {}\n",
+        dir, own, survivor.log.start_position, survivor.log_end, survivor.last_term);
+    if (survivor.frames_end > survivor.log_end) {
+        fmt::print(
+            "The files go on to {}, but that part is incomplete or has no checksums, and does not count: it was being "
+            "written when the member died, or when this copy was made.\n",
+            survivor.frames_end);
+    }
+    for (const raft::Member& member : survivor.membership().members) {
+        if (!raft::stands_for_given_up(member)) {
+            fmt::print("  member {:<3} {:<7} disk {:016x}{:016x} {}\n", member.id,
+                member.is_voter ? "voter" : "learner", member.disk.high, member.disk.low,
+                member.id == own ? "goes on alone" : "is given up");
+        }
+    }
+    if (ran_in_memory(survivor)) {
+        fmt::print(
+            "The member ran with durability `memory`. Its log has all that it received if it ended in order. After "
+            "a crash or a power cut, the log may lack acknowledged commands.\n");
+    }
+    fmt::print(
+        "If the cluster goes on from here:\n"
+        "  the log is cut after {} of {}\n"
+        "  commands after position {} are lost, even if they were acknowledged\n"
+        "  all commands in this log count as committed, even unacknowledged ones after position {}\n"
+        "  a term of at least {} begins, in which member {} is the only voter\n",
+        cut.index > 0 ? fmt::format("index {}", cut.index) : "its entry", backup::utc_text(cut.time_ns),
+        survivor.log_end, survivor.snapshot, survivor.least_next_term(), own);
+    if (!lost.empty()) {
+        fmt::print(
+            "  the disks of members {} are {}: if one is still there, {}give its member an empty directory\n",
+            fmt::join(lost, ", "), ran_in_memory(survivor) ? "given up" : "refused for ever",
+            cluster::export_first(cut.position));
+    }
+    if (survivor.history.id().is_set()) {
+        fmt::print(
+            "  a new history branches from history {}, and a sequencer's readers that are ahead of it are told so\n"
+            "  readers of older versions cannot be told: stop them first, and empty their snapshot folders\n",
+            to_string(survivor.history.id()));
+    } else {
+        fmt::print(
+            "  a cluster at level 1 cannot tell a sequencer's readers: stop them first, and empty their snapshot "
+            "folders\n");
+    }
+}
+
+Result<std::vector<std::string>> lost_applications(const std::string& dir, const Survivor& survivor) {
+    FULMAR_TRY(applications, examine_applications(dir, survivor));
+    std::vector<std::string> names;
+    for (const HeldApplication& application : applications) {
+        if (application.is_lost) {
+            names.push_back(application.name);
+        }
+    }
+    return names;
+}
+
+void print_next_steps(const Survivor& survivor, raft::MemberId own, const cluster::BranchPlan& done) {
+    fmt::print("Term {} has begun{}.\n", done.term,
+        done.history.is_set() ? ", and history " + to_string(done.history) : "");
+    if (others(survivor, own).empty()) {
+        fmt::print("Done. Start member {}, which leads alone.\n", own);
+        return;
+    }
+    fmt::print(
+        "Done. Start member {0}, which leads alone. For each ID of {1}: {2}empty that member's directory, start "
+        "it, and run `fulmar cluster replace ID --dir DIR`, where DIR is the `driver-dir` of member {0}.\n",
+        own, fmt::join(others(survivor, own), ", "), cluster::export_first(survivor.log_end));
+}
+
+/// As the log was made.
+cluster::LogOptions options_of(const archive::Recording& log) {
+    cluster::LogOptions options;
+    options.stream_id = log.stream_id;
+    options.term_length = log.term_buffer_length;
+    options.mtu = log.mtu_length;
+    options.segment_length = log.segment_file_length;
+    return options;
+}
+
+cluster::RecoveryDraw draw_recovery() {
+    std::random_device device;
+    std::uniform_int_distribution<std::uint64_t> nonzero(1);
+    return {.term = nonzero(device), .history = {nonzero(device), nonzero(device)}};
+}
+
+/// Returns what was appended to the log.
+Result<cluster::BranchPlan> change(const std::string& dir, const Survivor& survivor) {
+    FULMAR_TRY(storage, ArchiveStorage::open(dir, false));
+    const std::int64_t epoch_ms = drivers::SystemClock().epoch_ms();
+    cluster::SnapshotSearch search(
+        storage.hub(), [](const Error& error) { (void)report("cluster recover", error); });
+    storage.run(search);
+    if (search.error()) {
+        return Unexpected{*search.error()};
+    }
+    // The disk has its name: no other is drawn.
+    cluster::LogOpening::Subject subject{.options = options_of(survivor.log),
+        .begin = {},
+        .fresh_disk = survivor.promise.disk,
+        .epoch_ms = epoch_ms};
+    if (const auto& snapshot = search.newest()) {
+        subject.begin = {snapshot->position, snapshot->term, snapshot->membership, search.history()};
+    }
+    cluster::LogOpening opening(storage.hub(), std::move(subject));
+    storage.run(opening);
+    if (opening.error()) {
+        return Unexpected{*opening.error()};
+    }
+    Result<cluster::BranchPlan> plan = cluster::plan_recovery(opening, draw_recovery(), epoch_ms);
+    cluster::LogBranching branching(opening.take_store(), plan);
+    storage.run(branching);
+    if (branching.error()) {
+        return Unexpected{*branching.error()};
+    }
+    return plan;
+}
+
+Status recover(const RecoverOptions& options) {
+    FULMAR_TRY_VOID(read_promise(options.dir));  // before a file is made in somebody else's directory
+    FULMAR_TRY(lock, drivers::DirectoryLock::take(options.dir));
+    FULMAR_TRY(survivor, examine_survivor(options.dir));
+    FULMAR_TRY(
+        next, cluster::surviving_membership(survivor.memberships, survivor.promise, survivor.last_term));
+    const raft::MemberId own = next.members.front().id;
+    const std::vector<raft::MemberId> lost = others(survivor, own);
+    std::vector<raft::MemberId> named = options.given_up;
+    const bool is_meant = !named.empty();
+    std::erase(named, raft::kNobody);
+    std::sort(named.begin(), named.end());
+    if (is_meant && named != lost) {
+        return fail(ErrorCode::kGeneric,
+            fmt::format(
+                "--give-up names members {}, and going on from member {} gives up {}: nothing was changed",
+                list_of(named), own, list_of(lost)));
+    }
+    FULMAR_TRY(stateless, lost_applications(options.dir, survivor));
+    const auto end = end_of_order(options.dir, survivor);
+    if (!end) {
+        fmt::print(stderr, "warning: the cut's index is unknown, because {}\n", end.error().message);
+    }
+    const auto cut = end ? *end : sequencer::Place{.position = survivor.log_end, .time_ns = survivor.time_ns};
+    if (!options.json) {
+        print_plan(survivor, own, options.dir, cut);
+        for (const std::string& name : stateless) {
+            fmt::print(
+                "  the application {} cannot start, because this directory has no usable snapshot of it: copy the "
+                "files application-*.snapshot here from another member, or restore the backup instead\n",
+                shell_word(name));
+        }
+    }
+    std::optional<cluster::BranchPlan> done;
+    if (is_meant) {
+        FULMAR_TRY(begun, change(options.dir, survivor));
+        done = std::move(begun);
+    }
+    if (options.json) {
+        nlohmann::ordered_json result = json_of(survivor, own, done);
+        result["lost_applications"] = stateless;
+        result["last_index"] = cut.index > 0 ? nlohmann::ordered_json(cut.index) : nullptr;
+        result["last_time"] = backup::utc_text(cut.time_ns);
+        result["last_time_ns"] = cut.time_ns;
+        print_json(result);
+    } else if (done) {
+        print_next_steps(survivor, own, *done);
+    } else {
+        fmt::print(
+            "Nothing was changed. Where several members are left, go on from the one with the highest term "
+            "and, among these, the longest log. To do it, run `fulmar cluster recover {} --give-up {}`\n",
+            shell_word(options.dir), list_of(lost));
+    }
+    return Done{};
+}
+
+}  // namespace
+
+Run add_cluster_recover(CLI::App& cluster) {
+    auto options = std::make_shared<RecoverOptions>();
+    auto* verb = cluster.add_subcommand("recover",
+        "restart the cluster from one stopped member when a quorum of the cluster's disks is lost for "
+        "good, or a quorum has restarted under durability `memory`");
+    add_member_directory(*verb, options->dir, options->json);
+    verb->add_option("--give-up", options->given_up,
+            "carry out the recovery: the ids of all other members, such as 0,2, or `none` if there is no "
+            "other; their disks are refused from then on")
+        ->delimiter(',')
+        ->transform(id_or_none());
+    verb->footer(
+        "Without --give-up it changes nothing, and says what would be lost. Make sure first that the other disks\n"
+        "are lost, and that nobody starts members with them: a quorum of them serves until it hears the recovered member.");
+    return [options] {
+        const Status done = recover(*options);
+        return done ? kExitPass : report("cluster recover", done.error());
+    };
+}
+
+}  // namespace fulmar::cli

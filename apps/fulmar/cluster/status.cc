@@ -1,0 +1,240 @@
+#include "apps/fulmar/cluster/status.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "apps/fulmar/cluster/history.h"
+#include "apps/fulmar/cluster/member_troubles.h"
+#include "base/units.h"
+#include "raft/types.h"
+
+namespace fulmar::cli {
+
+namespace {
+
+using cluster::Standing;
+
+constexpr std::array<std::string_view, 4> kRoles{"learner", "follower", "candidate", "leader"};
+/// For JSON, in the order of Standing.
+constexpr std::array<std::string_view, 7> kStandings{
+    "voter", "catching_up", "learner", "lost_disk", "unreachable", "removed", "permanent_learner"};
+
+template <std::size_t kSize, class Index>
+std::string_view word(const std::array<std::string_view, kSize>& words, Index index) {
+    return static_cast<std::size_t>(index) < kSize ? words[static_cast<std::size_t>(index)] : "?";
+}
+
+/// A member of the configuration as the answering member sees it. An older member tells neither value.
+struct SeenMember {
+    std::optional<Standing> standing;
+    std::optional<std::int64_t> clock_difference_ns;
+};
+
+SeenMember seen_by(const MemberStatus& status, std::int32_t id) {
+    if (const auto own = status->get<"standing">(); own && id == status->get<"memberId">()) {
+        return {static_cast<Standing>(*own), std::nullopt};
+    }
+    for (const auto peer : status->group<"peers">()) {
+        if (peer.get<"id">() == id) {
+            return {static_cast<Standing>(peer.get<"standing">()),
+                peer.get<"hasClock">() != 0 ? std::optional(peer.get<"clockDifference">()) : std::nullopt};
+        }
+    }
+    return {};
+}
+
+nlohmann::ordered_json members_json(const MemberStatus& status) {
+    nlohmann::ordered_json members = nlohmann::ordered_json::array();
+    for (const auto member : status->group<"members">()) {
+        const SeenMember seen = seen_by(status, member.get<"id">());
+        members.push_back({{"id", member.get<"id">()},
+            {"voter", member.get<"isVoter">() != 0 && seen.standing != Standing::kOtherDisk},
+            {"connected", member.get<"isConnected">() != 0}, {"acknowledged", member.get<"acknowledged">()},
+            {"disk", fmt::format("{:016x}{:016x}", member.get<"diskHigh">(), member.get<"diskLow">())},
+            {"ingress", member.data<"ingress">()}, {"protocol", member.get<"protocol">().value_or(0)},
+            {"standing", seen.standing ? nlohmann::ordered_json(word(kStandings, *seen.standing)) : nullptr},
+            {"clock_difference_ns",
+                seen.clock_difference_ns ? nlohmann::ordered_json(*seen.clock_difference_ns) : nullptr}});
+    }
+    return members;
+}
+
+/// The member's own words have placeholders where a command needs its id and its directory.
+std::string unreadiness_of(const MemberStatus& status, const health::Reader& reader) {
+    const std::int32_t own = status->get<"memberId">();
+    if (seen_by(status, own).standing != Standing::kOtherDisk || health_in(status).is_in_memory ||
+        status->get<"needsRecovery">().value_or(0) != 0) {
+        return std::string(status->data<"whyNotReady">());
+    }
+    return "the member has lost its disk and has no vote: take it in with " +
+           config::advised({"cluster replace", {std::to_string(own)}}, reader.dir) + reader.where;
+}
+
+nlohmann::ordered_json health_json(const MemberStatus& status, const health::Reader& reader) {
+    const auto if_known = [](std::int64_t value) {
+        return value < 0 ? nullptr : nlohmann::ordered_json(value);
+    };
+    return {{"standing", word(kStandings, status->get<"standing">().value_or(0))},
+        {"ready", status->data<"whyNotReady">().empty()}, {"why_not_ready", unreadiness_of(status, reader)},
+        {"failures_bearable", status->get<"failuresBearable">().value_or(0)},
+        {"needs_recovery", status->get<"needsRecovery">().value_or(0) != 0},
+        {"removed", members_that_are(status, Standing::kRemoved)},
+        {"clients_lost", status->get<"hasLostClients">().value_or(0) != 0},
+        {"clock_wrong", status->get<"isClockWrong">().value_or(0) != 0},
+        {"time_ahead_ns", status->get<"timeAhead">().value_or(0)},
+        {"disk_free", if_known(status->get<"diskFree">().value_or(-1))},
+        {"disk_low", status->get<"isDiskLow">().value_or(0) != 0},
+        {"snapshot_age_ns", if_known(status->get<"snapshotAge">().value_or(-1))},
+        {"snapshot_failure", status->data<"snapshotFailure">()},
+        {"failed_queries", status->get<"failedQueries">().value_or(0)},
+        {"driver_dir", status->data<"directory">()}};
+}
+
+nlohmann::ordered_json status_json(const MemberStatus& status, const health::Reader& reader) {
+    nlohmann::ordered_json differences = nlohmann::ordered_json::array();
+    for (const auto difference : status->group<"differences">()) {
+        differences.push_back(difference.data<"text">());
+    }
+    nlohmann::ordered_json object{{"member", status->get<"memberId">()},
+        {"role", word(kRoles, status->get<"role">())}, {"leader", status->get<"leaderId">()},
+        {"term", status->get<"term">()}, {"serving", status->get<"isServing">() != 0},
+        {"suspended", status->get<"isSuspended">() != 0},
+        {"durability", word(raft::kDurabilityNames, status->get<"durability">())},
+        {"log_begin", status->get<"beginPosition">()}, {"log_end", status->get<"endPosition">()},
+        {"durable", status->get<"durablePosition">()}, {"commit", status->get<"commitPosition">()},
+        {"position", status->get<"appliedPosition">()}, {"snapshot", status->get<"snapshotPosition">()},
+        {"state_hash", fmt::format("{:016x}", status->get<"stateHash">())},
+        {"sessions", status->get<"sessions">()}, {"members", members_json(status)},
+        {"differences", std::move(differences)}};
+    object.update(troubles_json(troubles_in(status), reader));
+    if (status->acting_version() >= kHealthVersion) {
+        object.update(health_json(status, reader));
+    }
+    object.update(history_json(status));
+    return object;
+}
+
+void print_members(const MemberStatus& status) {
+    for (const auto member : status->group<"members">()) {
+        const SeenMember seen = seen_by(status, member.get<"id">());
+        const bool has_lost_disk = seen.standing == Standing::kOtherDisk;
+        const bool is_heard = member.get<"isConnected">() != 0 && seen.standing != Standing::kUnreachable;
+        const std::int64_t acknowledged = member.get<"acknowledged">();
+        std::string notes = acknowledged < 0 ? "" : fmt::format("has {}", acknowledged);
+        if (const auto difference = seen.clock_difference_ns) {
+            notes += fmt::format("{}clock {}{}", notes.empty() ? "" : ", ", *difference < 0 ? '-' : '+',
+                base::duration_text(nanoseconds(std::abs(*difference))));
+        }
+        fmt::print("  member {:<3} {:<7} {:<13} {:<24} {}\n", member.get<"id">(),
+            has_lost_disk                  ? "no vote"
+            : member.get<"isVoter">() != 0 ? "voter"
+                                           : "learner",
+            has_lost_disk ? (health_in(status).is_in_memory ? "restarted" : to_string(Standing::kOtherDisk))
+            : !is_heard   ? "not heard"
+            : seen.standing == Standing::kCatchingUp ? to_string(Standing::kCatchingUp)
+                                                     : "connected",
+            base::printable(member.data<"ingress">()), notes);
+    }
+}
+
+void print_health(const MemberStatus& status, const health::Reader& reader) {
+    if (status->acting_version() < kHealthVersion) {
+        fmt::print("this member is of an older version, and does not report its health\n");
+        return;
+    }
+    const std::int32_t bearable = status->get<"failuresBearable">().value_or(0);
+    if (bearable > 0) {
+        fmt::print("the cluster can bear {}\n", base::count_text(bearable, "more failure"));
+    } else if (!health_in(status).is_new) {  // A new member does not know who the voters are.
+        fmt::print("{}\n", bearable == 0 ? "the cluster can bear no more failures: the next one stops it"
+                                         : "too few voters are there for a quorum");
+    }
+    const std::string why = unreadiness_of(status, reader);
+    fmt::print("member {} is {}{}", status->get<"memberId">(),
+        why.empty() ? "ready" : "not ready: ", base::printable(why));
+    if (const std::int64_t free = status->get<"diskFree">().value_or(-1); free >= 0) {
+        fmt::print("; its disk has {} free", base::size_text(free));
+    }
+    if (const std::int64_t failed = status->get<"failedQueries">().value_or(0); failed > 0) {
+        fmt::print("; failed queries: {}", failed);
+    }
+    fmt::print("\n");
+}
+
+void print_status(const MemberStatus& status, const health::Reader& reader) {
+    const std::int32_t leader = status->get<"leaderId">();
+    fmt::print("member {}: {} in term {}, {}\n", status->get<"memberId">(),
+        word(kRoles, status->get<"role">()), status->get<"term">(),
+        leader < 0 ? std::string("no leader known") : fmt::format("leader is member {}", leader));
+    fmt::print("durability {}, {}{}\n", word(raft::kDurabilityNames, status->get<"durability">()),
+        base::count_text(status->get<"sessions">(), "session"),
+        status->get<"isSuspended">() != 0 ? ", suspended" : "");
+    fmt::print("log {} to {}, durable {}, commit {}, applied {}, state {:016x}\n",
+        status->get<"beginPosition">(), status->get<"endPosition">(), status->get<"durablePosition">(),
+        status->get<"commitPosition">(), status->get<"appliedPosition">(), status->get<"stateHash">());
+    if (const std::int64_t snapshot = status->get<"snapshotPosition">(); snapshot >= 0) {
+        const std::int64_t age = status->get<"snapshotAge">().value_or(-1);
+        fmt::print("newest snapshot {}{}\n", snapshot,
+            age < 0 ? "" : fmt::format(" ({} old)", base::duration_text(nanoseconds(age))));
+    }
+    print_history(status, reader);
+    print_members(status);
+    print_health(status, reader);
+    for (const auto difference : status->group<"differences">()) {
+        fmt::print("differs: {}\n", base::printable(difference.data<"text">()));
+    }
+    print_troubles(troubles_in(status), reader);
+}
+
+/// The line is closed before anything is printed, so that a closed pipe leaves no driver's directory behind.
+Result<MemberStatus> fetch_status(const StatusOptions& options) {
+    FULMAR_TRY(line, open_line(options, "cluster"));
+    return line->status();
+}
+
+}  // namespace
+
+std::vector<std::int32_t> members_that_are(const MemberStatus& status, Standing standing) {
+    std::vector<std::int32_t> ids;
+    if (seen_by(status, status->get<"memberId">()).standing == standing) {
+        ids.push_back(status->get<"memberId">());
+    }
+    for (const auto peer : status->group<"peers">()) {
+        if (static_cast<Standing>(peer.get<"standing">()) == standing) {
+            ids.push_back(peer.get<"id">());
+        }
+    }
+    std::ranges::sort(ids);
+    return ids;
+}
+
+Run add_cluster_status(CLI::App& cluster, const std::string& name) {
+    auto* verb = cluster.add_subcommand(name,
+        "show a member's role, log and state, its view of the others, and how many members may still "
+        "fail");
+    return [options = add_status_options(*verb), name] {
+        const auto status = fetch_status(*options);
+        if (!status) {
+            return report("cluster " + name, status.error());
+        }
+        const health::Reader reader = reader_of(*options, *status);
+        if (options->common.json) {
+            print_json(status_json(*status, reader));
+            return kExitPass;
+        }
+        print_status(*status, reader);
+        if (options->is_remote() && (*status)->get<"isServing">() == 0) {
+            fmt::print("{}\n", own_view_note(*status));
+        }
+        return kExitPass;
+    };
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,382 @@
+// fulmar sequencer continue, halt, promote, retire, skip, snapshot and switch: what operators do to writers
+// by way of the log.
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "apps/fulmar/cluster/member_options.h"
+#include "apps/fulmar/cluster/operator_line.h"
+#include "apps/fulmar/cluster/tool_client.h"
+#include "apps/fulmar/command.h"
+#include "apps/fulmar/sequencer/verbs.h"
+#include "apps/fulmar/stream_options.h"
+#include "cluster_client/connector.h"
+#include "cluster_client/endpoints.h"
+#include "config/text.h"
+#include "fulmar/sbe/decoder.h"
+#include "fulmar/sbe/encoder.h"
+#include "sequencer/leader/operator_schema.h"
+#include "sequencer/order/schema.h"
+
+namespace fulmar::cli {
+
+namespace {
+
+using sequencer::ControlAnswer;
+using sequencer::ControlRequest;
+using sequencer::ControlVerb;
+
+constexpr std::size_t kSourceNameMax = 255;
+/// The leader says itself when replicas take too long. Who hears nothing for so much longer has no leader.
+constexpr Duration kAnswerPatience = seconds(2);
+
+struct ControlOptions {
+    Common common;
+    MemberLogin login;
+    std::string name;
+    std::string replica;  ///< or an index, a version, or kGiveUp
+    std::uint64_t drop = 0;
+};
+
+/// Sends one command to the leader, and again to the next leader, until it is answered.
+class ControlCall final : private cluster_client::Companion {
+  public:
+    ControlCall(
+        Client& client, cluster_client::Session& session, ControlVerb verb, const ControlOptions& options)
+        : session_(session),
+          correlation_id_(client.next_correlation_id()),
+          verb_(verb),
+          options_(options),
+          deadline_(client.now() + options.login.timeout()) {
+        session_.set_companion(this);
+    }
+    ~ControlCall() { session_.set_companion(nullptr); }
+    ControlCall(const ControlCall&) = delete;
+    ControlCall& operator=(const ControlCall&) = delete;
+
+    void poll(Instant now) {
+        (void)session_.poll(now);
+        is_sent_ = is_sent_ || (session_.is_open() && send(now));
+    }
+    /// Why it is not done, or nothing, once the leader has said so.
+    [[nodiscard]] const std::optional<std::string>& refusal() const { return refusal_; }
+
+  private:
+    [[nodiscard]] std::uint16_t schema_id() const override { return sequencer::SequencerSchema::kId; }
+    void on_message(std::span<const std::byte> message) override {
+        const auto answer = sbe::Decoder<ControlAnswer>::decode(message);
+        if (answer && answer->get<"clusterSessionId">() == session_.id() &&
+            answer->get<"correlationId">() == correlation_id_) {
+            refusal_ = std::string(answer->data<"refusal">());
+        }
+    }
+    void on_new_leader() override { is_sent_ = false; }
+    /// Each leader gets the time that is left.
+    [[nodiscard]] bool send(Instant now) {
+        std::array<std::byte, sbe::encoded_length<ControlRequest> + 2 * kSourceNameMax> buffer;
+        sbe::Encoder<ControlRequest> request(buffer);
+        request.set<"clusterSessionId">(session_.id())
+            .set<"correlationId">(correlation_id_)
+            .set<"timeout">(std::max((deadline_ - now).ns, std::int64_t{0}))
+            .set<"verb">(verb_);
+        request.data<"name">(options_.name);
+        request.data<"replica">(options_.replica);
+        const std::span<const std::byte> bytes = *request.finish();
+        return session_.offer_as_is({&bytes, 1}).is_ok();
+    }
+    /// The leader has it then, and says nothing until it is done, however long that takes.
+    [[nodiscard]] bool is_waiting() const override { return !is_sent_; }
+
+    cluster_client::Session& session_;
+    const std::int64_t correlation_id_;
+    const ControlVerb verb_;
+    const ControlOptions& options_;
+    const Instant deadline_;
+    bool is_sent_ = false;
+    std::optional<std::string> refusal_;
+};
+
+Result<std::unique_ptr<cluster_client::Session>> open_session(Client& client, const ControlOptions& options) {
+    FULMAR_TRY(session, options.login.session_options(client, "fulmar-sequencer"));
+    FULMAR_TRY(connector, cluster_client::Connector::create(client, std::move(session)));
+    Waiter waiter(client);
+    for (;;) {
+        FULMAR_TRY(opened, connector->poll());
+        if (opened != nullptr) {
+            return opened;
+        }
+        if (!await_news(waiter)) {
+            return fail(
+                ErrorCode::kGeneric, fmt::format("interrupted while waiting for {}", connector->step()));
+        }
+    }
+}
+
+Status command_as_admin(const ControlOptions& options, ControlVerb verb) {
+    FULMAR_TRY(client, ToolClient::open(options.common, "sequencer"));
+    FULMAR_TRY(session, open_session(*client, options));
+    ControlCall call(*client, *session, verb, options);
+    const Instant end = client->now() + options.login.timeout() + kAnswerPatience;
+    Waiter waiter(*client);
+    while (!call.refusal()) {
+        call.poll(client->now());
+        if (!session->is_open()) {
+            return Unexpected{Error(*session->error())};
+        }
+        if (client->now() > end || !await_news(waiter)) {
+            return fail(ErrorCode::kGeneric, "the cluster has not answered; is it a sequencer?");
+        }
+    }
+    session->close();
+    return call.refusal()->empty() ? Status(Done{}) : fail(ErrorCode::kGeneric, *call.refusal());
+}
+
+/// Whether --members names this member's cluster. Its driver may only be a way to another cluster.
+bool is_cluster_of(const MemberStatus& status, const std::string& members) {
+    const auto named = cluster_client::parse_endpoints(members);
+    for (const auto member : status->group<"members">()) {
+        const auto is_it = [&](const cluster_client::MemberEndpoint& each) {
+            return each.member_id == member.get<"id">() && each.endpoint == member.data<"ingress">();
+        };
+        if (named && std::ranges::any_of(*named, is_it)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/// Uses the member's directory unless the operator logs in, or names a cluster that has no member there.
+Status give_command(const ControlOptions& options, ControlVerb verb) {
+    const std::string& members = options.login.addresses.members;
+    const bool logs_in = !options.login.credentials_file.empty();
+    if (members.empty() || (!logs_in && is_member_running(options.common.dir))) {
+        FULMAR_TRY(line, OperatorLine::open(options.common, "sequencer", options.login.timeout()));
+        FULMAR_TRY(status, line->status());
+        if (members.empty() || is_cluster_of(status, members)) {
+            return line->command(verb, options.name, options.replica);
+        }
+    }
+    return command_as_admin(options, verb);
+}
+
+std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
+    const std::string name = "'" + options.name + "'";
+    const std::string replica = "replica '" + options.replica + "' of " + name;
+    switch (verb) {
+        case ControlVerb::kHalt: return name + " is halted: its writers end, and nobody waits for it";
+        case ControlVerb::kContinue: return name + " goes on with the replicas that agree with the order";
+        case ControlVerb::kPromote:
+            return (options.replica.empty() ? "a standby of " + name : replica) + " writes now";
+        case ControlVerb::kRetire:
+            return name + " is retired: its programs end, and the members keep nothing for it";
+        case ControlVerb::kDropSnapshot:
+            return "the snapshot of " + name + " at index " + options.replica +
+                   " is withdrawn: replicas that start now use another one";
+        case ControlVerb::kSkip:
+            return name + " skips index " + options.replica + ": start its replicas again";
+        case ControlVerb::kCancelSwitch:
+            return "the hand-over of " + name + " is cancelled: its active version goes on";
+        case ControlVerb::kSwitch: return name + " has switched to version " + options.replica;
+        case ControlVerb::kPlanSwitch: return name + " would switch to version " + options.replica;
+        case ControlVerb::kSnapshot: break;
+    }
+    if (!options.replica.empty()) {
+        return replica + " has stored a snapshot";
+    }
+    return "each replica" + (options.name.empty() ? "" : " of " + name) +
+           " that keeps snapshots has stored one";
+}
+
+std::string check_name(const std::string& name) {
+    return name.size() <= kSourceNameMax ? "" : "names have at most 255 characters";
+}
+
+std::string check_index(const std::string& text) {
+    return config::parse_int64(text).value_or(0) > 0
+               ? ""
+               : "must be an index, as `fulmar sequencer status` lists them";
+}
+
+/// Adds the options that all these verbs have. The names that they take differ.
+std::shared_ptr<ControlOptions> add_control_options(CLI::App& verb) {
+    auto options = std::make_shared<ControlOptions>();
+    add_common(verb, options->common);
+    add_member_login(verb, options->login, "one of the members' `admins`");
+    verb.get_option("--members")
+        ->required(false)
+        ->description("the members' addresses, for an admin on another machine: 0=host:port,1=host:port,...");
+    verb.get_option("--dir")->description(
+        "the `driver-dir` of any member, which is enough; with --members, any driver's directory");
+    return options;
+}
+
+CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const char* help) {
+    return verb.add_option(what, name, help)->check(check_name);
+}
+
+/// Asks for the way first, so that the operator knows whether gateways are about to wait.
+Status switch_version(const ControlOptions& options, bool is_dry_run) {
+    namespace ways = sequencer::switch_way;
+    Status plan = give_command(options, ControlVerb::kPlanSwitch);
+    const std::string way = plan ? "" : plan.error().message;
+    if (way != ways::kInPlace && way != ways::kByHandOver && way != ways::kNone) {
+        return plan;
+    }
+    const bool switches = !is_dry_run && way != ways::kNone;
+    if (switches && way == ways::kByHandOver && !options.common.json) {
+        fmt::print(stderr,
+            "handing over to version {}, for up to {} s; gateways wait unless the application is optional\n",
+            options.replica, options.login.timeout().ns / seconds(1).ns);
+    }
+    if (switches) {
+        FULMAR_TRY_VOID(give_command(options, ControlVerb::kSwitch));
+    }
+    const std::string text =
+        way == ways::kNone
+            ? fmt::format("version {} of '{}' is {}", options.replica, options.name, way)
+            : outcome_text(options, switches ? ControlVerb::kSwitch : ControlVerb::kPlanSwitch) + " " + way;
+    if (options.common.json) {
+        print_json({{"pass", true}, {"finished", true}, {"outcome", text}, {"way", way}});
+    } else {
+        print_outcome(options.common, text);
+    }
+    return Done{};
+}
+
+Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std::string name) {
+    return [options = std::move(options), asked, name = "sequencer " + std::move(name)] {
+        watch_signals();
+        const ControlVerb verb = options->drop == 0 ? asked : ControlVerb::kDropSnapshot;
+        if (options->drop != 0) {
+            options->replica = std::to_string(options->drop);
+        }
+        const Status done = give_command(*options, verb);
+        if (!done) {
+            return report(name, done.error());
+        }
+        print_outcome(options->common, outcome_text(*options, verb));
+        return kExitPass;
+    };
+}
+
+}  // namespace
+
+Run add_sequencer_continue(CLI::App& sequencer) {
+    auto* verb = sequencer.add_subcommand(
+        "continue", "release an application that is held because its replicas differ");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
+    verb->footer(
+        "An application is held when more of its replicas differ from the order than agree with it; `fulmar\n"
+        "sequencer status` names them. From this command on the order stands as it is: the replicas that agree\n"
+        "with it write again, and those that differ write nothing. `fulmar sequencer halt` ends all of them instead.\n"
+        "If as many differ as agree, the application runs on but takes no snapshots until this command.");
+    return run_control(std::move(options), ControlVerb::kContinue, "continue");
+}
+
+Run add_sequencer_halt(CLI::App& sequencer) {
+    auto* verb = sequencer.add_subcommand(
+        "halt", "stop everything that writes under a name: a gateway, or all replicas of an application");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "SOURCE", options->name, "the name, as `fulmar sequencer status` shows it")->required();
+    verb->footer(
+        "The programs that write under the name are notified and stop. A program that opens the name again\n"
+        "may write: a gateway in a new epoch, an application's replicas from where they stopped. The members\n"
+        "keep the application's snapshots and log; `fulmar sequencer retire` gives those up.");
+    return run_control(std::move(options), ControlVerb::kHalt, "halt");
+}
+
+Run add_sequencer_promote(CLI::App& sequencer) {
+    auto* verb = sequencer.add_subcommand("promote", "let an application's standby write what it computes");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
+    add_name(*verb, "REPLICA", options->replica, "the standby's --replica; default: every standby");
+    verb->footer(
+        "The command ends when the standby writes. Other replicas go on as before: the order has each message\n"
+        "once. A promoted replica that is started again with --standby is a standby again.");
+    return run_control(std::move(options), ControlVerb::kPromote, "promote");
+}
+
+Run add_sequencer_retire(CLI::App& sequencer) {
+    auto* verb = sequencer.add_subcommand(
+        "retire", "give up an application, a gateway or a backup, and all that the members keep for it");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "NAME", options->name, "the name, as `fulmar sequencer status` shows it")->required();
+    verb->add_flag_callback(
+        "--give-up", [options] { options->replica = sequencer::kGiveUp; },
+        "erase an application's state; without this, an application is not retired");
+    verb->footer(
+        "The programs that run under the name end. The members remove its snapshots, keep no log for it, and\n"
+        "hide it from the status. This cannot be undone: an application that starts again under the name\n"
+        "begins with an empty state. `fulmar sequencer halt` stops an application and keeps its state.");
+    return run_control(std::move(options), ControlVerb::kRetire, "retire");
+}
+
+Run add_sequencer_snapshot(CLI::App& sequencer) {
+    auto* verb = sequencer.add_subcommand("snapshot", "have applications store snapshots now");
+    auto options = add_control_options(*verb);
+    auto* application = add_name(*verb, "APPLICATION", options->name, "the application; default: all");
+    auto* replica =
+        add_name(*verb, "REPLICA", options->replica, "the replica; default: each one that writes");
+    verb->add_option(
+            "--drop", options->drop, "take none, but withdraw the application's snapshot at this index")
+        ->type_name("INDEX")
+        ->check(check_index)
+        ->needs(application)
+        ->excludes(replica);
+    verb->footer(
+        "Replicas take them one after another, since a replica handles no messages while it takes one. The\n"
+        "command ends when the members keep all of them. If a replica takes none, the command asks the others,\n"
+        "says what each did, and fails. The leader also asks for snapshots by itself as the log grows.");
+    return run_control(std::move(options), ControlVerb::kSnapshot, "snapshot");
+}
+
+Run add_sequencer_skip(CLI::App& sequencer) {
+    auto* verb =
+        sequencer.add_subcommand("skip", "let an application pass a message at which all its replicas throw");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
+    add_name(*verb, "INDEX", options->replica, "the index that the replicas' error names")
+        ->required()
+        ->check(check_index);
+    verb->footer(
+        "The application gets on_skipped in place of on_message, now and in every replay. The message stays in\n"
+        "the order for everybody else. A message that a replica has handled cannot be skipped.");
+    return run_control(std::move(options), ControlVerb::kSkip, "skip");
+}
+
+Run add_sequencer_switch(CLI::App& sequencer) {
+    auto* verb =
+        sequencer.add_subcommand("switch", "make another version of an application active, or go back");
+    auto options = add_control_options(*verb);
+    add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
+    auto* to = verb->add_option_function<std::uint32_t>(
+        "--to", [options](std::uint32_t version) { options->replica = std::to_string(version); },
+        "the version");
+    auto* dry_run =
+        verb->add_flag("--dry-run")->description("say how it would switch, or why it cannot")->needs(to);
+    auto* cancel = verb->add_flag("--cancel")->description("end an open hand-over")->excludes(dry_run);
+    verb->footer(
+        "It switches in place if all running replicas can act as both versions, and nothing pauses. Otherwise\n"
+        "they hand a snapshot over to replicas that were started with --await-switch. Gateways wait meanwhile,\n"
+        "and the leader cancels the hand-over after --timeout.");
+    return [options, to, dry_run, cancel,
+               run_cancel = run_control(options, ControlVerb::kCancelSwitch, "switch")]() -> int {
+        if (cancel->count() > 0) {
+            return run_cancel();
+        }
+        if (to->count() == 0) {
+            return report("sequencer switch",
+                {ErrorCode::kGeneric, "no version is given: add --to VERSION, or --cancel"}, kExitUsage);
+        }
+        watch_signals();
+        const Status done = switch_version(*options, dry_run->count() > 0);
+        return done ? kExitPass : report("sequencer switch", done.error());
+    };
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,345 @@
+// fulmar sequencer status: who writes the order, how far each is, and what an operator can do about it.
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "apps/fulmar/cluster/history.h"
+#include "apps/fulmar/cluster/member_troubles.h"
+#include "apps/fulmar/sequencer/retention.h"
+#include "apps/fulmar/sequencer/verbs.h"
+#include "apps/fulmar/sequencer/versions.h"
+#include "apps/fulmar/sequencer/view.h"
+#include "base/printable.h"
+#include "base/units.h"
+#include "cluster/history.h"
+
+namespace fulmar::cli {
+
+namespace {
+
+using sequencer::ApplicationState;
+using sequencer::InputVerdict;
+using sequencer::LogClaim;
+
+std::string_view state_word(sequencer::ApplicationState state) {
+    switch (state) {
+        case sequencer::ApplicationState::kRunning: return "running";
+        case sequencer::ApplicationState::kStarting: return "starting";
+        case sequencer::ApplicationState::kBehind: return "behind";
+        case sequencer::ApplicationState::kAway: return "away";
+        case sequencer::ApplicationState::kHeld: return "held";
+        case sequencer::ApplicationState::kHalted: return "halted";
+        case sequencer::ApplicationState::kStalled: return "stalled";
+    }
+    return "unknown";
+}
+
+std::string_view inputs_word(InputVerdict inputs) {
+    return inputs == InputVerdict::kTaken ? "taken" : inputs == InputVerdict::kHeld ? "held" : "refused";
+}
+
+sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStatus& status) {
+    const VersionStatus versions = source.versions.value_or(VersionStatus{});
+    const sequencer::RuleChange* hand_over = open_hand_over(versions);
+    // A follower or an older member tells no counts.
+    const bool is_missed = status.inputs == InputVerdict::kRefused && source.name == status.awaited;
+    const ReplicaCounts counts = source.counts.value_or(
+        ReplicaCounts{is_missed ? ApplicationState::kAway : ApplicationState::kRunning});
+    return {.name = source.name,
+        .state = source.is_halted ? ApplicationState::kHalted
+                 : source.is_held ? ApplicationState::kHeld
+                                  : counts.state,
+        // Gateways wait only for an application that has written.
+        .is_awaited = source.sequence > 0 && !versions.is_optional,
+        .has_standby = counts.standbys > 0,
+        .has_diverged = counts.diverged > 0,
+        // At level 2 the retention has troubles of its own.
+        .log = status.retention.is_active ? LogClaim::kNone : source.log_claim,
+        .does_canary_differ =
+            std::ranges::any_of(source.canaries, [](const auto& each) { return each.differences > 0; }),
+        .can_be_retired = status.retention.is_active,
+        .is_optional = versions.is_optional,
+        .stopped_at = versions.stopped_at,
+        .is_skippable = versions.is_skippable,
+        .active_version = versions.active,
+        .is_handing_over = hand_over != nullptr,
+        .next_version = hand_over != nullptr ? std::optional(hand_over->to) : std::nullopt};
+}
+
+/// The member's list lacks the retention's alarms if it is full, or if the member is older.
+void add_unlisted_alarms(const sequencer::RetentionView& retention, health::Troubles& found) {
+    const health::Troubles listed = found;
+    for (const sequencer::RetentionAlarm& alarm : retention.alarms) {
+        const auto number = static_cast<std::size_t>(alarm.kind);
+        const health::Kind kind = number < sequencer::kRetentionAlarmKinds
+                                      ? sequencer::kTroubleOfAlarm.at(number)
+                                      : health::Kind::kOther;
+        if (std::ranges::none_of(
+                listed, [&](const auto& each) { return each.kind == kind && each.subject == alarm.name; })) {
+            found.push_back(health::Trouble{kind, alarm.name}.with("text", alarm.text));
+        }
+    }
+}
+
+health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& member) {
+    using health::Kind;
+    health::Troubles found = troubles_in(member);
+    std::erase_if(found, [](const auto& each) { return each.severity() == health::Severity::kNotice; });
+    if (std::ranges::count(found, Kind::kSuperseded, &health::Trouble::kind) > 0) {
+        return found;  // Its applications have left for the other cluster.
+    }
+    if (status.inputs != InputVerdict::kTaken) {
+        found.push_back(
+            health::Trouble{status.inputs == InputVerdict::kHeld ? Kind::kInputsHeld : Kind::kInputsRefused}
+                .with("application", status.awaited));
+    }
+    for (const SourceStatus& source : status.sources) {
+        if (!source.is_group) {
+            continue;
+        }
+        std::ranges::move(troubles_of(signs_of(source, status)), std::back_inserter(found));
+        for (const ReplicaStatus& replica : source.versions.value_or(VersionStatus{}).inactive) {
+            if (replica.differs_at != 0) {
+                found.push_back(health::Trouble{Kind::kDiverged, source.name}
+                                    .with("replica", replica.name)
+                                    .with("index", replica.differs_at)
+                                    .with("version", replica.version.value_or(0)));
+            }
+        }
+    }
+    add_unlisted_alarms(status.retention, found);
+    return found;
+}
+
+template <class T>
+nlohmann::ordered_json or_null(const std::optional<T>& value) {
+    return value ? nlohmann::ordered_json(*value) : nullptr;
+}
+
+nlohmann::ordered_json replicas_json(const std::vector<ReplicaStatus>& replicas, const OrderStatus& status) {
+    nlohmann::ordered_json list = nlohmann::ordered_json::array();
+    for (const ReplicaStatus& replica : replicas) {
+        const bool is_known = replica.applied != 0;
+        nlohmann::ordered_json told{{"name", replica.name},
+            {"applied", is_known ? nlohmann::ordered_json(replica.applied) : nullptr},
+            {"behind", is_known ? nlohmann::ordered_json(status.behind(replica.applied)) : nullptr},
+            {"version", or_null(replica.version)}};
+        if (replica.differs_at != 0) {
+            told["differs"] = {{"at", replica.differs_at}, {"own", fmt::format("{:016x}", replica.own)},
+                {"order", fmt::format("{:016x}", replica.logged)}};
+        }
+        list.push_back(std::move(told));
+    }
+    return list;
+}
+
+nlohmann::ordered_json canaries_json(const SourceStatus& application, const OrderStatus& status) {
+    nlohmann::ordered_json list = nlohmann::ordered_json::array();
+    for (const sequencer::CanaryReport& canary : application.canaries) {
+        list.push_back({{"name", canary.replica}, {"applied", canary.applied},
+            {"behind", status.behind(canary.applied)}, {"version", canary.version}, {"live", canary.is_live},
+            {"outputs", canary.outputs}, {"states", canary.states}, {"differences", canary.differences},
+            {"first_difference",
+                canary.differences > 0 ? nlohmann::ordered_json(canary.first_difference) : nullptr},
+            {"threw_at", canary.threw_at != 0 ? nlohmann::ordered_json(canary.threw_at) : nullptr}});
+    }
+    return list;
+}
+
+nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus& status) {
+    nlohmann::ordered_json entry{{"name", source.name}, {"kind", source.is_group ? "group" : "gateway"},
+        {"gone", source.is_gone}, {"epoch", source.epoch}, {"sequence", source.sequence},
+        {"index", source.index}, {"uncommitted", source.taken - source.sequence}};
+    if (source.is_group) {
+        entry["held"] = source.is_held;
+        entry["replicas"] = replicas_json(source.replicas, status);
+    }
+    if (status.is_older) {
+        return entry;
+    }
+    entry["halted"] = source.is_halted;
+    if (source.is_group) {
+        entry["snapshot_age_ns"] =
+            source.snapshot_age ? nlohmann::ordered_json(source.snapshot_age->ns) : nullptr;
+        entry["log_kept_from"] = or_null(source.kept_from);
+        entry["log_lost"] = source.log_claim == sequencer::LogClaim::kLost;
+    }
+    if (source.versions) {
+        entry.update(versions_json(*source.versions));
+    }
+    if (source.counts) {
+        entry["state"] = state_word(source.counts->state);
+        entry["live"] = source.counts->live;
+        entry["diverged"] = source.counts->diverged;
+        entry["standbys"] = replicas_json(source.standbys, status);
+        entry["canaries"] = canaries_json(source, status);
+    }
+    return entry;
+}
+
+nlohmann::ordered_json json_of(const OrderStatus& status) {
+    nlohmann::ordered_json sources = nlohmann::ordered_json::array();
+    for (const SourceStatus& source : status.sources) {
+        sources.push_back(source_json(source, status));
+    }
+    nlohmann::ordered_json object{{"member", status.member}, {"leader", status.leader},
+        {"serving", status.is_serving}, {"index", status.index}, {"time_ns", status.time_ns},
+        {"rate", std::llround(status.rate)}, {"inputs", inputs_word(status.inputs)},
+        {"awaited", status.awaited}, {"sources", std::move(sources)}};
+    if (!status.is_older) {
+        const SourceStatus* holder = status.log_holder();
+        object.update({{"suspended", status.is_suspended}, {"refused", status.refused},
+            {"log_begin", status.log_begin}, {"log_end", status.log_end},
+            {"log_held_by", holder != nullptr ? nlohmann::ordered_json(holder->name) : nullptr}});
+    }
+    if (status.retention.is_active) {
+        object["retention"] = retention_json(status.retention, status.time_ns);
+    }
+    return object;
+}
+
+void print_replica(
+    const ReplicaStatus& replica, bool is_standby, const SourceStatus& source, const OrderStatus& status) {
+    const auto is_it_differing = [&](const ReplicaStatus& each) {
+        return each.name == replica.name && each.differs_at != 0;
+    };
+    std::string text;
+    if (replica.differs_at != 0) {
+        text = fmt::format("differs: {:016x} at index {}, where the order has {:016x}", replica.own,
+            replica.differs_at, replica.logged);
+    } else if (replica.applied != 0) {
+        text = fmt::format("at index {}, {} behind", replica.applied, status.behind(replica.applied));
+    } else if (source.versions && std::ranges::any_of(source.versions->inactive, is_it_differing)) {
+        text = "differs from the active version";
+    } else if (status.is_serving) {
+        text = is_standby ? "is catching up, or has diverged" : "is catching up";
+    }
+    fmt::print("    {:<10} {:<24} {}{}\n", is_standby ? "standby" : "replica", base::printable(replica.name),
+        text, replica.version ? fmt::format(", version {}", *replica.version) : "");
+}
+
+/// Returns the state, the replicas and the snapshot of an application, as far as the member knows them.
+std::string summary_of(const SourceStatus& application) {
+    std::vector<std::string> parts;
+    if (const auto& counts = application.counts) {
+        parts.push_back(fmt::format("{}: {} live, {} diverged, {} standby", state_word(counts->state),
+            counts->live, counts->diverged, counts->standbys));
+    }
+    parts.push_back(application.snapshot_age
+                        ? fmt::format("snapshot {} old", base::duration_text(*application.snapshot_age))
+                        : "no snapshot");
+    return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+void print_source(const SourceStatus& source, const OrderStatus& status) {
+    const std::uint64_t uncommitted = source.taken - source.sequence;
+    fmt::print("  {:<12} {:<24} epoch {}, {}{}{}\n", source.is_group ? "application" : "gateway",
+        base::printable(source.name), source.epoch, base::count_text(source.sequence, "message"),
+        uncommitted == 0 ? "" : fmt::format(", {} more not committed", uncommitted),
+        source.is_halted ? ", gone, halted"
+        : source.is_gone ? ", gone"
+        : source.is_held ? ", held"
+                         : "");
+    if (source.is_group && !status.is_older) {
+        fmt::print("    {}\n", summary_of(source));
+    }
+    for (const ReplicaStatus& replica : source.replicas) {
+        print_replica(replica, false, source, status);
+    }
+    for (const ReplicaStatus& standby : source.standbys) {
+        print_replica(standby, true, source, status);
+    }
+    if (source.versions) {
+        print_versions(*source.versions);
+    }
+    for (const sequencer::CanaryReport& canary : source.canaries) {
+        fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}{}\n", "canary",
+            base::printable(canary.replica), canary.applied, status.behind(canary.applied), canary.version,
+            base::count_text(canary.differences, "difference"), base::count_text(canary.outputs, "output"),
+            canary.differences > 0 ? fmt::format(", first at index {}", canary.first_difference) : "",
+            canary.threw_at != 0 ? fmt::format("; it threw at index {} and has ended", canary.threw_at) : "");
+    }
+}
+
+void print_order(const OrderStatus& status, const MemberStatus& member, const health::Reader& reader) {
+    fmt::print("index {}, {} a second; {}\n", status.index,
+        base::count_text(std::llround(status.rate), "message"),
+        status.leader < 0 ? std::string("no leader known")
+                          : fmt::format("leader is member {}", status.leader));
+    for (const SourceStatus& source : status.sources) {
+        print_source(source, status);
+    }
+    print_history(member, reader);
+    if (status.retention.is_active) {
+        print_retention(status.retention, status.time_ns);
+    } else if (const SourceStatus* holder = status.log_holder()) {
+        const std::int64_t from = std::max(holder->kept_from.value_or(0), status.log_begin);
+        fmt::print("{} holds the log from position {} on, which is {}\n", base::printable(holder->name), from,
+            base::size_text(status.log_end - from));
+    }
+    if (status.refused > 0) {
+        fmt::print("member {} has refused {} since it started\n", status.member,
+            base::count_text(status.refused, "message"));
+    }
+    print_troubles(order_troubles(status, member), reader);
+}
+
+/// Names the command that shows the leader's view, which alone has the applications' states.
+void point_to_leader(const MemberStatus& member) {
+    const std::int32_t leader = member->get<"leaderId">();
+    fmt::print("member {} leads, and knows how far the replicas are: {}\n", leader,
+        member->acting_version() < kHealthVersion
+            ? "run this command with its `driver-dir` as --dir"
+            : "see " + config::advised({"sequencer status", {}, {"--members", health_in(member).addresses}}));
+}
+
+Status show_order(const StatusOptions& options) {
+    FULMAR_TRY(line, open_line(options, "sequencer"));
+    FULMAR_TRY(status, view_order(*line));
+    FULMAR_TRY(member, line->status());
+    if (member->get<"level">().value_or(0) >= static_cast<int>(cluster::Level::kHistory)) {
+        FULMAR_TRY(retention, view_retention(*line));
+        status.retention = std::move(retention);
+    }
+    line.reset();  // A closed pipe must not leave a driver's directory behind.
+    const health::Reader reader = reader_of(options, member);
+    if (options.common.json) {
+        nlohmann::ordered_json object = json_of(status);
+        object.update(troubles_json(order_troubles(status, member), reader));
+        object.update(history_json(member));
+        print_json(object);
+        return Done{};
+    }
+    print_order(status, member, reader);
+    if (!status.is_serving && options.is_remote()) {
+        fmt::print("{}\n", own_view_note(member));
+    } else if (!status.is_serving && member->get<"leaderId">() >= 0) {
+        point_to_leader(member);
+    } else if (!status.is_serving) {
+        fmt::print("this is the view of member {}, which has no leader, so the order may have gone on\n",
+            status.member);
+    }
+    return Done{};
+}
+
+}  // namespace
+
+Run add_sequencer_status(CLI::App& sequencer) {
+    auto* verb = sequencer.add_subcommand("status",
+        "show the index, the rate, the gateways, each application with its replicas and snapshots, and who "
+        "holds the log");
+    return [options = add_status_options(*verb)] {
+        watch_signals();
+        const Status done = show_order(*options);
+        return done ? kExitPass : report("sequencer status", done.error());
+    };
+}
+
+}  // namespace fulmar::cli

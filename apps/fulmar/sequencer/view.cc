@@ -1,0 +1,177 @@
+#include "apps/fulmar/sequencer/view.h"
+
+#include <utility>
+
+namespace fulmar::cli {
+
+namespace {
+
+using sequencer::SequencerAnswer;
+
+/// Between the two looks that make a rate.
+constexpr double kRateSeconds = 0.25;
+
+/// A member says -1 for none, and an older one says nothing.
+std::optional<std::int64_t> if_told(std::optional<std::int64_t> value) {
+    return value.value_or(-1) < 0 ? std::nullopt : value;
+}
+
+template <class Entry>
+void take_application(const Entry& entry, bool has_counts, SourceStatus& application) {
+    if (has_counts) {
+        application.counts = {
+            static_cast<sequencer::ApplicationState>(entry.template get<"state">().value_or(0)),
+            entry.template get<"live">().value_or(0), entry.template get<"diverged">().value_or(0),
+            entry.template get<"standbys">().value_or(0)};
+    }
+    if (const auto age = if_told(entry.template get<"snapshotAge">())) {
+        application.snapshot_age = nanoseconds(*age);
+    }
+    application.kept_from = if_told(entry.template get<"keptFrom">());
+    application.log_claim = static_cast<sequencer::LogClaim>(entry.template get<"logClaim">().value_or(0));
+    for (const auto told : entry.template group<"replicas">()) {
+        ReplicaStatus replica{.name = std::string(told.template data<"name">()),
+            .applied = told.template get<"applied">(),
+            .differs_at = told.template get<"differsAt">().value_or(0),
+            .own = told.template get<"own">().value_or(0),
+            .logged = told.template get<"logged">().value_or(0)};
+        if (const auto version = if_told(told.template get<"version">())) {
+            replica.version = static_cast<std::uint32_t>(*version);
+        }
+        application.replicas.push_back(std::move(replica));
+    }
+}
+
+void take_sources(const sbe::Decoder<SequencerAnswer>& answer, OrderStatus& status) {
+    for (const auto entry : answer.group<"sources">()) {
+        SourceStatus source{.id = entry.get<"id">(),
+            .name = std::string(entry.data<"name">()),
+            .is_group = entry.get<"kind">() == sequencer::SourceKind::kGroup,
+            .is_gone = entry.get<"isGone">() != 0,
+            .is_halted = entry.get<"isHalted">().value_or(0) != 0,
+            .epoch = entry.get<"epoch">(),
+            .sequence = entry.get<"sequence">(),
+            .taken = entry.get<"taken">(),
+            .index = entry.get<"index">(),
+            .is_held = entry.get<"isHeld">().value_or(0) != 0};
+        if (source.is_group) {
+            take_application(entry, answer.get<"isServing">() != 0 && !status.is_older, source);
+        }
+        status.sources.push_back(std::move(source));
+    }
+}
+
+Status take_standbys(MemberLine& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, -1));
+    FULMAR_TRY(answer, MemberAnswer<sequencer::StandbysAnswer>::read(std::move(bytes)));
+    for (const auto standby : answer->group<"standbys">()) {
+        const auto application =
+            std::ranges::find(status.sources, standby.get<"source">(), &SourceStatus::id);
+        if (application != status.sources.end()) {
+            application->standbys.push_back(
+                {std::string(standby.data<"name">()), standby.get<"applied">(), standby.get<"version">()});
+        }
+    }
+    return Done{};
+}
+
+Status take_canaries(MemberLine& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kCanariesInstead));
+    if (sbe::Decoder<sequencer::StandbysAnswer>::decode(bytes)) {
+        return Done{};  // The member is too old to know canaries.
+    }
+    FULMAR_TRY(answer, MemberAnswer<sequencer::CanariesAnswer>::read(std::move(bytes)));
+    for (const auto entry : answer->group<"canaries">()) {
+        sequencer::CanaryReport canary = sequencer::canary_of(entry);
+        const auto application = std::ranges::find(status.sources, canary.name, &SourceStatus::name);
+        if (application != status.sources.end()) {
+            application->canaries.push_back(std::move(canary));
+        }
+    }
+    return Done{};
+}
+
+Status take_versions(MemberLine& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kVersionsInstead));
+    if (sbe::Decoder<sequencer::StandbysAnswer>::decode(bytes)) {
+        return Done{};  // The cluster is below level 3.
+    }
+    FULMAR_TRY(answer, MemberAnswer<sequencer::VersionsAnswer>::read(std::move(bytes)));
+    for (const auto entry : answer->group<"applications">()) {
+        const auto application = std::ranges::find(status.sources, entry.data<"name">(), &SourceStatus::name);
+        if (application == status.sources.end()) {
+            continue;
+        }
+        VersionStatus versions{entry.get<"active">(), entry.get<"isOptional">() != 0,
+            entry.get<"stoppedAt">(), entry.get<"isSkippable">() != 0};
+        for (const auto change : entry.group<"changes">()) {
+            versions.changes.push_back(sequencer::change_of(change));
+        }
+        for (const auto replica : entry.group<"inactive">()) {
+            (replica.get<"isWaiting">() != 0 ? versions.waiting : versions.inactive)
+                .push_back({.name = std::string(replica.data<"name">()),
+                    .version = replica.get<"version">(),
+                    .differs_at = replica.get<"differsAt">()});
+        }
+        application->versions = std::move(versions);
+    }
+    return Done{};
+}
+
+/// Asks the member for its sources from number `first` on. One answer may hold a part of them.
+Result<MemberAnswer<SequencerAnswer>> ask_for_sources(MemberLine& line, std::int32_t first) {
+    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kSequencer, first));
+    return MemberAnswer<SequencerAnswer>::read(std::move(bytes));
+}
+
+}  // namespace
+
+const SourceStatus* OrderStatus::log_holder() const {
+    const SourceStatus* holder = nullptr;
+    for (const SourceStatus& source : sources) {
+        if (source.kept_from && (holder == nullptr || source.kept_from < holder->kept_from)) {
+            holder = &source;
+        }
+    }
+    return holder;
+}
+
+Result<OrderStatus> view_order(MemberLine& line) {
+    FULMAR_TRY(before, ask_for_sources(line, 0));
+    if (!wait_seconds(kRateSeconds)) {
+        return fail(ErrorCode::kGeneric, "interrupted");
+    }
+    FULMAR_TRY(answer, ask_for_sources(line, 0));
+    const std::int64_t elapsed_ns =
+        std::max(answer->get<"clock">() - before->get<"clock">(), std::int64_t{1});
+    OrderStatus status{.member = answer->get<"memberId">(),
+        .leader = answer->get<"leaderId">(),
+        .is_serving = answer->get<"isServing">() != 0,
+        .is_older = answer->acting_version() < kHealthVersion,
+        .is_suspended = answer->get<"isSuspended">().value_or(0) != 0,
+        .index = answer->get<"index">(),
+        .time_ns = answer->get<"time">(),
+        .inputs = answer->get<"inputs">(),
+        .awaited = std::string(answer->data<"awaited">()),
+        .refused = answer->get<"refused">().value_or(0),
+        .log_begin = answer->get<"beginPosition">().value_or(0),
+        .log_end = answer->get<"endPosition">().value_or(0)};
+    status.rate =
+        static_cast<double>(status.behind(before->get<"index">())) * 1e9 / static_cast<double>(elapsed_ns);
+    take_sources(*answer, status);
+    for (std::int32_t next = answer->get<"nextSource">(); next != 0;) {
+        FULMAR_TRY(more, ask_for_sources(line, next));
+        take_sources(*more, status);
+        next = more->get<"nextSource">();
+    }
+    if (status.is_serving && !status.is_older) {
+        FULMAR_TRY_VOID(take_standbys(line, status));
+        FULMAR_TRY_VOID(take_canaries(line, status));
+    }
+    if (!status.is_older) {
+        FULMAR_TRY_VOID(take_versions(line, status));
+    }
+    return status;
+}
+
+}  // namespace fulmar::cli

@@ -1,0 +1,249 @@
+#include "apps/fulmar/stored/order_formats.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "backup/utc_text.h"
+#include "drivers/output/escapes.h"
+
+namespace fulmar::cli {
+
+namespace {
+
+/// The details that have a column of their own. The others share the column `details`.
+constexpr std::array<std::string_view, 5> kDetailColumns{"from", "to", "epoch", "sequence", "cause"};
+
+std::string_view chars_of_message(const OrderEvent& event) {
+    return event.bytes
+               ? std::string_view(reinterpret_cast<const char*>(event.bytes->data()), event.bytes->size())
+               : std::string_view();
+}
+
+std::string compact_json(const nlohmann::ordered_json& value) {
+    return value.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+}
+
+/// Returns nothing for a detail that is 0 or empty.
+std::string detail_text(const OrderEvent::Detail& detail) {
+    if (const auto* number = std::get_if<std::uint64_t>(&detail.value)) {
+        return *number == 0 ? "" : std::to_string(*number);
+    }
+    return std::get<std::string>(detail.value);
+}
+
+/// The first colon and space of a line of text come before the message's bytes, so no value may contain them.
+void append_pair(std::string_view key, std::string_view value, std::string& out) {
+    if (value.empty()) {
+        return;
+    }
+    out += ' ';
+    out += key;
+    out += ' ';
+    const std::size_t begin = out.size();
+    drivers::append_escaped(value, out);
+    for (std::size_t at = out.find(':', begin); at != std::string::npos; at = out.find(':', at + 1)) {
+        if (at + 1 == out.size() || out[at + 1] == ' ') {
+            out.replace(at, 1, "\\x3a");
+        }
+    }
+}
+
+/// The fields stay JSON, so only its escapes are used.
+void append_fields(const nlohmann::ordered_json& fields, std::string& out) {
+    std::string json = fields.dump(-1, ' ', true, nlohmann::ordered_json::error_handler_t::replace);
+    for (std::size_t at = json.find(": "); at != std::string::npos; at = json.find(": ", at)) {
+        json.replace(at, 1, "\\u003a");
+    }
+    out += " fields " + json;
+}
+
+void append_json_key(std::string_view key, std::string& out) {
+    out += ",\"";
+    out += key;
+    out += "\":";
+}
+
+void append_json_text(std::string_view key, std::string_view text, std::string& out) {
+    append_json_key(key, out);
+    drivers::append_json_string(text, out);
+}
+
+void append_csv_details(const OrderEvent& event, std::string& out) {
+    for (const std::string_view column : kDetailColumns) {
+        const auto detail = std::ranges::find(event.details, column, &OrderEvent::Detail::key);
+        out += ',';
+        if (detail == event.details.end()) {
+            continue;
+        }
+        if (const auto* text = std::get_if<std::string>(&detail->value)) {
+            drivers::append_csv_text(*text, out);
+        } else {
+            out += detail_text(*detail);
+        }
+    }
+    std::string others;
+    for (const OrderEvent::Detail& detail : event.details) {
+        if (std::ranges::find(kDetailColumns, detail.key) == kDetailColumns.end()) {
+            const std::string text = detail_text(detail);
+            others += text.empty() ? "" : (others.empty() ? "" : " ") + std::string(detail.key) + " " + text;
+        }
+    }
+    out += ',';
+    drivers::append_csv_text(others, out);
+}
+
+void append_csv_value(const nlohmann::ordered_json& value, std::string& out) {
+    if (value.is_string()) {
+        drivers::append_csv_text(value.get_ref<const std::string&>(), out);
+    } else if (value.is_number()) {
+        out += value.dump();
+    } else if (!value.is_null()) {
+        drivers::append_csv_text(compact_json(value), out);
+    }
+}
+
+}  // namespace
+
+OrderFormatter::OrderFormatter(OrderFormat format, std::vector<sbe::ResolvedSchema> schemas)
+    : format_(format), schemas_(std::move(schemas)) {
+    const auto add_columns = [this](const auto& parts) {
+        for (const auto& part : parts) {
+            if (std::ranges::find(field_columns_, part.named->name) == field_columns_.end()) {
+                field_columns_.push_back(part.named->name);
+            }
+        }
+    };
+    for (const sbe::ResolvedSchema& schema : schemas_) {
+        for (const sbe::BlockLayout& message : schema.messages()) {
+            add_columns(message.fields);
+            add_columns(message.groups);
+            add_columns(message.data);
+        }
+    }
+}
+
+OrderFormatter::Decoded OrderFormatter::decode(const OrderEvent& event) {
+    Decoded decoded;
+    if (!event.bytes) {
+        return decoded;
+    }
+    for (const sbe::ResolvedSchema& schema : schemas_) {
+        const auto walked = sbe::walk(schema, *event.bytes, visitor_);
+        if (walked) {
+            return {.type = visitor_.message()["message"].get<std::string>(),
+                .fields = &visitor_.message()["fields"],
+                .failure = {}};
+        }
+        // The schema that the message names knows best what is wrong with it.
+        if (decoded.failure.empty() || walked.error().fault != sbe::WalkFault::kSchemaId) {
+            decoded.failure = walked.error().text();
+        }
+    }
+    return decoded;
+}
+
+void OrderFormatter::write_header(std::string& out) const {
+    if (format_ != OrderFormat::kCsv) {
+        return;
+    }
+    out += "index,time,event";
+    for (const std::string_view column : kDetailColumns) {
+        out += ',';
+        out += column;
+    }
+    out += ",details,length,message,hex";
+    if (!schemas_.empty()) {
+        out += ",type,undecoded";
+    }
+    for (const std::string& column : field_columns_) {
+        out += ',';
+        drivers::append_csv_text("fields." + column, out);
+    }
+    out += '\n';
+}
+
+void OrderFormatter::write(const OrderEvent& event, std::string& out) {
+    const Decoded decoded = decode(event);
+    switch (format_) {
+        case OrderFormat::kText: write_text(event, decoded, out); break;
+        case OrderFormat::kJson: write_json(event, decoded, out); break;
+        case OrderFormat::kCsv: write_csv(event, decoded, out); break;
+    }
+    out += '\n';
+}
+
+void OrderFormatter::write_text(const OrderEvent& event, const Decoded& decoded, std::string& out) {
+    out += std::to_string(event.index) + ' ' + backup::utc_text(event.time_ns) + ' ';
+    out += event.kind;
+    for (const OrderEvent::Detail& detail : event.details) {
+        append_pair(detail.key, detail_text(detail), out);
+    }
+    append_pair("type", decoded.type, out);
+    if (decoded.fields != nullptr) {
+        append_fields(*decoded.fields, out);
+    }
+    append_pair("undecoded", decoded.failure, out);
+    if (const std::string_view bytes = chars_of_message(event); !bytes.empty()) {
+        out += ": ";
+        drivers::append_escaped(bytes, out);
+    }
+}
+
+void OrderFormatter::write_json(const OrderEvent& event, const Decoded& decoded, std::string& out) {
+    out += "{\"index\":" + std::to_string(event.index) + ",\"time_ns\":" + std::to_string(event.time_ns);
+    append_json_text("time", backup::utc_text(event.time_ns), out);
+    append_json_text("event", event.kind, out);
+    for (const OrderEvent::Detail& detail : event.details) {
+        if (const auto* number = std::get_if<std::uint64_t>(&detail.value)) {
+            append_json_key(detail.key, out);
+            out += std::to_string(*number);
+        } else {
+            append_json_text(detail.key, std::get<std::string>(detail.value), out);
+        }
+    }
+    if (event.bytes) {
+        append_json_key("length", out);
+        out += std::to_string(event.bytes->size());
+        append_json_text("message", chars_of_message(event), out);
+        out += ",\"hex\":\"";
+        drivers::append_hex(chars_of_message(event), out);
+        out += '"';
+    }
+    if (decoded.fields != nullptr) {
+        append_json_text("type", decoded.type, out);
+        append_json_key("fields", out);
+        out += compact_json(*decoded.fields);
+    } else if (!decoded.failure.empty()) {
+        append_json_text("undecoded", decoded.failure, out);
+    }
+    out += '}';
+}
+
+void OrderFormatter::write_csv(const OrderEvent& event, const Decoded& decoded, std::string& out) const {
+    out += std::to_string(event.index) + ',' + backup::utc_text(event.time_ns) + ',';
+    out += event.kind;
+    append_csv_details(event, out);
+    out += ',';
+    out += event.bytes ? std::to_string(event.bytes->size()) : "";
+    out += ',';
+    drivers::append_csv_text(chars_of_message(event), out);
+    out += ",\"";
+    drivers::append_hex(chars_of_message(event), out);
+    out += '"';
+    if (schemas_.empty()) {
+        return;
+    }
+    out += ',';
+    drivers::append_csv_text(decoded.type, out);
+    out += ',';
+    drivers::append_csv_text(decoded.failure, out);
+    for (const std::string& column : field_columns_) {
+        out += ',';
+        if (decoded.fields != nullptr && decoded.fields->contains(column)) {
+            append_csv_value(decoded.fields->at(column), out);
+        }
+    }
+}
+
+}  // namespace fulmar::cli
