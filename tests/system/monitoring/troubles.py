@@ -1,4 +1,5 @@
 """Each row of the table of troubles shows everywhere and has an alert, and the tool takes its commands as they are printed."""
+import json
 import os
 import re
 import shlex
@@ -55,10 +56,12 @@ class Troubles(SequencerTest):
         self.addCleanup(browser.close)
         browser.open(address)
 
-        def on_page():
-            text = browser.texts('body')[0]
-            return {name: each for name, each in shown.items() if each['text'] in text}
-        self.await_all(on_page, shown.values())
+        def is_on_page(text):
+            """A table shows only its first rows until it is filtered."""
+            browser.evaluate(f"at('filter').value = {json.dumps(text)}; drawRows()")
+            return any(text in row for row in browser.texts('tbody tr'))
+        await_that(lambda: browser.texts('tbody tr'), 'the tables', 30)
+        self.await_all(lambda: {name: each for name, each in shown.items() if is_on_page(each['text'])}, shown.values())
         metrics = read(f'{address}metrics')[1]
         self.assertEqual([row['metric'] for row in TABLE if f'\n{row["metric"]}{{' not in metrics], [])
         self.assertLessEqual(set(shown), set(re.findall(r'^fulmar_troubles\{trouble="(\w+)"', metrics, re.M)))
@@ -66,7 +69,7 @@ class Troubles(SequencerTest):
         peer.child.send_signal(signal.SIGSTOP)
         self.addCleanup(peer.kill)
         self.await_all(lambda: top(directory), [row for row in TABLE if row['name'] == 'silent'])
-        await_that(lambda: 'its process has been silent' in browser.texts('body')[0], 'the silence on the page', 30)
+        await_that(lambda: is_on_page('its process has been silent'), 'the silence on the page', 30)
 
     def test_each_has_an_alert_on_its_metric(self):
         rules = dict(re.findall(r'- alert: (\w+)\n(.*?)annotations:', RULES, re.S))
