@@ -97,6 +97,7 @@ class Outputs:
         at = ['--dir', f'{self.scratch}/driver{members.leader()}']
         self.run('cluster status', *at)
         self.run('cluster snapshot', *at)
+        await_that(lambda: members.status(0)['snapshot'] > 0, 'the member that is verified below holds the snapshot', 30)
         for verb, *words in (('put', 'key', 'value'), ('get', 'key'), ('delete', 'key')):
             self.run(f'cluster {verb}', *words, *at, '--members', members.ingress)
         for process in members.processes:
