@@ -3,14 +3,10 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "apps/fulmar/command.h"
 
 namespace fulmar::cli {
-
-/// What to do about a wrong directory.
-inline constexpr std::string_view kMemberAdvice = "name a member's directory: `dir` of its configuration";
 
 /// Adds DIR and --json.
 void add_member_directory(CLI::App& verb, std::string& dir, bool& json);

@@ -30,7 +30,7 @@ unit_programs = {
     'cluster_member': ['cluster_member whole', 'cluster_member'],
     'sequencer_leader': ['sequencer_leader', 'sequencer_retention', 'sequencer_places', 'sequencer_snapshots', 'cluster_log'],
     'sequencer_client': ['cluster_client', 'sequencer_client'],
-    'backup': ['metrics', 'backup', 'restore', 'export'],
+    'backup': ['health', 'metrics', 'backup', 'restore', 'export'],
     'threads': ['agent threads', 'drivers threads', 'drivers output', 'drivers workers', 'ring threads', 'client threads', 'observe threads'],
     'steady': ['cluster steady', 'cluster_log steady', 'client steady'],
     'sequencer_steady': ['sequencer steady', 'exchange steady'],

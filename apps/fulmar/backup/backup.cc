@@ -5,8 +5,21 @@
 #include <vector>
 
 #include "apps/fulmar/backup/verbs.h"
+#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
+
+void add_backup_directory(CLI::App& verb, std::string& dir, bool& json) {
+    verb.add_option("DIR", dir, "the backup's directory")->required();
+    verb.add_flag("--json", json, "one JSON object per line");
+}
+
+void add_first_manifest(CLI::App& verb, std::uint64_t& number) {
+    verb.add_option("--first-manifest", number,
+            "ignore the manifests before this one, since one of them is lost; the rest needs snapshots of its own")
+        ->type_name("NUMBER")
+        ->check(drivers::positive());
+}
 
 Run add_backup(CLI::App& app) {
     auto* group = app.add_subcommand(

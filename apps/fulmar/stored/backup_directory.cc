@@ -4,25 +4,11 @@
 #include <filesystem>
 #include <system_error>
 
-#include "apps/fulmar/backup/verbs.h"
 #include "apps/fulmar/work_progress.h"
 #include "backup/new_file.h"
 #include "backup/prune.h"
-#include "drivers/flags/number_flags.h"
 
 namespace fulmar::cli {
-
-void add_backup_directory(CLI::App& verb, std::string& dir, bool& json) {
-    verb.add_option("DIR", dir, "the backup's directory")->required();
-    verb.add_flag("--json", json, "one JSON object per line");
-}
-
-void add_first_manifest(CLI::App& verb, std::uint64_t& number) {
-    verb.add_option("--first-manifest", number,
-            "ignore the manifests before this one, since one of them is lost; the rest needs snapshots of its own")
-        ->type_name("NUMBER")
-        ->check(drivers::positive());
-}
 
 Result<BackupDirectory> BackupDirectory::open(
     const std::string& dir, Access access, std::uint64_t first_manifest) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "apps/fulmar/archive_directory.h"
 #include "apps/fulmar/archive_storage.h"
@@ -13,6 +14,9 @@
 #include "cluster_log/ring_reading.h"
 
 namespace fulmar::cli {
+
+/// What to do about a wrong directory.
+inline constexpr std::string_view kMemberAdvice = "name a member's directory: `dir` of its configuration";
 
 /// Returns the ring's part of the log, which may be empty. It begins where the segments end.
 ///

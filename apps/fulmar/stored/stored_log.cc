@@ -6,7 +6,6 @@
 #include <system_error>
 #include <utility>
 
-#include "apps/fulmar/cluster_verbs.h"
 #include "backup/backup_reader.h"
 #include "cluster/snapshot_file.h"
 

@@ -10,7 +10,7 @@ unit_groups += {
         'deps': [net_dep, packet_fault_dep, packet_loop_dep, packet_udp_dep, storage_file_dep],
     },
     'drivers processes': {'files': files('sleep_test.cc'), 'deps': [driver_runtime_dep]},
-    'drivers threads': {'files': files('hand_over_test.cc'), 'deps': [port_dep, ring_dep], 'suites': ['threads']},
+    'drivers threads': {'files': files('packet_relay_test.cc'), 'deps': [port_dep, ring_dep], 'suites': ['threads']},
     'drivers output': {'files': files('line_writer_test.cc'), 'deps': [output_dep], 'suites': ['threads']},
     'drivers workers': {'files': files('workers_test.cc'), 'deps': [port_dep, storage_file_dep], 'suites': ['threads']},
 }

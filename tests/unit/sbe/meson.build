@@ -1,8 +1,7 @@
 unit_groups += {'sbe': {
     'files': files('bad_input_test.cc', 'codec_test.cc', 'ir_test.cc', 'layout_test.cc', 'reference_test.cc', 'resolve_test.cc',
         'schema_cpp_test.cc', 'schema_xml_test.cc', 'version_test.cc', 'walk_test.cc'),
-    'with': files('../../../apps/fulmar/sbe_json.cc'),
-    'deps': [sbe_dep, fulmar_dep, json_dep, fmt_dep],
+    'deps': [stored_dep, fulmar_dep],
 }}
 # The compiler of this build, without its launcher's cache: nothing is kept of these compilations.
 test('sbe rules', find_program('python3'), args: [files('rules.py'), cxx.cmd_array(), '--', meson.project_source_root() / 'lib'],

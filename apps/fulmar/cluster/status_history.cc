@@ -1,4 +1,4 @@
-#include "apps/fulmar/cluster/history.h"
+#include "apps/fulmar/cluster/status_history.h"
 
 #include <algorithm>
 #include <fmt/format.h>
