@@ -15,8 +15,7 @@ namespace fulmar::cli {
 [[nodiscard]] nlohmann::ordered_json backup_place_json(const backup::Place& place);
 [[nodiscard]] std::string backup_size_text(std::uint64_t length);
 
-/// What a restore to the backup's end would lack. Sound files are not enough, since a snapshot that is needed
-/// may not be among them.
+/// A restore to the backup's end may lack a snapshot, although all files are sound.
 struct EndLacks {
     std::vector<std::string> applications;
     std::vector<std::string> errors;  ///< one for each lack that stops a restore

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "apps/fulmar/cluster/status_history.h"
 #include "apps/fulmar/cluster/member_troubles.h"
+#include "apps/fulmar/cluster/status_history.h"
 #include "apps/fulmar/sequencer/retention.h"
 #include "apps/fulmar/sequencer/verbs.h"
 #include "apps/fulmar/sequencer/versions.h"

@@ -393,7 +393,10 @@ Ending Follower::Core::explain(const Ending& of_feed) const {
                 ", and this replica could use none of their later snapshots; start the members that are down and "
                 "may have the files, run the version that has written them, or restore the cluster from its backup"};
     }
-    return {EndReason::kLogPurged, of_feed.message + std::string(sequencer::kRetireAdvice)};
+    const auto oldest =
+        std::ranges::min_element(hosted_, {}, [](const Hosted& each) { return each.begun().trace.position; });
+    return {EndReason::kLogPurged,
+        of_feed.message + sequencer::advise_retiring(shared_.options, oldest->replica().group())};
 }
 
 void Follower::Core::close() {

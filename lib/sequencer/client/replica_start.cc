@@ -169,10 +169,11 @@ void ReplicaStart::choose() {
                 "'" + parts_.replica.group() +
                     "' has had rules that this build cannot replay; leave out --from-start");
         }
-        awaited_ =
-            takes_over()
-                ? "the snapshot of the version that hands over"
-                : "a snapshot from after the last switch, which `fulmar sequencer snapshot` has a running replica take";
+        awaited_ = takes_over()
+                       ? "the snapshot of the version that hands over"
+                       : "a snapshot from after the last switch, which " +
+                             advised(parts_.options, {"sequencer snapshot", {parts_.replica.group()}}) +
+                             " has a running replica take";
         return;
     }
     sort_candidates(candidates, version_at(INT64_MAX));
@@ -325,7 +326,7 @@ void ReplicaStart::on_located() {
         const bool is_lost = registration.application != 0 && failure->reason == EndReason::kLogPurged;
         error_.emplace(failure->reason,
             "'" + parts_.replica.group() + "' has no usable snapshot, and cannot begin at its first index: " +
-                failure->message + std::string(is_lost ? kRetireAdvice : ""));
+                failure->message + (is_lost ? advise_retiring(parts_.options, parts_.replica.group()) : ""));
         return;
     }
     Located& located = locator_->result();

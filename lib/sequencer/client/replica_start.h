@@ -20,6 +20,7 @@
 #include "fulmar/sequencer.h"
 #include "sequencer/application/application_host.h"
 #include "sequencer/application/host_load.h"
+#include "sequencer/client/advice.h"
 #include "sequencer/client/end_check.h"
 #include "sequencer/client/history_check.h"
 #include "sequencer/client/locator.h"
@@ -145,10 +146,6 @@ class ReplicaStart {
     Begun begun_;
     std::optional<Ending> error_;
 };
-
-/// Ends the error of a registered application whose state is lost.
-inline constexpr std::string_view kRetireAdvice =
-    "; to let the application begin empty instead, run `fulmar sequencer retire` with its name";
 
 [[nodiscard]] inline bool has_valid_names(const FollowerOptions& options, std::string_view group) {
     return !group.empty() && std::max(group.size(), options.replica.size()) <= kSequencerNameMax;

@@ -1,11 +1,11 @@
 // Packets between the two queues of a port, on one thread and on two. Also run under ThreadSanitizer.
+#include "drivers/packet_dpdk/packet_relay.h"
+
 #include <array>
 #include <thread>
 #include <vector>
 
 #include <doctest/doctest.h>
-
-#include "drivers/packet_dpdk/packet_relay.h"
 
 /// A buffer, whose content whoever holds it may write.
 struct rte_mbuf {
