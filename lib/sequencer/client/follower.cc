@@ -163,7 +163,8 @@ void Follower::Core::open_feed(Instant now) {
 Follower::Core::Hosted::Progress Follower::Core::progress() const {
     return {.position = loading_ != hosted_.begin() ? shared_.host.position() : -1,
         .is_live = is_live(),
-        .is_held = feed_ && feed_->is_held() && !taker_->is_taking()};
+        .is_held = feed_ && feed_->is_held() && !taker_->is_taking(),
+        .read = feed_ ? feed_->trace() : sequencer::Trace{}};
 }
 
 int Follower::Core::do_chores(Instant now) {

@@ -50,6 +50,7 @@ class HostedReplica {
         std::int64_t position = -1;  ///< -1 until an application has its state
         bool is_live = false;
         bool is_held = false;  ///< The feed waits for a member to confirm its history.
+        Trace read{};
     };
 
     /// Adds the application to the host.

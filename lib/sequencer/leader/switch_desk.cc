@@ -118,7 +118,7 @@ void SwitchDesk::remember(const ClaimedApplication& application, const Attendanc
     if (attendance.version != application.active_version() || attendance.diverged_at != 0) {
         return;
     }
-    // A replica beyond the log's end has read a history that was cut, and has not noticed that yet.
+    // An older replica does not name its history. Beyond the log's end, it has read one that was cut.
     if (std::max(attendance.applied, build.threw_at) > leader_.last_index()) {
         return;
     }

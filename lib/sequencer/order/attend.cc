@@ -26,12 +26,26 @@ void append_build(const BuildReport& build, std::vector<std::byte>& message) {
     message.insert(message.end(), tail.begin(), tail.end());
 }
 
-BuildReport build_in(std::span<const std::byte> tail) {
+void append_trace(const Attendance& attendance, std::vector<std::byte>& message) {
+    const auto tail = encoded<AttendTrace>(0, [&](sbe::Encoder<AttendTrace>& to) {
+        to.set<"historyHigh">(attendance.history_high)
+            .set<"historyLow">(attendance.history_low)
+            .set<"position">(attendance.read_until);
+    });
+    message.insert(message.end(), tail.begin(), tail.end());
+}
+
+void take_tail(std::span<const std::byte> tail, Attendance& attendance) {
     const auto from = sbe::Decoder<AttendBuild>::decode(tail);
     if (!from) {
-        return {};
+        return;
     }
-    return {.is_told = true,
+    if (const auto trace = sbe::Decoder<AttendTrace>::decode(tail.subspan(from->encoded_length()))) {
+        attendance.history_high = trace->get<"historyHigh">();
+        attendance.history_low = trace->get<"historyLow">();
+        attendance.read_until = trace->get<"position">();
+    }
+    attendance.build = {.is_told = true,
         .versions = {from->get<"oldest">(), from->get<"newest">()},
         .awaits_switch = from->get<"awaitsSwitch">() != 0,
         .lacks_snapshot = from->get<"lacksSnapshot">() != 0,
@@ -82,6 +96,7 @@ std::vector<std::byte> encode_attendance(const Attendance& attendance) {
     });
     if (attendance.build.is_told) {
         append_build(attendance.build, message);
+        append_trace(attendance, message);
     }
     return message;
 }
@@ -91,7 +106,7 @@ std::optional<Attendance> decode_attendance(std::span<const std::byte> message) 
     if (!from || !sbe::known<ReplicaRoleType>(from->get<"role">())) {
         return std::nullopt;
     }
-    return Attendance{.name = std::string(from->data<"name">()),
+    Attendance attendance{.name = std::string(from->data<"name">()),
         .replica = std::string(from->data<"replica">()),
         .instance = from->get<"instance">(),
         .application = from->get<"application">(),
@@ -107,8 +122,9 @@ std::optional<Attendance> decode_attendance(std::span<const std::byte> message) 
         .is_taking = from->get<"isTaking">() != 0,
         .finished_ask = from->get<"finishedAsk">(),
         .failure = std::string(from->data<"failure">().substr(0, kSnapshotReasonMax)),
-        .is_stub = from->get<"isStub">() != 0,
-        .build = build_in(message.subspan(from->encoded_length()))};
+        .is_stub = from->get<"isStub">() != 0};
+    take_tail(message.subspan(from->encoded_length()), attendance);
+    return attendance;
 }
 
 std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {

@@ -64,6 +64,11 @@ struct Attendance {
     bool is_stub = false;            ///< The failure suggests that `take_snapshot` is a stub.
     BuildReport build{};
 
+    /// The history that it has read up to `read_until`. It is 0 if the replica does not know, or is older.
+    std::uint64_t history_high = 0;
+    std::uint64_t history_low = 0;
+    std::int64_t read_until = 0;
+
     bool operator==(const Attendance&) const = default;
 };
 

@@ -52,12 +52,15 @@ struct AttendBuild
           sbe::Field<"awaitsSwitch", 6, std::uint8_t>, sbe::Field<"lacksSnapshot", 7, std::uint8_t>,
           sbe::Field<"isOptional", 8, std::uint8_t>, sbe::Data<"failure", 9, sbe::VarUtf8>> {};
 
+/// It follows an AttendBuild.
+struct AttendTrace
+    : sbe::Message<AttendSchema, "AttendTrace", 6, sbe::Field<"historyHigh", 1, std::uint64_t>,
+          sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>> {};
+
 template <class... Fields>
 using AttendChangesWith = sbe::Group<"changes", 6, Fields...>;
 /// It follows an AttendResponse from Level::kFast on, and has the active version.
 struct AttendRules
     : sbe::Message<AttendSchema, "AttendRules", 5, VersionField, WithRuleFields<AttendChangesWith>> {};
-
-using AttendMessages = sbe::Messages<AttendRequest, AttendResponse, AttendBuild, AttendRules>;
 
 }  // namespace fulmar::sequencer

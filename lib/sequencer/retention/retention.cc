@@ -203,6 +203,7 @@ Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principa
         return AttendAnswer{.standing = Standing::kFirstLevel};
     }
     follow_leadership();
+    FULMAR_TRY_VOID(check_history(attendance));
     const ClaimedApplication* application = claims_.find(attendance.name);
     if (is_retired_id(attendance.application)) {
         return AttendAnswer{.standing = Standing::kRetired};
@@ -240,6 +241,7 @@ Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principa
 }
 
 Result<AttendAnswer> Retention::inform(const Attendance& canary, Principal principal) const {
+    FULMAR_TRY_VOID(check_history(canary));
     if (is_retired_id(canary.application)) {
         return AttendAnswer{.standing = Standing::kRetired};
     }
@@ -253,6 +255,15 @@ Result<AttendAnswer> Retention::inform(const Attendance& canary, Principal princ
     }
     // Replicas that never registered have begun with the order.
     return AttendAnswer{.standing = Standing::kFirstLevel};
+}
+
+/// A replica that has read beyond a cut either ends soon, or is about to read the new history's first entry.
+Status Retention::check_history(const Attendance& attendance) const {
+    const cluster::HistoryId read{attendance.history_high, attendance.history_low};
+    if (read.is_set() && attendance.read_until > host_.history().shared_until(read).value_or(-1)) {
+        return Unexpected{try_again("the replica has read log that the cluster's history lacks")};
+    }
+    return Done{};
 }
 
 /// An id that the log never had is of another history. The replica finds that out by itself.

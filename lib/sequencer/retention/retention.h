@@ -136,6 +136,7 @@ class Retention {
     void record(const ClaimedApplication& application, Attendee& replica, Principal principal);
     [[nodiscard]] AttendAnswer answer_about(const ClaimedApplication& application) const;
     [[nodiscard]] bool is_retired_id(ApplicationId id) const;
+    [[nodiscard]] Status check_history(const Attendance& attendance) const;
     [[nodiscard]] bool is_suspect(const KeptSnapshot& snapshot) const;
 
     // Each of these three returns whether it has appended an entry.

@@ -52,6 +52,29 @@ TEST_CASE("attend: the first replica fixes the first place for all") {
     CHECK(at.answer({.name = "late", .replica = "b", .instance = 2, .starts_now = true}).first == expected);
 }
 
+TEST_CASE("attend: a replica that has read beyond a cut is not heard, even when the new log is longer") {
+    RetentionScene at;
+    Attendance told = at.start("engine", "a");
+    const std::int64_t cut = at.here().position;
+    at.restore_at(cut);
+    at.grow(1);
+    const auto is_heard = [&](cluster::HistoryId history, std::int64_t position) {
+        told.build.is_told = true;
+        told.history_high = history.high;
+        told.history_low = history.low;
+        told.read_until = position;
+        const Attendance sent = decode_attendance(encode_attendance(told)).value_or(Attendance{});
+        const bool is_informed = at.retention.inform(sent, {}).has_value();
+        CHECK(at.retention.attend(sent, {}).has_value() == is_informed);
+        return is_informed;
+    };
+    CHECK(is_heard({1, 2}, cut));
+    CHECK_FALSE(is_heard({1, 2}, cut + 64));
+    CHECK(is_heard({3, 4}, cut + 64));
+    CHECK_FALSE(is_heard({5, 6}, 0));
+    CHECK(is_heard({}, cut + 64));
+}
+
 TEST_CASE("attend: two names that register together get two ids") {
     RetentionScene at;
     at.replicas = {{.name = "one", .instance = 1}, {.name = "two", .instance = 2}};

@@ -43,6 +43,9 @@ class RetentionScene final : private RetentionHost {
     bool commits = true;  ///< If not, the leader's entries wait.
 
     void forget_creation() { history_.branches.front().cause = cluster::BranchCause::kUpgraded; }
+    void restore_at(std::int64_t position) {
+        history_.branches.push_back({{3, 4}, cluster::BranchCause::kRestored, position});
+    }
     void lower_level() { history_.level = cluster::Level::kFirst; }
     void put(const Bytes& entry) {
         const Status applied = state.apply(entry, end);
