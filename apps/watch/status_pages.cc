@@ -70,6 +70,17 @@ StatusPage api_page(Monitor& monitor, const char* list) {
                     .dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace)};
 }
 
+/// A trouble of a process or a device has no subject, since its row names that.
+std::string subject_of(const health::Trouble& trouble, const auto& row) {
+    if constexpr (requires { row.name; }) {
+        return trouble.subject.empty() ? row.name : trouble.subject;
+    } else if constexpr (requires { row.recording; }) {
+        return std::to_string(row.recording);
+    } else {
+        return trouble.subject;
+    }
+}
+
 /// Adds the figures that no single counter has.
 void add_derived(Exposition& exposition, const Overview& overview) {
     const auto label = &Exposition::label;
@@ -77,8 +88,8 @@ void add_derived(Exposition& exposition, const Overview& overview) {
         for (const auto& row : rows) {
             for (const health::Trouble& each : row.troubles) {
                 exposition.add(kTroubles, 1,
-                    label("trouble", row_of(each.kind).name) + "," + label("subject", each.subject) + "," +
-                        label("severity", to_string(each.severity())) + "," +
+                    label("trouble", row_of(each.kind).name) + "," + label("subject", subject_of(each, row)) +
+                        "," + label("severity", to_string(each.severity())) + "," +
                         label("rule", row_of(each.kind).alert));
             }
         }

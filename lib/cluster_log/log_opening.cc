@@ -16,7 +16,7 @@ constexpr int kFramesPerPoll = 4096;
 
 std::string take_in_again() {
     return ": " + export_first() +
-           "empty the member's directory and take it in again with `fulmar cluster replace`";
+           "empty the member's directory and take it in again with `fulmar cluster replace ID`";
 }
 
 /// A log that looks damaged while its disk fails may be sound, and may be the only copy.

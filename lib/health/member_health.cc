@@ -24,10 +24,13 @@ class MemberJudge {
         // A member that was removed knows nothing about the others any more.
         if (of_.standing == Standing::kRemoved) {
             judge_standing(of_.id, of_.standing);
+            judge_disk();
+            judge_clocks();
             return std::move(found_);
         }
         judge_quorum();
         judge_self();
+        judge_disk();
         for (const PeerHealth& peer : of_.peers) {
             judge_standing(peer.id, peer.standing);
         }
@@ -60,17 +63,18 @@ class MemberJudge {
         } else if (of_.is_suspended) {
             add(Kind::kSuspended);
         }
-    }
-
-    void judge_quorum() {
         if (of_.needs_recovery) {
             add(Kind::kNeedsRecovery)
                 .when("memory", of_.is_in_memory)
                 .with("members", of_.addresses)
                 .with("export", export_advice());
-        } else if (of_.failures_bearable < 0 && !of_.is_new) {
+        }
+    }
+
+    void judge_quorum() {
+        if (of_.failures_bearable < 0 && !of_.is_new && !of_.needs_recovery) {
             add(Kind::kNoQuorum);
-        } else if (of_.failures_bearable == 0 &&
+        } else if (of_.failures_bearable == 0 && !of_.needs_recovery &&
                    std::ssize(of_.peers) - peers_that_are(Standing::kPermanentLearner) >= 2) {
             // A cluster that is configured with one or two voters never bears a failure, so that is no news.
             add(Kind::kNoSpareVoter)
@@ -106,6 +110,9 @@ class MemberJudge {
             const auto other = std::ranges::find(of_.peers, Standing::kVoter, &PeerHealth::standing);
             add(Kind::kClientsLost).with("other", other == of_.peers.end() ? "" : std::to_string(other->id));
         }
+    }
+
+    void judge_disk() {
         if (of_.is_disk_low) {
             add(Kind::kDiskLow).with("free", of_.disk_free < 0 ? "" : base::size_text(of_.disk_free));
         }

@@ -13,7 +13,7 @@ constexpr std::string_view kClaimRemedy =
     "[[see that `fulmar backup run` runs and keeps up, or end its claim with <backup retire {subject} "
     "--members {members}>|{?backup}see that `fulmar backup run` runs and keeps up|"
     "{?lost}keep its replicas running until one has taken a snapshot|"
-    "see that a replica runs and can take a snapshot]]"
+    "{?unregistered}run a replica that takes snapshots|see that a replica runs and can take a snapshot]]"
     "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]";
 
 constexpr auto kTable = std::to_array<KindRow>({
@@ -52,7 +52,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarClusterTimeAhead", "{its} time is ahead of the members' clocks by {time}",
         "it loses 1 ms a second until they agree, so check why the clocks were set back"},
     {Kind::kInputsRefused, "inputs_refused", kCritical, kCluster, "fulmar_sequencer_inputs",
-        "FulmarSequencerRefusing", "gateways' messages are refused[[ at index {index}]]"},
+        "FulmarSequencerRefusing",
+        "gateways' messages are refused[[ at index {index}]][[ for '{application}']]"},
     {Kind::kInputsHeld, "inputs_held", kWarning, kCluster, "fulmar_sequencer_inputs_stopped_seconds",
         "FulmarSequencerHolding", "gateways' messages are held[[ at index {index}]][[ for '{application}']]"},
     {Kind::kDiskAtReserve, "disk_at_reserve", kCritical, kCluster, "fulmar_sequencer_disk_at_reserve",
@@ -116,7 +117,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "either they died, or its ingress address cannot be reached; start them, or [[let another member "
         "lead with <cluster transfer {other}>|repair its network]]"},
     {Kind::kDiskLow, "disk_low", kCritical, kMember, "fulmar_cluster_disk_low", "FulmarClusterDiskLow",
-        "{its} disk is nearly full[[ ({free} free)]]",
+        "{its} disk is nearly full[[ ({free} free)]], and a full disk ends a member",
         "first make room for two snapshots and a segment on every member's disk; then run <cluster "
         "snapshot>, and again when the status shows the new snapshot, so that old log is removed"},
     {Kind::kMayFoundAlone, "may_found_alone", kWarning, kMember, "fulmar_cluster_may_found_alone",
@@ -196,7 +197,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "needs, so it cannot start again]]",
         kClaimRemedy},
     {Kind::kLogFull, "log_full", kCritical, kApplication, "fulmar_sequencer_claim", "FulmarClaimNearLimit",
-        "the log is full until {it} has a new snapshot[[, since it has reached {limit}]]",
+        "the log is full until {it} has a new snapshot[[, since it has reached {limit}]]; gateways' "
+        "messages are held, and then refused",
         "see that a replica runs and can take one; if it is gone for good, give up its state with "
         "<sequencer retire {subject}>"},
     {Kind::kSnapshotsUnusable, "snapshots_unusable", kWarning, kApplication, "fulmar_sequencer_snapshots",

@@ -129,13 +129,18 @@ Severity Trouble::severity() const {
 
 Words words_for(const Trouble& trouble, const Reader& reader) {
     if (const auto own = trouble.figures.find("text"); own != trouble.figures.end()) {
-        return {config::with_directory(base::printable(own->second), reader.dir)};
+        const std::string said = base::printable(own->second);
+        const std::string text = config::with_directory(said, reader.dir);
+        return {text == said || reader.where.empty() ? text : text + "; run that" + reader.where};
     }
     const FormFiller filler(trouble, reader);
     Words words;
     filler.fill(row_of(trouble.kind).sentence, words);
     const std::size_t sentence_length = words.text.size();
     filler.fill(row_of(trouble.kind).remedy, words);
+    if (words.commands == std::vector{config::command_line({reader.verb}, reader.dir)}) {
+        return {words.text.substr(0, sentence_length)};
+    }
     if (words.text.size() > sentence_length) {
         words.text.insert(sentence_length, ": ");
     }

@@ -37,6 +37,7 @@ struct Reader {
     std::string dir{};           ///< the member's `driver-dir`, if it is known
     std::string where{};         ///< It follows each command that uses `dir`.
     std::optional<About> row{};  ///< The text stands in a row that names such a subject already.
+    std::string verb{};          ///< the one that prints the text, which is not advised again
 };
 
 struct Words {

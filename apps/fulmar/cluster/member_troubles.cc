@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "apps/watch/overview.h"
 #include "health/trouble_list.h"
@@ -56,10 +57,16 @@ health::Troubles troubles_in(const MemberStatus& status) {
 }
 
 nlohmann::ordered_json troubles_json(const health::Troubles& troubles, const health::Reader& reader) {
+    // Scripts take an empty `advice` for a sound service, also during a rolling restart.
+    using enum health::Kind;
+    std::set unadvised{kNoSpareVoter, kUnreachable, kCatchingUp, kMayFoundAlone, kStarting,
+        kApplicationBehind, kInputsHeld, kCanaryDiffers};
+    if (reader.verb == "sequencer status") {
+        unadvised.insert(kEvenVoters);
+    }
     std::vector<std::string> advice;
     for (const health::Trouble& trouble : troubles) {
-        // Scripts take an empty `advice` for a sound service, and a canary is no part of that.
-        if (trouble.kind != health::Kind::kCanaryDiffers) {
+        if (!unadvised.contains(trouble.kind)) {
             advice.push_back(words_for(trouble, reader).text);
         }
     }

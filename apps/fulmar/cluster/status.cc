@@ -224,7 +224,8 @@ Run add_cluster_status(CLI::App& cluster, const std::string& name) {
         if (!status) {
             return report("cluster " + name, status.error());
         }
-        const health::Reader reader = reader_of(*options, *status);
+        health::Reader reader = reader_of(*options, *status);
+        reader.verb = "cluster status";
         if (options->common.json) {
             print_json(status_json(*status, reader));
             return kExitPass;

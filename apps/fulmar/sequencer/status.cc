@@ -86,6 +86,9 @@ void add_unlisted_alarms(const sequencer::RetentionView& retention, health::Trou
             found.push_back(health::Trouble{kind, alarm.name}.with("text", alarm.text));
         }
     }
+    // The list may have said that it leaves out exactly these.
+    const health::Trouble overflow = health::Trouble{}.with("count", found.size() - listed.size());
+    std::erase(found, overflow);
 }
 
 health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& member) {
@@ -309,7 +312,8 @@ Status show_order(const StatusOptions& options) {
         status.retention = std::move(retention);
     }
     line.reset();  // A closed pipe must not leave a driver's directory behind.
-    const health::Reader reader = reader_of(options, member);
+    health::Reader reader = reader_of(options, member);
+    reader.verb = "sequencer status";
     if (options.common.json) {
         nlohmann::ordered_json object = json_of(status);
         object.update(troubles_json(order_troubles(status, member), reader));

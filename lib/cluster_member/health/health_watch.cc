@@ -87,7 +87,9 @@ void HealthWatch::publish(Instant now) {
         if (!delay) {
             continue;
         }
-        Episode& episode = episodes_.try_emplace({trouble.kind, trouble.subject}, Episode{now}).first->second;
+        // An existing cluster's call changes the advice for an empty member, so it is said again.
+        const std::string subject = trouble.subject + (trouble.figures.contains("caller") ? " called" : "");
+        Episode& episode = episodes_.try_emplace({trouble.kind, subject}, Episode{now}).first->second;
         episode.seen = now;
         if (now - episode.since < *delay || std::exchange(episode.is_reported, true)) {
             continue;

@@ -315,7 +315,8 @@ void MemberComparison::describe_states(std::vector<std::string>& lines) const {
         lines.push_back("this member's state differs from that of a quorum" + since +
                         ": it serves no clients; start it with the services that the others have, and if it "
                         "still differs, " +
-                        export_first() + "empty its directory and take it in with `fulmar cluster replace`");
+                        export_first() + "empty its directory and take it in with `fulmar cluster replace " +
+                        std::to_string(options_.id) + "`");
         return;
     }
     if (own == Agreement::kNone) {

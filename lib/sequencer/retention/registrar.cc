@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "config/advice.h"
 #include "sequencer/retention/snapshot_asks.h"
 #include "sequencer/retention/starts.h"
 #include "sequencer/retention/thinning.h"
@@ -25,16 +26,16 @@ Status check_principal(const Situation& at, std::string_view name, Principal pri
         return source->may_open(principal)
                    ? Status(Done{})
                    : deny(
-                         "the name belongs to another principal: log in as that one, or have an admin free it with "
-                         "`fulmar sequencer halt`");
+                         "the name belongs to another principal: log in as that one, or have an admin free it with " +
+                         config::advised({"sequencer halt", {std::string(name)}}));
     }
     const ClaimedApplication* application = at.claims.find(name);
     return application == nullptr || application->principal.empty() ||
                    std::ranges::equal(application->principal, principal)
                ? Status(Done{})
                : deny(
-                     "the name belongs to another principal: log in as that one, or have an admin free it with "
-                     "`fulmar sequencer retire`");
+                     "the name belongs to another principal: log in as that one, or have an admin free it with " +
+                     config::advised({"sequencer retire", {std::string(name)}}));
 }
 
 std::string why_disputed(const ClaimedApplication& application) {

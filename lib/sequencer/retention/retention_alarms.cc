@@ -99,7 +99,9 @@ class AlarmFinder {
         Trouble trouble = Trouble{kind, holder.name}.with("it", holder_text(holder));
         return holder.kind == HolderKind::kBackup
                    ? trouble.when("backup", true).with("members", facts_.members)
-                   : trouble.when("lost", holder.is_lost).when("idle", is_idle(holder.name));
+                   : trouble.when("lost", holder.is_lost)
+                         .when("unregistered", holder.kind == HolderKind::kOldReplica)
+                         .when("idle", is_idle(holder.name));
     }
 
     void check_claim(const Claim& claim) {
