@@ -52,7 +52,7 @@ template <class Turns>
 }  // namespace
 
 Sender::Sender(SenderContext context)
-    : context_(std::move(context)), claims_(context_.bell), received_(port::kBurstMax) {
+    : context_(std::move(context)), producers_(context_.bell), received_(port::kBurstMax) {
     copies_.reserve(port::kBurstMax);
 }
 
@@ -78,7 +78,7 @@ int Sender::poll(Instant now, Receiver* neighbour) {
 }
 
 [[gnu::always_inline]] inline void Sender::answer_bell() {
-    claims_.answer_bell(
+    producers_.answer_bell(
         [this](transport::NetworkPublication& publication) { publications_.wake(publication); });
 }
 
@@ -91,7 +91,7 @@ int Sender::flush() {
 int Sender::look_for_claims(Instant now, const Receiver* neighbour) {
     const bool is_idle = publications_.active().empty() && (neighbour == nullptr || neighbour->is_idle());
     int work = 0;
-    claims_.look_around(
+    producers_.look_around(
         is_idle ? kLogsPerIdleLook : kLogsPerLook, [&](transport::NetworkPublication& publication) {
             if (publication.turn.is_resting) {
                 publications_.wake(publication);
@@ -152,7 +152,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
             publications_.add(publication);
             at_rest_.reserve(publications_.size());
             crowd_.reserve(publications_.size());
-            claims_.add(publication);
+            producers_.add(publication);
             listen_to(publication);
             break;
         }
@@ -160,7 +160,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
             transport::NetworkPublication& publication = *command.publication;
             endpoint.publications.erase(stream_key(publication.session_id(), publication.stream_id()));
             publications_.remove(publication);
-            claims_.remove(publication);
+            producers_.remove(publication);
             expected_ = expected_ == &publication ? nullptr : expected_;
             // SYNC(publication.released): release; the conductor may free it from here on.
             publication.released_by_sender.store(true, std::memory_order_release);

@@ -118,7 +118,7 @@ class Sender {
     transport::Schedule<transport::NetworkPublication> publications_;
     std::vector<std::pair<transport::NetworkPublication*, Instant>> at_rest_;  ///< of one duty cycle
     Crowd<transport::NetworkPublication> crowd_{context_.crowd};
-    ProducerSearch claims_;
+    ProducerSearch producers_;
     transport::NetworkPublication* expected_ = nullptr;
     std::vector<SendChannelEndpoint*> multi_destination_;  ///< endpoints
     std::size_t round_robin_ = 0;

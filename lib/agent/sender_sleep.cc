@@ -34,7 +34,7 @@ void Sender::listen_to(transport::NetworkPublication& publication) {
 void Sender::plan_sleep(bool has_silent_client, wake::Nap& nap) {
     if (has_silent_client && publications_.size() > 0) {
         nap.must_look = true;
-        claims_.look_around(publications_.size(),
+        producers_.look_around(publications_.size(),
             [this](transport::NetworkPublication& publication) { publications_.wake(publication); });
     }
     // A port that had no room says nothing when it has some again.

@@ -28,8 +28,11 @@ class DirectoryListing final : public StorageTask {
         }
         if (completion.op == Op::kList) {
             entries_ = std::move(completion.entries);
+            if (syncs_) {
+                return ask({.op = Op::kSyncDirectory});
+            }
         }
-        completion.op == Op::kList&& syncs_ ? ask({.op = Op::kSyncDirectory}) : finish();
+        finish();
     }
 
     const char* const failure_;

@@ -1,4 +1,4 @@
-backup_deps = [sequencer_state_dep, cluster_client_dep, cluster_log_dep, cluster_dep, archive_dep, wire_dep, base_dep, crypto_dep]
+backup_deps = [sequencer_leader_dep, cluster_client_dep, cluster_log_dep, cluster_dep, archive_dep, wire_dep, base_dep, crypto_dep]
 backup_sources = files(
     'backup_reader.cc', 'backup_run.cc', 'catalog.cc', 'catalog_load.cc', 'chain_writer.cc', 'claim_report.cc',
     'cluster_survey.cc', 'eras.cc', 'file_read.cc', 'log_copy.cc', 'manifest.cc', 'manifest_json.cc', 'member_snapshot_scan.cc',
@@ -11,4 +11,3 @@ backup_lib = static_library('fulmar_backup', backup_sources, restore_sources,
     include_directories: lib_inc,
     dependencies: [backup_deps, json_dep])
 backup_dep = declare_dependency(link_with: backup_lib, include_directories: lib_inc, dependencies: backup_deps)
-restore_dep = backup_dep

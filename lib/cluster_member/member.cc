@@ -104,7 +104,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       clients_({options_, client_, node_, state_, appender_, health_}),
       requests_(client_, init.draw, {options_, storage_, node_, *log_, state_, snapshots_, health_},
           {options_, state_, clients_.leadership(), appender_}, [this](Visit& visit) { on_visit(visit); }),
-      hand_over_(options_, node_, links_, comparison_),
+      transfer_(options_, node_, links_, comparison_),
       succession_({options_, node_, links_, comparison_, health_.health(), streams_.publisher(),
           state_.sessions(), clients_.sessions()}),
       layer_(options_.layer.make
@@ -135,7 +135,7 @@ int Member::poll(Instant now) {
     if (error_) {
         return 0;
     }
-    const bool is_log_flowing = streams_.source() != nullptr && !hand_over_.is_leaving();
+    const bool is_log_flowing = streams_.source() != nullptr && !transfer_.is_leaving();
     return chores_.is_due(now) || !is_log_flowing ? do_chores() : move_messages();
 }
 
@@ -180,14 +180,14 @@ int Member::move_messages_with_chores() {
 }
 
 int Member::do_chores() {
-    if (hand_over_.leaves_now(now_)) {
+    if (transfer_.leaves_now(now_)) {
         appender_.close();
         streams_.publisher().stop();
         log_->close();
     }
     int work = client_.poll(now_);
     const int completions = storage_.poll(kCompletionsMax);
-    if (hand_over_.has_left()) {
+    if (transfer_.has_left()) {
         // Its log takes no orders any more: it votes for nobody and follows nobody.
         work += completions + log_->poll(now_);
         check_errors();

@@ -73,7 +73,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     void on_woken(Instant now) { chores_.postpone(now); }
     /// Ends in order: the leadership goes to another member, if one can have it, and the log to the disk. Go
     /// on polling until is_closed.
-    void close() { hand_over_.begin_leaving(now_); }
+    void close() { transfer_.begin_leaving(now_); }
     [[nodiscard]] bool is_closed() const { return log_->is_closed(); }
     /// The log's files include a write-ahead ring that is in use.
     [[nodiscard]] bool has_ring() const { return log_->has_ring(); }
@@ -215,7 +215,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     bool has_begun_term_ = false;  // its first event is in the log
     ClientService clients_;
     RequestRouter requests_;
-    LeaderTransfer hand_over_;
+    LeaderTransfer transfer_;
     Succession succession_;
     std::unique_ptr<Layer> layer_;
 

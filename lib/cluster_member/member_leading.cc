@@ -64,7 +64,7 @@ void Member::read_tail_ahead() {
 
 int Member::attend_leadership() {
     if (has_begun_term_) {
-        hand_over_.if_apart();
+        transfer_.if_apart();
     }
     succession_.poll(now_);
     read_tail_ahead();
@@ -91,7 +91,7 @@ void Member::renew_stream() {
     const std::size_t needed = node_.membership().majority() - 1;
     const bool hands_over = !state_.seats().empty() &&
                             (awaited != needed || membership_.steps.should_hand_over()) &&
-                            hand_over_.to_another(state_.seats(), now_);
+                            transfer_.to_another(state_.seats(), now_);
     if (awaited > needed && !hands_over) {
         node_.step_down();
     }

@@ -106,12 +106,12 @@ void print_stretches(const backup::Catalog& catalog) {
 void print_snapshots(const backup::Catalog& catalog) {
     for (const backup::MemberSnapshot& each : catalog.member_snapshots()) {
         fmt::print("{:<12}of the members at {}, {}\n", "snapshot", backup_place_text(catalog, each.place),
-            backup_size_text(each.file.length));
+            base::size_text(each.file.length));
     }
     for (const backup::ApplicationSnapshot& each : catalog.application_snapshots()) {
         fmt::print("{:<12}of {} version {} at {}, {}{}\n", "snapshot", base::printable(each.name),
-            each.kept.version, backup_place_text(catalog, each.kept.place),
-            backup_size_text(each.file.length), catalog.is_withdrawn(each.kept) ? ", withdrawn" : "");
+            each.kept.version, backup_place_text(catalog, each.kept.place), base::size_text(each.file.length),
+            catalog.is_withdrawn(each.kept) ? ", withdrawn" : "");
     }
 }
 
@@ -120,7 +120,7 @@ void print_list_text(const backup::Catalog& catalog, bool shows_snapshots) {
     fmt::print("{:<12}{}, {} and {} in {}\n", "holds", base::count_text(catalog.pieces().size(), "piece"),
         base::count_text(catalog.member_snapshots().size(), "member snapshot"),
         base::count_text(catalog.application_snapshots().size(), "application snapshot"),
-        backup_size_text(total_length(catalog)));
+        base::size_text(total_length(catalog)));
     print_stretches(catalog);
     if (shows_snapshots) {
         print_snapshots(catalog);

@@ -70,7 +70,7 @@ void print_plan_text(
         fmt::print("{} manifests {} to {} and their {}, with {}\n",
             options.is_confirmed ? "removing" : "would remove", pruning->first_removed,
             pruning->first_kept - 1, base::count_text(pruning->files, "file"),
-            backup_size_text(pruning->length));
+            base::size_text(pruning->length));
         if (pruning->end != pruning->begin) {
             fmt::print("that is the log from {} to {}\n", backup_place_text(catalog, pruning->begin),
                 backup_place_text(catalog, pruning->end));
@@ -78,7 +78,7 @@ void print_plan_text(
     } else {
         fmt::print("nothing {}to remove\n", directory.load().pruned_names().empty() ? "" : "else ");
     }
-    fmt::print("{} are left{}\n", backup_size_text(plan.length_left),
+    fmt::print("{} are left{}\n", base::size_text(plan.length_left),
         plan.restorable_from ? ", restorable from " + backup_place_text(catalog, *plan.restorable_from) : "");
     if (!plan.held_by.empty()) {
         fmt::print("{}\n", holder_text(catalog, plan.held_by));

@@ -79,16 +79,15 @@ void BackupReporter::print_status(
                 {"gaps", status.gaps}, {"manifest", status.head.number}, {"head", head},
                 {"trouble", status.trouble ? status.trouble->message : ""}});
     }
-    const std::string lag =
-        status.lag_length == 0 && status.lag == Duration{}
-            ? "no lag"
-            : fmt::format("lag {} and {}", backup_size_text(static_cast<std::uint64_t>(status.lag_length)),
-                  base::duration_text(status.lag));
+    const std::string lag = status.lag_length == 0 && status.lag == Duration{}
+                                ? "no lag"
+                                : fmt::format("lag {} and {}", base::size_text(status.lag_length),
+                                      base::duration_text(status.lag));
     drivers::print_line(fmt::format("{}: {}, {}{}{}", event,
         catalog.end() ? "at " + backup_place_text(catalog, status.end) : "no piece yet", lag,
         status.snapshots_length == 0
             ? ""
-            : ", " + backup_size_text(status.snapshots_length) + " of snapshots to copy",
+            : ", " + base::size_text(status.snapshots_length) + " of snapshots to copy",
         catalog.is_empty() ? "" : ", head " + head));
 }
 

@@ -21,10 +21,6 @@ nlohmann::ordered_json backup_place_json(const backup::Place& place) {
         {"time_ns", place.time_ns}};
 }
 
-std::string backup_size_text(std::uint64_t length) {
-    return base::size_text(length);
-}
-
 EndLacks lacks_at_end(const backup::Catalog& catalog) {
     const std::vector<backup::Stretch> stretches = catalog.stretches();
     if (stretches.empty()) {

@@ -13,7 +13,6 @@ namespace fulmar::cli {
 /// Returns `index 7 (TIME)`, or for a plain cluster `position 4096 (TIME)`.
 [[nodiscard]] std::string backup_place_text(const backup::Catalog& catalog, const backup::Place& place);
 [[nodiscard]] nlohmann::ordered_json backup_place_json(const backup::Place& place);
-[[nodiscard]] std::string backup_size_text(std::uint64_t length);
 
 /// A restore to the backup's end may lack a snapshot, although all files are sound.
 struct EndLacks {

@@ -162,7 +162,7 @@ void print_verdict_text(const backup::Catalog& catalog, const Verdict& verdict) 
         return;
     }
     fmt::print("verified {} and {} with {}{}\n", base::count_text(catalog.links().size(), "manifest"),
-        base::count_text(verdict.files, "file"), backup_size_text(verdict.length),
+        base::count_text(verdict.files, "file"), base::size_text(verdict.length),
         catalog.gaps().empty() ? ""
                                : "; the log has " + base::count_text(catalog.gaps().size(), "recorded gap"));
     for (const backup::Gap& gap : catalog.gaps()) {

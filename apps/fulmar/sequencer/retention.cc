@@ -34,10 +34,6 @@ std::string_view word_among(std::span<const std::string_view> words, Enum value)
     return number < words.size() ? words[number] : "unknown";
 }
 
-std::string bytes_kept_text(std::int64_t bytes) {
-    return base::size_text(bytes);
-}
-
 void take_items(const sbe::Decoder<RetentionAnswer>& answer, RetentionView& view) {
     for (const auto alarm : answer.group<"alarms">()) {
         view.alarms.push_back({static_cast<sequencer::RetentionAlarmKind>(alarm.get<"kind">()),
@@ -128,10 +124,10 @@ nlohmann::ordered_json retention_json(const RetentionView& view, std::int64_t no
 void print_retention(const RetentionView& view, std::int64_t now_ns) {
     fmt::print("the oldest index is {}{}; {} of log cover {}{}; the limit is {}{}\n", view.oldest.index + 1,
         view.oldest.time_ns == 0 ? "" : ", from " + backup::utc_text(view.oldest.time_ns),
-        bytes_kept_text(view.log_bytes),
+        base::size_text(view.log_bytes),
         (view.oldest.time_ns == 0 ? "at least " : "") + base::duration_text(view.time_kept),
         view.is_shortened ? ", less than the retention of " + base::duration_text(view.retention) : "",
-        bytes_kept_text(view.limit),
+        base::size_text(view.limit),
         view.limited_by ? fmt::format(", by the disk of member {}", *view.limited_by) : "");
     for (const sequencer::LogHolder& holder : view.holders) {
         const std::string who = fmt::format("{}{}{}", word_among(kHolderTexts, holder.kind),
@@ -141,7 +137,7 @@ void print_retention(const RetentionView& view, std::int64_t now_ns) {
                 base::printable(holder.name), holder.position, who);
         } else {
             fmt::print("{} holds the log from position {} on, which is {} ({})\n",
-                base::printable(holder.name), holder.position, bytes_kept_text(holder.bytes), who);
+                base::printable(holder.name), holder.position, base::size_text(holder.bytes), who);
         }
     }
     for (const sequencer::ApplicationRetention& application : view.applications) {
@@ -149,7 +145,7 @@ void print_retention(const RetentionView& view, std::int64_t now_ns) {
             application.first_index, base::count_text(application.snapshots.size(), "snapshot"));
         for (const sequencer::KeptSnapshot& snapshot : application.snapshots) {
             fmt::print("  at index {}: version {}, {}, {} old\n", snapshot.place.index, snapshot.version,
-                bytes_kept_text(static_cast<std::int64_t>(snapshot.length)),
+                base::size_text(snapshot.length),
                 base::duration_text(nanoseconds(std::max(now_ns - snapshot.place.time_ns, std::int64_t{0}))));
         }
     }

@@ -15,7 +15,7 @@ namespace fulmar::cluster {
 
 class MembershipCommands {
   public:
-    /// All of these outlive the desk.
+    /// All of these outlive it.
     struct Parts {
         const MemberOptions& options;
         const raft::Node& node;

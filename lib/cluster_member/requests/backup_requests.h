@@ -24,7 +24,7 @@ class BackupRequests {
   public:
     static constexpr Duration kEntryInterval = milliseconds(200);
 
-    /// All outlive the desk.
+    /// All outlive it.
     struct Parts {
         const MemberOptions& options;
         const StateMachine& state;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/plant.h"
+#include "base/units.h"
 #include "config/advice.h"
 
 namespace fulmar::sequencer {
@@ -391,9 +392,8 @@ std::string ReplicaStart::describe(const SnapshotCandidate& candidate) const {
 
 std::string ReplicaStart::progress() const {
     const auto line = [this](const std::string& verb, std::uint64_t done, std::uint64_t total) {
-        constexpr std::uint64_t kMegabyte = 1'000'000;
-        return verb + " " + describe(candidate_) + ": " + std::to_string(done / kMegabyte) + " of " +
-               std::to_string((total + kMegabyte - 1) / kMegabyte) + " MB";
+        return verb + " " + describe(candidate_) + ": " + base::size_text(done) + " of " +
+               base::size_text(total);
     };
     switch (stage_) {
         case Stage::kFetch:

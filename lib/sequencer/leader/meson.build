@@ -14,7 +14,3 @@ sequencer_leader_lib = static_library('fulmar_sequencer_leader', sequencer_layer
     dependencies: sequencer_leader_deps)
 sequencer_leader_dep = declare_dependency(link_with: sequencer_leader_lib, include_directories: lib_inc,
     dependencies: sequencer_leader_deps)
-sequencer_state_dep = sequencer_leader_dep
-sequencer_snapshots_dep = sequencer_leader_dep
-sequencer_places_dep = sequencer_leader_dep
-sequencer_retention_dep = sequencer_leader_dep

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/units.h"
 #include "cluster/history_entries.h"
 #include "cluster/state_machine.h"
 #include "cluster_member/client_connects.h"
@@ -340,10 +341,8 @@ bool PlaceDesk::admit_term(const ClaimedRun& run, bool has_cut) {
 }
 
 void PlaceDesk::refuse_for_rebuild() {
-    constexpr std::int64_t kMega = 1'000'000;
     visit_.refuse(VisitFault::kAgain, member_name() + " is indexing its log, and has at most " +
-                                          std::to_string(parts_.rebuild.bytes_left() / kMega + 1) +
-                                          " MB left to read");
+                                          base::size_text(parts_.rebuild.bytes_left()) + " left to read");
 }
 
 void PlaceDesk::refuse_for_lag() {
