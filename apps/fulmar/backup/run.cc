@@ -18,6 +18,7 @@
 #include "backup/backup_run.h"
 #include "backup/prune.h"
 #include "base/looks.h"
+#include "config/advice.h"
 #include "drivers/archive_runtime/directory_lock.h"
 #include "drivers/flags/number_flags.h"
 
@@ -110,6 +111,10 @@ class BackupLoop {
         backup::RunStatus status = parts_.run.status(now);
         if (!status.trouble && !parts_.flags.run.is_once) {
             status.trouble = files_.poll(parts_.run.catalog(), now);
+        }
+        if (status.trouble) {
+            status.trouble->message =
+                config::with_members(status.trouble->message, parts_.flags.login.addresses.members);
         }
         parts_.reporter.update(status, parts_.run.catalog(), now);
         troubled_since_ = status.trouble ? earlier(troubled_since_, now) : Instant::never();

@@ -23,6 +23,24 @@ TEST_CASE("troubles: none hides another, and a command names the member's direct
     CHECK(std::ranges::is_permutation(decode_troubles(encode_troubles(found, 1024)), found));
 }
 
+TEST_CASE("troubles: a removed member still tells of its disk, and how to recover") {
+    cluster::MemberHealth health{.id = 0, .standing = cluster::Standing::kRemoved};
+    health.needs_recovery = health.is_disk_low = true;
+    CHECK(std::ranges::equal(troubles_of(health),
+        std::array{Kind::kNeedsRecovery, Kind::kRemoved, Kind::kDiskLow}, {}, &Trouble::kind));
+}
+
+TEST_CASE("troubles: a verb does not advise itself") {
+    CHECK(
+        words_for({Kind::kMembersDiffer}, {.dir = "/d", .verb = "cluster status"}).text == "members differ");
+    CHECK(words_for({Kind::kMembersDiffer}, {.dir = "/d", .verb = "sequencer status"}).commands.size() == 1);
+}
+
+TEST_CASE("troubles: an older member's command gets its directory and its machine") {
+    CHECK(words_for(Trouble{}.with("text", "try `fulmar cluster promote 1`"), {"/d", " over there"}).text ==
+          "try `fulmar cluster promote 1 --dir /d`; run that over there");
+}
+
 TEST_CASE("troubles: a user's text stays text") {
     const Words words =
         words_for(Trouble{Kind::kSnapshotsFailing, "{it}"}.with("reason", "<cluster shutdown> [[a|b]]\n"));
