@@ -13,6 +13,8 @@
 namespace fulmar::cli {
 namespace {
 
+using Json = nlohmann::ordered_json;
+
 struct BackupListOptions {
     std::string dir;
     bool json = false;
@@ -40,7 +42,6 @@ nlohmann::ordered_json stretch_json(const backup::Stretch& stretch) {
 }
 
 void print_list_json(const backup::Catalog& catalog) {
-    using Json = nlohmann::ordered_json;
     const auto array_of = [](const auto& items, const auto& convert) {
         Json array = Json::array();
         for (const auto& each : items) {

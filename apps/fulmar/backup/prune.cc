@@ -26,6 +26,8 @@
 namespace fulmar::cli {
 namespace {
 
+using Json = nlohmann::ordered_json;
+
 struct BackupPruneOptions {
     std::string dir;
     bool json = false;
@@ -92,7 +94,6 @@ void print_plan_text(
 }
 
 void print_plan_json(const backup::PrunePlan& plan, bool is_removed) {
-    using Json = nlohmann::ordered_json;
     const backup::Pruning pruning = plan.pruning.value_or(backup::Pruning{});
     print_json({{"removed", is_removed && plan.pruning.has_value()},
         {"manifests", pruning.first_kept - pruning.first_removed}, {"files", pruning.files},

@@ -21,6 +21,8 @@
 namespace fulmar::cli {
 namespace {
 
+using Json = nlohmann::ordered_json;
+
 struct BackupVerifyOptions {
     std::string dir;
     Common common;
@@ -30,7 +32,7 @@ struct BackupVerifyOptions {
     std::uint64_t first_manifest = 1;
 };
 
-struct Verdict {
+struct BackupVerdict {
     std::vector<backup::Damage> damage;
     std::vector<std::string> strays;
     std::optional<std::uint64_t> confirmed_until;  ///< the manifest whose hash --head or the members have
@@ -89,14 +91,14 @@ Result<cluster::BackupClaim> find_members_head(
                   lack, backup::manifest_name(catalog.head().number)));
 }
 
-Verdict examine(BackupDirectory& directory, const BackupVerifyOptions& options,
+BackupVerdict examine(BackupDirectory& directory, const BackupVerifyOptions& options,
     const std::optional<backup::ClaimList>& claims) {
     const backup::Catalog& catalog = directory.catalog();
     backup::Verification verification(directory.storage().hub(), catalog);
     WorkProgress progress;
     run_backup_job(directory.storage(), verification,
         [&] { progress.show("verifying", verification.length_checked(), verification.length()); });
-    Verdict verdict{
+    BackupVerdict verdict{
         .damage = verification.damage(), .files = verification.files(), .length = verification.length()};
     if (const auto& fault = directory.fault()) {
         verdict.damage.push_back({directory.load().faulty_name(), fault->message});
@@ -136,8 +138,7 @@ Verdict examine(BackupDirectory& directory, const BackupVerifyOptions& options,
     return verdict;
 }
 
-void print_verdict_json(const backup::Catalog& catalog, const Verdict& verdict) {
-    using Json = nlohmann::ordered_json;
+void print_verdict_json(const backup::Catalog& catalog, const BackupVerdict& verdict) {
     Json damage = Json::array();
     for (const backup::Damage& each : verdict.damage) {
         damage.push_back({{"file", each.file}, {"text", each.text}});
@@ -150,7 +151,7 @@ void print_verdict_json(const backup::Catalog& catalog, const Verdict& verdict) 
         {"strays", verdict.strays}, {"lacking", verdict.lacking}});
 }
 
-void print_verdict_text(const backup::Catalog& catalog, const Verdict& verdict) {
+void print_verdict_text(const backup::Catalog& catalog, const BackupVerdict& verdict) {
     for (const std::string& name : verdict.strays) {
         fmt::print("{} is in no manifest of the chain, so it is not verified\n", base::printable(name));
     }
@@ -197,7 +198,7 @@ Status verify_backup(const BackupVerifyOptions& options) {
     std::signal(SIGTERM, SIG_DFL);
     FULMAR_TRY(directory,
         BackupDirectory::open(options.dir, BackupDirectory::Access::kVerify, options.first_manifest));
-    const Verdict verdict = examine(directory, options, claims);
+    const BackupVerdict verdict = examine(directory, options, claims);
     (options.common.json ? print_verdict_json : print_verdict_text)(directory.catalog(), verdict);
     if (!verdict.damage.empty()) {
         return fail(ErrorCode::kGeneric, verdict.damage.front().text);
