@@ -37,11 +37,11 @@ class SequencerDisputes(SequencerTest):
         self.assertEqual(differs['b'], differs['c'])
         self.assertNotEqual(differs['b']['own'], differs['b']['order'])
         status = self.status()
-        for words in (', held', f'differs: {differs["b"]["own"]} at index {differs["b"]["at"]}', 'counter is held',
+        for words in (', held', f'differs: {differs["b"]["own"]} at index {differs["b"]["at"]}', "'counter' is held",
                       'fulmar sequencer continue'):
             self.assertIn(words, status)
         said = run([FULMAR, 'errors', '--dir', self.leader.driver_dir])
-        self.assertIn("'wrong' agrees with the order; it is held until an operator decides", said.stdout)
+        self.assertIn("'wrong' agrees with the order; it is held because its replicas disagree", said.stdout)
         await_that(lambda: self.inputs() == 'refused', 'refused inputs', 30)
         # Whoever leads next decides alike, also when it has begun with a snapshot.
         self.assertEqual(run([FULMAR, 'cluster', 'snapshot', '--dir', self.leader.driver_dir]).returncode, 0)

@@ -231,7 +231,7 @@ class SequencerOperators(SequencerTest):
         await_that(lambda: inputs() == ('taken', ''), 'an application that is there', 30)
         replica.kill()
         await_that(lambda: inputs() == ('refused', 'counter'), 'an application that is away', 30)
-        self.assertIn('counter is away', self.status())
+        self.assertIn("'counter' has no live replica", self.status())
         self.peer('ask', '--name', 'other', '--count', 3).await_line('open', 30)
         order = self.start([FULMAR, 'sequencer', 'log', '--dir', self.clients.dir, '--members', self.cluster.ingress()])
         order.await_line('reason counter is away', 30)

@@ -102,7 +102,7 @@ class Watching(SequencerTest):
         self.await_text('#gateways tbody tr', 'desk\topen')
         self.peer('miscount', '--canary', '--from-start')
         self.await_text('#programs thead', 'Canaries', 'Differences')
-        self.await_text('#programs tbody tr.notice', 'a canary differs')
+        self.await_text('#programs tbody tr.notice', 'a canary that differs')
         self.assertEqual(self.browser.texts('#streams tbody tr.none'), [])
         self.browser.click('#own-streams')
         self.await_text('#streams tbody tr.none', 'consensus')

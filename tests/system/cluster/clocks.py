@@ -1,5 +1,6 @@
 """The cluster's time is true: while the members' clocks agree, after they are set, and while one is wrong."""
 import os
+import re
 import sys
 import time
 import unittest
@@ -106,7 +107,7 @@ class Clocks(SystemTest):
         leader = self.start_members('gateway')
         self.set_clocks(DAY, [leader])
         await_that(lambda: leader.counter(CLOCK_WRONG) == 1, 'an alarm')
-        await_that(lambda: "clock is 86400 s ahead of member" in leader.output(), 'a warning')
+        await_that(lambda: re.search(r'clock is wrong \(24(\.0)? h ahead of member', leader.output()), 'a warning')
         # Another member's clock is known as exactly as a round trip to it allows.
         self.assert_true_time(tolerance_ns=50_000_000)
         self.assertEqual([member.counter(CLOCK_WRONG) for member in self.cluster.members if member is not leader], [0, 0])

@@ -178,7 +178,7 @@ class Keeping(SystemTest):
         leader = self.cluster.leader()
         await_that(lambda: any('fulmar backup retire' in line and 'a gap' in line for line in leader.status()['advice']),
                    'advice about the gap')
-        await_that(lambda: "the log that backup 'backup' needs is removed" in
+        await_that(lambda: "have removed log that backup 'backup' lacks" in
                    run([FULMAR, 'top', '--once', '--dir', leader.driver_dir]).stdout, 'an alarm in top')
 
     def test_members_repair_their_files_and_survive_a_death_during_a_transfer(self):

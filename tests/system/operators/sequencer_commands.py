@@ -47,12 +47,12 @@ class SequencerCommands(SequencerTest):
             self.assert_says(remote, words)
 
         first.kill()
-        await_that(lambda: 'counter is away' in self.status(), 'an application that is away', 30)
+        await_that(lambda: "'counter' has no live replica" in self.status(), 'an application that is away', 30)
         self.assert_says(follow(self.status(), 'promote'), "a standby of 'counter' writes now")
         self.await_counter(state='running', live=1, standbys=[])
 
         standby.kill()
-        await_that(lambda: 'refused: counter is away' in self.status(), 'refused inputs', 30)
+        await_that(lambda: "messages are refused for 'counter'" in self.status(), 'refused inputs', 30)
         late = self.peer('ask', '--name', 'late', '--count', 3)
         await_that(lambda: json.loads(self.status(None, '--json'))['refused'] > 0, 'refused messages', 30)
         late.kill()
