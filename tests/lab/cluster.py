@@ -19,7 +19,7 @@ ROLE, COMMIT, TERM, WRITTEN, DURABLE, REFUSED = 201, 203, 239, 7210, 7211, 7212
 LEADS = 2
 PORTS_OF_MEMBER = 5  # of a sequencer; others leave one free
 # With this, a busy machine does not change the leader. Every test gets it, because Meson sets FULMAR_TEST_SLOW for each.
-# A lab that is started by hand measures the product's default.
+# A lab that is started by hand has the product's default, unless it asks for this.
 PATIENT = {'election-timeout': f'{max(1000, 100 * SLOW):.0f}ms'}
 TIMEOUTS = PATIENT if 'FULMAR_TEST_SLOW' in os.environ else {}
 

@@ -8,7 +8,8 @@ import unittest
 from pages import BUILD, INSTALL, ROOT, PageTest, all_pages, blocks, fenced, table, text_of
 from harness import main
 
-PROGRAMS = f'PATH={BUILD}/bin:$PATH\n'
+# The pages leave the election timeout at its default, which is too short beside other tests.
+PROGRAMS = f'PATH={BUILD}/bin:$PATH\nexport FULMAR_NODE_ELECTION_TIMEOUT=1s\n'
 NOT_COMMANDS = {'cpp', 'ini', 'json', 'mermaid', 'text', 'toml'}
 # The test `demo` runs the first, and the second runs this test.
 RUN_ELSEWHERE = {'scripts/demo', 'scripts/test --all'}

@@ -74,7 +74,7 @@ class StoredCluster(Stored):
         directory, before = self.unpack('cluster')
         members = self.start_members(directory)
         members.leader()
-        for was, now in zip(before, members.all_status()):
+        for was, now in zip(before, members.await_equal()):
             with self.subTest(member=was['member']):
                 self.assertGreaterEqual(now['commit'], was['commit'])
                 for key in ('snapshot', 'sessions', 'log_begin', 'durability'):

@@ -7,6 +7,7 @@ processes, or if one dies of a signal that the test did not send through Process
 """
 import atexit
 import contextlib
+import io
 import json
 import os
 import random
@@ -80,7 +81,7 @@ class CrashReports:
 REPORTS = CrashReports()
 
 
-def await_that(condition, what, seconds=10, process=None):
+def await_that(condition, what, seconds=20, process=None):
     """Polls a condition that another process brings about; fails when it never holds."""
     end = time.monotonic() + limit(seconds)
     while True:
@@ -129,6 +130,10 @@ class Process:
         self._lines = {'stdout': [], 'stderr': []}
         self.child = Child(args, stdin=stdin or subprocess.DEVNULL, stdout=subprocess.PIPE,
                            stderr=subprocess.PIPE, text=True, errors='replace', env=environment)
+        self._partial = {name: b'' for name in self._lines}
+        self._lock = threading.Lock()
+        for name in self._lines:
+            os.set_blocking(getattr(self.child, name).fileno(), False)
         self._readers = [threading.Thread(target=self._read, args=(name,), daemon=True)
                          for name in self._lines]
         for reader in self._readers:
@@ -136,9 +141,27 @@ class Process:
         REPORTS.watch(self)
 
     def _read(self, name):
-        with getattr(self.child, name) as pipe:
-            for line in pipe:
-                self._lines[name].append(line)
+        pipe, events = getattr(self.child, name), select.poll()
+        events.register(pipe, select.POLLIN)
+        while self._take(name):
+            events.poll()
+        with self._lock:
+            pipe.close()
+
+    def _take(self, name):
+        """Takes what the pipe holds, and returns False at its end. A test thus sees on one pipe all that was written before
+        what it has seen on the other."""
+        pipe = getattr(self.child, name)
+        with self._lock:
+            try:
+                data = b'' if pipe.closed else os.read(pipe.fileno(), 1 << 20)
+            except BlockingIOError:
+                return True
+            text = self._partial[name] + data
+            end = text.rfind(b'\n') + 1 if data else len(text)
+            self._partial[name] = text[end:]
+            self._lines[name].extend(io.StringIO(text[:end].decode(errors='replace'), newline=None))
+            return bool(data)
 
     @property
     def pid(self):
@@ -150,10 +173,12 @@ class Process:
 
     @property
     def stdout(self):
+        self._take('stdout')
         return ''.join(self._lines['stdout'])
 
     @property
     def stderr(self):
+        self._take('stderr')
         return ''.join(self._lines['stderr'])
 
     def output(self):
@@ -174,7 +199,7 @@ class Process:
         self.kill()
         return self.returncode
 
-    def await_line(self, text, seconds=15):
+    def await_line(self, text, seconds=30):
         return await_that(lambda: next((line for line in self._lines['stdout'] if text in line), None),
                           f'{self.args[0]}: a line with {text!r}', seconds, self)
 

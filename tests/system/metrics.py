@@ -76,13 +76,16 @@ class Metrics(SystemTest):
         sub.await_line('hello')
         _, address = self.serve(driver)
 
-        def matters():
+        def look():
             told = {(line['direction'], line['channel']): line['matter'] for line in json_lines(
                 driver.fulmar('top', '--once', '--json').stdout)}
             shown = json.loads(read(f'{address}/api/streams')[1])
-            self.assertEqual({(line['direction'], line['channel']) for line in shown}, set(told))
-            return told
+            return {(line['direction'], line['channel']) for line in shown} == set(told) and told
+
+        def matters():
+            return await_that(look, '`top` and the page list the same streams')
         lone = ('out', 'aeron:udp?endpoint=localhost:40999')
+        await_that(lambda: lone in matters(), 'the publication without a subscriber')
         self.assertEqual(matters(), {lone: 'nobody has subscribed to it', ('out', CHANNEL): '', ('in', CHANNEL): ''})
         os.kill(sub.pid, signal.SIGSTOP)
         pub.send('not read\n')

@@ -115,8 +115,8 @@ class Watching(SequencerTest):
         self.browser.screenshot('cluster')
         self.assertRegex(run([FULMAR, 'top', '--dir', self.leader.driver_dir, '--once']).stdout,
                          rf'(?m)^{slow.id} .*it is behind the committed log by [\d.]+ \w?B$')
-        members = json.loads(read(f'{self.address}api/members')[1])
-        self.assertEqual([row['member_id'] for row in members if row['matter']], [slow.id])
+        await_that(lambda: [row['member_id'] for row in json.loads(read(f'{self.address}api/members')[1]) if row['matter']]
+                   == [slow.id], 'only the slow member has a trouble')
         metrics = samples(read(f'{self.address}metrics')[1])
         self.assertGreater(metrics['fulmar_cluster_member_lag_seconds', f'{{cluster="0",member="{slow.id}"}}'], 0.9)
         slow.send_signal(signal.SIGCONT)

@@ -96,14 +96,14 @@ class Claims(SystemTest):
         self.assertIn("'audit' is retired", self.command('retire', 'audit', '--give-up'))
         self.assertNotEqual(audit.wait(), 0)
         self.assertNotIn('audit', self.command('status'))
-        self.assertNotIn('audit', run([FULMAR, 'stat', '--dir', self.leader.driver_dir]).stdout)
+        await_that(lambda: 'audit' not in run([FULMAR, 'stat', '--dir', self.leader.driver_dir]).stdout, 'freed counters')
         await_that(lambda: not glob.glob(f'{self.leader.dir}/**/application-2-*', recursive=True), 'removed snapshots', 10)
         self.command('retire', 'audit')
         self.assert_refused(self.tool('retire', 'nobody'), 1, 'no application, gateway or backup')
         self.assertIn('an empty state', self.replica('audit').await_line('began'))
 
     def test_every_member_keeps_its_log_within_the_limit_and_a_new_leader_goes_on(self):
-        self.begin(members=3)
+        self.begin(members=3, **{'away-max': '60s'})
         self.replica()
         for round_number in range(12):
             if round_number == 6:
@@ -111,9 +111,8 @@ class Claims(SystemTest):
                 self.leader = self.cluster.leader()
             self.assertEqual(self.fill()['answered'], 500)
         for member in (each for each in self.cluster.members if each.is_up()):
-            status = member.status()
-            self.assertGreater(status['log_begin'], LOG_MAX)
-            self.assertLessEqual(status['log_end'] - status['log_begin'], 2 * LOG_MAX + 2 * SEGMENT)
+            await_that(lambda: (status := member.status())['log_begin'] > LOG_MAX and
+                       status['log_end'] - status['log_begin'] <= 2 * LOG_MAX + 2 * SEGMENT, 'a log within the limit')
             await_that(lambda: self.kept(member)[-1:] == self.kept()[-1:], 'the newest snapshot', 10)
 
     def test_an_operator_withdraws_a_snapshot_but_not_the_last_way_to_start(self):

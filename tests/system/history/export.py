@@ -63,6 +63,7 @@ class Export(SequencerTest):
         order = [event for event in json_lines(self.exported(*self.where, '--end', '--json')) if event['event'] == 'message']
         last = order[-1]['index']
         await_that(lambda: self.log('--backup-dir', backup, '--from', last, '--to', last).returncode == 0, 'the backup', 30)
+        await_that(lambda: self.log('--member-dir', self.leader.dir, '--to', last).returncode == 0, 'the log in the files')
 
         for source in (self.where, ['--member-dir', self.leader.dir], ['--backup-dir', backup]):
             for flags, read in (([], messages_in_text), (['--json'], messages_in_json), (['--csv'], messages_in_csv)):

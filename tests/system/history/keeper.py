@@ -77,6 +77,7 @@ class Keeping(SystemTest):
         for member in self.cluster.members:
             member.kill()
         self.cluster.start_all()
+        await_that(lambda: self.cluster.leader().status()['serving'], 'a leader that has applied its log', 30)
 
     def replace(self, member):
         member.kill()
@@ -100,7 +101,7 @@ class Keeping(SystemTest):
         self.restart_all()
         self.take_members_snapshot()
         self.restart_all()
-        kept = set(files_of(self.cluster.leader()))
+        kept = set(self.await_same_files())
         for member in self.cluster.members:
             self.replace(member)
             self.assertEqual(set(files_of(member)), kept)

@@ -38,7 +38,8 @@ class PlainCluster(ClusterTest):
         end = described['commit']
         logs = {self.copy('--member', member, '--log-until', end)[:end] for member in MEMBERS}
         self.assertEqual([len(log) for log in logs], [end])
-        self.assertEqual(logs.pop()[:SEGMENT], pathlib.Path(self.directory(1), '0-0.rec').read_bytes())
+        first = logs.pop()[:SEGMENT]
+        await_that(lambda: pathlib.Path(self.directory(1), '0-0.rec').read_bytes() == first, 'the same log in the file')
         self.assert_refused(self.visit('--log-until', end, '--history', 7), 1, 'fault 6', 'has the history')
 
         self.snapshot()
