@@ -12,6 +12,8 @@
 namespace fulmar::cli {
 namespace {
 
+using Json = nlohmann::ordered_json;
+
 /// Members name the sequencer after their services, but it has a setting of its own.
 std::vector<std::string> configured_services(const backup::ClusterFacts& cluster) {
     std::vector<std::string> names;
@@ -93,7 +95,6 @@ void RestoreReport::print_next_steps(const std::optional<NewHistory>& made) cons
 }
 
 void RestoreReport::print_as_json(const std::optional<NewHistory>& made) const {
-    using Json = nlohmann::ordered_json;
     const auto json_of = [](const backup::Place& place) {
         return Json{{"position", place.position}, {"index", place.index}, {"time_ns", place.time_ns},
             {"time", backup::utc_text(place.time_ns)}};

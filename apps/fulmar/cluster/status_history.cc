@@ -15,6 +15,8 @@ namespace fulmar::cli {
 
 namespace {
 
+using Json = nlohmann::ordered_json;
+
 cluster::Branch present_branch(const MemberStatus& status) {
     return {.id = {status->get<"historyHigh">().value_or(0), status->get<"historyLow">().value_or(0)},
         .cause = static_cast<cluster::BranchCause>(status->get<"branchCause">().value_or(0)),
@@ -67,7 +69,6 @@ void print_level(const MemberStatus& status, const health::Reader& reader) {
 }  // namespace
 
 nlohmann::ordered_json history_json(const MemberStatus& status) {
-    using Json = nlohmann::ordered_json;
     const int level = status->get<"level">().value_or(1);
     const cluster::Branch branch = present_branch(status);
     Json backups = Json::array();

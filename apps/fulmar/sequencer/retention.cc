@@ -14,6 +14,8 @@
 namespace fulmar::cli {
 namespace {
 
+using Json = nlohmann::ordered_json;
+
 using sequencer::RetentionAnswer;
 using sequencer::RetentionView;
 
@@ -97,7 +99,6 @@ Result<RetentionView> view_retention(MemberLine& line) {
 }
 
 nlohmann::ordered_json retention_json(const RetentionView& view, std::int64_t now_ns) {
-    using Json = nlohmann::ordered_json;
     Json holders = Json::array();
     for (const sequencer::LogHolder& holder : view.holders) {
         holders.push_back({{"name", holder.name}, {"kind", word_among(kHolderWords, holder.kind)},

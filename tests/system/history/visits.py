@@ -4,7 +4,7 @@ import os
 import pathlib
 
 from cluster_nodes import MEMBERS, SEGMENT, ClusterTest
-from harness import main, run
+from harness import await_that, main, run
 from sequencer_rig import SequencerTest
 
 VISITOR = os.environ['VISITS_PEER']
