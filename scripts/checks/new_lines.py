@@ -43,7 +43,7 @@ def changes(*suffixes: str, base: pathlib.Path = BASE) -> Changes:
     changed: Changes = {}
     patterns = [f'*{suffix}' for suffix in suffixes]
     file = ''
-    for line in git('diff', '--unified=0', '--no-color', '--no-ext-diff', '--no-renames', '--diff-filter=d',
+    for line in git('diff', '--unified=0', '--no-color', '--no-ext-diff', '--find-renames', '--diff-filter=d',
                     base_commit(base), '--', *patterns).splitlines():
         if line.startswith('+++ b/'):
             file = line[len('+++ b/'):]
