@@ -264,7 +264,9 @@ Status complete(const config::SettingsLoader& loader, ArchiveOptions& options) {
         options.attach_to.clear();  // A directory that was named goes before one that the environment names.
     }
     settings.insert(settings.begin(), loader.others().begin(), loader.others().end());
-    FULMAR_TRY_VOID(check(options));
+    if (Status checked = check(options); !checked) {
+        return checked;
+    }
     if (is_dir_weak && options.attach_to.empty()) {
         const std::string dir = std::exchange(options.driver.dir, {});
         // The driver looks at its own variables, unless it is polled; and a `dir` among its settings replaces
