@@ -24,7 +24,7 @@ def findings(options):
         if path.suffix == '.h':
             yield f'{file} includes base/plant.h, so the linker could choose an unplanted copy of its functions: use a .cc file'
         elif path not in options.sources:
-            yield f'{file} includes base/plant.h, but the simulator has its shipped object: list its library in tests/sim/meson.build'
+            yield f'{file} includes base/plant.h, but its object is the shipped one: list its library in tests/sim/meson.build'
 
 
 def main():
