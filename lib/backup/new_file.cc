@@ -85,7 +85,8 @@ NewFile::State NewFile::state_after(const port::StorageCompletion& completion) {
     if (!completion.ok() && !may_fail) {
         failure_ = archive::storage_error(completion, "cannot write " + (name_.empty() ? temporary_ : name_));
         if (failure_->code == ErrorCode::kStorageSpace) {
-            failure_->message += ": make room on the backup's disk, for example with `fulmar backup prune`";
+            failure_->message +=
+                ": make room on the backup's disk, for example with `fulmar backup prune DIR --keep TIME`";
         }
         return handle_ == port::FileHandle::kNone ? State::kDiscard : State::kDiscardClose;
     }

@@ -81,7 +81,8 @@ Status check_skipped(const Catalog& catalog, const std::vector<std::string>& ski
 }
 
 std::string retiring_advice(const std::string& name) {
-    return ": after " + config::advised({"sequencer retire", {name}}) + " it can begin empty";
+    return ": after " + config::advised({"sequencer retire", {name}}, config::kSomeDirectory) +
+           " it can begin empty";
 }
 
 class RestorePlanner {

@@ -18,25 +18,6 @@ bool lacks_member(std::string_view command) {
            command.find(" --member") == std::string_view::npos;
 }
 
-std::string with_option(std::string text, const std::string& option) {
-    constexpr std::string_view kBegin = "`fulmar ";
-    for (std::size_t at = text.find(kBegin); at != std::string::npos; at = text.find(kBegin, at)) {
-        const std::size_t begin = at + kBegin.size();
-        const std::size_t end = text.find('`', begin);
-        if (end == std::string::npos) {
-            break;
-        }
-        at = end + 1;
-        const std::string_view command = std::string_view(text).substr(begin, end - begin);
-        if (lacks_member(command)) {
-            const std::size_t options_end = command.find(" -- ");
-            text.insert(options_end < command.find('\'') ? begin + options_end : end, option);
-            at += option.size();
-        }
-    }
-    return text;
-}
-
 }  // namespace
 
 std::string shell_word(std::string_view text) {
@@ -86,11 +67,23 @@ std::string advised(const Remedy& remedy, std::string_view dir) {
 }
 
 std::string with_directory(std::string text, std::string_view dir) {
-    return with_option(std::move(text), " --dir " + shell_word(dir.empty() ? kSomeDirectory : dir));
-}
-
-std::string with_members(std::string text, std::string_view members) {
-    return with_option(std::move(text), " --members " + shell_word(members));
+    constexpr std::string_view kBegin = "`fulmar ";
+    for (std::size_t at = text.find(kBegin); at != std::string::npos; at = text.find(kBegin, at)) {
+        const std::size_t begin = at + kBegin.size();
+        const std::size_t end = text.find('`', begin);
+        if (end == std::string::npos) {
+            break;
+        }
+        at = end + 1;
+        const std::string_view command = std::string_view(text).substr(begin, end - begin);
+        if (lacks_member(command)) {
+            const std::string option = " --dir " + shell_word(dir.empty() ? kSomeDirectory : dir);
+            const std::size_t options_end = command.find(" -- ");
+            text.insert(options_end < command.find('\'') ? begin + options_end : end, option);
+            at += option.size();
+        }
+    }
+    return text;
 }
 
 }  // namespace fulmar::config

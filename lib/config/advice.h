@@ -32,7 +32,5 @@ struct Remedy {
 /// Completes a text whose writer knew no directory: an older member, or one whose refusal another passes on.
 /// It adds `--dir` to each command in backquotes that needs one. An empty `dir` becomes kSomeDirectory.
 [[nodiscard]] std::string with_directory(std::string text, std::string_view dir);
-/// Does the same with `--members`, for a program that knows the members only by their addresses.
-[[nodiscard]] std::string with_members(std::string text, std::string_view members);
 
 }  // namespace fulmar::config

@@ -220,7 +220,7 @@ tests:
           - exp_labels: {severity: critical, instance: a, cluster: "0", member: "1"}
             exp_annotations:
               summary: Cluster 0 has lost too many disks to elect a leader.
-              description: Stop the members that are left, and run `fulmar cluster recover DIR` on the one with the longest log.
+              description: Stop the members that are left, and run `fulmar cluster recover DIR` on each. It says how to go on.
   # Member 2 is removed from the cluster of a. The cluster of b has one member.
   - interval: 5s
     input_series:
@@ -251,11 +251,11 @@ tests:
           - exp_labels: {severity: critical, cluster: "0", member: "1"}
             exp_annotations:
               summary: Member 1 of cluster 0 cannot be reached.
-              description: The cluster now survives one failure fewer. Start the member again, or look at its network.
+              description: If it votes, the cluster bears one failure fewer. Start the member again, or look at its network.
           - exp_labels: {severity: critical, cluster: "0", member: "2"}
             exp_annotations:
               summary: Member 2 of cluster 0 cannot be reached.
-              description: The cluster now survives one failure fewer. Start the member again, or look at its network.
+              description: If it votes, the cluster bears one failure fewer. Start the member again, or look at its network.
   - interval: 5s
     input_series:
       - {series: 'fulmar_cluster_standing{instance="a",cluster="0",member="1",state="lost_disk"}', values: '0x12 1x24'}
@@ -798,7 +798,7 @@ tests:
           - exp_labels: {severity: critical, archive: "5"}
             exp_annotations:
               summary: Archive 5 has logged errors.
-              description: Its output names the recording. `fulmar archive verify` finds what is damaged.
+              description: Its output names the recording. `fulmar archive verify --archive-dir DIR` finds what is damaged.
   - interval: 5s
     input_series:
       - {series: 'fulmar_archive_recordings_damaged{archive="5"}', values: '0x12 1x24'}
@@ -810,7 +810,7 @@ tests:
           - exp_labels: {severity: warning, archive: "5"}
             exp_annotations:
               summary: Archive 5 has a damaged recording.
-              description: "`fulmar archive list` names it. Stop the archive and run `fulmar archive repair`, or purge the recording."
+              description: "`fulmar archive list --dir DRIVER-DIR` names it. Stop the archive and repair the recording, or purge it."
   - interval: 5s
     input_series:
       - {series: 'fulmar_archive_recordings_unlisted{archive="5"}', values: '0x12 1x24'}
@@ -834,7 +834,7 @@ tests:
           - exp_labels: {severity: critical, archive: "5"}
             exp_annotations:
               summary: The disk of archive 5 is nearly full, so it refuses new recordings.
-              description: "`fulmar archive du` shows what takes the space. Purge old recordings, or make room."
+              description: "`fulmar archive du --archive-dir DIR` shows what takes the space. Purge old recordings, or make room."
   - interval: 5s
     input_series:
       - {series: 'fulmar_recording_written_position_bytes{recording="3"}', values: '64+64x36'}

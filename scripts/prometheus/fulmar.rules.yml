@@ -132,7 +132,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Cluster {{ $labels.cluster }} has lost too many disks to elect a leader.
-          description: Stop the members that are left, and run `fulmar cluster recover DIR` on the one with the longest log.
+          description: Stop the members that are left, and run `fulmar cluster recover DIR` on each. It says how to go on.
       # A cluster that is configured with one or two members never bears a failure, so that is no news.
       - alert: FulmarClusterCannotBearFailure
         expr: >-
@@ -177,7 +177,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} cannot be reached.
-          description: "The cluster now survives one failure fewer. Start the member again, or look at its network."
+          description: "If it votes, the cluster bears one failure fewer. Start the member again, or look at its network."
       - alert: FulmarClusterMemberLostDisk
         expr: >-
           count without (instance, state)
@@ -451,13 +451,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Archive {{ $labels.archive }} has logged errors.
-          description: Its output names the recording. `fulmar archive verify` finds what is damaged.
+          description: Its output names the recording. `fulmar archive verify --archive-dir DIR` finds what is damaged.
       - alert: FulmarRecordingDamaged
         expr: fulmar_archive_recordings_damaged > 0
         labels: {severity: warning}
         annotations:
           summary: Archive {{ $labels.archive }} has a damaged recording.
-          description: "`fulmar archive list` names it. Stop the archive and run `fulmar archive repair`, or purge the recording."
+          description: "`fulmar archive list --dir DRIVER-DIR` names it. Stop the archive and repair the recording, or purge it."
       - alert: FulmarRecordingUnlisted
         expr: fulmar_archive_recordings_unlisted > 0
         labels: {severity: warning}
@@ -470,7 +470,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The disk of archive {{ $labels.archive }} is nearly full, so it refuses new recordings.
-          description: "`fulmar archive du` shows what takes the space. Purge old recordings, or make room."
+          description: "`fulmar archive du --archive-dir DIR` shows what takes the space. Purge old recordings, or make room."
       - alert: FulmarRecordingNotSynced
         expr: fulmar_recording_position_bytes < fulmar_recording_written_position_bytes offset 30s
         for: 15s

@@ -64,7 +64,7 @@ class Switches(SequencerTest):
         gateway = self.peer('ask', '--count', count, '--window', 1)
         self.assertEqual([replica.wait() for replica in replicas], [1, 1])
         index = self.source('counter')['stopped_at']
-        self.assertIn(f'`fulmar sequencer skip counter {index} --members 0=', replicas[0].stderr)
+        self.assertIn(f'`fulmar sequencer skip counter {index} --dir DRIVER-DIR`', replicas[0].stderr)
         self.assertIn(f'skip counter {index}', self.status())
         await_that(lambda: f'name="counter"}} {index}' in ''.join(
             line for line in self.do('metrics').splitlines() if 'stopped_at_index{' in line), 'the metric')

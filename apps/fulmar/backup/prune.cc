@@ -56,8 +56,8 @@ std::string holder_text(const backup::Catalog& catalog, const std::string& name)
                "larger disk if this one is full";
     }
     return fmt::format(
-        "{0} needs older log: while a replica runs, take a snapshot with `fulmar sequencer snapshot {0}`, and let the "
-        "backup copy it; if it is gone for good, give up its state with `fulmar sequencer retire {0}`",
+        "{0} needs older log: while a replica runs, take a snapshot with `fulmar sequencer snapshot {0} --dir DRIVER-DIR`, and let the "
+        "backup copy it; if it is gone for good, give up its state with `fulmar sequencer retire {0} --dir DRIVER-DIR`",
         shown);
 }
 

@@ -113,8 +113,7 @@ class BackupLoop {
             status.trouble = files_.poll(parts_.run.catalog(), now);
         }
         if (status.trouble) {
-            status.trouble->message =
-                config::with_members(status.trouble->message, parts_.flags.login.addresses.members);
+            status.trouble->message = config::with_directory(status.trouble->message, "");
         }
         parts_.reporter.update(status, parts_.run.catalog(), now);
         troubled_since_ = status.trouble ? earlier(troubled_since_, now) : Instant::never();

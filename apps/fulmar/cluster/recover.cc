@@ -161,7 +161,7 @@ void print_next_steps(const Survivor& survivor, raft::MemberId own, const cluste
     }
     fmt::print(
         "Done. Start member {0}, which leads alone. For each ID of {1}: {2}empty that member's directory, start "
-        "it, and run `fulmar cluster replace ID --dir DIR`, where DIR is the `driver-dir` of member {0}.\n",
+        "it, and run `fulmar cluster replace ID --dir DRIVER-DIR` with the `driver-dir` of member {0}.\n",
         own, fmt::join(others(survivor, own), ", "), cluster::export_first(survivor.log_end));
 }
 

@@ -71,7 +71,7 @@ std::string unreadiness_of(const MemberStatus& status, const health::Reader& rea
     const std::int32_t own = status->get<"memberId">();
     if (seen_by(status, own).standing != Standing::kOtherDisk || health_in(status).is_in_memory ||
         status->get<"needsRecovery">().value_or(0) != 0) {
-        return std::string(status->data<"whyNotReady">());
+        return config::with_directory(std::string(status->data<"whyNotReady">()), reader.dir);
     }
     return "the member has lost its disk and has no vote: take it in with " +
            config::advised({"cluster replace", {std::to_string(own)}}, reader.dir) + reader.where;

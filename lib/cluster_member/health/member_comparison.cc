@@ -261,7 +261,9 @@ void MemberComparison::describe_links(std::vector<std::string>& lines, Instant n
                             " and does not answer: does its configuration have this member at " + own +
                             ", and the same key and cluster-id?");
             if (!node_.membership().names_disks()) {
-                lines.back() += " A new member of a running cluster waits for `fulmar cluster add`.";
+                lines.back() += " A new member of a running cluster waits for `fulmar cluster add " +
+                                std::to_string(options_.id) +
+                                " ADDRESS --dir DRIVER-DIR` at one of its members.";
             } else if (node_.leader() == raft::kNobody) {
                 lines.back() += " Its status says whether this member was removed.";
             }

@@ -1,23 +1,21 @@
-/// The commands that a replica's errors advise. A replica knows the members' addresses, and no directory.
+/// The commands that a replica's errors advise. A replica knows no member's directory. It does not advise
+/// `--members`, because that needs an admin's login.
 /// threads: pure functions.
 #pragma once
 
 #include <string>
 
 #include "config/advice.h"
-#include "fulmar/sequencer.h"
 
 namespace fulmar::sequencer {
 
-[[nodiscard]] inline std::string advised(const FollowerOptions& options, config::Remedy remedy) {
-    remedy.options.insert(remedy.options.end(), {"--members", options.sequencer.members});
-    return config::advised(remedy);
+[[nodiscard]] inline std::string advise(const config::Remedy& remedy) {
+    return config::advised(remedy, config::kSomeDirectory) + " on a member's machine";
 }
 
 /// Ends the error of a registered application whose state is lost.
-[[nodiscard]] inline std::string advise_retiring(const FollowerOptions& options, const std::string& name) {
-    return "; to let the application begin empty instead, run " +
-           advised(options, {"sequencer retire", {name}});
+[[nodiscard]] inline std::string advise_retiring(const std::string& name) {
+    return "; to let the application begin empty instead, run " + advise({"sequencer retire", {name}});
 }
 
 }  // namespace fulmar::sequencer

@@ -197,10 +197,10 @@ void HostedReplica::report_stop() {
     }
     if (const std::uint32_t active = registration_.active.value_or(replica_.version());
         active != replica_.version()) {
-        text += "; version " + std::to_string(active) +
-                " is active, so if the change is meant, start this replica with --await-switch and run " +
-                advised(shared_.options,
-                    {"sequencer switch", {replica_.group()}, {"--to", std::to_string(replica_.version())}});
+        text +=
+            "; version " + std::to_string(active) +
+            " is active, so if the change is meant, start this replica with --await-switch and run " +
+            advise({"sequencer switch", {replica_.group()}, {"--to", std::to_string(replica_.version())}});
     }
     shared_.report({ErrorCode::kGeneric, text});
 }
@@ -209,11 +209,10 @@ Ending HostedReplica::ending() const {
     Ending ending = *replica_.error();
     if (ending.reason == EndReason::kApplicationFailed && registration_.active && !shared_.options.canary) {
         const auto [index, outputs_before] = replica_.thrown();
-        ending.message +=
-            index == 0 || outputs_before == kUnskippable
-                ? "; this cannot be skipped, and needs a corrected build"
-                : "; if all replicas do that, correct the build, or run " +
-                      advised(shared_.options, {"sequencer skip", {replica_.group(), std::to_string(index)}});
+        ending.message += index == 0 || outputs_before == kUnskippable
+                              ? "; this cannot be skipped, and needs a corrected build"
+                              : "; if all replicas do that, correct the build, or run " +
+                                    advise({"sequencer skip", {replica_.group(), std::to_string(index)}});
     }
     return ending;
 }

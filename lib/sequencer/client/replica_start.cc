@@ -102,8 +102,7 @@ std::string ReplicaStart::why_inactive() const {
     if (build.has(active) || may_run_beside || parts_.options.canary || takes_over()) {
         return "";
     }
-    return config::advised(
-               {"sequencer switch", {parts_.replica.group()}, {"--to", std::to_string(build.newest)}}) +
+    return advise({"sequencer switch", {parts_.replica.group()}, {"--to", std::to_string(build.newest)}}) +
            ", since version " + std::to_string(active) + " is active";
 }
 
@@ -170,11 +169,10 @@ void ReplicaStart::choose() {
                 "'" + parts_.replica.group() +
                     "' has had rules that this build cannot replay; leave out --from-start");
         }
-        awaited_ = takes_over()
-                       ? "the snapshot of the version that hands over"
-                       : "a snapshot from after the last switch, which " +
-                             advised(parts_.options, {"sequencer snapshot", {parts_.replica.group()}}) +
-                             " has a running replica take";
+        awaited_ = takes_over() ? "the snapshot of the version that hands over"
+                                : "a snapshot from after the last switch, which " +
+                                      advise({"sequencer snapshot", {parts_.replica.group()}}) +
+                                      " has a running replica take";
         return;
     }
     sort_candidates(candidates, version_at(INT64_MAX));
@@ -327,7 +325,7 @@ void ReplicaStart::on_located() {
         const bool is_lost = registration.application != 0 && failure->reason == EndReason::kLogPurged;
         error_.emplace(failure->reason,
             "'" + parts_.replica.group() + "' has no usable snapshot, and cannot begin at its first index: " +
-                failure->message + (is_lost ? advise_retiring(parts_.options, parts_.replica.group()) : ""));
+                failure->message + (is_lost ? advise_retiring(parts_.replica.group()) : ""));
         return;
     }
     Located& located = locator_->result();

@@ -10,13 +10,13 @@ void ReplicaSwitches::check_rules(bool has_feed, const UnseenLog& unseen) {
         shared_.end({EndReason::kRefused,
             "'" + replica_.group() +
                 "' cannot await a switch, because the cluster is below level 3: raise it with " +
-                advised(shared_.options, {"cluster upgrade"})});
+                advise({"cluster upgrade"})});
     } else if (!registration_.active && shared_.options.is_optional &&
                !std::exchange(has_told_level_, true)) {
         shared_.report({ErrorCode::kGeneric,
             "'" + replica_.group() +
                 "' is not optional yet, because the cluster is below level 3: raise it with " +
-                advised(shared_.options, {"cluster upgrade"})});
+                advise({"cluster upgrade"})});
     } else if (has_feed && !shared_.options.canary && !replica_.hand_over() &&
                rules.hands_over_to(replica_.versions()) &&
                replica_.rules_read() <= rules.hand_over()->logged_at + 1) {
