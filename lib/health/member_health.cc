@@ -72,9 +72,13 @@ class MemberJudge {
     }
 
     void judge_quorum() {
+        // Under durability `all` no voter is ever spare, and only there can a leader lack its quorum.
+        const bool are_all_there =
+            of_.voters >= 3 &&
+            peers_that_are(Standing::kVoter) + (of_.standing == Standing::kVoter ? 1 : 0) >= of_.voters;
         if (of_.failures_bearable < 0 && !of_.is_new && !of_.needs_recovery) {
-            add(Kind::kNoQuorum);
-        } else if (of_.failures_bearable == 0 && !of_.needs_recovery &&
+            add(Kind::kNoQuorum).when("all", of_.has_leader);
+        } else if (of_.failures_bearable == 0 && !of_.needs_recovery && !are_all_there &&
                    std::ssize(of_.peers) - peers_that_are(Standing::kPermanentLearner) >= 2) {
             // A cluster that is configured with one or two voters never bears a failure, so that is no news.
             add(Kind::kNoSpareVoter)
@@ -133,7 +137,9 @@ class MemberJudge {
             case Standing::kPermanentLearner: break;
             case Standing::kCatchingUp:
             case Standing::kLearner:
-                add(Kind::kCatchingUp, member).when("learner", standing == Standing::kLearner);
+                if (of_.has_leader) {
+                    add(Kind::kCatchingUp, member).when("learner", standing == Standing::kLearner);
+                }
                 break;
             case Standing::kOtherDisk:
                 add(of_.is_in_memory ? Kind::kRestarted : Kind::kLostDisk, member)
@@ -184,6 +190,7 @@ class MemberJudge {
         trouble.subject = backup.name;
         trouble.with("it", "backup '" + backup.name + "'")
             .when("backup", true)
+            .when("no_room", of_.is_disk_low)
             .with("size", base::size_text(backup.bytes))
             .with("members", of_.addresses);
         if (backup.limit > 0) {

@@ -10,8 +10,10 @@ using enum About;
 using enum Severity;
 
 constexpr std::string_view kClaimRemedy =
-    "[[see that `fulmar backup run` runs and keeps up, or end its claim with <backup retire {subject} "
+    "[[{?no_room}make room on the member's disk, which sets that limit|"
+    "see that `fulmar backup run` runs and keeps up, or end its claim with <backup retire {subject} "
     "--members {members}>|{?backup}see that `fulmar backup run` runs and keeps up|"
+    "{?lost}{?idle}only a replica with a later snapshot in its folder can still run|"
     "{?lost}keep its replicas running until one has taken a snapshot|"
     "{?unregistered}run a replica that takes snapshots|see that a replica runs and can take a snapshot]]"
     "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]";
@@ -35,8 +37,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "says how to go on; only if another member leads, this member's directory is old or another "
         "cluster's, so {export}stop the member, move the directory aside, start with an empty one, and "
         "follow the leader's status|if no member leads, <cluster status> says how to recover]]"},
-    {Kind::kNoQuorum, "no_quorum", kCritical, kCluster, "fulmar_cluster_leader", "FulmarClusterWithoutLeader",
-        "too few members are left to go on"},
+    {Kind::kNoQuorum, "no_quorum", kCritical, kCluster, "fulmar_cluster_failures_bearable",
+        "FulmarClusterWithoutQuorum",
+        "[[{?all}nothing is committed, because durability `all` waits for a missing voter|"
+        "too few members are left to go on]]",
+        "[[{?all}start that member, or remove it]]"},
     {Kind::kNoSpareVoter, "no_spare_voter", kWarning, kCluster, "fulmar_cluster_failures_bearable",
         "FulmarClusterCannotBearFailure", "the next failure of a member stops {it}",
         "[[{?removed}<cluster status> says how to take the removed members in]]"},
@@ -100,13 +105,13 @@ constexpr auto kTable = std::to_array<KindRow>({
         "|see <cluster status>]]"
         "[[{?export}{?own}<cluster replace {subject} --dir DRIVER-DIR> with the `driver-dir` of another "
         "member|{?export}<cluster replace {subject}>]]"
-        "[[{?export}; if it has left for good, delete it from [members] on each member]]"},
+        "[[{?export}; if it has left for good, stop it and delete it from [members] on each member]]"},
     {Kind::kCatchingUp, "catching_up", kWarning, kMember, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} [[{?learner}has no vote until it has caught up|{?unheard}does not follow the leader's log yet|"
         "is catching up with the log]]"},
     {Kind::kMemberBehind, "member_behind", kWarning, kMember, "fulmar_cluster_member_lag_seconds",
         "FulmarClusterMemberBehind", "{it} is behind the committed log by {size}"},
-    {Kind::kMembersDiffer, "members_differ", kCritical, kMember, "fulmar_cluster_differences",
+    {Kind::kMembersDiffer, "members_differ", kCritical, kCluster, "fulmar_cluster_differences",
         "FulmarClusterMembersDiffer", "members differ", "<cluster status> says how"},
     {Kind::kSequencerDisabled, "sequencer_disabled", kCritical, kMember, "fulmar_sequencer_disabled",
         "FulmarSequencerDisabled",
@@ -128,7 +133,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarClusterRingMissing", "{it} cannot make its member.ring, so commands take longer",
         "check its disk and free space; <errors> has the reason"},
     {Kind::kSnapshotFailing, "snapshot_failing", kWarning, kMember, "fulmar_cluster_snapshot_failing",
-        "FulmarClusterSnapshotFailing", "{its} last snapshot failed", "[[{reason}|<errors> says why]]"},
+        "FulmarClusterSnapshotFailing", "{its} last snapshot failed",
+        "[[{reason}|<cluster status> says why]]"},
     {Kind::kClockWrong, "clock_wrong", kWarning, kMember, "fulmar_cluster_clock_wrong",
         "FulmarClusterClockWrong", "{its} clock is wrong[[ ({difference})]], so it campaigns last",
         "check the time synchronisation"},
@@ -166,7 +172,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kDiverged, "diverged", kWarning, kApplication, "fulmar_sequencer_replicas_diverged",
         "FulmarReplicaDiverged",
         "[[replica '{replica}' of {it} differs from the active version at index {index}|"
-        "{it} has a replica that has diverged]]",
+        "{it} has a replica that has diverged, and writes nothing until it is restarted]]",
         "[[if that is meant, start it with --await-switch and run <sequencer switch {subject} --to "
         "{version}>|<sequencer status> names it]]"},
     {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",
@@ -193,7 +199,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "will be held|; at {limit} its claim gives way]]",
         kClaimRemedy},
     {Kind::kClaimLost, "claim_lost", kCritical, kApplication, "fulmar_sequencer_claim", "FulmarClaimLost",
-        "the members have removed log that {it} [[{?backup}lacks, so it will have a gap|"
+        "the members have removed log that {it} [[{?backup}lacks, so it may have a gap|"
         "needs, so it cannot start again]]",
         kClaimRemedy},
     {Kind::kLogFull, "log_full", kCritical, kApplication, "fulmar_sequencer_claim", "FulmarClaimNearLimit",
@@ -205,12 +211,12 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarSnapshotsNotKept",
         "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it cannot start again once"
         " the log is purged",
-        "implement take_snapshot and load_snapshot; if its state was only empty, the leader will ask again"},
+        "implement or fix take_snapshot and load_snapshot; if its state was only empty, the leader will ask again"},
     {Kind::kSnapshotsFailing, "snapshots_failing", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept", "the last snapshot of {it} has failed, and the leader will ask again",
         "[[{reason}|<sequencer status> says why]]"},
     {Kind::kSnapshotsDisputed, "snapshots_disputed", kWarning, kApplication, "fulmar_sequencer_snapshots",
-        "FulmarSnapshotsNotKept", "{it} takes no snapshots while its replicas differ",
+        "FulmarSnapshotsNotKept", "{it} takes no snapshots, because its replicas have differed",
         "decide with <sequencer continue {subject}> or <sequencer halt {subject}>"},
     {Kind::kSnapshotsLacking, "snapshots_lacking", kWarning, kApplication,
         "fulmar_sequencer_snapshots_lacking", "FulmarSnapshotsLacking",
@@ -243,7 +249,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "fulmar_sequencer_failed_snapshots", "FulmarReplicaSnapshotFailing", "its snapshots fail",
         "its output says why"},
     {Kind::kArchiveDiskLow, "archive_disk_low", kCritical, kProcess, "fulmar_archive_disk_low",
-        "FulmarArchiveDiskLow", "its disk is nearly full, so it refuses new recordings"},
+        "FulmarArchiveDiskLow", "its disk is nearly full, so it refuses new recordings",
+        "purge old recordings, or make room"},
     {Kind::kRecordingDamaged, "recording_damaged", kWarning, kProcess, "fulmar_archive_recordings_damaged",
         "FulmarRecordingDamaged", "a recording is damaged", "<archive list> names it"},
     {Kind::kRecordingUnlisted, "recording_unlisted", kWarning, kProcess, "fulmar_archive_recordings_unlisted",

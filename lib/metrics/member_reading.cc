@@ -53,8 +53,9 @@ cluster::MemberHealth health_of(const MemberReading& member) {
     health.id = member.id.value_or(raft::kNobody);
     health.standing = own.state<cluster::Standing>(kStanding).value_or(cluster::Standing::kVoter);
     // A new counter holds 0 until the member sets it, and our term 0 never has a leader.
-    health.has_leader =
-        own.find(kLeaderId) != raft::kNobody && !(own.find(kStanding) && own.find(kTerm) == 0);
+    const bool has_no_term = own.find(kStanding) && own.find(kTerm) == 0;
+    health.has_leader = own.find(kLeaderId) != raft::kNobody && !has_no_term;
+    health.is_new = has_no_term && own.find(kLeaderId) == raft::kNobody;
     health.voters = static_cast<int>(own.find(kVoters).value_or(0));
     health.leaving = static_cast<raft::MemberId>(own.known(kLeavingVoter).value_or(raft::kNobody));
     health.failures_bearable = static_cast<int>(own.find(kFailuresBearable).value_or(1));

@@ -47,7 +47,8 @@ MemberRow local_row(const MemberReading& member) {
 
 MemberRow peer_row(const MemberReading& member, std::int32_t id, const CounterValues& peer) {
     MemberRow row{.cluster = member.cluster, .member = id, .role = "unknown"};
-    if (member.leads()) {
+    // What a member has acknowledged is gone with its disk.
+    if (member.leads() && peer.state<Standing>(of_member::kPeerStanding) != Standing::kOtherDisk) {
         row.position = peer.known(of_member::kPeerAcknowledged);
     }
     const auto standing = peer.is_set(of_member::kPeerLink) ? peer.state<Standing>(of_member::kPeerStanding)

@@ -237,6 +237,32 @@ tests:
             exp_annotations:
               summary: Cluster 0 cannot bear the failure of another member.
               description: Stop no member now. `fulmar cluster status --dir DRIVER-DIR` says which one is missing.
+  # Under durability `all`, member 2 fails. The member of b waits to be added.
+  - interval: 5s
+    input_series:
+      - {series: 'fulmar_cluster_failures_bearable{instance="a",cluster="0",member="1"}', values: '0x12 -1x24'}
+      - {series: 'fulmar_cluster_voters{instance="a",cluster="0",member="1"}', values: '3x36'}
+      - {series: 'fulmar_cluster_standing{instance="a",cluster="0",member="1",state="voter"}', values: '1x36'}
+      - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="0"}', values: '1x36'}
+      - {series: 'fulmar_cluster_peer_link{instance="a",cluster="0",member="2"}', values: '1x12 0x24'}
+      - {series: 'fulmar_cluster_peer_standing{instance="a",cluster="0",member="0",state="voter"}', values: '1x36'}
+      - {series: 'fulmar_cluster_peer_standing{instance="a",cluster="0",member="2",state="voter"}', values: '1x12 0x24'}
+      - {series: 'fulmar_cluster_term{instance="b",cluster="0"}', values: '0x36'}
+      - {series: 'fulmar_cluster_failures_bearable{instance="b",cluster="0",member="3"}', values: '-1x36'}
+      - {series: 'fulmar_cluster_peer_link{instance="b",cluster="0",member="0"}', values: '0x36'}
+      - {series: 'fulmar_cluster_differences{instance="b",cluster="0",member="3"}', values: '1x36'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FulmarClusterCannotBearFailure}
+      - {eval_time: 1m, alertname: FulmarClusterMemberUnreachable}
+      - {eval_time: 1m, alertname: FulmarClusterMembersDiffer}
+      - {eval_time: 1m, alertname: FulmarClusterWithoutQuorum}
+      - eval_time: 3m
+        alertname: FulmarClusterWithoutQuorum
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, cluster: "0"}
+            exp_annotations:
+              summary: Cluster 0 lacks the voters that a commit needs.
+              description: "`fulmar cluster status --dir DRIVER-DIR` says which are missing."
   # Member 2 has a link but is silent, and member 3 was removed.
   - interval: 5s
     input_series:

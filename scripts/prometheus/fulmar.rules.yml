@@ -65,6 +65,7 @@ groups:
           (max by (instance, channel, stream, session) (fulmar_receiver_position_bytes)
           - on (instance, channel, stream, session) group_right fulmar_subscriber_position_bytes) > 0
           and delta(fulmar_subscriber_position_bytes[1m]) == 0
+          unless on (instance) fulmar_cluster_standing{state="removed"} == 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -126,6 +127,16 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} has no leader.
           description: It needs more than half of its members. `fulmar cluster status --dir DRIVER-DIR` tells what each one says.
+      # A member in term 0 is new, and may only be waiting to be added.
+      - alert: FulmarClusterWithoutQuorum
+        expr: >-
+          max without (member) (fulmar_cluster_failures_bearable) < 0
+          unless on (instance, cluster) (fulmar_cluster_standing{state="removed"} == 1 or fulmar_cluster_term == 0)
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: Cluster {{ $labels.cluster }} lacks the voters that a commit needs.
+          description: "`fulmar cluster status --dir DRIVER-DIR` says which are missing."
       - alert: FulmarClusterNeedsRecovery
         expr: fulmar_cluster_needs_recovery == 1
         for: 5s
@@ -133,12 +144,14 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} has lost too many disks to elect a leader.
           description: Stop the members that are left, and run `fulmar cluster recover DIR` on each. It says how to go on.
-      # A cluster that is configured with one or two members never bears a failure, so that is no news.
+      # A cluster that is configured with one or two members, or with durability `all`, never bears a failure, so that is no news.
       - alert: FulmarClusterCannotBearFailure
         expr: >-
           max without (member) (fulmar_cluster_failures_bearable) <= 0
           and count without (member)
           (fulmar_cluster_peer_link unless ignoring (state) fulmar_cluster_peer_standing{state="permanent_learner"} == 1) >= 2
+          unless on (instance, cluster) (fulmar_cluster_voters >= 3) <= on (instance, cluster) sum by (instance, cluster)
+          (fulmar_cluster_peer_standing{state="voter"} or fulmar_cluster_standing{state="voter"})
           unless on (instance, cluster) fulmar_cluster_standing{state="removed"} == 1
         for: 5s
         labels: {severity: warning}
@@ -172,7 +185,7 @@ groups:
         expr: >-
           count without (instance, state)
           ((fulmar_cluster_peer_link == 0 or ignoring (state) fulmar_cluster_peer_standing{state="unreachable"} == 1)
-          unless on (instance, cluster) fulmar_cluster_standing{state="removed"} == 1)
+          unless on (instance, cluster) (fulmar_cluster_standing{state="removed"} == 1 or fulmar_cluster_term == 0))
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -195,7 +208,9 @@ groups:
           summary: Member {{ $labels.member }} of cluster {{ $labels.cluster }} is behind the committed log.
           description: "`fulmar top` on the leader shows by how much. Look at the member's disk and network."
       - alert: FulmarClusterMembersDiffer
-        expr: fulmar_cluster_differences > 0 unless on (instance, cluster) fulmar_cluster_standing{state="removed"} == 1
+        expr: >-
+          fulmar_cluster_differences > 0
+          unless on (instance, cluster) (fulmar_cluster_standing{state="removed"} == 1 or fulmar_cluster_term == 0)
         labels: {severity: critical}
         annotations:
           summary: Members of cluster {{ $labels.cluster }} have different states.

@@ -127,7 +127,7 @@ void print_members(const MemberStatus& status) {
         const bool has_lost_disk = seen.standing == Standing::kOtherDisk;
         const bool is_heard = member.get<"isConnected">() != 0 && seen.standing != Standing::kUnreachable;
         const std::int64_t acknowledged = member.get<"acknowledged">();
-        std::string notes = acknowledged < 0 ? "" : fmt::format("has {}", acknowledged);
+        std::string notes = acknowledged < 0 || has_lost_disk ? "" : fmt::format("has {}", acknowledged);
         if (const auto difference = seen.clock_difference_ns) {
             notes += fmt::format("{}clock {}{}", notes.empty() ? "" : ", ", *difference < 0 ? '-' : '+',
                 base::duration_text(nanoseconds(std::abs(*difference))));

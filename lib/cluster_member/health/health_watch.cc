@@ -27,6 +27,7 @@ std::optional<Duration> warning_delay(const health::Trouble& trouble, const Memb
         case Kind::kClientsLost:
         case Kind::kDiskLow:
         case Kind::kMayFoundAlone: return Duration{};
+        case Kind::kLostDisk:
         case Kind::kTimeAhead:
         case Kind::kClaimHigh:
         case Kind::kClaimNearLimit:
@@ -94,8 +95,9 @@ void HealthWatch::publish(Instant now) {
         if (now - episode.since < *delay || std::exchange(episode.is_reported, true)) {
             continue;
         }
-        // The manual's own steps pass through these two, so they count as no errors.
-        if (trouble.kind != health::Kind::kNoLeader && trouble.kind != health::Kind::kMayFoundAlone) {
+        // The manual's own steps pass through these, so they count as no errors.
+        if (trouble.kind != health::Kind::kNoLeader && trouble.kind != health::Kind::kMayFoundAlone &&
+            trouble.kind != health::Kind::kLostDisk) {
             warn(words_for(trouble).text);
         } else if (parts_.options.on_notice) {
             parts_.options.on_notice("warning: " + words_for(trouble).text);

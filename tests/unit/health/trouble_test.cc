@@ -30,6 +30,16 @@ TEST_CASE("troubles: a removed member still tells of its disk, and how to recove
         std::array{Kind::kNeedsRecovery, Kind::kRemoved, Kind::kDiskLow}, {}, &Trouble::kind));
 }
 
+TEST_CASE("troubles: a cluster that needs all its voters is sound while it has them") {
+    using cluster::Standing;
+    cluster::MemberHealth health{
+        .id = 0, .standing = Standing::kVoter, .has_leader = true, .voters = 3, .failures_bearable = 0};
+    health.peers = {{1, Standing::kVoter}, {2, Standing::kVoter}};
+    CHECK(troubles_of(health).empty());
+    health.peers[1].standing = Standing::kCatchingUp;
+    CHECK(troubles_of(health).at(0).kind == Kind::kNoSpareVoter);
+}
+
 TEST_CASE("troubles: a verb does not advise itself") {
     CHECK(
         words_for({Kind::kMembersDiffer}, {.dir = "/d", .verb = "cluster status"}).text == "members differ");

@@ -42,7 +42,9 @@ TEST_CASE("cluster watch: it warns when the next failure stops a cluster that co
     const std::vector<MadeCounter> one_of_two{
         {kNodeRole, 2}, {kLeaderId, 0}, {kPeerLink, 1, "", {0, 1}}, {kFailuresBearable, 0}};
     CHECK(Looks<ClusterWatch>().next(one_of_two).at(0).matter.empty());
-    CHECK(cluster_matter({{kFailuresBearable, -1}}) == "too few members are left to go on");
+    CHECK(cluster_matter({{kFailuresBearable, -1}, {kLeaderId, -1}}) == "too few members are left to go on");
+    CHECK(cluster_matter({{kFailuresBearable, -1}})
+              .starts_with("nothing is committed, because durability `all`"));
     CHECK(cluster_matter({{kFailuresBearable, -1}, {kNeedsRecovery, 1}})
               .ends_with("`fulmar cluster status` says how to recover"));
 }

@@ -84,7 +84,7 @@ TEST_CASE("member watch: it names a lost disk, a full disk, a failed snapshot an
     CHECK(with({other_disk, {kNeedsRecovery, 1}})[2].matter == "it has lost its disk and has no vote");
     const std::string both = with({{kDiskLow, 1}, {kSnapshotFailing, 1}})[1].matter;
     CHECK(both.starts_with("its disk is nearly full: first make room"));
-    CHECK(both.ends_with("; its last snapshot failed: `fulmar errors` says why"));
+    CHECK(both.ends_with("; its last snapshot failed: `fulmar cluster status` says why"));
     CHECK(!with({{kDiskFree, -1}})[1].disk_free);
 
     const MadeCounter an_hour_behind{kPeerClockDifference, -seconds(3600).ns, "", {0, 2}};
