@@ -1,5 +1,6 @@
 #include "apps/fulmar/cluster/member_troubles.h"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -73,7 +74,8 @@ nlohmann::ordered_json troubles_json(const health::Troubles& troubles, const hea
     return {{"advice", advice}, {"troubles", watch::to_json(troubles, reader)}};
 }
 
-void print_troubles(const health::Troubles& troubles, const health::Reader& reader) {
+void print_troubles(health::Troubles troubles, const health::Reader& reader) {
+    std::ranges::stable_sort(troubles, std::greater(), &health::Trouble::severity);
     for (const health::Trouble& trouble : troubles) {
         fmt::print("{}: {}\n", to_string(trouble.severity()), words_for(trouble, reader).text);
     }

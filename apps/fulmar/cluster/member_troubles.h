@@ -15,6 +15,6 @@ namespace fulmar::cli {
 /// Returns an object with the keys `advice` and `troubles`.
 [[nodiscard]] nlohmann::ordered_json troubles_json(
     const health::Troubles& troubles, const health::Reader& reader);
-void print_troubles(const health::Troubles& troubles, const health::Reader& reader);
+void print_troubles(health::Troubles troubles, const health::Reader& reader);
 
 }  // namespace fulmar::cli

@@ -49,7 +49,8 @@ sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStat
     const VersionStatus versions = source.versions.value_or(VersionStatus{});
     const sequencer::RuleChange* hand_over = open_hand_over(versions);
     // A follower or an older member tells no counts.
-    const bool is_missed = status.inputs == InputVerdict::kRefused && source.name == status.awaited;
+    const bool is_missed =
+        source.is_gone || (status.inputs == InputVerdict::kRefused && source.name == status.awaited);
     const ReplicaCounts counts = source.counts.value_or(
         ReplicaCounts{is_missed ? ApplicationState::kAway : ApplicationState::kRunning});
     return {.name = source.name,

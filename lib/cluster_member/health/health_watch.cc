@@ -100,7 +100,7 @@ void HealthWatch::publish(Instant now) {
             trouble.kind != health::Kind::kLostDisk) {
             warn(words_for(trouble).text);
         } else if (parts_.options.on_notice) {
-            parts_.options.on_notice("warning: " + words_for(trouble).text);
+            parts_.options.on_notice("warning: " + words_for(trouble, {parts_.client.dir()}).text);
         }
     }
     std::erase_if(episodes_, [now](const auto& each) { return each.second.seen != now; });

@@ -283,10 +283,8 @@ void ReplicaStart::load() {
         : takes_over()        ? "correct its load_snapshot"
         : candidate_.file.empty()
             ? "correct the program, or withdraw the snapshot with " +
-                  config::advised({"sequencer snapshot", {parts_.replica.group()},
-                                      {"--drop", std::to_string(begun_.snapshot.index)}},
-                      "DIR") +
-                  " on a member's machine, where DIR is its `driver-dir`"
+                  advise({"sequencer snapshot", {parts_.replica.group()},
+                      {"--drop", std::to_string(begun_.snapshot.index)}})
             : "move it out of the folder to begin from the snapshot before it, or from the log";
     error_.emplace(
         EndReason::kSnapshotUnusable, describe(candidate_) + ": " + loaded.error().message + "; " + advice);

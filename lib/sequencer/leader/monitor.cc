@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/printable.h"
 #include "cluster_member/member_counters.h"
 #include "sequencer/leader/leader.h"
 
@@ -28,9 +29,12 @@ std::int64_t in_milliseconds(Duration duration) {
 }  // namespace
 
 std::string name_in_counter(std::string_view name) {
-    std::string shown(name.substr(0, kNameInKeyMax));
-    std::ranges::replace_if(
-        shown, [](char c) { return c < ' ' || c > '~'; }, '?');
+    std::string shown = base::printable(name);
+    if (shown.size() > kNameInKeyMax) {
+        // Two names that begin alike must not share their counters.
+        const std::string mark = "~" + std::to_string(std::hash<std::string_view>()(name) % 1'000'000);
+        shown = shown.substr(0, kNameInKeyMax - mark.size()) + mark;
+    }
     return shown;
 }
 
@@ -90,7 +94,12 @@ void Monitor::update_inputs(Instant now, const Facts& facts) {
     set(totals_, counter_type::kInputs, "inputs", leads_ ? static_cast<std::int64_t>(inputs) : kNotKnownHere);
     set(totals_, counter_type::kInputsStoppedMs, "inputs stopped ms",
         leads_ ? in_milliseconds(stopped) : kNotKnownHere);
-    warnings_.check_inputs(now, inputs, stopped);
+    ApplicationSigns awaited{.name = leader_.admission().awaited(), .is_awaited = true};
+    if (const ClaimedApplication* claimed = switches_ == nullptr ? nullptr : claims_->find(awaited.name)) {
+        awaited.stopped_at = switches_->stopped_at(*claimed);
+        awaited.is_handing_over = claimed->rules.hand_over() != nullptr;
+    }
+    warnings_.check_inputs(now, inputs, stopped, awaited);
 }
 
 void Monitor::update_canaries(std::span<const CanaryRoster::Entry> canaries) {

@@ -16,7 +16,8 @@ constexpr std::int64_t kNearLimitPercent = 80;
 
 }  // namespace
 
-void ServiceWarnings::check_inputs(Instant now, InputState inputs, Duration stopped) {
+void ServiceWarnings::check_inputs(
+    Instant now, InputState inputs, Duration stopped, const ApplicationSigns& awaited) {
     if (inputs == InputState::kTaken || inputs == InputState::kSuspended) {
         reported_inputs_ = inputs;
         return;
@@ -29,19 +30,21 @@ void ServiceWarnings::check_inputs(Instant now, InputState inputs, Duration stop
     quiet_until_ = now + kInputWarningInterval;
     health::Trouble stop{
         inputs == InputState::kHeld ? health::Kind::kInputsHeld : health::Kind::kInputsRefused};
-    warn(words_for(stop.with("index", applied_.index())).text + ", since " + words_for(why_stopped()).text);
+    warn(words_for(stop.with("index", applied_.index())).text + ", since " +
+         words_for(why_stopped(awaited)).text);
 }
 
-health::Trouble ServiceWarnings::why_stopped() const {
-    const std::string& name = leader_.admission().awaited();
+health::Trouble ServiceWarnings::why_stopped(ApplicationSigns awaited) const {
+    const std::string& name = awaited.name;
     if (const LogPressure cause = leader_.admission().cause(); cause != LogPressure::kNone) {
         return {cause == LogPressure::kReserve ? health::Kind::kDiskAtReserve : health::Kind::kLogFull, name};
     }
     const SourceState* application = applied_.find(name);
     const ApplicationHealth its =
         application == nullptr ? ApplicationHealth{} : health_of(*application, applied_, leader_);
-    const health::Troubles found = troubles_of(ApplicationSigns{
-        .name = name, .state = its.state, .is_awaited = true, .has_standby = its.standbys > 0});
+    awaited.state = its.state;
+    awaited.has_standby = its.standbys > 0;
+    const health::Troubles found = troubles_of(awaited);
     return found.empty() ? health::Trouble{health::Kind::kAway, name} : found.front();
 }
 

@@ -103,6 +103,15 @@ class Troubles(SequencerTest):
         for look in (top, status, lambda directory: status(directory, 'sequencer')):
             self.await_all(lambda: look(self.leader.driver_dir), both)
 
+    def test_a_follower_knows_that_an_application_is_away(self):
+        self.members(3)
+        replica = self.peer('count', '--replica', 'a')
+        await_that(lambda: (self.source('counter') or {}).get('replicas'), 'an open name', 30, replica)
+        replica.stop()
+        follower = next(member for member in self.cluster.members if member is not self.leader)
+        for look in (top, lambda directory: status(directory, 'sequencer')):
+            self.assertEqual(await_that(lambda: look(follower.driver_dir).get('away'), 'the trouble')['subject'], 'counter')
+
 
 if __name__ == '__main__':
     main()

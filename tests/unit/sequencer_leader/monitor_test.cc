@@ -77,6 +77,15 @@ class Monitored : public LeaderScene {
 
 using namespace counter_type;
 
+TEST_CASE("monitor: different names get different counters") {
+    CHECK(name_in_counter("bär") == "bär");
+    CHECK(name_in_counter("a\n") == "a\\x0a");
+    const std::string stem(kNameInKeyMax, 'x');
+    CHECK(name_in_counter(stem) == stem);
+    CHECK(name_in_counter(stem + "a").size() == kNameInKeyMax);
+    CHECK(name_in_counter(stem + "a") != name_in_counter(stem + "b"));
+}
+
 TEST_CASE("monitor: an application that goes away shows, and so does each refused message") {
     Monitored at;
     CHECK(at.shows(kInputs, InputState::kTaken));
