@@ -187,6 +187,7 @@ class Commands(PageTest):
         folders = ('apps/watch', 'lib/agent', 'lib/cluster', 'lib/cluster_client', 'lib/cluster_member', 'lib/metrics',
                    'lib/health', 'lib/sequencer/client', 'pmd_glue')
         sources = ''.join(file.read_text(encoding='utf-8') for folder in folders for file in (ROOT / folder).rglob('*.[ch]*'))
+        sources = re.sub(r'\{(its?)\}', r'\1', sources)  # as `top` fills in the table of troubles
         for text in {*quoted(page, 'what a program says'), *quoted(page, '`fulmar top` says')} - TROUBLES.keys():
             self.assertIn(text, sources)
 
