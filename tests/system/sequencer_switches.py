@@ -95,7 +95,7 @@ class Switches(SequencerTest):
         self.cluster.leader()
         wrong = self.begin('1,1,0,1', 'wrong')
         self.assertEqual(wrong.wait(), 1)
-        self.refused('has handled', 'skip', wrong.stderr.split()[-1].strip('`'))
+        self.refused('has handled', 'skip', wrong.stderr.split('skip counter ')[1].split()[0])
 
     def test_a_canary_that_throws_is_shown_and_stops_nothing(self):
         self.members()
