@@ -97,7 +97,7 @@ health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& m
     health::Troubles found = troubles_in(member);
     std::erase_if(found, [](const auto& each) { return each.severity() == health::Severity::kNotice; });
     if (std::ranges::count(found, Kind::kSuperseded, &health::Trouble::kind) > 0) {
-        return found;  // Its applications have left for the other cluster.
+        return {{Kind::kSuperseded}};  // Its applications have left, and the member's status has the advice.
     }
     if (status.inputs != InputVerdict::kTaken) {
         found.push_back(
