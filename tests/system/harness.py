@@ -83,8 +83,10 @@ REPORTS = CrashReports()
 
 def await_that(condition, what, seconds=20, process=None):
     """Polls a condition that another process brings about; fails when it never holds."""
-    end = time.monotonic() + limit(seconds)
+    began = time.monotonic()
+    end = began + limit(seconds)
     while True:
+        asked = time.monotonic()
         value = condition()
         if value:
             return value
@@ -92,7 +94,8 @@ def await_that(condition, what, seconds=20, process=None):
             raise AssertionError(f'{what}: the process ended with {process.returncode}: {process.output()}')
         if time.monotonic() > end:
             raise AssertionError(f'{what}: not within {limit(seconds):.0f} s')
-        time.sleep(0.005)
+        # A condition that starts a program would keep a processor busy. The pause adds at most a fifth to the wait.
+        time.sleep(max(0.005, min(3 * (time.monotonic() - asked), (asked - began) / 5, 0.2)))
 
 
 def copy_while_running(directory, to):
