@@ -83,7 +83,7 @@ TEST_CASE("member watch: it names a lost disk, a full disk, a failed snapshot an
     const MadeCounter other_disk{kPeerStanding, static_cast<int>(cluster::Standing::kOtherDisk), "", {0, 2}};
     CHECK(with({other_disk, {kNeedsRecovery, 1}})[2].matter == "it has lost its disk and has no vote");
     const std::string both = with({{kDiskLow, 1}, {kSnapshotFailing, 1}})[1].matter;
-    CHECK(both.starts_with("its disk is nearly full: first make room"));
+    CHECK(both.starts_with("its disk is nearly full, and a full disk ends a member: first make room"));
     CHECK(both.ends_with("; its last snapshot failed: `fulmar cluster status` says why"));
     CHECK(!with({{kDiskFree, -1}})[1].disk_free);
 
