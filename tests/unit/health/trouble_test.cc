@@ -1,5 +1,8 @@
 #include "health/trouble.h"
 
+#include <algorithm>
+#include <array>
+
 #include <doctest/doctest.h>
 
 #include "health/member_health.h"
