@@ -83,6 +83,7 @@ class ClusterMembers(SystemTest):
         cluster.start(odd, services=['echo'])
         self.await_named(odd, 'quorum', 'serves no clients')
         self.await_named(first, 'member 2', 'echo', 'kv')
+        self.await_served_by(first, second)  # It may be elected, and then passes the lead on.
         self.assertIsNot(cluster.leader(), odd)
         wish = run([FULMAR, 'cluster', 'transfer', '2', '--dir', cluster.leader().driver_dir])
         self.assertNotEqual(wish.returncode, 0)
