@@ -209,7 +209,9 @@ ClusterResult<bool> Handshake::await_survey(Instant now) {
         }
     }
     visitor_.reset();
-    if (survey.conflict().empty() && !survey.shuns(opened_.member->id)) {
+    // The ingress drops its stream to a member that has been silent. The client then asks again.
+    const bool has_stream = opened_.member->publication != nullptr;
+    if (has_stream && survey.conflict().empty() && !survey.shuns(opened_.member->id)) {
         opened_.survey = survey.is_pending() ? HistorySurvey() : survey;
         step_ = Step::kDone;
         return true;
@@ -318,7 +320,8 @@ void Handshake::on_redirect(const sbe::Decoder<cluster::SessionEvent>& event) {
 }
 
 void Handshake::on_challenge(const sbe::Decoder<cluster::Challenge>& challenge) {
-    if (correlation_ids_.empty() || challenge.get<"correlationId">() != correlation_ids_.back()) {
+    if (correlation_ids_.empty() || challenge.get<"correlationId">() != correlation_ids_.back() ||
+        asked_->publication == nullptr) {
         return;
     }
     if (!options_.credentials.on_challenge) {
