@@ -58,6 +58,8 @@ struct BindRequest {
     std::int32_t sndbuf_length = 0;  ///< 0: leave the default
     std::int32_t rcvbuf_length = 0;
     std::int32_t ttl = 0;
+    std::uint8_t tos = 0;        ///< the IP header's byte, with the DSCP in its upper six bits
+    bool is_timed = false;       ///< PacketQueue::received_at will be asked about its packets
     bool is_for_sender = false;  ///< it goes to the sender's queue: status messages, NAKs and such come to it
 };
 
@@ -106,6 +108,9 @@ class PacketQueue {
     /// and ICMP. Each non-empty result must be handed back by release() before the next receive().
     [[nodiscard]] virtual std::size_t receive(Instant now, std::span<RxPacket> out) = 0;
     virtual void release(std::span<const RxPacket> packets) = 0;
+    /// Returns the time at which the kernel or the card got a packet that is not released yet, or 0 if they
+    /// do not tell.  units: ns since 1970
+    [[nodiscard]] virtual std::int64_t received_at(const RxPacket& /*packet*/) const { return 0; }
 
     /// Sends from the front; returns how many were taken. The rest stays with the caller, who may try again.
     /// A packet taken may still be lost, as on any wire.
