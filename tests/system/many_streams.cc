@@ -1,5 +1,4 @@
-// Publishes or reads many streams of one channel at a modest rate, until it is asked to end.
-#include <array>
+// Publishes or reads many streams of one channel, until it is asked to end.
 #include <chrono>
 #include <thread>
 #include <vector>
@@ -15,12 +14,16 @@ int main(int argc, char** argv) {
     std::int64_t publish = 0;
     std::int64_t subscribe = 0;
     std::int64_t interval_ms = 5;
+    std::int64_t burst = 1;
+    std::uint32_t length = 224;
     CommandLine command("Keeps streams with consecutive ids busy.");
     flags.add_to(command);
     command.add("--name", name, "The client's name");
     command.add("--publish", publish, "The number of streams to publish");
     command.add("--subscribe", subscribe, "The number of streams to read");
-    command.add("--interval", interval_ms, "Milliseconds between two messages of a stream");
+    command.add("--interval", interval_ms, "Milliseconds between two bursts of a stream");
+    command.add("--burst", burst, "The most messages in a burst; back pressure ends it");
+    command.add("--length", length, "Bytes in a message");
     command.parse(argc, argv);
     stop_on_signal();
 
@@ -35,10 +38,12 @@ int main(int argc, char** argv) {
     }
     std::puts("open");
     std::fflush(stdout);
-    const std::array<std::byte, 224> message{};
+    const std::vector<std::byte> message(length);
     while (running) {
         for (const auto& publication : publications) {
-            (void)publication->offer(message);
+            for (std::int64_t left = burst; left > 0 && publication->offer(message).is_ok();) {
+                --left;
+            }
         }
         for (const auto& subscription : subscriptions) {
             subscription->poll([](auto, const auto&) {}, 1000);
