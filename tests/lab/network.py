@@ -105,8 +105,9 @@ class Switch(Loopback):
     """A bridge in a namespace of its own. Raises OSError where the machine denies it."""
     can_cut = True
 
-    def __init__(self):
-        self.tag = str(os.getpid())
+    def __init__(self, subnet=1):
+        self.tag = f'{os.getpid()}-{subnet}'
+        self.prefix = f'10.77.{subnet}'
         self.hosts = []
         self.netns = f'fulmar-lab-{self.tag}'
         atexit.register(self.close)
@@ -120,7 +121,7 @@ class Switch(Loopback):
 
     def host(self):
         number = len(self.hosts) + 1
-        host = Host(f'10.77.1.{number}', f'{self.netns}-{number}', f'port{number}')
+        host = Host(f'{self.prefix}.{number}', f'{self.netns}-{number}', f'port{number}')
         _run('ip', 'netns', 'add', host.netns)
         self.hosts.append(host)
         _run('ip', 'link', 'add', 'eth0', 'netns', host.netns, 'type', 'veth', 'peer', 'name', host.port,

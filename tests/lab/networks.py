@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+"""Streams and clusters meet bottlenecks, distance and machines that are switched off. Each machine and router is a network
+namespace, so the lab needs root. It judges rates and times, so nothing else should keep the processors busy."""
+import fnmatch
+import json
+import os
+from functools import partial
+
+import lab
+from harness import IS_ROOT
+from networks_clusters import catch_up, dead_machines, distant_learner
+from networks_streams import beside_tcp, bottleneck
+
+BOTTLENECKS = {'one-stream': {}, 'short-queue': {'queue_kb': 64}, '8-streams': {'streams': 8}, '50-streams': {'streams': 50},
+               'random-loss': {'delay_ms': 5, 'loss': 0.01}, '12-senders': {'senders': 12}}
+# A scenario takes a directory for its files, or None. It returns its figures, and for each claim whether it holds.
+SCENARIOS = {
+    **{f'{port}-{name}': partial(bottleneck, port=port, **row)
+       for port in ('udp', 'af_packet') for name, row in BOTTLENECKS.items()},
+    'tcp-long-queue': partial(beside_tcp, queue_kb=256),
+    'tcp-short-queue': partial(beside_tcp, queue_kb=64),
+    'learner': distant_learner,
+    'learner-small-buffers': partial(distant_learner, has_small_buffers=True),
+    'dead-machines': dead_machines,
+    'catch-up-log': partial(catch_up, log_mb=8),
+    'catch-up-snapshot': partial(catch_up, log_mb=1, snapshot_mb=8),
+}
+
+
+def play_one(run, name):
+    out = run.out and os.path.join(run.out, name)
+    if out:
+        os.makedirs(out, exist_ok=True)
+    try:
+        figures, checks = SCENARIOS[name](out)
+        why = '; '.join(f'untrue: {claim}' for claim, holds in checks.items() if not holds)
+    except (AssertionError, OSError) as error:
+        figures, why = {}, f'did not finish: {str(error)[-2000:]}'
+    run.say(f'{name}: {json.dumps(figures)}' + (f' FAILED, {why}' if why else ''))
+    return {'pass': not why, **figures, **({'why': why} if why else {})}
+
+
+def play(run):
+    assert IS_ROOT, 'network namespaces need root; run the lab with sudo'
+    results = {name: play_one(run, name) for name in run.options.only or SCENARIOS}
+    failed = [name for name, result in results.items() if not result['pass']]
+    return {'test': 'networks', 'pass': not failed, 'scenarios': results,
+            **({'why': f'failed: {", ".join(failed)}'} if failed else {})}
+
+
+def scenario(pattern):
+    if names := fnmatch.filter(SCENARIOS, pattern):
+        return names
+    raise ValueError(pattern)
+
+
+if __name__ == '__main__':
+    arguments = lab.parser(__doc__)
+    arguments.add_argument('--only', metavar='NAME', type=scenario, action='extend',
+                           help=f"a scenario, or a pattern such as 'udp-*'; may be repeated: {', '.join(SCENARIOS)}")
+    lab.main(arguments, play)
