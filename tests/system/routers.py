@@ -1,0 +1,83 @@
+"""A stream crosses routers that are slow, drop long packets, or translate addresses. No rate or time is judged."""
+import os
+import shutil
+import subprocess
+import sys
+
+from harness import FULMAR, IS_ROOT, SystemTest, await_that, main
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
+from network import Switch  # noqa: E402
+from networks_sites import Sites, bytes_sent, ip  # noqa: E402
+
+
+class Routers(SystemTest):
+    def setUp(self):
+        if not IS_ROOT:
+            self.skipTest('network namespaces need root')
+        try:
+            Switch().close()
+        except OSError as error:
+            self.skipTest(f'this kernel makes no network namespaces or bridges: {error}')
+        super().setUp()
+        self.sites = self.enterContext(Sites())
+        self.sender, self.receiver = (self.sites.driver(site.host()) for site in (self.sites.near, self.sites.far))
+        self.sent = ''
+
+    def connect(self):
+        channel = ('--channel', f'aeron:udp?endpoint={self.receiver.host.address}:40000')
+        self.sub = self.sites.client(self.receiver, FULMAR, 'sub', *channel)
+        self.pub = self.sites.client(self.sender, FULMAR, 'pub', *channel, '--timeout', 60, stdin=subprocess.PIPE)
+        self.send(1, 10)
+        self.await_all()
+
+    def send(self, count, length):
+        text = ''.join(f'{number:0{length}}\n' for number in range(count))
+        self.sent += text
+        self.pub.send(text)
+
+    def await_all(self):
+        await_that(lambda: self.sub.stdout == self.sent, 'every message arrives, once and in order', 40, self.pub)
+
+    def test_a_burst_does_not_flood_a_slow_link(self):
+        self.sites.narrow(10, 64)
+        self.connect()
+        self.send(2000, 1000)
+        self.await_all()
+        self.assertLess(bytes_sent(self.sender.host) / len(self.sent), 2, 'bytes sent for each byte delivered')
+
+    def test_top_names_the_mtu_when_only_long_packets_are_lost(self):
+        def names_mtu():
+            return 'mtu' in self.receiver.fulmar('top', '--once').stdout.replace(self.sites.dir, '').lower()
+        # The routers know nothing of this limit, so they neither fragment nor refuse.
+        ip(self.receiver.host, 'link set eth0 mtu 1400')
+        self.connect()
+        self.assertFalse(names_mtu())
+        self.send(1, 50_000)
+        await_that(names_mtu, 'top names the MTU', 30, self.receiver)
+        ip(self.receiver.host, 'link set eth0 mtu 1500')
+        self.await_all()
+        await_that(lambda: not names_mtu(), 'the trouble ends', 30, self.receiver)
+
+    def translate_to(self, port):
+        """Another zone of connection tracking makes the router forget its mappings."""
+        near = self.sites.near
+        nft = self.sites.start(near, 'nft', f'''flush ruleset; add table ip lab
+            add chain ip lab zones {{ type filter hook prerouting priority -300; }}; add rule ip lab zones ct zone set {port}
+            add chain ip lab sources {{ type nat hook postrouting priority 100; }}
+            add rule ip lab sources oifname {near.uplink} ip protocol udp snat to {near.router}:{port}''')
+        self.assertEqual(nft.wait(), 0, nft.output())
+
+    def test_a_stream_goes_on_when_its_nat_mapping_changes(self):
+        if not shutil.which('nft'):
+            self.skipTest('nft is missing; install the package nftables')
+        self.translate_to(50001)
+        self.connect()
+        self.translate_to(50002)
+        # This is more than a window, so status messages have to reach the new port.
+        self.send(2000, 1000)
+        self.await_all()
+
+
+if __name__ == '__main__':
+    main()
