@@ -161,8 +161,8 @@ Table table_of(const std::vector<metrics::PortRow>& rows) {
 }
 
 Table table_of(const std::vector<metrics::StreamRow>& rows, bool shows_own) {
-    Table table(
-        "<~>?~>>>?", {"", "channel", "stream", "session", "clients", "rate", "backlog", "delay", "NAKs/s"});
+    Table table("<~>?~>>>???", {"", "channel", "stream", "session", "clients", "rate", "backlog", "delay",
+                                   "NAKs/s", "RTT", "window"});
     for (const auto& row : rows) {
         if (shows_own || row.purpose.empty() || row.severity >= Severity::kWarning) {
             table.add(
@@ -171,7 +171,8 @@ Table table_of(const std::vector<metrics::StreamRow>& rows, bool shows_own) {
                                         : fmt::format("{} {}", row.purpose, channel_cell(row.channel)),
                     std::to_string(row.stream), std::to_string(row.session),
                     fmt::format("{}", fmt::join(row.clients, ",")), base::size_text(row.bytes_per_s) + "/s",
-                    size_cell(row.backlog), time_cell(row.delay), rate_cell(row.losses_per_s)},
+                    size_cell(row.backlog), time_cell(row.delay), rate_cell(row.losses_per_s),
+                    time_cell(row.round_trip), row.window > 0 ? size_cell(row.window) : "-"},
                 row.severity, row.matter);
         }
     }

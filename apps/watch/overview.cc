@@ -24,7 +24,8 @@ ordered_json fields_of(const metrics::StreamRow& row) {
     return {{"kind", "stream"}, {"direction", row.is_receiving ? "in" : "out"}, {"channel", row.channel},
         {"stream_id", row.stream}, {"session_id", row.session}, {"clients", row.clients},
         {"bytes_per_s", row.bytes_per_s}, {"backlog", row.backlog}, {"delay_s", in_seconds(row.delay)},
-        {"losses_per_s", row.losses_per_s}, {"waits_for", row.waits_for}, {"purpose", row.purpose}};
+        {"losses_per_s", row.losses_per_s}, {"round_trip_s", in_seconds(row.round_trip)},
+        {"window", row.window}, {"waits_for", row.waits_for}, {"purpose", row.purpose}};
 }
 
 ordered_json fields_of(const metrics::MemberRow& row) {

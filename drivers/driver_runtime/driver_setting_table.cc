@@ -196,9 +196,9 @@ void add_lengths(SettingTable& table, DriverSettings& s) {
         s.ipc_publication_window, kWindow,
         "How far producers may run ahead of IPC subscribers; 0: half a term.");
     table.add({"initial-window-length", "aeron.rcv.initial.window.length"}, s.initial_window, kWindow,
-        "Receive window; 0: 128k on udp as in Aeron, 2m elsewhere, at most half a term in any case.");
+        "Receive window; 0: 128k on udp and 2m elsewhere, and more on a long path; at most half a term.");
     table.add({"so-rcvbuf", "aeron.socket.so_rcvbuf"}, s.so_rcvbuf, Bytes{},
-        "Receive buffer of a kernel socket; 0: the system's default.");
+        "Receive buffer of a kernel socket; 128k: up to 4m for subscriptions; 0: the system's default.");
     table.add({"so-sndbuf", "aeron.socket.so_sndbuf"}, s.so_sndbuf, Bytes{},
         "Send buffer of a kernel socket; 0: the system's default.");
     table.add({"multicast-ttl", "aeron.socket.multicast.ttl"}, s.multicast_ttl, Count{0, 255},

@@ -41,9 +41,10 @@ struct ChannelEndpoint {
     std::int32_t mtu_max = 0;             ///< largest datagram the port carries
     std::int32_t requested_sndbuf = 0;    ///< by whom it was opened; sharers must agree
     std::int32_t requested_rcvbuf = 0;
-    observe::Counter status;  ///< channel status; conductor writes
-    int references = 0;       ///< publications or subscriptions on it; conductor
-    bool closing = false;     ///< conductor
+    std::int32_t wanted_rcvbuf = 0;  ///< A subscription's socket asks for this, which may be more.
+    observe::Counter status;         ///< channel status; conductor writes
+    int references = 0;              ///< publications or subscriptions on it; conductor
+    bool closing = false;            ///< conductor
 
     /// SYNC(endpoint.released): release by its agent after removal; pairs with acquire by the conductor.
     std::atomic<bool> released{false};

@@ -52,9 +52,10 @@ struct DriverOptions {
     std::int32_t ipc_mtu = 1408;
     std::int32_t publication_window = 0;      ///< 0: half a term
     std::int32_t ipc_publication_window = 0;  ///< 0: half a term
-    std::int32_t initial_window = 0;          ///< 0: by port, see conductor_images.cc
+    std::int32_t initial_window = 0;          ///< 0: by port, see images.cc
     std::int32_t so_sndbuf = 0;
-    std::int32_t so_rcvbuf = 128 * 1024;
+    static constexpr std::int32_t kRcvbufUsual = 128 * 1024;
+    std::int32_t so_rcvbuf = kRcvbufUsual;
     std::int32_t multicast_ttl = 0;  ///< 0: as the system has it
     bool connect_sockets = true;
     PortRange sender_ports;             ///< for control addresses without a port; none: the system chooses

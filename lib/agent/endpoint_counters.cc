@@ -13,9 +13,6 @@ namespace {
 /// Who owns the counters of a channel: nobody, since clients share it and it outlives who opened it.
 constexpr std::int64_t kSharedOwner = 0;
 
-/// A receiver's window does not follow losses here.
-constexpr std::string_view kCubicNote = " (cc=cubic runs as static)";
-
 Status check_allocated(std::int32_t counter_id) {
     if (counter_id == layout::kNullCounterId) {
         return fail(ErrorCode::kGeneric, ConductorServices::kNoCounter);
@@ -28,14 +25,10 @@ Status check_allocated(std::int32_t counter_id) {
 Status add_channel_status(ConductorServices& services, ChannelEndpoint& endpoint, EndpointKind kind,
     const PendingAdd& add, std::string_view bound) {
     const bool sends = kind == EndpointKind::kSend;
-    std::string state(bound);
-    if (add.params.congestion_control == config::CongestionControlKind::kCubic) {
-        state += state.empty() ? kCubicNote.substr(1) : kCubicNote;
-    }
     const layout::CounterKey key = layout::channel_status_key(add.channel);
     const layout::CounterLabel label = layout::channel_status_label(
         sends ? layout::counter_name::kSendChannelStatus : layout::counter_name::kReceiveChannelStatus,
-        add.channel, state);
+        add.channel, bound);
     endpoint.status = services.allocate_counter(
         {sends ? layout::counter_type::kSendChannelStatus : layout::counter_type::kReceiveChannelStatus,
             key.span(), label.view(), add.correlation_id, kSharedOwner, 0, layout::kChannelActive});

@@ -8,6 +8,7 @@
 #include "base/position.h"
 #include "layout/counter_keys.h"
 #include "layout/log_buffer.h"
+#include "layout/stream_counters.h"
 
 namespace fulmar::agent {
 
@@ -78,6 +79,43 @@ Status Images::check(const ImageRequest& request, std::int32_t& window) const {
                 subscription->channel);
     }
     return Done{};
+}
+
+/// A sender that waits for its slowest receiver does not take one in whose window is much smaller than the
+/// others'. So the receivers of a group begin with their whole window, and it grows only if the channel asks
+/// for that.
+transport::ReceiveWindow::Options Images::window_rules(
+    const PendingImage& pending, const config::ChannelParams& asked) const {
+    using Kind = config::CongestionControlKind;
+    if (asked.congestion_control == Kind::kStatic || pending.transport->is_multicast()) {
+        return {};
+    }
+    const bool is_alone = !is_group(pending.setup, *pending.transport);
+    const bool is_chosen = asked.receiver_window_length || services_.options.initial_window > 0;
+    if (is_chosen || (!is_alone && asked.congestion_control != Kind::kCubic)) {
+        return {.shrinks = true};
+    }
+    const std::int32_t half_term = pending.setup.term_length / 2;
+    // The kernel reports twice what it has granted, and needs the rest for its bookkeeping.
+    const std::int32_t granted = pending.transport->binding->rcvbuf_length() / 2;
+    return {.shrinks = true,
+        .first = is_alone ? kSocketWindow : 0,
+        .flight_max = granted > 0 ? std::min(granted, half_term) : half_term,
+        .backlog_max = half_term};
+}
+
+void Images::show_hindrance(Instant now, const ImageState& image) {
+    const transport::ImageOptions& options = image.core->options();
+    switch (image.core->hindrance()) {
+        case Image::Hindrance::kNone: break;
+        case Image::Hindrance::kLongPacketsLost: long_packets_lost_.raise(services_, now, options.mtu); break;
+        case Image::Hindrance::kFlightMax:
+            if (options.window.flight_max <
+                std::min(options.window.backlog_max, image.endpoint->wanted_rcvbuf)) {
+                window_limit_.raise(services_, now, options.window.flight_max);
+            }
+            break;
+    }
 }
 
 /// The receiver forgets a stream when its last subscription goes, and asks again for the next one, although
@@ -187,6 +225,7 @@ void Images::create(Instant now, const PendingImage& pending, LogFile log_file) 
     options.initial_position = transport::position_of(setup);
     options.mtu = setup.mtu;
     options.window_length = pending.window_length;
+    options.window = window_rules(pending, asked);
     options.receiver_id = endpoint.receiver_id;
     options.group_tag = endpoint.group_tag;
     options.reliable = subscription.reliable;
@@ -278,6 +317,10 @@ bool Images::allocate_counters(ImageState& image, std::int64_t position, transpo
         allocate(layout::counter_type::kReceiverNaksSent, layout::counter_name::kReceiverNaksSent, 0);
     const auto& ids = image.counter_ids;
     if (std::find(ids.begin(), ids.end(), layout::kNullCounterId) == ids.end()) {
+        // An image can do without these.
+        using layout::counter_type::kImageRoundTrip, layout::counter_type::kImageWindow;
+        counters.round_trip = allocate(kImageRoundTrip, layout::stream_counter_name(kImageRoundTrip), 0);
+        counters.window = allocate(kImageWindow, layout::stream_counter_name(kImageWindow), 0);
         return true;
     }
     services_.free_counters(image.counter_ids);
@@ -314,6 +357,7 @@ bool Images::advance(Instant now, ImageState& image) {
     switch (image.phase) {
         case ImageState::Phase::kActive:
             services_.report_space(image.log, image.core->lacked_space());
+            show_hindrance(now, image);
             if (image.core->state() == Image::State::kLinger) {
                 if (const SubscriptionState* reader = links_.oldest_reader(SubscribedStream(image))) {
                     services_.final_losses.on_end(image, reader->registration_id);
@@ -345,6 +389,8 @@ bool Images::advance(Instant now, ImageState& image) {
 }
 
 int Images::reap(Instant now) {
+    window_limit_.expire(now);
+    long_packets_lost_.expire(now);
     int work = 0;
     turns_.take(now, images_, [&](std::size_t i) {
         ImageState& image = *images_[i];

@@ -14,9 +14,11 @@
 #include "agent/conductor_services.h"
 #include "agent/driver_state.h"
 #include "agent/index.h"
+#include "agent/sign.h"
 #include "agent/subscriptions.h"
 #include "agent/turns.h"
 #include "layout/commands.h"
+#include "layout/path_counters.h"
 
 namespace fulmar::agent {
 
@@ -74,6 +76,9 @@ class Images {
     [[nodiscard]] Status check(const ImageRequest& request, std::int32_t& window) const;
     [[nodiscard]] bool has_image(const ReceiveChannelEndpoint& endpoint, const wire::Setup& setup) const;
     void tell_failed(ReceiveChannelEndpoint& endpoint, const wire::Setup& setup);
+    [[nodiscard]] transport::ReceiveWindow::Options window_rules(
+        const PendingImage& pending, const config::ChannelParams& asked) const;
+    void show_hindrance(Instant now, const ImageState& image);
     void create(Instant now, const PendingImage& pending, LogFile log);
     [[nodiscard]] layout::LogBuffer create_log(
         const ImageState& image, const PendingImage& pending, const SubscriptionState& subscription) const;
@@ -95,6 +100,11 @@ class Images {
     Turns turns_;
     std::vector<PendingImage> pending_;
     std::map<std::int64_t, observe::LossEntry> reported_;  ///< by the image's correlation id
+    static constexpr Duration kLimitShownFor = seconds(10);
+    Sign window_limit_{
+        layout::counter_type::kWindowLimit, "socket buffer that limits a window", kLimitShownFor};
+    Sign long_packets_lost_{
+        layout::counter_type::kLongPacketsLost, "MTU of a stream whose long packets are lost", seconds(2)};
     bool shutting_down_ = false;
 };
 

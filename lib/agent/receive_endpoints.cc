@@ -11,6 +11,17 @@
 namespace fulmar::agent {
 namespace {
 
+/// The default leaves room for a window to grow. The kernel grants what its limit allows, and an empty buffer
+/// takes no memory.
+std::int32_t wanted_rcvbuf(const DriverOptions& options, const PendingAdd& add) {
+    constexpr std::int32_t kRoomToGrow = 4 * 1024 * 1024;
+    return add.params.socket_rcvbuf_length.value_or(
+        options.so_rcvbuf == DriverOptions::kRcvbufUsual ? kRoomToGrow : options.so_rcvbuf);
+}
+
+}  // namespace
+namespace {
+
 /// Per subscription; each costs a binding. More than an image remembers paths would be asked for nothing.
 constexpr std::size_t kReceiveDestinationsMax = transport::ImagePaths::kPathsMax;
 
@@ -49,11 +60,12 @@ Result<AddStep> ReceiveEndpoints::ensure(PendingAdd& add, ReceiveChannelEndpoint
         if (!endpoints_.begin_opening(add)) {
             return AddStep::kWait;
         }
-        return open_binding_of(add, add.params.socket_sndbuf_length.value_or(options.so_sndbuf),
-            add.params.socket_rcvbuf_length.value_or(options.so_rcvbuf));
+        return open_binding_of(
+            add, add.params.socket_sndbuf_length.value_or(options.so_sndbuf), wanted_rcvbuf(options, add));
     }
     auto endpoint = std::make_unique<ReceiveChannelEndpoint>();
     describe_endpoint(options, add, *endpoint);
+    endpoint->wanted_rcvbuf = wanted_rcvbuf(options, add);
     endpoint->receiver_id = next_receiver_id_++;
     endpoint->group_tag = add.params.group_tag ? add.params.group_tag : options.receiver_group_tag;
     if (has_transport) {
@@ -155,7 +167,7 @@ Result<AddStep> ReceiveEndpoints::add_destination(PendingAdd& add, ReceiveChanne
             return fail(ErrorCode::kGeneric, "the subscription has its maximum of " +
                                                  std::to_string(kReceiveDestinationsMax) + " destinations");
         }
-        return open_binding_of(add, endpoint.requested_sndbuf, endpoint.requested_rcvbuf);
+        return open_binding_of(add, endpoint.requested_sndbuf, endpoint.wanted_rcvbuf);
     }
     auto transport = std::make_unique<ReceiveTransport>(endpoint);
     transport->key = transport_key(add.params);

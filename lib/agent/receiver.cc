@@ -263,7 +263,8 @@ void Receiver::on_rtt_measurement(Instant now, ReceiveTransport& transport, cons
     if (entry != nullptr && entry->image != nullptr &&
         (request.receiver_id == 0 || request.receiver_id == endpoint.receiver_id)) {
         batch_.clear();
-        entry->image->on_rtt_measurement(request, origin_of(transport, packet), batch_);
+        images_.wake(*entry->image);
+        entry->image->on_rtt_measurement(now, request, origin_of(transport, packet), batch_);
         (void)send(now, batch_.packets());
     }
 }

@@ -29,7 +29,10 @@ LogFollower::LogFollower(
 
 void LogFollower::listen_live() {
     if (!live_.is_listening()) {
-        live_.listen(own_addresses(options_, &MemberAddress::log), options_.log_stream_id);
+        for (const std::string& address : own_addresses(options_, &MemberAddress::log)) {
+            // The window of a distant follower may grow, since the leader waits only for a quorum.
+            live_.listen_on(listen_channel(address) + "|cc=cubic", options_.log_stream_id, {});
+        }
     }
 }
 

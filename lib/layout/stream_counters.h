@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "layout/counters.h"
+#include "layout/path_counters.h"
 
 namespace fulmar::layout {
 
@@ -48,6 +49,8 @@ struct StreamCounter {
         case types::kReceiverHwm: return "rcv-hwm";
         case types::kReceiverPosition: return "rcv-pos";
         case types::kReceiverNaksSent: return "naks-sent";
+        case types::kImageRoundTrip: return "rcv-rtt";
+        case types::kImageWindow: return "rcv-wnd";
         case types::kSubscriberPosition: return "sub-pos";
         default: return "";
     }
@@ -65,7 +68,8 @@ struct StreamCounter {
         return std::nullopt;
     }
     const bool is_receiving = type == types::kReceiverHwm || type == types::kReceiverPosition ||
-                              type == types::kReceiverNaksSent || type == types::kSubscriberPosition;
+                              type == types::kReceiverNaksSent || type == types::kSubscriberPosition ||
+                              type == types::kImageRoundTrip || type == types::kImageWindow;
     return StreamCounter{name, is_receiving, base::load_le<std::int32_t>(key.data(), kSessionAt),
         base::load_le<std::int32_t>(key.data(), kStreamAt), channel_in_key(key, kChannelAt)};
 }

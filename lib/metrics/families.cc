@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "cluster_member/member_counters.h"
 #include "layout/counters.h"
+#include "layout/path_counters.h"
 #include "layout/port_counters.h"
 #include "sequencer/client/process_counters.h"
 
@@ -126,6 +127,11 @@ constexpr std::array kTyped{
     Typed{types::kReceiverNaksSent,
         counter("fulmar_stream_naks_sent_total", "NAKs (requests for lost data) of a stream that were sent.",
             By::kStream)},
+    Typed{types::kImageRoundTrip,
+        gauge("fulmar_stream_round_trip_seconds",
+            "Round trip between an image and its sender; 0 until it is known.", By::kStream, kNanoseconds)},
+    Typed{types::kImageWindow,
+        gauge("fulmar_stream_window_bytes", "Data that an image allows to be under way.", By::kStream)},
     Typed{archive::counter_type::kRecordingPosition,
         gauge("fulmar_recording_position_bytes",
             "Position up to which a recording is durable under its archive's sync policy.", By::kRecording)},

@@ -99,6 +99,8 @@ void StreamWatch::judge_receiving(StreamRow& row, Stream& now, const Stream& bef
     const std::int64_t received = now.at(types::kReceiverPosition);
     const double arriving = rate_of(received, before.at(types::kReceiverPosition), interval_);
     row.bytes_per_s = arriving;
+    row.round_trip = nanoseconds(now.at(types::kImageRoundTrip));
+    row.window = now.at(types::kImageWindow);
     row.losses_per_s =
         rate_of(now.at(types::kReceiverNaksSent), before.at(types::kReceiverNaksSent), interval_);
     std::string slowest;

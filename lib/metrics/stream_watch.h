@@ -39,6 +39,8 @@ struct StreamRow {
     std::string matter;
     std::string_view purpose{};  ///< It names one of Fulmar's own streams, and is empty for a user's.
     double missing = 0;          ///< Data that is lost for good, if some was lost recently.  units: bytes
+    Duration round_trip{};       ///< Only an image has this and the window.
+    std::int64_t window = 0;
 };
 
 /// Puts the most severe rows first, and among them those whose matter is rare.

@@ -19,6 +19,7 @@ struct Gap {
     std::int64_t end = 0;
     Instant next_nak;
     std::int32_t naks = 0;
+    std::int64_t asked_end = 0;  ///< of the last NAK
 };
 
 class GapList {
@@ -31,6 +32,14 @@ class GapList {
     [[nodiscard]] std::int64_t contiguous() const { return count_ == 0 ? hwm_ : gaps_[0].begin; }
     /// End of the highest byte known to exist.
     [[nodiscard]] std::int64_t hwm() const { return hwm_; }
+    /// Returns hwm() less what is missing.
+    [[nodiscard]] std::int64_t arrived() const {
+        std::int64_t position = hwm_;
+        for (std::size_t i = 0; i < count_; ++i) {
+            position -= gaps_[i].end - gaps_[i].begin;
+        }
+        return position;
+    }
     [[nodiscard]] std::size_t size() const { return count_; }
     [[nodiscard]] Gap& operator[](std::size_t index) { return gaps_[index]; }
     [[nodiscard]] const Gap& operator[](std::size_t index) const { return gaps_[index]; }

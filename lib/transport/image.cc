@@ -29,6 +29,9 @@ Image::Image(const ImageOptions& options, layout::LogBuffer log, const ImageCoun
       loss_(loss),
       pages_(std::move(pages)),
       gaps_(options.initial_position),
+      round_trip_(options.created),
+      window_(options.window, options.window_length, options.mtu, options.created, options.initial_position),
+      invited_(options.initial_position),
       last_sm_position_(options.initial_position),
       consumed_position_(options.initial_position),
       sm_deadline_(options.created),
@@ -163,8 +166,7 @@ Instant Image::next_turn(Instant now) const {
         return next;
     }
     // What subscribers read moves the window; less than that only tells where others may join.
-    const bool can_move_window = gaps_.contiguous() - last_sm_position_ > options_.window_length / 4;
-    return can_move_window ? now : earlier(next, now + kReadersInterval);
+    return is_worth_telling(gaps_.contiguous()) ? now : earlier(next, now + kReadersInterval);
 }
 
 Instant Image::sleep_until(Instant now) const {
@@ -175,8 +177,8 @@ Instant Image::sleep_until(Instant now) const {
         return sm_deadline_;
     }
     Instant next = sm_due_ ? now : sm_deadline_;
-    for (std::size_t i = 0; i < gaps_.size(); ++i) {
-        next = earlier(next, gaps_[i].next_nak);
+    if (gaps_.size() > 0) {
+        next = earlier(next, options_.reliable ? next_repair_ : gaps_[0].next_nak);
     }
     return consumed_position_ == gaps_.contiguous() ? next : earlier(next, now + kReadersInterval);
 }

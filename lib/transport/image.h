@@ -22,6 +22,8 @@
 #include "transport/gap_list.h"
 #include "transport/image_paths.h"
 #include "transport/nak_backoff.h"
+#include "transport/receive_window.h"
+#include "transport/round_trip.h"
 #include "transport/schedule.h"
 #include "transport/system_counters.h"
 #include "transport/transmit_batch.h"
@@ -36,7 +38,8 @@ struct ImageOptions {
     std::int32_t initial_term_id = 0;
     std::int64_t initial_position = 0;
     std::int32_t mtu = 0;
-    std::int32_t window_length = 0;  ///< advertised; at most half a term
+    std::int32_t window_length = 0;  ///< the usual one; at most half a term
+    ReceiveWindow::Options window;
     std::int64_t receiver_id = 0;
     std::optional<std::int64_t> group_tag;  ///< shown in status messages
     bool reliable = true;
@@ -57,6 +60,8 @@ struct ImageCounters {
     observe::Counter receiver_hwm;
     observe::Counter receiver_position;
     observe::Counter naks_sent;
+    observe::Counter round_trip{};
+    observe::Counter window{};
 };
 
 /// Where the sender of a checked SETUP stands.
@@ -81,6 +86,8 @@ class Image {
 
     /// Receiver's view of the life cycle; kLinger means it left the receiver.
     enum class State : std::uint8_t { kActive, kDraining, kLinger };
+    /// The path holds the stream back in a way that only an operator can fix.
+    enum class Hindrance : std::uint8_t { kNone, kFlightMax, kLongPacketsLost };
 
     Image(const ImageOptions& options, layout::LogBuffer log, const ImageCounters& counters,
         const SystemCounters& system, LossObserver* loss, layout::LogPages pages = {});
@@ -121,7 +128,7 @@ class Image {
     /// From now on answers with ERR instead of status messages.
     void reject(std::string_view reason);
     void on_rtt_measurement(
-        const wire::RttMeasurement& request, const PacketOrigin& origin, TransmitBatch& batch);
+        Instant now, const wire::RttMeasurement& frame, const PacketOrigin& origin, TransmitBatch& batch);
     /// The receiver's process stood still for that long: the sender was not silent, we did not listen.
     void on_receiver_stall(Duration length) {
         last_packet_ = last_packet_ + length;
@@ -165,6 +172,8 @@ class Image {
     [[nodiscard]] bool is_end_of_stream() const { return end_of_stream_.load(std::memory_order_acquire); }
     /// Packets were dropped since the log's file got no more pages. relaxed: it tells of nothing else.
     [[nodiscard]] bool lacked_space() const { return lacked_space_.load(std::memory_order_relaxed); }
+    /// relaxed: it tells of nothing else.
+    [[nodiscard]] Hindrance hindrance() const { return hindrance_.load(std::memory_order_relaxed); }
 
     /// The receiver no longer knows this image; the conductor may free it.
     /// SYNC(image.released): release by receiver; pairs with acquire by conductor.
@@ -173,6 +182,7 @@ class Image {
   private:
     [[nodiscard]] bool has_pages(std::int64_t position);
     void heard(Instant now, const PacketOrigin& origin);
+    void check_path(Instant now, const PacketOrigin& origin);
     void show_paths();
     void on_heartbeat(Instant now, const PacketOrigin& origin, std::int64_t position, std::uint8_t flags);
     void insert_frames(Instant now, std::int64_t position, const std::byte* packet, std::int32_t length);
@@ -183,7 +193,15 @@ class Image {
     void publish_positions();
     /// The furthest that anything we ever sent invites.
     [[nodiscard]] std::int64_t window_end() const { return last_sm_position_ + (log_.term_length() >> 1); }
+    /// The sender stays within what this image has invited. That of a feed or a group need not.
+    [[nodiscard]] bool is_heeded() const { return gaps_.hwm() <= invited_; }
+    [[nodiscard]] bool is_worth_telling(std::int64_t consumed) const {
+        return consumed > tell_after_.consumed && gaps_.arrived() > tell_after_.arrived;
+    }
+    void plan_status_message() { tell_after_ = window_.step_beyond(invited_); }
     void move_window();
+    void watch_path(Instant now, TransmitBatch& batch);
+    void send_probe(Instant now, TransmitBatch& batch);
     void send_status_message(Instant now, TransmitBatch& batch, std::uint8_t flags);
     void send_response_setup(TransmitBatch& batch);
     void send_error(Instant now, TransmitBatch& batch);
@@ -193,6 +211,11 @@ class Image {
     [[nodiscard]] std::size_t find_subscriber(std::int32_t counter_id) const;
     [[nodiscard]] bool subscribers_at(std::int64_t position) const;
     void add_naks(Instant now, TransmitBatch& batch);
+    void ask_for(Instant now, Gap& gap, std::int64_t ahead, TransmitBatch& batch);
+    [[nodiscard]] Duration pause_after(std::int32_t repeats) const;
+    [[nodiscard]] bool may_be_under_way(Instant now, const Gap& gap) const;
+    [[nodiscard]] std::int64_t repairs_max() const;
+    [[nodiscard]] bool loses_long_packets(Instant now) const;
     void fill_gaps(Instant now);
     void report_loss(std::int64_t bytes);
     [[nodiscard]] std::int64_t min_subscriber_position() const;
@@ -206,6 +229,11 @@ class Image {
     layout::LogPages pages_;
     GapList gaps_;
     ImagePaths paths_;
+    RoundTrip round_trip_;
+    ReceiveWindow window_;
+    std::int64_t invited_;  ///< the highest limit that a status message has named
+    ReceiveWindow::Progress tell_after_;
+    Instant next_repair_;  ///< when add_naks() has more to do, unless a packet comes
     std::int64_t last_sm_position_;
     std::int64_t consumed_position_;  ///< what every subscriber has consumed, clamped to what can be true
     Instant sm_deadline_;
@@ -233,6 +261,7 @@ class Image {
     std::atomic<std::int64_t> consumed_;
     std::atomic<bool> end_of_stream_{false};
     std::atomic<bool> lacked_space_{false};
+    std::atomic<Hindrance> hindrance_{Hindrance::kNone};
     std::atomic<bool> is_deserted_{false};
 };
 

@@ -52,8 +52,20 @@ bool Image::has_pages(std::int64_t position) {
 
 void Image::heard(Instant now, const PacketOrigin& origin) {
     last_packet_ = now;
-    if (paths_.heard(now, origin)) [[unlikely]] {
+    if (!paths_.heard_as_usual(now, origin.binding)) [[unlikely]] {
+        check_path(now, origin);
+    }
+}
+
+/// A SETUP moves no path. It may come from another sender with the same session id, which must not take this
+/// image's position for its own.
+[[gnu::noinline]] void Image::check_path(Instant now, const PacketOrigin& origin) {
+    constexpr int kSilenceShare = 10;
+    if (paths_.heard(now, origin)) {
         show_paths();
+    } else if (paths_.follow(now, origin, options_.liveness_timeout / kSilenceShare)) {
+        round_trip_ = RoundTrip(now);
+        sm_due_ = true;
     }
 }
 
@@ -267,7 +279,12 @@ void Image::publish_positions() {
 }
 
 void Image::report_loss(std::int64_t bytes) {
+    next_repair_ = {};
     draw_nak_delay();
+    if (is_heeded()) {
+        window_.on_loss(gaps_.arrived(), bytes);
+        plan_status_message();
+    }
     if (loss_ != nullptr) {
         loss_->on_loss(options_.correlation_id, bytes);
     }

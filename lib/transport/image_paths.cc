@@ -11,7 +11,7 @@ ImagePaths::Path* ImagePaths::find(const port::Binding* binding) {
     return nullptr;
 }
 
-bool ImagePaths::heard_by_another(Instant now, const PacketOrigin& origin) {
+bool ImagePaths::heard(Instant now, const PacketOrigin& origin) {
     if (Path* known = find(origin.binding)) {
         known->heard = now;
         return false;
@@ -20,7 +20,26 @@ bool ImagePaths::heard_by_another(Instant now, const PacketOrigin& origin) {
         return false;
     }
     paths_[count_++] = {origin.binding, origin.control, now, -1};
+    is_settled_ = false;
     return true;
+}
+
+bool ImagePaths::follow(Instant now, const PacketOrigin& origin, Duration silence) {
+    Path* path = find(origin.binding);
+    if (path == nullptr) {
+        return false;
+    }
+    const bool differs = path->control != origin.control;
+    if (differs) {
+        path->elsewhere_since = earlier(path->elsewhere_since, now);
+        if (now - path->elsewhere_since < silence) {
+            return false;
+        }
+        path->control = origin.control;
+    }
+    path->elsewhere_since = Instant::never();
+    is_settled_ = count_ == 1;
+    return differs;
 }
 
 bool ImagePaths::ended(const port::Binding* binding, std::int64_t position) {
@@ -45,6 +64,7 @@ bool ImagePaths::remove(const port::Binding* binding) {
         return false;
     }
     *path = paths_[--count_];
+    is_settled_ = false;
     return true;
 }
 
@@ -63,6 +83,7 @@ bool ImagePaths::expire(Instant now, Duration timeout) {
 void ImagePaths::forgive(Duration silence) {
     for (std::size_t i = 0; i < count_; ++i) {
         paths_[i].heard = paths_[i].heard + silence;
+        paths_[i].elsewhere_since = Instant::never();
     }
 }
 

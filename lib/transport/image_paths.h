@@ -30,21 +30,28 @@ class ImagePaths {
         port::Binding* binding = nullptr;
         port::Endpoint control;
         Instant heard;
-        std::int64_t end_position = -1;  ///< from its sender's EOS; -1: goes on
+        std::int64_t end_position = -1;              ///< from its sender's EOS; -1: goes on
+        Instant elsewhere_since = Instant::never();  ///< All packets since then have named another address.
     };
 
     [[nodiscard]] bool empty() const { return count_ == 0; }
     [[nodiscard]] std::size_t size() const { return count_; }
     [[nodiscard]] std::span<const Path> all() const { return {paths_.data(), count_}; }
 
-    /// A packet came. True: by a way that was not known.
-    bool heard(Instant now, const PacketOrigin& origin) {
-        if (count_ == 1 && paths_[0].binding == origin.binding) [[likely]] {
-            paths_[0].heard = now;
+    /// A packet came. False: it needs heard() and follow().
+    bool heard_as_usual(Instant now, const port::Binding* binding) {
+        if (!is_settled_ || paths_[0].binding != binding) {
             return false;
         }
-        return heard_by_another(now, origin);
+        paths_[0].heard = now;
+        return true;
     }
+    /// A packet came. True: by a way that was not known.
+    bool heard(Instant now, const PacketOrigin& origin);
+    /// Moves a way to the packet's address if its old one has been silent for so long. True: it has moved.
+    bool follow(Instant now, const PacketOrigin& origin, Duration silence);
+    /// Comparing each packet's address would cost too much, so only samples are compared until one differs.
+    void check_next_address() { is_settled_ = false; }
 
     /// EOS came that way. True when every sender there is has ended.
     bool ended(const port::Binding* binding, std::int64_t position);
@@ -59,9 +66,9 @@ class ImagePaths {
     void forgive(Duration silence);
 
   private:
-    bool heard_by_another(Instant now, const PacketOrigin& origin);
     [[nodiscard]] Path* find(const port::Binding* binding);
 
+    bool is_settled_ = false;  ///< There is one way, and its address is not in doubt.
     std::size_t count_ = 0;
     std::array<Path, kPathsMax> paths_{};
 };

@@ -4,6 +4,7 @@ transport_sources = files(
     'image.cc',
     'image_on_data.cc',
     'image_paths.cc',
+    'image_repair.cc',
     'image_transmit.cc',
     'ipc_publication.cc',
     'nak_backoff.cc',
@@ -11,6 +12,7 @@ transport_sources = files(
     'network_publication_conduct.cc',
     'network_publication_control.cc',
     'network_publication_send.cc',
+    'receive_window.cc',
     'receiver_liveness.cc',
     'retransmit_handler.cc',
 )

@@ -97,18 +97,6 @@ TEST_CASE(
     CHECK(heard.texts.empty());
 }
 
-TEST_CASE("agent: cc=cubic is accepted and says in the channel's status that it runs as static") {
-    World world;
-    auto driver = world.make_driver();
-    RawClient client(world, *driver);
-    const std::int64_t subscription =
-        client.add_subscription("aeron:udp?endpoint=10.77.0.1:40123|cc=cubic", 1001);
-    (void)client.await(layout::EventType::kSubscriptionReady);
-    const auto status = find_counter(*driver, layout::counter_type::kReceiveChannelStatus, subscription);
-    REQUIRE(status);
-    CHECK(status->label.ends_with("10.77.0.1:40123 (cc=cubic runs as static)"));
-}
-
 TEST_CASE("agent: an unknown channel key is kept unless the driver is strict") {
     World world;
     auto lenient = world.make_driver(0);

@@ -42,14 +42,15 @@ class StreamPair {
 
     explicit StreamPair(std::int32_t initial_term_id = 0x7FFFFFFE, bool reliable = true,
         std::int32_t window = kTermLength / 2, bool exclusive = false,
-        const std::optional<transport::NakBackoff::Options>& nak_backoff = {}) {
+        const std::optional<transport::NakBackoff::Options>& nak_backoff = {},
+        const transport::ReceiveWindow::Options& adapts = {}, std::int32_t term_length = kTermLength) {
         layout::LogMetadata metadata;
         metadata.initial_term_id = initial_term_id;
         metadata.mtu = 1408;
-        metadata.term_length = kTermLength;
+        metadata.term_length = term_length;
         metadata.session_id = kSession;
         metadata.stream_id = kStream;
-        publication_memory_.resize(static_cast<std::size_t>(layout::log_file_length(kTermLength, 4096)) + 64);
+        publication_memory_.resize(static_cast<std::size_t>(layout::log_file_length(term_length, 4096)) + 64);
         image_memory_.resize(publication_memory_.size());
         auto publication_log = layout::LogBuffer::create(aligned(publication_memory_), metadata);
         publication_log.init_tails(initial_term_id, 0);
@@ -60,8 +61,8 @@ class StreamPair {
         options.session_id = kSession;
         options.stream_id = kStream;
         options.initial_term_id = initial_term_id;
-        options.term_window_length = kTermLength / 2;
-        options.flow_window_max = kTermLength / 2;
+        options.term_window_length = term_length / 2;
+        options.flow_window_max = term_length / 2;
         options.is_exclusive = exclusive;
         publication = std::make_unique<transport::NetworkPublication>(options, publication_log,
             transport::NetworkPublicationCounters{
@@ -73,11 +74,13 @@ class StreamPair {
         image_options.initial_term_id = initial_term_id;
         image_options.mtu = 1408;
         image_options.window_length = window;
+        image_options.window = adapts;
         image_options.receiver_id = 99;
         image_options.reliable = reliable;
         image_options.nak_backoff = nak_backoff;
         image = std::make_unique<transport::Image>(image_options, image_log,
-            transport::ImageCounters{page.next(), page.next(), page.next()}, system, nullptr);
+            transport::ImageCounters{page.next(), page.next(), page.next(), page.next(), page.next()}, system,
+            nullptr);
         subscriber = page.next();
         image->add_subscriber(subscriber);
         appender = term::ExclusiveAppender(publication_log, {kSession, kStream});
@@ -110,16 +113,25 @@ class StreamPair {
         if (type == wire::FrameType::kData || type == wire::FrameType::kPad) {
             image->on_data(now, {nullptr, sender_address}, datagram.bytes.data(),
                 static_cast<std::int32_t>(datagram.bytes.size()));
+        } else if (type == wire::FrameType::kRttMeasurement) {
+            image->on_rtt_measurement(
+                now, wire::read_rtt_measurement(datagram.bytes.data()), {nullptr, sender_address}, batch);
         }
     }
-    void to_publication(const Datagram& datagram) {
+    /// Returns what the publication answers at once.
+    std::vector<Datagram> to_publication(const Datagram& datagram) {
+        batch.clear();
         const auto type = wire::read_frame_header(datagram.bytes.data()).type;
         if (type == wire::FrameType::kStatusMessage) {
             publication->on_status_message(
                 now, wire::read_status_message(datagram.bytes.data()), sender_address);
         } else if (type == wire::FrameType::kNak) {
             publication->on_nak(now, wire::read_nak(datagram.bytes.data()));
+        } else if (type == wire::FrameType::kRttMeasurement) {
+            publication->on_rtt_measurement(
+                wire::read_rtt_measurement(datagram.bytes.data()), nullptr, sender_address, batch);
         }
+        return copy_out();
     }
     /// Payloads readable now, consumed.
     std::vector<std::vector<std::byte>> read(int limit = 1000) {
@@ -156,6 +168,7 @@ class StreamPair {
     }
 
     Instant now{1'000'000'000};
+    bool carries_probes = false;
     port::Endpoint sender_address;
     CounterPage page;
     transport::SystemCounters system;
@@ -175,7 +188,10 @@ class StreamPair {
     std::vector<Datagram> copy_out() {
         std::vector<Datagram> out;
         for (const auto& packet : batch.packets()) {
-            out.push_back({{packet.bytes, packet.bytes + packet.length}});
+            if (carries_probes ||
+                wire::read_frame_header(packet.bytes).type != wire::FrameType::kRttMeasurement) {
+                out.push_back({{packet.bytes, packet.bytes + packet.length}});
+            }
         }
         return out;
     }

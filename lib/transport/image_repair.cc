@@ -1,0 +1,154 @@
+// Receiver agent: asking for what is missing, and the probes that show whether a repair is lost.
+#include <algorithm>
+
+#include "base/plant.h"
+#include "base/position.h"
+#include "transport/image.h"
+
+namespace fulmar::transport {
+
+namespace {
+/// A sender that does not answer is busy, or still within its linger of a repeat that was lost (a stock one's
+/// is 100 of our retry intervals): asking at full pace would only add to its load.
+constexpr std::int32_t kNakBackoffDoublings = 3;
+/// That linger is over after so many. What is missing still was lost again and again, since machines have too
+/// much to do: when a thousand streams go on asking at this pace, they never recover.
+constexpr std::int32_t kNaksInLinger = 16;
+constexpr std::int32_t kNakBackoffDoublingsMax = 10;
+/// So many lost repairs of one gap are no chance. They take a second on a short path.
+constexpr std::int32_t kNaksInVain = 32;
+/// Every IPv4 path carries a UDP payload of this length.  source: RFC 791.
+constexpr std::int64_t kSafePayload = 548;
+constexpr Duration kAnsweredLately = seconds(2);
+
+/// Retry intervals until a gap is asked for again, which it was so many times before.
+[[nodiscard]] constexpr std::int64_t nak_pause(std::int32_t naks) {
+    const std::int32_t late = std::max(naks - kNaksInLinger, 0);
+    return std::int64_t{1} << std::min(std::min(naks, kNakBackoffDoublings) + late, kNakBackoffDoublingsMax);
+}
+}  // namespace
+
+/// The probe that follows this pause takes a round trip, so the first repeat comes after one and a half.
+Duration Image::pause_after(std::int32_t repeats) const {
+    const std::int64_t slower = nak_pause(repeats);
+    return std::max(options_.nak_retry * slower,
+        std::min(round_trip_.recent() / 2 * slower, options_.status_message_timeout));
+}
+
+/// A repair may wait in a queue until a later probe has come back. A sender that has never answered, or has
+/// stopped answering, is asked by time alone.
+bool Image::may_be_under_way(Instant now, const Gap& gap) const {
+    return round_trip_.is_known() && !round_trip_.is_answered_since(gap.next_nak) &&
+           now - gap.next_nak < std::max(options_.status_message_timeout, round_trip_.recent() * 4);
+}
+
+void Image::add_naks(Instant now, TransmitBatch& batch) {
+    const std::size_t last = std::min(batch.size() + kNaksPerPass, TransmitBatch::kCapacity - paths_.size());
+    std::int64_t ahead = 0;  // what earlier gaps lack
+    bool needs_probe = false;
+    next_repair_ = Instant::never();
+    for (std::size_t i = 0; i < gaps_.size() && ahead < repairs_max() && !paths_.empty(); ++i) {
+        Gap& gap = gaps_[i];
+        if (gap.naks > 0 && gap.begin >= gap.asked_end) {
+            gap = {gap.begin, gap.end, now};  // All that was asked for has come.
+        }
+        const bool is_due = now >= gap.next_nak || FULMAR_PLANTED(kNakWithoutDelay);
+        const bool is_repeat = is_due && gap.naks > 0 && !FULMAR_PLANTED(kNakWithoutDelay);
+        needs_probe |= is_repeat && !round_trip_.is_answered_since(gap.next_nak);
+        if (!is_repeat || !may_be_under_way(now, gap)) {
+            if (is_due && batch.size() < last) {
+                ask_for(now, gap, ahead, batch);
+            }
+            next_repair_ = earlier(next_repair_, gap.next_nak);
+        }
+        ahead += gap.end - gap.begin;
+    }
+    if (needs_probe) {
+        const auto next_probe = [this] {
+            return round_trip_.last_probe() + pause_after(round_trip_.unanswered());
+        };
+        if (now >= next_probe() && batch.room() >= paths_.size()) {
+            send_probe(now, batch);
+        }
+        next_repair_ = earlier(next_repair_, next_probe());
+    }
+}
+
+/// Repairs are part of the flight. A sender that does not wait for this image must be caught up with, though.
+std::int64_t Image::repairs_max() const {
+    return options_.window.shrinks && is_heeded() ? window_.flight() : log_.term_length();
+}
+
+void Image::ask_for(Instant now, Gap& gap, std::int64_t ahead, TransmitBatch& batch) {
+    if (gap.naks > 0 && is_heeded() && round_trip_.is_answered_since(gap.next_nak)) {
+        window_.on_loss(gaps_.arrived(), std::min(gap.end, gap.asked_end) - gap.begin);
+        plan_status_message();
+    }
+    const std::int64_t room = base::align_up<std::int64_t>(
+        std::max<std::int64_t>(repairs_max() - ahead, options_.mtu), wire::kFrameAlignment);
+    // What lies beyond the window would not be taken.
+    const std::int64_t gap_end = std::min({gap.end, gap.begin + room, window_end()});
+    const std::size_t before = batch.size();
+    // A NAK names one term; a gap across the end of a term takes two.
+    for (std::int64_t begin = gap.begin; begin < gap_end && batch.room() >= paths_.size();) {
+        const std::int64_t term_end = (begin | (log_.term_length() - 1)) + 1;
+        const std::int64_t end = std::min(gap_end, term_end);
+        wire::Nak nak;
+        nak.session_id = options_.session_id;
+        nak.stream_id = options_.stream_id;
+        nak.term_id = base::compute_term_id(begin, log_.shift(), options_.initial_term_id);
+        nak.term_offset = base::compute_term_offset(begin, log_.term_length());
+        nak.length = static_cast<std::int32_t>(end - begin);
+        for (const ImagePaths::Path& path : paths_.all()) {
+            wire::write_nak(batch.add_control(wire::kNakLength, path.binding, path.control), nak);
+        }
+        gap.asked_end = begin = end;
+    }
+    // One of a group draws anew, and asks no sooner than one that is alone would.
+    const Duration wait =
+        nak_backoff_ ? std::max(pause_after(0), nak_backoff_->next()) : pause_after(gap.naks);
+    gap.next_nak = FULMAR_PLANTED(kNakOnce) ? Instant::never() : now + wait;
+    if (const auto sent = static_cast<std::int64_t>(batch.size() - before); sent > 0) {
+        ++gap.naks;
+        counters_.naks_sent.increment_relaxed(sent);
+        system_[layout::SystemCounter::kNaksSent].increment_relaxed(sent);
+    }
+}
+
+/// Probes come back, and the repairs in front of them never do.
+bool Image::loses_long_packets(Instant now) const {
+    return gaps_.size() > 0 && gaps_[0].naks >= kNaksInVain && is_heeded() &&
+           std::min<std::int64_t>(gaps_[0].end - gaps_[0].begin, options_.mtu) > kSafePayload &&
+           round_trip_.is_answered_since(now - kAnsweredLately);
+}
+
+void Image::send_probe(Instant now, TransmitBatch& batch) {
+    wire::RttMeasurement probe;
+    probe.flags = wire::flag::kReply;
+    probe.session_id = options_.session_id;
+    probe.stream_id = options_.stream_id;
+    probe.echo_timestamp = now.ns;
+    probe.receiver_id = options_.receiver_id;
+    for (const ImagePaths::Path& path : paths_.all()) {
+        wire::write_rtt_measurement(
+            batch.add_control(wire::kRttMeasurementLength, path.binding, path.control), probe);
+    }
+    round_trip_.on_probe(now);
+}
+
+void Image::on_rtt_measurement(
+    Instant now, const wire::RttMeasurement& frame, const PacketOrigin& origin, TransmitBatch& batch) {
+    if ((frame.flags & wire::flag::kReply) == 0) {
+        round_trip_.on_answer(now, Instant{frame.echo_timestamp});
+        counters_.round_trip.set_relaxed(round_trip_.recent().ns);
+    } else if (!batch.full()) {
+        wire::RttMeasurement reply = frame;
+        reply.flags = 0;
+        reply.reception_delta = 0;
+        reply.receiver_id = options_.receiver_id;
+        wire::write_rtt_measurement(
+            batch.add_control(wire::kRttMeasurementLength, origin.binding, origin.control), reply);
+    }
+}
+
+}  // namespace fulmar::transport

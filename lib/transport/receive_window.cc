@@ -1,0 +1,102 @@
+#include "transport/receive_window.h"
+
+#include <utility>
+
+namespace fulmar::transport {
+namespace {
+
+/// A round may lose one part in so many. Less than that is taken for a bad link, which a cut would not help.
+constexpr std::int64_t kBearableLossShare = 10;
+/// A short flight passes that share with one packet. So the last so many packets must have lost this share,
+/// too.
+constexpr double kPacketsRemembered = 128;
+constexpr double kBearableLossRate = 0.07;
+constexpr double kCutTo = 0.6;
+/// A round adds at most one part in so many, so that many small flights do not overflow a queue at once.
+constexpr std::int64_t kGrowthShare = 16;
+/// After so many rounds without a cut a flight grows twice as fast, and then with the square of that time.
+constexpr std::int64_t kCalmRounds = 8;
+constexpr std::int64_t kCalmRoundsMax = 1024;
+/// The rate that was once seen fades by one part in so many for each round trip.
+constexpr std::int64_t kFadeShare = 8;
+
+}  // namespace
+
+ReceiveWindow::ReceiveWindow(
+    const Options& options, std::int32_t usual, std::int32_t mtu, Instant now, std::int64_t position)
+    : options_(options),
+      usual_(usual),
+      mtu_(mtu),
+      backlog_(usual),
+      flight_(options.first > 0 ? std::min(options.first, usual) : usual),
+      ceiling_(usual),
+      arrived_(position),
+      round_left_(flight_),
+      rated_position_(position),
+      rated_at_(now) {}
+
+bool ReceiveWindow::is_at_maximum() const {
+    return options_.flight_max > 0 && flight_ >= options_.flight_max && 2 * per_round_trip_ > flight_;
+}
+
+void ReceiveWindow::on_progress(Instant now, std::int64_t arrived, Duration round_trip) {
+    const Duration elapsed = now - rated_at_;
+    if (round_trip.ns > 0 && elapsed >= round_trip) {
+        const double trips = static_cast<double>(elapsed.ns) / static_cast<double>(round_trip.ns);
+        const auto seen = static_cast<std::int64_t>(static_cast<double>(arrived - rated_position_) / trips);
+        per_round_trip_ = std::max(seen, per_round_trip_ - per_round_trip_ / kFadeShare);
+        rated_at_ = now;
+        rated_position_ = arrived;
+        // Twice the path's content lets the rate double. The backlog also holds what passes a gap.
+        ceiling_ = std::max(usual_, std::min<std::int64_t>(2 * per_round_trip_, options_.flight_max));
+        backlog_ = std::max(usual_, std::min<std::int64_t>(4 * per_round_trip_, options_.backlog_max));
+    }
+    count_arrivals(arrived);
+}
+
+void ReceiveWindow::account(std::int64_t bytes, double lost_share) {
+    round_left_ -= bytes;
+    const double packets = static_cast<double>(bytes) / static_cast<double>(mtu_);
+    loss_rate_ += (lost_share - loss_rate_) * std::min(packets / kPacketsRemembered, 1.0);
+}
+
+void ReceiveWindow::count_arrivals(std::int64_t arrived) {
+    const std::int64_t bytes = arrived - std::exchange(arrived_, arrived);
+    account(bytes, 0);
+    if (!is_cut_ && flight_ < doubles_below_) {
+        flight_ = std::min(flight_ + bytes, doubles_below_);
+    } else if (!is_cut_ && round_left_ <= 0) {
+        rounds_since_cut_ = std::min(rounds_since_cut_ + 1, kCalmRoundsMax);
+        const std::int64_t haste = 1 + rounds_since_cut_ * rounds_since_cut_ / (kCalmRounds * kCalmRounds);
+        flight_ += std::min(haste * mtu_ / 2, flight_ / kGrowthShare);
+    }
+    flight_ = std::min(flight_, ceiling_);
+    if (round_left_ <= 0) {
+        begin_round();
+    }
+}
+
+void ReceiveWindow::begin_round() {
+    round_left_ = flight_;
+    round_lost_ = 0;
+    is_cut_ = false;
+}
+
+void ReceiveWindow::on_loss(std::int64_t arrived, std::int64_t bytes) {
+    count_arrivals(arrived);
+    account(bytes, 1);
+    round_lost_ += bytes;
+    if (!options_.shrinks || is_cut_ || round_lost_ <= flight_ / kBearableLossShare ||
+        loss_rate_ <= kBearableLossRate) {
+        return;
+    }
+    const std::int64_t least = std::min(2 * mtu_, usual_);
+    round_left_ = flight_ - bytes;
+    doubles_below_ = std::max(least, static_cast<std::int64_t>(static_cast<double>(flight_) * kCutTo));
+    // The next flight is no longer than what got through.
+    flight_ = std::clamp(flight_ - round_lost_, least, doubles_below_);
+    rounds_since_cut_ = 0;
+    is_cut_ = true;
+}
+
+}  // namespace fulmar::transport

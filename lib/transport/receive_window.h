@@ -1,0 +1,77 @@
+/// An image's congestion control decides how far its sender may go (lib/decisions/0081). Two lengths bound
+/// that. The *flight* protects the network: so much may be under way. The *backlog* protects the subscribers:
+/// so much may be unread. The backlog is never below the usual window, because a subscriber may look that far
+/// ahead before it moves.
+/// threads: the receiver agent.  units: bytes
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "fulmar/time.h"
+
+namespace fulmar::transport {
+
+class ReceiveWindow {
+  public:
+    /// With these defaults the window is fixed.
+    struct Options {
+        bool shrinks = false;          ///< at a bottleneck
+        std::int32_t first = 0;        ///< the first flight; 0: the usual window
+        std::int32_t flight_max = 0;   ///< It grows up to this on a long path.
+        std::int32_t backlog_max = 0;  ///< likewise
+    };
+    struct Progress {
+        std::int64_t consumed = 0;
+        std::int64_t arrived = 0;
+    };
+
+    ReceiveWindow(
+        const Options& options, std::int32_t usual, std::int32_t mtu, Instant now, std::int64_t position);
+
+    /// `arrived` is the image's highest position less what is missing.
+    [[nodiscard]] std::int64_t limit(std::int64_t consumed, std::int64_t arrived) const {
+        return std::min(consumed + backlog_, arrived + flight_);
+    }
+    [[nodiscard]] std::int64_t flight() const { return flight_; }
+    /// Returns what the image must pass before its limit is worth a further status message. The sender
+    /// answers each step with a burst, so steps do not grow with the window.
+    [[nodiscard]] Progress step_beyond(std::int64_t invited) const {
+        const std::int64_t next = invited + std::min(flight_, usual_) / 4;
+        return {next - backlog_, next - flight_};
+    }
+    /// The stream would be faster with a larger Options::flight_max.
+    [[nodiscard]] bool is_at_maximum() const;
+
+    /// `round_trip` is the path's own, or 0 if that is not known.
+    void on_progress(Instant now, std::int64_t arrived, Duration round_trip);
+    /// New data or a repair was lost.
+    void on_loss(std::int64_t arrived, std::int64_t bytes);
+
+  private:
+    void account(std::int64_t bytes, double lost_share);
+    void count_arrivals(std::int64_t arrived);
+    void begin_round();
+
+    const Options options_;
+    const std::int64_t usual_;
+    const std::int64_t mtu_;
+    std::int64_t backlog_;
+    std::int64_t flight_;
+    std::int64_t ceiling_;                    ///< A longer flight would only fill queues.
+    std::int64_t doubles_below_ = INT64_MAX;  ///< A shorter flight doubles in each round.
+    std::int64_t arrived_;
+    double loss_rate_ = 0;
+
+    // A round is over when one flight has arrived or is lost.
+    std::int64_t round_left_;
+    std::int64_t round_lost_ = 0;
+    std::int64_t rounds_since_cut_ = 0;
+    bool is_cut_ = false;  ///< This round's data was invited before a cut, so its losses are no news.
+
+    std::int64_t per_round_trip_ = 0;  ///< what arrives in one
+    std::int64_t rated_position_;
+    Instant rated_at_;
+};
+
+}  // namespace fulmar::transport
