@@ -187,6 +187,11 @@ void ClusterWorld::disturb() {
         if (from != to) {
             net_.set_faults(from, to, faults);
         }
+        if (draws_.chance(0.4)) {
+            net_.set_bottleneck(to, {draws_.between(2'000'000, 12'500'000), draws_.between(10'000, 30'000)});
+        } else if (draws_.chance(0.3)) {
+            net_.switch_off(to, time_.now + milliseconds(draws_.between(5, 150)));
+        }
     } else {
         count(ClusterCount::kAllKilled);
         const std::uint64_t how = draws_.below(3);

@@ -18,6 +18,8 @@ namespace fulmar::sim {
     COUNT(corrupted)             \
     COUNT(delayed)               \
     COUNT(queue_full)            \
+    COUNT(congested)             \
+    COUNT(machine_off)           \
     COUNT(short_send)            \
     COUNT(partition)             \
     COUNT(clog)                  \

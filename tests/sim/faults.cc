@@ -55,7 +55,7 @@ void World::apply(const Fault& fault) {
     if (verdict_.verbose()) {
         constexpr const char* kNames[] = {"pause agent", "pause node", "pause client", "cut", "hold",
             "kill client", "kill at point", "kill holding", "crash driver", "flood", "garbage",
-            "storage full", "network shifts"};
+            "storage full", "network shifts", "bottleneck", "machine off"};
         verdict_.note(std::string("fault: ") + kNames[static_cast<int>(fault.kind)] + " node " +
                       std::to_string(fault.node) + " other " + std::to_string(fault.other) + " which " +
                       std::to_string(fault.which) + " for " + std::to_string(fault.length.ns / 1000) + " us");
@@ -106,6 +106,17 @@ void World::apply(const Fault& fault) {
             disturb(fault.node, until);
             break;
         case Fault::Kind::kNetworkShifts: shift_network(false); break;
+        case Fault::Kind::kBottleneck:
+            net_.set_bottleneck(
+                fault.node, {4'000'000 + 250'000 * static_cast<std::int64_t>(fault.which), 20'000});
+            break;
+        case Fault::Kind::kMachineOff:
+            ++counts_[Count::machine_off];
+            net_.switch_off(fault.node, until);
+            for (int other = 0; other < plan_.net.hosts; ++other) {
+                disturbances_.on_link(fault.node, other, until);
+            }
+            break;
     }
 }
 

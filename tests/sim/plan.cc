@@ -284,6 +284,8 @@ class PlanDrawer {
             {Kind::kGarbage, 0.3, 3},
             {Kind::kStorageFull, 0.25, 2},
             {Kind::kNetworkShifts, 0.5, 4},
+            {Kind::kBottleneck, 0.4, 3},
+            {Kind::kMachineOff, 0.2, 2},
         };
         for (const Choice& choice : kChoices) {
             if (!prng_.chance(choice.in_world)) {

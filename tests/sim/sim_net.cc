@@ -31,6 +31,7 @@ SimNet::SimNet(
         links_.emplace_back(prng_.next());
     }
     ports_.resize(static_cast<std::size_t>(options.hosts));
+    inlets_.resize(ports_.size());
 }
 
 SimNet::~SimNet() = default;
@@ -82,7 +83,15 @@ void SimNet::hold(int from, int to, Instant until) {
     held_until = std::max(held_until, until);
 }
 
+void SimNet::switch_off(int host, Instant until) {
+    for (int other = 0; other < options_.hosts; ++other) {
+        cut(host, other, until);
+        cut(other, host, until);
+    }
+}
+
 void SimNet::mend() {
+    std::ranges::fill(inlets_, Bottleneck{});
     for (Link& one : links_) {
         one.cut_until = time_.now;
         one.held_until = time_.now;
@@ -147,11 +156,17 @@ void SimNet::transmit(int from, const port::TxPacket& packet, const port::Endpoi
         ++counts_[path.model.counts().corrupted != corrupted_before ? Count::corrupted : Count::lost];
         return;
     }
+    const std::optional<Instant> passed =
+        inlets_[static_cast<std::size_t>(to)].pass(time_.now, packet.length);
+    if (!passed) {
+        ++counts_[Count::congested];
+        return;
+    }
     const auto jitter = [&] {
         return Duration{
             static_cast<std::int64_t>(path.prng.below(static_cast<std::uint64_t>(options_.jitter.ns) + 1))};
     };
-    Instant at = time_.now + options_.delay + path.distance + jitter();
+    Instant at = *passed + options_.delay + path.distance + jitter();
     if (path.spike > 0 && path.prng.chance(path.spike)) {
         ++counts_[Count::delayed];
         at = at + Duration{static_cast<std::int64_t>(

@@ -12,6 +12,7 @@
 #include "fulmar/time.h"
 #include "net/fault_model.h"
 #include "port/packet_port.h"
+#include "tests/sim/bottleneck.h"
 #include "tests/sim/counts.h"
 #include "tests/sim/sim_clock.h"
 #include "tests/sim/trace.h"
@@ -76,7 +77,11 @@ class SimNet {
     void cut(int from, int to, Instant until, std::uint16_t only_port = 0);
     /// One way: packets are held until then, and come all at once.
     void hold(int from, int to, Instant until);
-    /// Nothing is cut or held any more; what was held comes now, in the order it was sent.
+    /// All packets to that host share this link.
+    void set_bottleneck(int host, const Bottleneck& link) { inlets_[static_cast<std::size_t>(host)] = link; }
+    /// The machine is off the network until then.
+    void switch_off(int host, Instant until);
+    /// Nothing is cut, slow or held any more; what was held comes now, in the order it was sent.
     void mend();
     /// A packet out of nowhere.
     void inject(const port::Endpoint& source, const port::Endpoint& to, std::span<const std::byte> bytes);
@@ -147,8 +152,9 @@ class SimNet {
     std::vector<std::uint32_t> free_buffers_;
     std::vector<Flight> flights_;  // a heap, earliest first
     std::uint64_t next_order_ = 0;
-    std::vector<Link> links_;      // from * hosts + to
-    std::vector<SimPort*> ports_;  // null: down
+    std::vector<Link> links_;         // from * hosts + to
+    std::vector<Bottleneck> inlets_;  // by host
+    std::vector<SimPort*> ports_;     // null: down
 };
 
 }  // namespace fulmar::sim

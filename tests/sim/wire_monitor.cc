@@ -250,6 +250,14 @@ void WireMonitor::on_data_sent(int host, Watched& state, std::span<const std::by
     }
     if (begin < state.sent) {
         ++counts_[Count::retransmit];
+        state.repeated_bytes += extent.wire_bytes;
+        // The worst links lose a third. An outage or a forged NAK may cost a window.
+        if (!rules_.casts.contains(header.stream_id) &&
+            state.repeated_bytes > state.new_bytes + std::int64_t{4} * state.term_length) {
+            verdict_.fail("a sender floods the network: it has repeated " +
+                          std::to_string(state.repeated_bytes) + " bytes for " +
+                          std::to_string(state.new_bytes) + " new ones, " + text());
+        }
         if (end > state.sent) {
             verdict_.fail("a retransmit runs beyond what was sent: " + text());
         }
@@ -267,6 +275,7 @@ void WireMonitor::on_data_sent(int host, Watched& state, std::span<const std::by
     check_group(host, state, header.stream_id, begin + extent.wire_bytes);
     counts_[Count::wrap] += begin / state.term_length != end / state.term_length ? 1 : 0;
     counts_[Count::padding] += extent.stream_bytes != extent.wire_bytes ? 1 : 0;
+    state.new_bytes += extent.wire_bytes;
     state.last_begin = begin;
     state.sent = end;
 }

@@ -85,7 +85,9 @@ class WireMonitor final : public PacketObserver {
         std::int32_t initial_term_id = 0;
         std::int32_t term_length = 0;
         std::int32_t mtu = 0;
-        std::int64_t sent = 0;        ///< end of what was sent
+        std::int64_t sent = 0;  ///< end of what was sent
+        std::int64_t new_bytes = 0;
+        std::int64_t repeated_bytes = 0;
         std::int64_t last_begin = 0;  ///< of the packet that ends there
         std::int64_t limit = 0;       ///< what receivers invited, as far as it reached the sender
         /// By receiver id: the last status message that reached the sender; gone once it said farewell.

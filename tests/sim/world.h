@@ -26,19 +26,21 @@ inline constexpr std::int32_t kSimTermLength = 64 * 1024;
 /// One thing that goes wrong, and when.
 struct Fault {
     enum class Kind : std::uint8_t {
-        kPauseAgent,    ///< node, which
-        kPauseNode,     ///< node: all its processes
-        kPauseClient,   ///< which
-        kCut,           ///< node -> other
-        kHold,          ///< node -> other
-        kKillClient,    ///< which, point
-        kKillAtPoint,   ///< which, point
-        kKillHolding,   ///< which
-        kCrashDriver,   ///< node, back after `length`
-        kFlood,         ///< node
-        kGarbage,       ///< node
-        kStorageFull,   ///< node
-        kNetworkShifts  ///< new loss, duplication and so on everywhere
+        kPauseAgent,     ///< node, which
+        kPauseNode,      ///< node: all its processes
+        kPauseClient,    ///< which
+        kCut,            ///< node -> other
+        kHold,           ///< node -> other
+        kKillClient,     ///< which, point
+        kKillAtPoint,    ///< which, point
+        kKillHolding,    ///< which
+        kCrashDriver,    ///< node, back after `length`
+        kFlood,          ///< node
+        kGarbage,        ///< node
+        kStorageFull,    ///< node
+        kNetworkShifts,  ///< new loss, duplication and so on everywhere
+        kBottleneck,     ///< in front of node, until the faults stop; `which` chooses its rate
+        kMachineOff,     ///< node
     };
     Kind kind = Kind::kPauseAgent;
     Instant at;
