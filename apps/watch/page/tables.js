@@ -65,7 +65,7 @@ const TABLES = {
         column('Clients', 'clients', 'name', names => names.join(', ')), RATE, trend('Last minute'),
         column('Backlog', 'backlog', 'number', sizeText), DELAY,
         column('NAKs/s', 'losses_per_s', 'number', count => countText(count || null)),
-        column('RTT', 'round_trip_s', 'number', timeText), column('Window', 'window', 'number', size => sizeText(size || null)),
+        column('RTT', 'round_trip_s', 'number', timeText), column('Window', 'window', 'number', size => size ? sizeText(size) : '–'),
         column('Waits for', 'waits_for', 'name'), MATTER]},
 };
 
