@@ -47,7 +47,7 @@ void add_options(drivers::Flags& app, const config::SettingTable& table, Command
     app.add_option("--config", line.toml_file, "Settings from a TOML file")->type_name("FILE.toml");
     app.add_option("-D", line.defines, "One of Aeron's properties: -Daeron.mtu.length=8k")
         ->allow_extra_args(false)
-        ->type_name("KEY=VALUE");
+        ->option_text("KEY=VALUE");
     for (const SettingRow& row : table.rows()) {
         const std::string name(row.names.name);
         const std::string flags =
@@ -58,7 +58,7 @@ void add_options(drivers::Flags& app, const config::SettingTable& table, Command
         } else {
             app.add_option(flags, line.values[name], help_of(row))
                 ->allow_extra_args(false)
-                ->type_name(row.kind == SettingRow::Kind::kMap ? "KEY=VALUE" : "VALUE");
+                ->option_text(row.kind == SettingRow::Kind::kMap ? "KEY=VALUE" : "VALUE");
         }
     }
     if (table.find(kPrintConfig) == nullptr) {

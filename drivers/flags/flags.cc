@@ -21,6 +21,11 @@ Flag* Flag::type_name(const std::string& name) {
     return this;
 }
 
+Flag* Flag::option_text(const std::string& text) {
+    option_->option_text(text);
+    return this;
+}
+
 Flag* Flag::needs(const std::string& other) {
     option_->needs(other);
     return this;

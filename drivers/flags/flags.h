@@ -31,6 +31,8 @@ class Flag {
     /// --help shows the variable's present value as the default.
     Flag* capture_default_str();
     Flag* type_name(const std::string& name);
+    /// --help shows only this after the name, without the dots of a list.
+    Flag* option_text(const std::string& text);
     Flag* needs(const std::string& other);
     Flag* excludes(std::initializer_list<const char*> others);
     Flag* delimiter(char between_values);

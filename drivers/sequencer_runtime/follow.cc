@@ -126,6 +126,10 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     if (const auto status = command.parse(argc, argv)) {
         return *status;
     }
+    if (halt_status == kRestartStatus) {
+        drivers::print_error_line(
+            "warning: --halt-status 75 also means \"start me again\", so a supervisor cannot tell a halt from that: choose another, such as 3");
+    }
     if (rehearsal.is_replay()) {
         return rehearsal.run_replay(group, version, application);
     }

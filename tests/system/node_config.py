@@ -17,6 +17,11 @@ class NodeConfig(SystemTest):
     def test_an_unknown_key_is_refused_with_the_right_one(self):
         self.refuse(f'id = 0\ndir = "n"\ndurabilty = "all"\n{MEMBERS}', ':3', 'durabilty', "'durability'")
 
+    def test_the_help_shows_one_word_after_each_flag(self):
+        text = run([NODE, '--help']).stdout
+        self.assertIn('--services VALUE', text)
+        self.assertNotIn('VALUE ...', text)
+
     def test_a_member_has_to_be_one_of_the_members(self):
         self.refuse(f'id = 7\ndir = "n"\n{MEMBERS}', '7', '[members]')
 
