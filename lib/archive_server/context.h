@@ -11,6 +11,7 @@
 #include "archive/start_up.h"
 #include "archive/storage_hub.h"
 #include "archive_server/options.h"
+#include "config/advice.h"
 #include "fulmar/client.h"
 #include "port/clock.h"
 
@@ -69,7 +70,7 @@ struct ServerContext {
     void report(ErrorCode code, std::string message) {
         ++errors;
         if (options.on_error) {
-            options.on_error({code, std::move(message)});
+            options.on_error({code, config::with_archive_directory(std::move(message), options.advised_dir)});
         }
     }
 };

@@ -99,7 +99,8 @@ void ControlSessions::ok(Asker asker, std::int64_t relevant_id) {
 
 void ControlSessions::error(Asker asker, ArchiveErrorCode code, std::string_view message) {
     if (ControlSession* session = find(asker.control_session_id)) {
-        session->responder().error(asker.correlation_id, code, message, now_);
+        session->responder().error(asker.correlation_id, code,
+            config::with_archive_directory(std::string(message), options_.advised_dir), now_);
     }
 }
 

@@ -72,6 +72,8 @@ struct ServerOptions {
 
     /// Hears of what went wrong and belongs to nobody's request, and of recordings that ended by an error.
     std::function<void(const Error&)> on_error;
+    /// The commands that errors advise name this as the archive's directory. It may be empty.
+    std::string advised_dir;
 };
 
 }  // namespace fulmar::archive

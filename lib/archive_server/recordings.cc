@@ -53,7 +53,7 @@ ArchiveStatus Recordings::may_extend(std::int64_t recording_id) const {
     };
     if (const auto damaged = context_.damaged.find(recording_id);
         damaged != context_.damaged.end() && !damaged->second.may_be_extended) {
-        return refuse(damaged->second.why + "; repair it with `fulmar archive repair`");
+        return refuse(damaged->second.why + "; repair it with `fulmar archive repair " + id + " --copy DIR`");
     }
     if (context_.obstacle(recording_id, RecordingUse::kExtend) != Obstacle::kNone) {
         return refuse(kFilesAreChanging);

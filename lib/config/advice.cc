@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <utility>
 
 #include "base/printable.h"
 
@@ -16,6 +17,25 @@ bool lacks_member(std::string_view command) {
     return (begins("cluster ") || begins("sequencer ") || begins("errors")) &&
            std::ranges::none_of(kReadFiles, begins) && command.find(" --dir") == std::string_view::npos &&
            command.find(" --member") == std::string_view::npos;
+}
+
+std::string with_option(std::string text, const std::string& option, const auto& needs_it) {
+    constexpr std::string_view kBegin = "`fulmar ";
+    for (std::size_t at = text.find(kBegin); at != std::string::npos; at = text.find(kBegin, at)) {
+        const std::size_t begin = at + kBegin.size();
+        const std::size_t end = text.find('`', begin);
+        if (end == std::string::npos) {
+            break;
+        }
+        at = end + 1;
+        const std::string_view command = std::string_view(text).substr(begin, end - begin);
+        if (needs_it(command)) {
+            const std::size_t options_end = command.find(" -- ");
+            text.insert(options_end < command.find('\'') ? begin + options_end : end, option);
+            at += option.size();
+        }
+    }
+    return text;
 }
 
 }  // namespace
@@ -45,6 +65,11 @@ bool Remedy::names_member() const {
         options, [](const std::string& each) { return each == "--dir" || each == "--members"; });
 }
 
+void Remedy::log_in(std::string_view file) {
+    options.emplace_back("--credentials-file");
+    options.emplace_back(file.empty() ? kSomeLogin : file);
+}
+
 std::string command_line(const Remedy& remedy, std::string_view dir) {
     const auto joined = [](const std::vector<std::string>& words) {
         std::string text;
@@ -67,23 +92,21 @@ std::string advised(const Remedy& remedy, std::string_view dir) {
 }
 
 std::string with_directory(std::string text, std::string_view dir) {
-    constexpr std::string_view kBegin = "`fulmar ";
-    for (std::size_t at = text.find(kBegin); at != std::string::npos; at = text.find(kBegin, at)) {
-        const std::size_t begin = at + kBegin.size();
-        const std::size_t end = text.find('`', begin);
-        if (end == std::string::npos) {
-            break;
-        }
-        at = end + 1;
-        const std::string_view command = std::string_view(text).substr(begin, end - begin);
-        if (lacks_member(command)) {
-            const std::string option = " --dir " + shell_word(dir.empty() ? kSomeDirectory : dir);
-            const std::size_t options_end = command.find(" -- ");
-            text.insert(options_end < command.find('\'') ? begin + options_end : end, option);
-            at += option.size();
-        }
-    }
-    return text;
+    return with_option(
+        std::move(text), " --dir " + shell_word(dir.empty() ? kSomeDirectory : dir), lacks_member);
+}
+
+std::string with_login(std::string text) {
+    return with_option(std::move(text), " --credentials-file " + std::string(kSomeLogin),
+        [](std::string_view command) { return command.find(" --members ") != std::string_view::npos; });
+}
+
+std::string with_archive_directory(std::string text, std::string_view dir) {
+    return with_option(std::move(text), " --archive-dir " + shell_word(dir), [dir](std::string_view command) {
+        // A replication passes on the errors of its source, which name that archive's directory.
+        return !dir.empty() && command.starts_with("archive repair") &&
+               command.find(" --archive-dir ") == std::string_view::npos;
+    });
 }
 
 }  // namespace fulmar::config

@@ -13,6 +13,8 @@ namespace fulmar::config {
 
 /// It stands for a `driver-dir` that only the operator knows.
 inline constexpr std::string_view kSomeDirectory = "DRIVER-DIR";
+/// It stands for the file with the login of an operator.
+inline constexpr std::string_view kSomeLogin = "ADMIN-LOGIN-FILE";
 
 /// A command of the tool that helps.
 struct Remedy {
@@ -22,6 +24,8 @@ struct Remedy {
 
     /// Whether its options say which member to ask.
     [[nodiscard]] bool names_member() const;
+    /// Adds `--credentials-file`. An empty `file` becomes kSomeLogin.
+    void log_in(std::string_view file = {});
 };
 
 /// Returns the line for a shell. `dir` is the `driver-dir` of the member to ask, or empty if it is not known.
@@ -32,5 +36,9 @@ struct Remedy {
 /// Completes a text whose writer knew no directory: an older member, or one whose refusal another passes on.
 /// It adds `--dir` to each command in backquotes that needs one. An empty `dir` becomes kSomeDirectory.
 [[nodiscard]] std::string with_directory(std::string text, std::string_view dir);
+/// Adds kSomeLogin to each command that has `--members`.
+[[nodiscard]] std::string with_login(std::string text);
+/// Adds `--archive-dir` to each `archive repair`, unless `dir` is empty.
+[[nodiscard]] std::string with_archive_directory(std::string text, std::string_view dir);
 
 }  // namespace fulmar::config

@@ -80,7 +80,8 @@ class ArchiveDamage(ArchiveTest):
         self.assertEqual(replay.stdout, numbers(1, count))
         self.assertLess(count, 4001)
         self.assert_one_line(replay, f'the replay of recording {recording} ended early, at {count * FRAME} after {count} '
-                             'messages', 'are not what was recorded', 'fulmar archive repair')
+                             'messages', 'are not what was recorded',
+                             f'`fulmar archive repair {recording} --copy DIR --archive-dir /')
         last = self.lines('replay', recording, status=1)[-1]
         self.assertEqual(last, {'messages': last['messages'], 'position': last['messages'] * FRAME, 'pass': False})
 
