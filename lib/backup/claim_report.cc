@@ -10,7 +10,11 @@ namespace fulmar::backup {
 namespace {
 
 std::string retiring_command(const RunParts& parts, const std::string& name) {
-    return config::advised({"backup retire", {name}, {"--members", parts.visitor.options().members}});
+    config::Remedy remedy{"backup retire", {name}, {"--members", parts.visitor.options().members}};
+    if (parts.visitor.options().credentials.initial) {
+        remedy.log_in();
+    }
+    return config::advised(remedy);
 }
 
 }  // namespace

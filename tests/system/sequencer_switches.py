@@ -64,7 +64,7 @@ class Switches(SequencerTest):
         gateway = self.peer('ask', '--count', count, '--window', 1)
         self.assertEqual([replica.wait() for replica in replicas], [1, 1])
         index = self.source('counter')['stopped_at']
-        self.assertIn(f'`fulmar sequencer skip counter {index} --dir DRIVER-DIR`', replicas[0].stderr)
+        self.assertIn(f'`fulmar sequencer skip counter {index} --members {self.cluster.ingress()}`', replicas[0].stderr)
         self.assertIn(f'skip counter {index}', self.status())
         await_that(lambda: f'name="counter"}} {index}' in ''.join(
             line for line in self.do('metrics').splitlines() if 'stopped_at_index{' in line), 'the metric')
@@ -187,6 +187,7 @@ class Switches(SequencerTest):
         self.assert_refused(run(words), 1, 'the switch is logged, but version 6')
         self.assertEqual(both.wait(), 1)
         self.assertIn('start a corrected build of version 6', self.status())
+        self.assertIn(f"ended at index {self.source('counter')['stopped_at']}: on_version", both.stderr)
         self.refused('outside on_message', 'skip', self.source('counter')['stopped_at'])
         self.refused('throws at index', 'switch', '--to', 1)
 

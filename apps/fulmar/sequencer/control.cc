@@ -149,12 +149,25 @@ bool is_cluster_of(const MemberStatus& status, const std::string& members) {
     return false;
 }
 
-/// Uses the member's directory unless the operator logs in, or names a cluster that has no member there.
+/// Returns the directories of the members on this machine that may be meant.
+std::vector<std::string> directories_to_try(const ControlOptions& options) {
+    const std::string& dir = options.common.dir;
+    if (options.login.addresses.members.empty()) {
+        return {dir};
+    }
+    if (!options.login.credentials_file.empty()) {
+        return {};
+    }
+    return is_member_running(dir) ? std::vector{dir} : other_member_directories(dir);
+}
+
+/// Uses a member's directory unless the operator logs in, or names a cluster that has no member here.
 Status give_command(const ControlOptions& options, ControlVerb verb) {
     const std::string& members = options.login.addresses.members;
-    const bool logs_in = !options.login.credentials_file.empty();
-    if (members.empty() || (!logs_in && is_member_running(options.common.dir))) {
-        FULMAR_TRY(line, OperatorLine::open(options.common, "sequencer", options.login.timeout()));
+    Common common = options.common;
+    for (const std::string& dir : directories_to_try(options)) {
+        common.dir = dir;
+        FULMAR_TRY(line, OperatorLine::open(common, "sequencer", options.login.timeout()));
         FULMAR_TRY(status, line->status());
         if (members.empty() || is_cluster_of(status, members)) {
             return line->command(verb, options.name, options.replica);

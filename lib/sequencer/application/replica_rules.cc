@@ -43,8 +43,9 @@ void Replica::act_as(std::uint32_t version, std::uint64_t index) {
         return;
     }
     if (const Status told = try_call("on_version", [&] { application_.on_version(version); }); !told) {
-        note_unskippable(index == 0 ? 0 : index + 1);
-        stop(EndReason::kApplicationFailed, index, told.error().message);
+        const std::uint64_t first_of_version = index == 0 ? 0 : index + 1;
+        note_unskippable(first_of_version);
+        stop(EndReason::kApplicationFailed, first_of_version, told.error().message);
     }
 }
 

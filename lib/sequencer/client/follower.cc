@@ -396,7 +396,8 @@ Ending Follower::Core::explain(const Ending& of_feed) const {
     }
     const auto oldest =
         std::ranges::min_element(hosted_, {}, [](const Hosted& each) { return each.begun().trace.position; });
-    return {EndReason::kLogPurged, of_feed.message + sequencer::advise_retiring(oldest->replica().group())};
+    return {EndReason::kLogPurged, of_feed.message + sequencer::advise_retiring(oldest->replica().group(),
+                                                         shared_.options.sequencer.members)};
 }
 
 void Follower::Core::close() {

@@ -197,10 +197,10 @@ void HostedReplica::report_stop() {
     }
     if (const std::uint32_t active = registration_.active.value_or(replica_.version());
         active != replica_.version()) {
-        text +=
-            "; version " + std::to_string(active) +
-            " is active, so if the change is meant, start this replica with --await-switch and run " +
-            advise({"sequencer switch", {replica_.group()}, {"--to", std::to_string(replica_.version())}});
+        text += "; version " + std::to_string(active) +
+                " is active, so if the change is meant, start this replica with --await-switch and run " +
+                advise({"sequencer switch", {replica_.group()}, {"--to", std::to_string(replica_.version())}},
+                    shared_.options.sequencer.members);
     }
     shared_.report({ErrorCode::kGeneric, text});
 }
@@ -212,7 +212,8 @@ Ending HostedReplica::ending() const {
         ending.message += index == 0 || outputs_before == kUnskippable
                               ? "; this cannot be skipped, and needs a corrected build"
                               : "; if all replicas do that, correct the build, or run " +
-                                    advise({"sequencer skip", {replica_.group(), std::to_string(index)}});
+                                    advise({"sequencer skip", {replica_.group(), std::to_string(index)}},
+                                        shared_.options.sequencer.members);
     }
     return ending;
 }

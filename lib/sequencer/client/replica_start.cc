@@ -102,7 +102,8 @@ std::string ReplicaStart::why_inactive() const {
     if (build.has(active) || may_run_beside || parts_.options.canary || takes_over()) {
         return "";
     }
-    return advise({"sequencer switch", {parts_.replica.group()}, {"--to", std::to_string(build.newest)}}) +
+    return advise({"sequencer switch", {parts_.replica.group()}, {"--to", std::to_string(build.newest)}},
+               parts_.options.sequencer.members) +
            ", since version " + std::to_string(active) + " is active";
 }
 
@@ -171,7 +172,8 @@ void ReplicaStart::choose() {
         }
         awaited_ = takes_over() ? "the snapshot of the version that hands over"
                                 : "a snapshot from after the last switch, which " +
-                                      advise({"sequencer snapshot", {parts_.replica.group()}}) +
+                                      advise({"sequencer snapshot", {parts_.replica.group()}},
+                                          parts_.options.sequencer.members) +
                                       " has a running replica take";
         return;
     }
@@ -284,7 +286,8 @@ void ReplicaStart::load() {
         : candidate_.file.empty()
             ? "correct the program, or withdraw the snapshot with " +
                   advise({"sequencer snapshot", {parts_.replica.group()},
-                      {"--drop", std::to_string(begun_.snapshot.index)}})
+                             {"--drop", std::to_string(begun_.snapshot.index)}},
+                      parts_.options.sequencer.members)
             : "move it out of the folder to begin from the snapshot before it, or from the log";
     error_.emplace(
         EndReason::kSnapshotUnusable, describe(candidate_) + ": " + loaded.error().message + "; " + advice);
@@ -322,8 +325,9 @@ void ReplicaStart::on_located() {
     if (const auto& failure = locator_->error()) {
         const bool is_lost = registration.application != 0 && failure->reason == EndReason::kLogPurged;
         error_.emplace(failure->reason,
-            "'" + parts_.replica.group() + "' has no usable snapshot, and cannot begin at its first index: " +
-                failure->message + (is_lost ? advise_retiring(parts_.replica.group()) : ""));
+            "'" + parts_.replica.group() +
+                "' has no usable snapshot, and cannot begin at its first index: " + failure->message +
+                (is_lost ? advise_retiring(parts_.replica.group(), parts_.options.sequencer.members) : ""));
         return;
     }
     Located& located = locator_->result();
