@@ -96,6 +96,7 @@ class RunningDriver final : public MediaDriver {
                        : terminated_.load(std::memory_order_relaxed);  // relaxed: a flag alone
     }
     void close() override;
+    [[nodiscard]] const std::vector<port::PacketPort*>& ports() const { return ports_.ports; }
     [[nodiscard]] bool agents_have_polled();
 
   private:
@@ -416,6 +417,12 @@ Result<std::unique_ptr<MediaDriver>> start_driver(
     std::unique_ptr<RunningDriver> driver(::new RunningDriver(std::move(callbacks), has_resource_thread));
     FULMAR_TRY_VOID(driver->start(std::move(settings)));
     return std::unique_ptr<MediaDriver>(std::move(driver));
+}
+
+std::int64_t port_with(MediaDriver& driver, const port::IpAddress& address) {
+    const auto& ports = static_cast<RunningDriver&>(driver).ports();
+    const auto found = std::ranges::find(ports, address, [](const auto* each) { return each->address().ip; });
+    return found == ports.end() ? -1 : found - ports.begin();
 }
 
 bool agents_have_polled(MediaDriver& driver) {

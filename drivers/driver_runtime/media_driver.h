@@ -8,6 +8,7 @@
 
 #include "drivers/driver_runtime/driver_settings.h"
 #include "fulmar/driver.h"
+#include "port/endpoint.h"
 
 namespace fulmar::drivers {
 
@@ -32,5 +33,9 @@ struct DriverCallbacks {
 /// MediaDriver::start().
 /// threads: one, and not during close().
 [[nodiscard]] bool agents_have_polled(MediaDriver& driver);
+
+/// Returns the number of the port that has this address as its own, or -1. Its counters have that
+/// registration id.
+[[nodiscard]] std::int64_t port_with(MediaDriver& driver, const port::IpAddress& address);
 
 }  // namespace fulmar::drivers

@@ -98,6 +98,18 @@ Result<port::IpAddress> find_interface(const port::InterfaceQuery& query) {
     return best;
 }
 
+AddressState address_state(const port::IpAddress& address) {
+    const auto interfaces = list_interfaces();
+    AddressState state = interfaces ? AddressState::kUnlisted : AddressState::kUnknown;
+    for (const ifaddrs* each = interfaces.get(); each != nullptr && state != AddressState::kUp;
+         each = each->ifa_next) {
+        if (const auto ip = ip_of(each->ifa_addr); ip.family == address.family && ip.bytes == address.bytes) {
+            state = (each->ifa_flags & IFF_RUNNING) != 0 ? AddressState::kUp : AddressState::kDown;
+        }
+    }
+    return state;
+}
+
 unsigned interface_index(const port::IpAddress& address) {
     const auto interfaces = list_interfaces();
     for (const ifaddrs* each = interfaces.get(); each != nullptr; each = each->ifa_next) {

@@ -17,4 +17,8 @@ namespace fulmar::drivers {
 /// interfaces or a bridge. The any-address means all interfaces that are up.
 [[nodiscard]] bool leaves_by_device(const port::IpAddress& local);
 
+enum class AddressState : std::uint8_t { kUnknown, kUnlisted, kDown, kUp };
+/// Says whether an interface has the address, and whether that one is up and has a link.
+[[nodiscard]] AddressState address_state(const port::IpAddress& address);
+
 }  // namespace fulmar::drivers
