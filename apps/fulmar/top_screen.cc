@@ -160,6 +160,14 @@ Table table_of(const std::vector<metrics::PortRow>& rows) {
     return table;
 }
 
+Table table_of(const std::vector<metrics::PathRow>& rows) {
+    Table table("<", {"path's limit"});
+    for (const auto& row : rows) {
+        table.add({row.name}, row.severity, row.matter);
+    }
+    return table;
+}
+
 Table table_of(const std::vector<metrics::StreamRow>& rows, bool shows_own) {
     Table table("<~>?~>>>???", {"", "channel", "stream", "session", "clients", "rate", "backlog", "delay",
                                    "NAKs/s", "RTT", "window"});
@@ -182,14 +190,13 @@ Table table_of(const std::vector<metrics::StreamRow>& rows, bool shows_own) {
 std::string verdict_line(const watch::Overview& overview, const Screen& screen) {
     std::size_t problems = 0;
     Severity worst = Severity::kNone;
-    const auto count = [&](const auto& rows) {
-        for (const auto& row : rows) {
-            problems += row.severity >= Severity::kWarning ? 1 : 0;
-            worst = std::max(worst, row.severity);
-        }
+    const auto count = [&](Severity severity) {
+        problems += severity >= Severity::kWarning ? 1 : 0;
+        worst = std::max(worst, severity);
     };
-    [&](const auto&... lists) { (count(lists), ...); }(overview.clusters, overview.members, overview.sources,
-        overview.applications, overview.archives, overview.recordings, overview.ports, overview.streams);
+    overview.for_each_trouble(
+        [&](const health::Trouble& each, const auto& /*row*/) { count(each.severity()); });
+    std::ranges::for_each(overview.streams, count, &metrics::StreamRow::severity);
     const std::string verdict = problems == 0 ? "No problems" : base::count_text(problems, "problem");
     const bool is_followers_view = !overview.clusters.empty() && !overview.clusters.front().is_leaders_view;
     return screen.line(fmt::format("{}{} in {}", verdict, is_followers_view ? " that a follower sees" : "",
@@ -218,7 +225,8 @@ std::vector<std::string> top_lines(const watch::Overview& overview, const TopVie
     std::vector tables{table_of(overview.clusters), table_of(overview.members),
         applications_of(overview.sources), canaries_of(overview.sources), gateways_of(overview.sources),
         table_of(overview.applications), table_of(overview.archives), table_of(overview.recordings),
-        table_of(overview.ports), table_of(overview.streams, view.shows_own_streams)};
+        table_of(overview.ports), table_of(overview.paths),
+        table_of(overview.streams, view.shows_own_streams)};
     const std::size_t folded = overview.streams.size() - tables.back().size();
     std::erase_if(tables, [](const Table& table) { return table.size() == 0; });
 

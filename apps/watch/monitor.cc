@@ -65,6 +65,7 @@ Overview Monitor::read(const DriverView& driver) {
     overview.clusters = watches_.clusters.rows(look);
     overview.sources = metrics::source_rows(look);
     overview.ports = metrics::port_rows(look);
+    overview.paths = metrics::path_rows(look);
     overview.archives = metrics::archive_rows(look);
     overview.members = watches_.members.rows(look);
     overview.recordings = watches_.recordings.rows(look);

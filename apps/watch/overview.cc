@@ -79,6 +79,10 @@ ordered_json fields_of(const metrics::PortRow& row) {
         {"sent", row.sent}, {"missed", row.missed}};
 }
 
+ordered_json fields_of(const metrics::PathRow& row) {
+    return {{"kind", "path"}, {"name", row.name}};
+}
+
 template <class Row>
 ordered_json list_of(const std::vector<Row>& rows, const std::string& dir) {
     ordered_json list = ordered_json::array();
@@ -113,7 +117,7 @@ ordered_json to_json(const Overview& overview) {
         {"members", list_of(overview.members, overview.dir)},
         {"recordings", list_of(overview.recordings, overview.dir)},
         {"applications", list_of(overview.applications, overview.dir)},
-        {"ports", list_of(overview.ports, overview.dir)},
+        {"ports", list_of(overview.ports, overview.dir)}, {"paths", list_of(overview.paths, overview.dir)},
         {"streams", list_of(overview.streams, overview.dir)}};
 }
 

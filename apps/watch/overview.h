@@ -11,6 +11,7 @@
 #include "metrics/archive_rows.h"
 #include "metrics/cluster_watch.h"
 #include "metrics/member_watch.h"
+#include "metrics/path_rows.h"
 #include "metrics/port_rows.h"
 #include "metrics/recording_watch.h"
 #include "metrics/source_rows.h"
@@ -30,11 +31,25 @@ struct Overview {
     std::vector<metrics::SourceRow> sources;  ///< the applications and gateways that a member here knows
     std::vector<metrics::ArchiveRow> archives;
     std::vector<metrics::PortRow> ports;
+    std::vector<metrics::PathRow> paths;
+
+    /// Calls `visit(trouble, row)` for each trouble. Streams have a diagnosis of their own instead.
+    void for_each_trouble(const auto& visit) const {
+        const auto visit_rows = [&visit](const auto& rows) {
+            for (const auto& row : rows) {
+                for (const health::Trouble& trouble : row.troubles) {
+                    visit(trouble, row);
+                }
+            }
+        };
+        [&](const auto&... lists) { (visit_rows(lists), ...); }(
+            clusters, members, sources, applications, archives, recordings, ports, paths);
+    }
 };
 
 /// The keys of an overview's JSON that hold a list of rows.
 inline constexpr const char* kOverviewLists[] = {
-    "streams", "members", "recordings", "applications", "clusters", "sources", "archives", "ports"};
+    "streams", "members", "recordings", "applications", "clusters", "sources", "archives", "ports", "paths"};
 
 [[nodiscard]] nlohmann::ordered_json to_json(const Overview& overview);
 [[nodiscard]] nlohmann::ordered_json to_json(const health::Troubles& troubles, const health::Reader& reader);

@@ -84,18 +84,11 @@ std::string subject_of(const health::Trouble& trouble, const auto& row) {
 /// Adds the figures that no single counter has.
 void add_derived(Exposition& exposition, const Overview& overview) {
     const auto label = &Exposition::label;
-    const auto add_troubles = [&](const auto& rows) {
-        for (const auto& row : rows) {
-            for (const health::Trouble& each : row.troubles) {
-                exposition.add(kTroubles, 1,
-                    label("trouble", row_of(each.kind).name) + "," + label("subject", subject_of(each, row)) +
-                        "," + label("severity", to_string(each.severity())) + "," +
-                        label("rule", row_of(each.kind).alert));
-            }
-        }
-    };
-    [&](const auto&... lists) { (add_troubles(lists), ...); }(overview.clusters, overview.members,
-        overview.sources, overview.applications, overview.archives, overview.recordings, overview.ports);
+    overview.for_each_trouble([&](const health::Trouble& each, const auto& row) {
+        exposition.add(kTroubles, 1,
+            label("trouble", row_of(each.kind).name) + "," + label("subject", subject_of(each, row)) + "," +
+                label("severity", to_string(each.severity())) + "," + label("rule", row_of(each.kind).alert));
+    });
     for (const metrics::StreamRow& row : overview.streams) {
         const std::string labels = label("channel", row.channel) + "," +
                                    label("stream", std::to_string(row.stream)) + "," +

@@ -68,6 +68,8 @@ class LogOpening {
     /// Of the whole log, committed or not.
     [[nodiscard]] const HistoryScan& history() const { return history_; }
     [[nodiscard]] const raft::DiskId& disk() const { return disk_; }
+    /// Whether the directory was last used under Durability::kMemory.
+    [[nodiscard]] bool ran_in_memory() const { return vote_.promise().owner != raft::kNobody; }
     [[nodiscard]] const raft::State& promised() const { return vote_.promise().state; }
     [[nodiscard]] const Promise& promise() const { return vote_.promise(); }
     [[nodiscard]] std::unique_ptr<LogStore> take_store() { return std::move(store_); }

@@ -67,6 +67,9 @@ inline constexpr std::int32_t kVoters = 7400;            ///< MemberHealth::vote
 inline constexpr std::int32_t kLeavingVoter = 7401;      ///< MemberHealth::leaving
 inline constexpr std::int32_t kSuperseded = 7475;        ///< MemberHealth::is_superseded
 inline constexpr std::int32_t kMayFoundAlone = 7476;     ///< MemberHealth::may_found_alone
+inline constexpr std::int32_t kIngressLost = 7477;       ///< MemberHealth::lacks_ingress
+inline constexpr std::int32_t kRanInMemory = 7478;       ///< MemberHealth::ran_in_memory
+inline constexpr std::int32_t kPeerSigns = 7479;         ///< PeerHealth::signs
 }  // namespace counter_type
 
 /// A key has the cluster's id first, and a member's id at this offset.

@@ -1,5 +1,7 @@
 #include "health/application_signs.h"
 
+#include "base/units.h"
+
 namespace fulmar::sequencer {
 
 health::Troubles troubles_of(const ApplicationSigns& of) {
@@ -41,6 +43,16 @@ health::Troubles troubles_of(const ApplicationSigns& of) {
         add(Kind::kCanaryDiffers);
     }
     return found;
+}
+
+std::optional<health::Trouble> old_snapshot(std::int64_t needed, std::int64_t allowed) {
+    if (allowed < 0 || needed <= allowed / 2) {
+        return std::nullopt;
+    }
+    return health::Trouble{health::Kind::kNeedsSnapshot}
+        .when("old", true)
+        .with("size", base::size_text(needed))
+        .with("limit", base::size_text(allowed));
 }
 
 }  // namespace fulmar::sequencer

@@ -47,4 +47,7 @@ struct ApplicationSigns {
 
 [[nodiscard]] health::Troubles troubles_of(const ApplicationSigns& of);
 
+/// Judges the log that the applications of a cluster at level 1 need in order to start.  units: bytes
+[[nodiscard]] std::optional<health::Trouble> old_snapshot(std::int64_t needed, std::int64_t allowed);
+
 }  // namespace fulmar::sequencer

@@ -15,6 +15,14 @@ bool is_far(const PeerHealth& peer) {
     return peer.clock_difference && std::abs(peer.clock_difference->ns) > kClockDifferenceMax.ns;
 }
 
+health::Trouble other_disk(const MemberHealth& of, raft::MemberId member) {
+    const bool has_restarted = of.has_only_restarted(member);
+    return health::Trouble{has_restarted ? Kind::kRestarted : Kind::kLostDisk, std::to_string(member)}
+        .when("changed", has_restarted && !of.is_in_memory)
+        .when("recover", of.needs_recovery)
+        .when("leaderless", !of.has_leader);
+}
+
 class MemberJudge {
   public:
     explicit MemberJudge(const MemberHealth& of) : of_(of) {}
@@ -32,7 +40,7 @@ class MemberJudge {
         judge_self();
         judge_disk();
         for (const PeerHealth& peer : of_.peers) {
-            judge_standing(peer.id, peer.standing);
+            judge_peer(peer);
         }
         judge_clocks();
         for (const BackupHealth& backup : of_.backups) {
@@ -64,10 +72,7 @@ class MemberJudge {
             add(Kind::kSuspended);
         }
         if (of_.needs_recovery) {
-            add(Kind::kNeedsRecovery)
-                .when("memory", of_.is_in_memory)
-                .with("members", of_.addresses)
-                .with("export", export_advice());
+            add(Kind::kNeedsRecovery).when("memory", of_.is_in_memory).with("members", of_.addresses);
         }
     }
 
@@ -107,12 +112,33 @@ class MemberJudge {
             }
         }
         judge_standing(of_.id, of_.standing);
+        judge_lag(of_.id, of_.behind);
+        if (of_.lacks_ingress) {
+            add(Kind::kIngressLost);
+        }
         if (of_.has_differences) {
             add(Kind::kMembersDiffer);
         }
         if (of_.has_lost_clients) {
             const auto other = std::ranges::find(of_.peers, Standing::kVoter, &PeerHealth::standing);
             add(Kind::kClientsLost).with("other", other == of_.peers.end() ? "" : std::to_string(other->id));
+        }
+    }
+
+    void judge_peer(const PeerHealth& peer) {
+        judge_standing(peer.id, peer.standing);
+        judge_lag(peer.id, peer.behind);
+        if (peer.has(kSignLacksIngress)) {
+            add(Kind::kIngressLost, peer.id);
+        }
+        if (peer.has(kSignDiskLow)) {
+            add(Kind::kDiskLow, peer.id);
+        }
+    }
+
+    void judge_lag(raft::MemberId member, std::int64_t behind) {
+        if (behind > 0) {
+            add(Kind::kMemberBehind, member).with("size", base::size_text(behind));
         }
     }
 
@@ -141,11 +167,7 @@ class MemberJudge {
                     add(Kind::kCatchingUp, member).when("learner", standing == Standing::kLearner);
                 }
                 break;
-            case Standing::kOtherDisk:
-                add(of_.is_in_memory ? Kind::kRestarted : Kind::kLostDisk, member)
-                    .when("recover", of_.needs_recovery)
-                    .when("leaderless", !of_.has_leader);
-                break;
+            case Standing::kOtherDisk: found_.push_back(other_disk(of_, member)); break;
             case Standing::kUnreachable: add(Kind::kUnreachable, member); break;
             case Standing::kRemoved:
                 // A member that was removed hears no leader, so it cannot pass a command on.
@@ -204,6 +226,26 @@ class MemberJudge {
 };
 
 }  // namespace
+
+std::string MemberHealth::why_not_ready(const health::Reader& reader) const {
+    if (is_superseded) {
+        return std::string(kSupersededText);
+    }
+    if (standing == Standing::kOtherDisk) {
+        return needs_recovery
+                   ? "too few members have a vote to elect a leader: `fulmar cluster status` says how to recover"
+                   : words_for(other_disk(*this, id).with("it", "the member"), reader).text;
+    }
+    if (standing == Standing::kRemoved) {
+        return "the member is not in the cluster's membership";
+    }
+    if (!is_current()) {
+        return has_leader ? "the member is catching up with the log" : "the member knows no leader";
+    }
+    // The others' standings count here, and never their readiness, so no two members wait for each other.
+    return failures_bearable < 0 ? "the cluster commits nothing, because a voter that it needs is missing"
+                                 : "";
+}
 
 health::Troubles troubles_of(const MemberHealth& health) {
     return MemberJudge(health).judge();

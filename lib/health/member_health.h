@@ -52,12 +52,20 @@ inline constexpr std::size_t kSnapshotFailureMax = 512;
 inline constexpr std::string_view kSupersededText =
     "the member's cluster has suspended itself, because another one has taken its place: see `fulmar cluster status`";
 
+/// A member tells the others these fields of its MemberHealth, as bits. They are in counters too.
+enum Sign : std::uint8_t { kSignDiskLow = 1, kSignLacksIngress = 2, kSignRanInMemory = 4 };
+
 struct PeerHealth {
     raft::MemberId id = raft::kNobody;
     Standing standing = Standing::kUnreachable;
     /// That member's clock minus this member's. It is empty if the member is silent or of an older build.
     std::optional<Duration> clock_difference;
     bool answers = false;
+    std::uint8_t signs = 0;  ///< A member that is silent or of an older build has none.
+    std::uint8_t layer_state = 0;
+    std::int64_t behind = 0;  ///< Only a leader knows it.
+
+    [[nodiscard]] bool has(Sign sign) const { return (signs & sign) != 0; }
 };
 
 /// How near a backup's claim on the log is to its limit. The numbers are in counters.
@@ -91,6 +99,8 @@ struct MemberHealth {
     bool needs_recovery = false;
     /// The durability is `memory`. A member then has another disk after each start, and needs no `replace`.
     bool is_in_memory = false;
+    /// The durability was `memory` before this start, so the log may know the member by another disk.
+    bool ran_in_memory = false;
     bool is_suspended = false;
     /// Another cluster has taken this one's place (supersession.h).
     bool is_superseded = false;
@@ -103,6 +113,11 @@ struct MemberHealth {
     bool may_found_alone = false;
     /// This member leads, its last clients have timed out, and none has come since.
     bool has_lost_clients = false;
+    /// The address at which clients reach this member is gone, or its interface has no link.
+    bool lacks_ingress = false;
+    std::uint8_t layer_state = 0;  ///< See Layer::state_for_peers().
+    /// The committed log that it lacks, or 0 unless that has lasted.  units: bytes
+    std::int64_t behind = 0;
 
     /// No quorum's clocks are within kClockDifferenceMax of this member's.
     bool is_clock_wrong = false;
@@ -137,28 +152,17 @@ struct MemberHealth {
         return {member, Standing::kUnreachable, std::nullopt, false};
     }
 
-    /// Says why the next member should not be stopped yet. It is empty if this member is ready.
-    [[nodiscard]] constexpr std::string_view why_not_ready() const {
-        if (is_superseded) {
-            return kSupersededText;
-        }
-        switch (standing) {
-            case Standing::kOtherDisk:
-                if (needs_recovery) {
-                    return "too few members have a vote to elect a leader: `fulmar cluster status` says how to recover";
-                }
-                if (is_in_memory) {
-                    return "the member has restarted under durability `memory`, and has no vote until a leader takes it in";
-                }
-                return "the member has lost its disk and has no vote: take it in with `fulmar cluster replace ID --dir DRIVER-DIR`";
-            case Standing::kRemoved: return "the member is not in the cluster's membership";
-            default: break;
-        }
-        const bool has_log = standing == Standing::kVoter || standing == Standing::kPermanentLearner;
-        return !has_leader ? "the member knows no leader"
-               : !has_log  ? "the member is catching up with the log"
-                           : "";
+    /// Whether a restart explains why the log knows this member, or another one, by another disk.
+    [[nodiscard]] bool has_only_restarted(raft::MemberId member) const {
+        return is_in_memory || (member == id ? ran_in_memory : peer(member).has(kSignRanInMemory));
     }
+    /// Whether this member has a leader and its committed log.
+    [[nodiscard]] bool is_current() const {
+        return !is_superseded && has_leader &&
+               (standing == Standing::kVoter || standing == Standing::kPermanentLearner);
+    }
+    /// Says why the next member should not be stopped yet. It is empty if this member is ready.
+    [[nodiscard]] std::string why_not_ready(const health::Reader& reader = {}) const;
 };
 
 [[nodiscard]] health::Troubles troubles_of(const MemberHealth& health);

@@ -11,6 +11,8 @@ using enum Severity;
 
 constexpr std::string_view kClaimRemedy =
     "[[{?no_room}make room on the member's disk, which sets that limit|"
+    "{?login}{?sequencer}see that `fulmar backup run` runs and keeps up, or end its claim with "
+    "<sequencer retire {subject}>|"
     "see that `fulmar backup run` runs and keeps up, or end its claim with <backup retire {subject} "
     "--members {members}>|{?backup}see that `fulmar backup run` runs and keeps up|"
     "{?lost}{?idle}only a replica with a later snapshot in its folder can still run|"
@@ -32,11 +34,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarClusterNeedsRecovery",
         "too many members have [[{?memory}restarted under durability `memory`|"
         "other disks than this member's log names]], so no leader can be elected",
-        "[[see whether <cluster status --members {members}> shows a leader; only if no member leads, stop "
-        "all members, and run `fulmar cluster recover DIR` with the `dir` of each that has kept it, which "
-        "says how to go on; only if another member leads, this member's directory is old or another "
-        "cluster's, so {export}stop the member, move the directory aside, start with an empty one, and "
-        "follow the leader's status|if no member leads, <cluster status> says how to recover]]"},
+        "[[see <cluster status --members {members}>; only if no member leads, stop all and run `fulmar "
+        "cluster recover DIR` with each `dir` that is left; otherwise stop this member, move the directory "
+        "aside, keep it, and start again|if no member leads, <cluster status> says how to recover]]"},
     {Kind::kNoQuorum, "no_quorum", kCritical, kCluster, "fulmar_cluster_failures_bearable",
         "FulmarClusterWithoutQuorum",
         "[[{?all}nothing is committed, because durability `all` waits for a missing voter|"
@@ -58,9 +58,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "it loses 1 ms a second until they agree, so check why the clocks were set back"},
     {Kind::kInputsRefused, "inputs_refused", kCritical, kCluster, "fulmar_sequencer_inputs",
         "FulmarSequencerRefusing",
-        "gateways' messages are refused[[ at index {index}]][[ for '{application}']]"},
+        "gateways' messages are refused[[ after index {index}]][[ for '{application}']]"},
     {Kind::kInputsHeld, "inputs_held", kWarning, kCluster, "fulmar_sequencer_inputs_stopped_seconds",
-        "FulmarSequencerHolding", "gateways' messages are held[[ at index {index}]][[ for '{application}']]"},
+        "FulmarSequencerHolding",
+        "gateways' messages are held[[ after index {index}]][[ for '{application}']]"},
     {Kind::kDiskAtReserve, "disk_at_reserve", kCritical, kCluster, "fulmar_sequencer_disk_at_reserve",
         "FulmarDiskAtReserve",
         "[[the disk of member {member}|"
@@ -96,8 +97,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "take it in with <cluster replace {subject}>]]"},
     {Kind::kRestarted, "restarted", kCritical, kMember, "fulmar_cluster_standing",
         "FulmarClusterMemberLostDisk",
-        "{it} has restarted under durability `memory`, and has no vote until a leader takes it in",
-        "[[{?recover}|"
+        "{it} has restarted [[{?changed}with another `durability`, and has no vote|"
+        "under durability `memory`, and has no vote until a leader takes it in]]",
+        "[[{?recover}|{?changed}give all members the same; if it still has no vote, take it in with "
+        "<cluster replace {subject}>|"
         "{?leaderless}start every member, and the status then says whether the cluster needs `recover`]]"},
     {Kind::kRemoved, "removed", kWarning, kMember, "fulmar_cluster_standing", "FulmarClusterMemberRemoved",
         "{it} is configured, but not in the membership",
@@ -117,6 +120,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarSequencerDisabled",
         "{it} holds an order, but its sequencer is not enabled, so it serves no gateway and no application",
         "restart it with `enabled = true` in its [sequencer] table"},
+    {Kind::kIngressLost, "ingress_lost", kCritical, kMember, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} has lost the link or the address at which clients reach it, so it leads only if no other "
+        "member can serve them",
+        "repair the interface of its [ingress] address"},
     {Kind::kClientsLost, "clients_lost", kWarning, kMember, "fulmar_cluster_clients_lost",
         "FulmarClusterClientsLost", "{its} last clients have timed out, and none has connected since",
         "either they died, or its ingress address cannot be reached; start them, or [[let another member "
@@ -262,6 +269,13 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarPortWithoutLink", "it has no link"},
     {Kind::kPortRefusesGroups, "port_refuses_groups", kCritical, kProcess, "fulmar_port_groups_refused",
         "FulmarPortRefusesGroups", "its device does not let all multicast groups in"},
+    {Kind::kWindowLimited, "window_limited", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "a socket buffer of {size} bytes holds a stream's rate back, because `net.core.rmem_max` allows no more",
+        "run `sysctl -w net.core.rmem_max={wanted}` as root on the driver's machine, and restart the driver or member"},
+    {Kind::kPacketsTooLong, "packets_too_long", kCritical, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "a stream with an MTU of {mtu} bytes loses all its long packets, although its short ones arrive",
+        "raise the path's MTU, or lower `mtu` in the sender's channel or `mtu-length` in its driver; a "
+        "cluster's `log-mtu` can be lowered only before its first start"},
 
     // What a member of another version says
     {Kind::kOther, "other", kWarning, kCluster, "", "",

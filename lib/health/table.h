@@ -35,6 +35,7 @@ enum class Kind : std::uint8_t {
     kMemberBehind,
     kMembersDiffer,
     kSequencerDisabled,
+    kIngressLost,
     kClientsLost,
     kDiskLow,
     kMayFoundAlone,
@@ -74,6 +75,8 @@ enum class Kind : std::uint8_t {
     kRecordingNotSynced,
     kPortWithoutLink,
     kPortRefusesGroups,
+    kWindowLimited,
+    kPacketsTooLong,
     // What a member of another version says
     kOther,
 };

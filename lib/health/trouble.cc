@@ -90,6 +90,9 @@ class FormFiller {
                 remedy.verb.append(remedy.verb.empty() ? "" : " ").append(word);
             }
         }
+        if (trouble_.figures.contains("login") && std::ranges::count(remedy.options, "--members") > 0) {
+            remedy.log_in(reader_.login);
+        }
         return remedy;
     }
 
@@ -100,7 +103,8 @@ class FormFiller {
                 const config::Remedy remedy = remedy_of(command);
                 const std::string line = config::command_line(remedy, reader_.dir);
                 words.text += "`" + line + "`" + (remedy.names_member() ? "" : reader_.where);
-                if (!command.ends_with(config::kSomeDirectory)) {
+                if (!command.ends_with(config::kSomeDirectory) &&
+                    std::ranges::count(remedy.options, config::kSomeLogin) == 0) {
                     words.commands.push_back(line);
                 }
             }

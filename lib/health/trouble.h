@@ -17,7 +17,8 @@ struct Trouble {
     Kind kind = Kind::kOther;
     std::string subject{};  ///< a member's id, or the name of an application or a backup
     /// The kind's row says which figures it uses. Every kind takes these: `mild` lowers the severity by one
-    /// step, `it` replaces the subject's usual name, and `text` has an older member's own words.
+    /// step, `it` replaces the subject's usual name, `login` says that `--members` needs one, and `text`
+    /// has an older member's own words.
     std::map<std::string, std::string, std::less<>> figures{};
 
     /// An empty value counts as unknown.
@@ -38,6 +39,7 @@ struct Reader {
     std::string where{};         ///< It follows each command that uses `dir`.
     std::optional<About> row{};  ///< The text stands in a row that names such a subject already.
     std::string verb{};          ///< the one that prints the text, which is not advised again
+    std::string login{};         ///< the `--credentials-file` of the reader, if it has given one
 };
 
 struct Words {

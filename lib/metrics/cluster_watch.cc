@@ -28,14 +28,11 @@ void judge_order(const CounterValues& own, health::Troubles& found) {
     } else if (inputs == sequencer::InputState::kHeld && own.find(of_order::kInputsStoppedMs) > 1000) {
         found.push_back({Kind::kInputsHeld});
     }
-    const auto needed = own.known(of_order::kLogNeeded);
-    const auto allowed = own.known(of_order::kLogAllowed);
+    const auto old = sequencer::old_snapshot(
+        own.find(of_order::kLogNeeded).value_or(0), own.find(of_order::kLogAllowed).value_or(-1));
     // At level 2, judge_holder() names the application.
-    if (needed && allowed && *needed > *allowed / 2 && !own.find(of_order::kOldestIndex)) {
-        found.push_back(Trouble{Kind::kNeedsSnapshot}
-                            .when("old", true)
-                            .with("size", base::size_text(*needed))
-                            .with("limit", base::size_text(*allowed)));
+    if (old && !own.find(of_order::kOldestIndex)) {
+        found.push_back(*old);
     }
     if (own.is_set(of_order::kDiskAtReserve)) {
         found.push_back({Kind::kDiskAtReserve});

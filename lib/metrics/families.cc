@@ -250,6 +250,10 @@ constexpr std::array kTyped{
     Typed{
         types::kPortGroupsRefused, gauge("fulmar_port_groups_refused",
                                        "1 while a device does not let all multicast groups in.", By::kPort)},
+    Typed{types::kWindowLimit,
+        gauge("fulmar_window_limit_bytes", "Size of a socket buffer that holds a stream's rate back, or 0.")},
+    Typed{types::kLongPacketsLost, gauge("fulmar_long_packets_lost_mtu_bytes",
+                                       "MTU of a stream whose long packets are all lost, or 0.")},
     Typed{types::kPortResets,
         counter("fulmar_port_resets_total", "Resets that a device has asked for.", By::kPort)},
 };

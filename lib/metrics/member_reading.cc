@@ -15,7 +15,7 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
     using namespace cluster::counter_type;
     const std::int32_t type = counter.type_id;
     if (type == kPeerAcknowledged || type == kPeerLink || type == kPeerStanding ||
-        type == kPeerClockDifference) {
+        type == kPeerClockDifference || type == kPeerSigns) {
         return member.peers[key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey)];
     }
     if ((type >= sequencer::counter_type::kApplicationState &&
@@ -38,11 +38,13 @@ cluster::PeerHealth peer_health(std::int32_t id, const CounterValues& values) {
     using namespace cluster::counter_type;
     using cluster::Standing;
     const std::int64_t difference = values.find(kPeerClockDifference).value_or(0);
-    return {id,
+    cluster::PeerHealth peer{id,
         !values.known(kPeerLink)    ? Standing::kRemoved
         : !values.is_set(kPeerLink) ? Standing::kUnreachable
                                     : values.state<Standing>(kPeerStanding).value_or(Standing::kVoter),
         difference == 0 ? std::nullopt : std::optional(nanoseconds(std::max(difference, -INT64_MAX)))};
+    peer.signs = values.state<std::uint8_t>(kPeerSigns).value_or(0);
+    return peer;
 }
 
 /// A counter that an older member or Aeron's lacks counts as fine.
@@ -61,6 +63,8 @@ cluster::MemberHealth health_of(const MemberReading& member) {
     health.failures_bearable = static_cast<int>(own.find(kFailuresBearable).value_or(1));
     health.needs_recovery = own.is_set(kNeedsRecovery);
     health.is_in_memory = own.is_set(kInMemory);
+    health.ran_in_memory = own.is_set(kRanInMemory);
+    health.lacks_ingress = own.is_set(kIngressLost);
     health.is_suspended = own.is_set(kSuspended);
     health.is_superseded = own.is_set(kSuperseded);
     health.has_differences = own.is_set(kDifferences);
@@ -123,15 +127,10 @@ std::string why_member_is_not_ready(const Look& look) {
         if (member.silence) {
             return "the member does not work: " + words_for(*member.silence).text;
         }
-        const cluster::MemberHealth& health = member.health;
-        if (health.standing == cluster::Standing::kOtherDisk && member.id && !health.is_in_memory &&
-            !health.needs_recovery) {
-            // Anybody may read the probe, so it names no directory.
-            return "the member has lost its disk and has no vote: take it in with `fulmar cluster replace " +
-                   std::to_string(*member.id) + "`, and give its `driver-dir` as --dir";
-        }
-        if (!health.why_not_ready().empty()) {
-            return std::string(health.why_not_ready());
+        // Anybody may read the probe, so it names no directory.
+        if (std::string why = member.health.why_not_ready({.where = ", and give its `driver-dir` as --dir"});
+            !why.empty()) {
+            return why;
         }
     }
     return "";

@@ -14,10 +14,11 @@ namespace {
 namespace of_member = cluster::counter_type;
 using cluster::Standing;
 
-std::string_view standing_word(const MemberReading& member, std::optional<Standing> standing) {
-    return !standing                                                        ? ""
-           : standing == Standing::kOtherDisk && member.health.is_in_memory ? "restarted"
-                                                                            : to_string(*standing);
+std::string_view standing_word(
+    const MemberReading& member, std::int32_t id, std::optional<Standing> standing) {
+    return !standing                                                                  ? ""
+           : standing == Standing::kOtherDisk && member.health.has_only_restarted(id) ? "restarted"
+                                                                                      : to_string(*standing);
 }
 
 MemberRow local_row(const MemberReading& member) {
@@ -36,7 +37,7 @@ MemberRow local_row(const MemberReading& member) {
     if (member.silence) {
         return row;
     }
-    row.standing = standing_word(member, own.state<Standing>(of_member::kStanding));
+    row.standing = standing_word(member, member.health.id, own.state<Standing>(of_member::kStanding));
     row.position = own.find(of_member::kApplied).value_or(own.find(of_member::kCommitPosition).value_or(0));
     row.disk_free = own.known(of_member::kDiskFree);
     if (const auto age = own.known(of_member::kSnapshotAge)) {
@@ -53,7 +54,7 @@ MemberRow peer_row(const MemberReading& member, std::int32_t id, const CounterVa
     }
     const auto standing = peer.is_set(of_member::kPeerLink) ? peer.state<Standing>(of_member::kPeerStanding)
                                                             : Standing::kUnreachable;
-    row.standing = standing_word(member, standing);
+    row.standing = standing_word(member, id, standing);
     if (standing == Standing::kUnreachable) {
         return row;
     }

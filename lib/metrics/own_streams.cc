@@ -7,13 +7,14 @@
 
 #include "archive_server/counters.h"
 #include "cluster_member/member_counters.h"
+#include "health/member_health.h"
 #include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics {
 namespace {
 
 /// The kinds of clients, as bits.
-enum Part : std::uint8_t { kMemberPart = 1, kWriterPart = 2, kArchivePart = 4 };
+enum Part : std::uint8_t { kMemberPart = 1, kWriterPart = 2, kArchivePart = 4, kRemovedPart = 8 };
 
 struct OwnStream {
     std::int32_t id = 0;
@@ -46,6 +47,11 @@ std::map<std::string, unsigned> parts_by_client(const Look& look) {
         switch (counter.type_id) {
             case cluster::counter_type::kNodeRole:
                 parts[look.name_of(counter.owner_id)] |= kMemberPart;
+                break;
+            case cluster::counter_type::kStanding:
+                if (counter.value == static_cast<std::int64_t>(cluster::Standing::kRemoved)) {
+                    parts[look.name_of(counter.owner_id)] |= kRemovedPart;
+                }
                 break;
             case sequencer::counter_type::kLastIndex:
                 parts[look.name_of(counter.owner_id)] |= kWriterPart;
@@ -81,6 +87,12 @@ void name_own_streams(std::vector<StreamRow>& rows, const Look& look) {
         } else if (!row.is_receiving && belongs_to(kMemberPart)) {
             // Each client chooses the id of the stream on which it wants its replies.
             row.purpose = "cluster replies";
+        }
+        // A removed member leaves the rest of the log unread, and nobody listens to it. Its own row says why.
+        if (!row.purpose.empty() && belongs_to(kRemovedPart)) {
+            row.severity = Severity::kNone;
+            row.matter.clear();
+            row.waits_for.clear();
         }
     }
 }

@@ -13,8 +13,8 @@ namespace {
 namespace of_source = sequencer::counter_type;
 
 SourceRow application_row(
-    std::int32_t cluster, const std::string& name, const CounterValues& values, const Look& look) {
-    SourceRow row{.cluster = cluster,
+    const MemberReading& member, const std::string& name, const CounterValues& values, const Look& look) {
+    SourceRow row{.cluster = member.cluster,
         .name = name,
         .state =
             state_name(of_source::kApplicationState, values.find(of_source::kApplicationState).value_or(-1)),
@@ -44,7 +44,10 @@ SourceRow application_row(
         .stopped_at = static_cast<std::uint64_t>(values.known(of_source::kStoppedAt).value_or(0)),
         .is_handing_over = values.is_set(of_source::kHandingOver)};
     for (const health::Trouble& trouble : troubles_of(signs)) {
-        add_trouble(row, trouble, look);
+        // From level 2 on, a claim on the whole log is a trouble only when it nears its limit.
+        if (trouble.kind != health::Kind::kNeedsSnapshot || !member.own.find(of_source::kOldestIndex)) {
+            add_trouble(row, trouble, look);
+        }
     }
     return row;
 }
@@ -58,7 +61,7 @@ std::vector<SourceRow> source_rows(const Look& look) {
             continue;
         }
         for (const auto& [name, values] : member.applications) {
-            rows.push_back(application_row(member.cluster, name, values, look));
+            rows.push_back(application_row(member, name, values, look));
         }
         for (const auto& [name, values] : member.gateways) {
             rows.push_back({.cluster = member.cluster,

@@ -36,8 +36,10 @@ Result<std::unique_ptr<MemberLine>> open_line(const StatusOptions& options, std:
 
 health::Reader reader_of(const StatusOptions& options, const MemberStatus& status) {
     const std::string_view told = status->data<"directory">();
-    return {told.empty() ? options.common.dir : std::string(told),
-        options.is_remote() ? fmt::format(" on the machine of member {}", status->get<"memberId">()) : ""};
+    return {.dir = told.empty() ? options.common.dir : std::string(told),
+        .where =
+            options.is_remote() ? fmt::format(" on the machine of member {}", status->get<"memberId">()) : "",
+        .login = options.login.credentials_file};
 }
 
 std::string own_view_note(const MemberStatus& status) {

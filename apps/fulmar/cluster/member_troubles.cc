@@ -38,10 +38,20 @@ cluster::MemberHealth health_in(const MemberStatus& status) {
                 "{}{}={}", health.addresses.empty() ? "" : ",", member.get<"id">(), member.data<"ingress">());
         }
     }
+    const health::Troubles listed = health::decode_troubles(status->data<"troubles">());
+    const auto has_restarted = [&listed](std::int32_t id) {
+        return std::ranges::any_of(listed, [id](const health::Trouble& each) {
+            return each.kind == health::Kind::kRestarted && each.subject == std::to_string(id);
+        });
+    };
+    health.ran_in_memory = has_restarted(health.id);
     for (const auto peer : status->group<"peers">()) {
         const Duration difference = nanoseconds(std::max(peer.get<"clockDifference">(), -INT64_MAX));
         health.peers.push_back({peer.get<"id">(), static_cast<cluster::Standing>(peer.get<"standing">()),
             peer.get<"hasClock">() != 0 ? std::optional(difference) : std::nullopt});
+        if (has_restarted(peer.get<"id">())) {
+            health.peers.back().signs = cluster::kSignRanInMemory;
+        }
     }
     return health;
 }
@@ -60,7 +70,7 @@ health::Troubles troubles_in(const MemberStatus& status) {
 nlohmann::ordered_json troubles_json(const health::Troubles& troubles, const health::Reader& reader) {
     // Scripts take an empty `advice` for a sound service, also during a rolling restart.
     using enum health::Kind;
-    std::set unadvised{kNoSpareVoter, kUnreachable, kCatchingUp, kMayFoundAlone, kStarting,
+    std::set unadvised{kNoSpareVoter, kUnreachable, kCatchingUp, kMemberBehind, kMayFoundAlone, kStarting,
         kApplicationBehind, kInputsHeld, kCanaryDiffers};
     if (reader.verb == "sequencer status") {
         unadvised.insert(kEvenVoters);

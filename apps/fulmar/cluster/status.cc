@@ -66,15 +66,13 @@ nlohmann::ordered_json members_json(const MemberStatus& status) {
     return members;
 }
 
-/// The member's own words have placeholders where a command needs its id and its directory.
+/// The member's own words lack the directory that a command needs, and an older member's also lack its id.
 std::string unreadiness_of(const MemberStatus& status, const health::Reader& reader) {
-    const std::int32_t own = status->get<"memberId">();
-    if (seen_by(status, own).standing != Standing::kOtherDisk || health_in(status).is_in_memory ||
-        status->get<"needsRecovery">().value_or(0) != 0) {
-        return config::with_directory(std::string(status->data<"whyNotReady">()), reader.dir);
-    }
-    return "the member has lost its disk and has no vote: take it in with " +
-           config::advised({"cluster replace", {std::to_string(own)}}, reader.dir) + reader.where;
+    const cluster::MemberHealth own = health_in(status);
+    return config::with_directory(own.standing == Standing::kOtherDisk
+                                      ? own.why_not_ready(reader)
+                                      : std::string(status->data<"whyNotReady">()),
+        reader.dir);
 }
 
 nlohmann::ordered_json health_json(const MemberStatus& status, const health::Reader& reader) {
@@ -136,8 +134,10 @@ void print_members(const MemberStatus& status) {
             has_lost_disk                  ? "no vote"
             : member.get<"isVoter">() != 0 ? "voter"
                                            : "learner",
-            has_lost_disk ? (health_in(status).is_in_memory ? "restarted" : to_string(Standing::kOtherDisk))
-            : !is_heard   ? "not heard"
+            has_lost_disk
+                ? (health_in(status).has_only_restarted(member.get<"id">()) ? "restarted"
+                                                                            : to_string(Standing::kOtherDisk))
+            : !is_heard                              ? "not heard"
             : seen.standing == Standing::kCatchingUp ? to_string(Standing::kCatchingUp)
                                                      : "connected",
             base::printable(member.data<"ingress">()), notes);

@@ -41,7 +41,13 @@ std::string_view state_word(sequencer::ApplicationState state) {
     return "unknown";
 }
 
-std::string_view inputs_word(InputVerdict inputs) {
+std::string_view inputs_word(InputVerdict inputs, const cluster::MemberHealth& member) {
+    if (!member.has_leader) {
+        return "unknown";
+    }
+    if (inputs == InputVerdict::kTaken && member.failures_bearable < 0) {
+        return "held";  // The leader admits them, but nothing is committed.
+    }
     return inputs == InputVerdict::kTaken ? "taken" : inputs == InputVerdict::kHeld ? "held" : "refused";
 }
 
@@ -188,14 +194,14 @@ nlohmann::ordered_json source_json(const SourceStatus& source, const OrderStatus
     return entry;
 }
 
-nlohmann::ordered_json json_of(const OrderStatus& status) {
+nlohmann::ordered_json json_of(const OrderStatus& status, const MemberStatus& member) {
     nlohmann::ordered_json sources = nlohmann::ordered_json::array();
     for (const SourceStatus& source : status.sources) {
         sources.push_back(source_json(source, status));
     }
     nlohmann::ordered_json object{{"member", status.member}, {"leader", status.leader},
         {"serving", status.is_serving}, {"index", status.index}, {"time_ns", status.time_ns},
-        {"rate", std::llround(status.rate)}, {"inputs", inputs_word(status.inputs)},
+        {"rate", std::llround(status.rate)}, {"inputs", inputs_word(status.inputs, health_in(member))},
         {"awaited", status.awaited}, {"sources", std::move(sources)}};
     if (!status.is_older) {
         const SourceStatus* holder = status.log_holder();
@@ -316,7 +322,7 @@ Status show_order(const StatusOptions& options) {
     health::Reader reader = reader_of(options, member);
     reader.verb = "sequencer status";
     if (options.common.json) {
-        nlohmann::ordered_json object = json_of(status);
+        nlohmann::ordered_json object = json_of(status, member);
         object.update(troubles_json(order_troubles(status, member), reader));
         object.update(history_json(member));
         print_json(object);

@@ -8,6 +8,7 @@ const NAMES = {
     cluster: row => `cluster ${row.cluster_id}`,
     source: row => `${row.role} ${row.name}`,
     port: row => `port ${row.name}`,
+    path: row => row.name,
     archive: row => `archive ${row.archive_id}`,
     stream: row => row.purpose || `stream ${row.stream_id} ${row.channel}`,
     member: row => `member ${row.member_id ?? ''}`,
@@ -38,7 +39,8 @@ function drawTroubles() {
         button(() => toggleFilter(others.length ? row.matter : nameOf(row)), {class: row.severity, id: `trouble-${i}`},
             element('b', {}, nameOf(row) + (others.length ? ` and ${countText(others.length)} more` : '')), row.matter)));
     const lone = shown.streams.filter(row => row.severity === 'notice' && !row.purpose).length;
-    tell(troubled.length ? plural(troubled.length, 'problem') : 'No problems', troubled[0]?.severity ?? 'none');
+    const problems = troubled.flatMap(row => row.troubles ?? [row]).filter(needsAttention).length;
+    tell(problems ? plural(problems, 'problem') : 'No problems', troubled[0]?.severity ?? 'none');
     at('driver').replaceChildren(`${shown.dir} · process ${shown.pid} `,
         lone ? button(() => toggleFilter('nobody'), {id: 'lone'}, `${plural(lone, 'stream')} without a peer`) : '');
 }

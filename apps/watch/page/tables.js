@@ -59,6 +59,7 @@ const TABLES = {
     ports: {title: 'Ports', limit: 10, columns: [
         column('Port', 'name', 'name'), column('Link', 'link', '', isUp => isUp ? 'up' : 'down'),
         count('Packets received', 'received'), count('Sent', 'sent'), count('Missed', 'missed'), MATTER]},
+    paths: {title: 'Network paths', limit: 10, columns: [column('Limit', 'name', 'name'), MATTER]},
     streams: {title: 'Streams', limit: 50, columns: [
         column('Way', 'direction', ''), {...CHANNEL, show: channelWithPurpose}, STREAM,
         column('Session', 'session_id', 'number quiet', id => String(id || '–')),

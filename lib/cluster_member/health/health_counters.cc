@@ -90,6 +90,11 @@ void HealthCounters::set_peers(const std::vector<PeerHealth>& peers) {
                 peer.id, options_, client_, counter_type::kPeerStanding, "Cluster peer standing");
             counters.clock_difference = counter_about(peer.id, options_, client_,
                 counter_type::kPeerClockDifference, "Cluster peer clock difference, ns");
+            counters.signs =
+                counter_about(peer.id, options_, client_, counter_type::kPeerSigns, "Cluster peer signs");
+        }
+        if (counters.signs.poll()) {
+            counters.signs.set(peer.signs);
         }
         if (counters.standing.poll()) {
             counters.standing.set(static_cast<std::int64_t>(peer.standing));
@@ -125,6 +130,8 @@ void HealthCounters::set(const MemberHealth& health, std::int64_t time_ns) {
     own(type::kLeavingVoter, "Cluster leaving voter", health.leaving);
     own(type::kSuperseded, "Cluster superseded", health.is_superseded ? 1 : 0);
     own(type::kMayFoundAlone, "Cluster may found alone", health.may_found_alone ? 1 : 0);
+    own(type::kIngressLost, "Cluster ingress lost", health.lacks_ingress ? 1 : 0);
+    own(type::kRanInMemory, "Cluster ran in memory", health.ran_in_memory ? 1 : 0);
     set_backups(health.backups);
     set_peers(health.peers);
     set_histogram(type::kCommitTimeBucket, type::kCommitTimeSum, "Cluster commit times", commit_times_);

@@ -48,6 +48,7 @@ class HealthCounters {
     struct PeerCounters {
         client::PendingCounter standing;
         client::PendingCounter clock_difference;
+        client::PendingCounter signs;
     };
     std::map<raft::MemberId, PeerCounters> peers_;
 };

@@ -21,12 +21,15 @@ constexpr Duration kTroubleSettles = seconds(1);
 /// brings, and what another part reports with its cause.
 std::optional<Duration> warning_delay(const health::Trouble& trouble, const MemberHealth& own) {
     using health::Kind;
+    const bool is_own = trouble.subject == std::to_string(own.id);
     switch (trouble.kind) {
         case Kind::kSuperseded:
         case Kind::kNeedsRecovery:
         case Kind::kClientsLost:
-        case Kind::kDiskLow:
         case Kind::kMayFoundAlone: return Duration{};
+        case Kind::kDiskLow: return is_own ? std::optional(Duration{}) : std::nullopt;
+        case Kind::kIngressLost: return is_own ? std::optional(kTroubleSettles) : std::nullopt;
+        case Kind::kRestarted: return own.is_in_memory ? std::nullopt : std::optional(kTroubleSettles);
         case Kind::kLostDisk:
         case Kind::kTimeAhead:
         case Kind::kClaimHigh:
@@ -37,6 +40,19 @@ std::optional<Duration> warning_delay(const health::Trouble& trouble, const Memb
             return own.is_new && (own.caller || !own.may_found) ? std::optional(Duration{}) : std::nullopt;
         default: return std::nullopt;
     }
+}
+
+/// The manual's own steps pass through some troubles, and a device may get its link after the member's start.
+bool counts_as_error(health::Kind kind) {
+    using enum health::Kind;
+    return kind != kNoLeader && kind != kMayFoundAlone && kind != kLostDisk && kind != kRestarted &&
+           kind != kIngressLost;
+}
+
+std::uint8_t signs_for_peers(const MemberHealth& own) {
+    return static_cast<std::uint8_t>((own.is_disk_low ? kSignDiskLow : 0) |
+                                     (own.lacks_ingress ? kSignLacksIngress : 0) |
+                                     (own.is_in_memory || own.ran_in_memory ? kSignRanInMemory : 0));
 }
 
 }  // namespace
@@ -61,11 +77,14 @@ void HealthWatch::on_members() {
         }
     }
     health_.peers = std::move(peers);
+    lags_.clear();
     look_at_ = {};
 }
 
 bool HealthWatch::on_message(const Direction& way, std::span<const std::byte> message) {
-    if (!vitals_.on_message(way, message, {health_.standing, !parts_.snapshots.failure().empty()})) {
+    if (!vitals_.on_message(way, message,
+            {health_.standing, !parts_.snapshots.failure().empty(), signs_for_peers(health_),
+                health_.layer_state})) {
         return false;
     }
     if (!time_.is_known()) {
@@ -95,9 +114,7 @@ void HealthWatch::publish(Instant now) {
         if (now - episode.since < *delay || std::exchange(episode.is_reported, true)) {
             continue;
         }
-        // The manual's own steps pass through these, so they count as no errors.
-        if (trouble.kind != health::Kind::kNoLeader && trouble.kind != health::Kind::kMayFoundAlone &&
-            trouble.kind != health::Kind::kLostDisk) {
+        if (counts_as_error(trouble.kind)) {
             warn(words_for(trouble).text);
         } else if (parts_.options.on_notice) {
             parts_.options.on_notice("warning: " + words_for(trouble, {parts_.client.dir()}).text);
@@ -116,6 +133,8 @@ void HealthWatch::look(Instant now) {
     look_at_ = now + (time_.is_known() ? kHealthInterval : parts_.options.heartbeat_interval / 4);
     vitals_.poll(now, !time_.is_known());
     look_at_members(now);
+    look_at_signs();
+    look_at_lags(now);
     look_at_seats();
     look_at_clocks(now);
     look_at_disk(now);
@@ -195,14 +214,33 @@ void HealthWatch::look_at_members(Instant now) {
     health_.needs_recovery = health_.needs_recovery && now - quorum_lost_at_ >= kTroubleSettles;
 }
 
+void HealthWatch::look_at_signs() {
+    for (PeerHealth& peer : health_.peers) {
+        const auto told =
+            peer.answers && peer.standing != Standing::kRemoved ? vitals_.told(peer.id) : std::nullopt;
+        peer.signs = told ? told->signs : std::uint8_t{0};
+        peer.layer_state = told ? told->layer_state : std::uint8_t{0};
+    }
+}
+
+void HealthWatch::look_at_lags(Instant now) {
+    const raft::Node& node = parts_.node;
+    const std::int64_t commit = std::max(node.commit(), node.leader_commit());
+    health_.behind = lags_[health_.id].look(parts_.state.position(), commit, now);
+    for (PeerHealth& peer : health_.peers) {
+        const bool is_known = node.role() == raft::Role::kLeader && peer.standing != Standing::kOtherDisk &&
+                              peer.standing != Standing::kRemoved;
+        peer.behind = lags_[peer.id].look(is_known ? node.acknowledged_by(peer.id) : -1, commit, now);
+    }
+}
+
 void HealthWatch::look_at_seats() {
     const std::vector<raft::Member>& members = parts_.node.membership().members;
     const auto leaving = std::ranges::find_if(members, [this](const raft::Member& each) {
         return each.is_voter && part_in(parts_.state.seats(), each.id) != SeatPart::kVoter;
     });
     // A member that is behind has the seats of an earlier time.
-    health_.leaving =
-        leaving != members.end() && health_.why_not_ready().empty() ? leaving->id : raft::kNobody;
+    health_.leaving = leaving != members.end() && health_.is_current() ? leaving->id : raft::kNobody;
 }
 
 void HealthWatch::look_at_clocks(Instant now) {
@@ -211,7 +249,7 @@ void HealthWatch::look_at_clocks(Instant now) {
         time_.aim_at(*verdict.offset);
     }
     time_.advance(now, parts_.node.role() == raft::Role::kLeader);
-    parts_.node.campaign_last(verdict.is_own_wrong);
+    parts_.node.campaign_last(verdict.is_own_wrong || health_.lacks_ingress);
 
     health_.is_clock_wrong = verdict.is_own_wrong;
     const std::int64_t cluster_ns = std::max(time_.at(now), parts_.state.time_ns());

@@ -74,6 +74,8 @@ class HealthWatch {
     void look(Instant now);
     void look_at_clocks(Instant now);
     void look_at_members(Instant now);
+    void look_at_signs();
+    void look_at_lags(Instant now);
     void look_at_seats();
     void look_at_disk(Instant now);
     void look_at_backups();
@@ -83,6 +85,7 @@ class HealthWatch {
     PeerVitals vitals_;
     LeaderTime time_;
     CatchingUp catching_up_;
+    std::map<raft::MemberId, LastingLag> lags_;
     DiskRoom disk_;
     MemberHealth health_;
     HealthCounters counters_;

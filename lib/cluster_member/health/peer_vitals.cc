@@ -65,7 +65,9 @@ void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsQuestion>& que
         answer.template set<"askedAt">(question.get<"askedAt">())
             .template set<"clock">(clock_.epoch_ns())
             .template set<"standing">(static_cast<std::uint8_t>(own.standing))
-            .template set<"isSnapshotFailing">(own.is_snapshot_failing ? 1 : 0);
+            .template set<"isSnapshotFailing">(own.is_snapshot_failing ? 1 : 0)
+            .template set<"signs">(own.signs)
+            .template set<"layerState">(own.layer_state);
     });
 }
 
@@ -76,7 +78,8 @@ void PeerVitals::on(raft::MemberId from, const sbe::Decoder<VitalsAnswer>& answe
     const std::uint8_t standing = answer.get<"standing">();
     const bool is_known = standing <= static_cast<std::uint8_t>(Standing::kPermanentLearner);
     peers_[from] = {now, Told{is_known ? static_cast<Standing>(standing) : Standing::kCatchingUp,
-                             answer.get<"isSnapshotFailing">() != 0}};
+                             answer.get<"isSnapshotFailing">() != 0, answer.get<"signs">().value_or(0),
+                             answer.get<"layerState">().value_or(0)}};
 }
 
 bool PeerVitals::answers(raft::MemberId member, Instant now) const {

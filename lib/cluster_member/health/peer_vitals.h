@@ -21,6 +21,8 @@ class PeerVitals {
     struct Told {
         Standing standing = Standing::kCatchingUp;
         bool is_snapshot_failing = false;
+        std::uint8_t signs = 0;
+        std::uint8_t layer_state = 0;
     };
 
     PeerVitals(const MemberOptions& options, ConsensusLinks& links, port::Clock& clock);

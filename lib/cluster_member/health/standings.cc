@@ -24,6 +24,20 @@ void CatchingUp::look(const Positions& positions, Instant now) {
     }
 }
 
+std::int64_t LastingLag::look(std::int64_t position, std::int64_t commit, Instant now) {
+    if (position < 0 || position >= commit) {
+        *this = {};
+        return 0;
+    }
+    const bool is_mark_old = mark_ > 0 && now - marked_ > CatchingUp::kLagMax;
+    is_late_ = is_mark_old || (is_late_ && position < mark_);
+    if (position >= mark_) {
+        mark_ = commit;
+        marked_ = now;
+    }
+    return is_late_ ? commit - position : 0;
+}
+
 Standing standing_of(const MemberFacts& facts, const raft::Membership& membership) {
     const raft::Member* member = membership.find(facts.id);
     if (member == nullptr) {

@@ -34,6 +34,18 @@ class CatchingUp {
     bool is_caught_up_ = false;
 };
 
+/// Tells a lag that lasts from the log that is always on its way.
+class LastingLag {
+  public:
+    /// Returns how far `position` is behind `commit`, or 0 while it follows within CatchingUp::kLagMax.
+    [[nodiscard]] std::int64_t look(std::int64_t position, std::int64_t commit, Instant now);
+
+  private:
+    std::int64_t mark_ = 0;  // the commit position at marked_; 0: nothing was lacking
+    Instant marked_{};
+    bool is_late_ = false;
+};
+
 /// What this member knows about one member, which may be itself.
 struct MemberFacts {
     raft::MemberId id = raft::kNobody;

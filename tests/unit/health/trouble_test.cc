@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include "config/advice.h"
 #include "health/member_health.h"
 #include "health/trouble_list.h"
 
@@ -77,6 +78,19 @@ TEST_CASE("troubles: a later member's kind is named, and a damaged list is no go
     *std::ranges::find(bytes, std::byte{'h'}) = std::byte{'s'};
     CHECK(words_for(decode_troubles(bytes).at(0)).text.starts_with("the member reports 'salted'"));
     CHECK(decode_troubles(std::span(bytes).first(bytes.size() - 1)).at(0).kind == Kind::kOther);
+}
+
+TEST_CASE("troubles: a command has the login that the members ask for, or needs none") {
+    Trouble trouble = Trouble{Kind::kClaimLost, "tape"}.with("members", "0=a:1");
+    const std::string command = "fulmar backup retire tape --members 0=a:1 --credentials-file ";
+    const std::string in_output = config::with_login(words_for(trouble).text);
+    CHECK(in_output.ends_with(command + "ADMIN-LOGIN-FILE`"));
+    trouble.when("login", true);
+    CHECK(words_for(trouble).text == in_output);
+    CHECK(words_for(trouble).commands.empty());
+    CHECK(words_for(trouble, {.login = "/mine"}).commands.at(0) == command + "/mine");
+    CHECK(words_for(trouble.when("sequencer", true), {"/d"}).commands.at(0) ==
+          "fulmar sequencer retire tape --dir /d");
 }
 
 }  // namespace fulmar::health::test

@@ -6,6 +6,8 @@
 #include "health/member_health.h"
 #include "looks.h"
 #include "metrics/member_reading.h"
+#include "metrics/own_streams.h"
+#include "metrics/source_rows.h"
 #include "sequencer/leader/counters.h"
 
 namespace fulmar::metrics::test {
@@ -131,6 +133,32 @@ TEST_CASE("member watch: lost clients and a disabled sequencer are problems") {
     CHECK(row_with(cluster::counter_type::kClientsLost, 0).severity == Severity::kNone);
     CHECK(row_with(cluster::counter_type::kClientsLost, 1).severity == Severity::kWarning);
     CHECK(row_with(sequencer::counter_type::kDisabled, 1).severity == Severity::kCritical);
+}
+
+TEST_CASE("member watch: the log that a removed member leaves unread is no problem") {
+    const auto matter_of = [](cluster::Standing standing) {
+        const Look look({}, 0,
+            {{.type_id = cluster::counter_type::kNodeRole, .owner_id = 9},
+                {.type_id = cluster::counter_type::kStanding,
+                    .value = static_cast<int>(standing),
+                    .owner_id = 9}});
+        std::vector<StreamRow> rows{
+            {.is_receiving = true, .stream = 100, .clients = {"client 9"}, .matter = "stopped"}};
+        name_own_streams(rows, look);
+        return rows[0].matter;
+    };
+    CHECK(matter_of(cluster::Standing::kVoter) == "stopped");
+    CHECK(matter_of(cluster::Standing::kRemoved).empty());
+}
+
+TEST_CASE("member watch: as in the status, a claim on the whole log is a trouble only at level 1") {
+    using namespace sequencer::counter_type;
+    auto counters = member_one(1, 64, 64, 64);
+    counters.push_back({kApplicationState, 0, "", key_with_name("a")});
+    counters.push_back({kApplicationLog, 1, "", key_with_name("a")});
+    CHECK(Looks<Calling<source_rows>>().next(counters).at(0).troubles.size() == 1);
+    counters.push_back({kOldestIndex, 1});
+    CHECK(Looks<Calling<source_rows>>().next(counters).at(0).troubles.empty());
 }
 
 }  // namespace fulmar::metrics::test

@@ -104,7 +104,7 @@ TEST_CASE("monitor: an application that goes away shows, and so does each refuse
     CHECK(at.value(kReplicasLive, "engine") == 0);
     CHECK(at.shows(kSequencerIndex, at.applied.index()));
     REQUIRE(at.said.size() == 1);
-    CHECK(at.said[0].starts_with("gateways' messages are refused at index"));
+    CHECK(at.said[0].starts_with("gateways' messages are refused after index"));
     CHECK(at.said[0].ends_with("`fulmar sequencer halt engine`"));
     at.disconnect(at.gateway.session);
     at.watch();

@@ -1,0 +1,27 @@
+/// Judges the counters of layout/path_counters.h, for `top` and for the status of a member on that driver.
+/// threads: pure functions.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+#include "health/trouble.h"
+#include "layout/path_counters.h"
+
+namespace fulmar::health {
+
+/// Returns nothing for a counter that is fine, or of another type.
+[[nodiscard]] inline std::optional<Trouble> path_trouble(std::int32_t type, std::int64_t value) {
+    constexpr std::int64_t kAdvisedMin = std::int64_t{4} << 20;
+    if (value > 0 && type == layout::counter_type::kWindowLimit) {
+        const std::int64_t wanted = 2 * std::clamp<std::int64_t>(value, kAdvisedMin / 2, INT32_MAX / 2);
+        return Trouble{Kind::kWindowLimited}.with("size", value).with("wanted", wanted);
+    }
+    if (value > 0 && type == layout::counter_type::kLongPacketsLost) {
+        return Trouble{Kind::kPacketsTooLong}.with("mtu", value);
+    }
+    return std::nullopt;
+}
+
+}  // namespace fulmar::health

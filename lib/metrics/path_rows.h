@@ -1,0 +1,33 @@
+/// Shows what the network's paths do to a driver's streams. There is a row only for a trouble.
+/// threads: pure functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "health/path_troubles.h"
+#include "metrics/look.h"
+#include "metrics/severity.h"
+
+namespace fulmar::metrics {
+
+struct PathRow {
+    std::string name;  ///< of the limit that a stream has met
+    Severity severity = Severity::kNone;
+    std::string matter{};
+    health::Troubles troubles{};
+    static constexpr health::About kAbout = health::About::kProcess;
+};
+
+[[nodiscard]] inline std::vector<PathRow> path_rows(const Look& look) {
+    std::vector<PathRow> rows;
+    for (const observe::CounterView& counter : look.counters()) {
+        if (const auto trouble = health::path_trouble(counter.type_id, counter.value)) {
+            rows.push_back({trouble->kind == health::Kind::kWindowLimited ? "socket buffer" : "MTU"});
+            add_trouble(rows.back(), *trouble, look);
+        }
+    }
+    return rows;
+}
+
+}  // namespace fulmar::metrics
