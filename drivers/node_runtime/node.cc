@@ -21,6 +21,7 @@
 #include "drivers/driver_runtime/media_driver.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/node_runtime/ingress_watch.h"
 #include "drivers/node_runtime/services.h"
 #include "drivers/secret_file/secret_file.h"
 #include "drivers/storage_fault/fault_storage.h"
@@ -130,6 +131,7 @@ class RunningNode final : public Node {
     std::unique_ptr<MediaDriver> driver_;
     std::unique_ptr<ErrorFile> errors_;
     std::unique_ptr<Client> client_;
+    std::optional<IngressWatch> ingress_;
     Waiter waiter_;
     Idle idle_{options_.idle, kNodeParkMax};
     std::unique_ptr<cluster::MemberOpening> opening_;
@@ -150,7 +152,9 @@ Status RunningNode::start() {
     FULMAR_TRY_VOID(open_driver());
     FULMAR_TRY_VOID(open_errors());
     FULMAR_TRY_VOID(check_log_mtu());
-    return open_member();
+    FULMAR_TRY_VOID(open_member());
+    ingress_.emplace(member_->ingress_addresses(), *driver_, client_->counters());
+    return Done{};
 }
 
 Status RunningNode::check_options() {
@@ -310,7 +314,8 @@ Status RunningNode::open_errors() {
     errors_ = std::move(errors);
     options_.member.on_error = [this, dir = driver_->dir(), tell = std::move(options_.member.on_error)](
                                    const Error& plain) {
-        const Error error{plain.code, config::with_directory(plain.message, dir)};
+        const Error error{plain.code,
+            config::with_directory(credentials_ ? config::with_login(plain.message) : plain.message, dir)};
         errors_->record(error, clock_.epoch_ms());
         if (tell) {
             tell(error);
@@ -421,6 +426,7 @@ int RunningNode::poll() {
     if (now >= watch_at_ && !error_) [[unlikely]] {
         watch_at_ = now + kWatchInterval;
         watch_files();
+        member_->set_ingress_lost(ingress_ && ingress_->is_lost());
     }
     return work;
 }

@@ -41,6 +41,7 @@ class Ingress {
     [[nodiscard]] Instant next_due(Instant now) const { return images_.next_due(now); }
 
     [[nodiscard]] bool is_open() const { return subscriptions_.is_open(); }
+    [[nodiscard]] std::vector<std::string> addresses() const { return subscriptions_.addresses(); }
     [[nodiscard]] const std::optional<Error>& error() const { return subscriptions_.error(); }
     [[nodiscard]] const Counts& counts() const { return counts_; }
 

@@ -1,6 +1,7 @@
 #include "cluster_member/leader_transfer.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace fulmar::cluster {
@@ -23,20 +24,44 @@ void LeaderTransfer::if_apart() {
     }
 }
 
-bool LeaderTransfer::to_another(const Seats& seats, Instant now) {
-    if (node_.transfer_target() != raft::kNobody || now < ask_at_) {
-        return node_.transfer_target() != raft::kNobody;
-    }
+bool LeaderTransfer::can_serve(raft::MemberId member) const {
+    const PeerHealth peer = health_.peer(member);
+    return peer.standing == Standing::kVoter && !peer.has(kSignLacksIngress);
+}
+
+raft::MemberId LeaderTransfer::best_other(const Seats& seats) const {
+    const auto rank = [this](
+                          raft::MemberId id) { return std::pair(can_serve(id), node_.acknowledged_by(id)); };
     raft::MemberId best = raft::kNobody;
     for (const raft::Member& member : node_.membership().members) {
         if (member.is_voter && part_in(seats, member.id) == SeatPart::kVoter &&
             is_connected_peer(member.id) && !comparison_.is_apart(member.id) &&
-            node_.acknowledged_by(member.id) > node_.acknowledged_by(best)) {
+            node_.acknowledged_by(member.id) >= 0 && rank(member.id) > rank(best)) {
             best = member.id;
         }
     }
+    return best;
+}
+
+void LeaderTransfer::if_cut_off(const Seats& seats, Instant now) {
+    // When one switch fails or returns for all, the members learn of it up to a second apart.
+    constexpr Duration kLinksSettle = milliseconds(1500);
+    if (!health_.lacks_ingress || node_.role() != raft::Role::kLeader || !can_serve(best_other(seats))) {
+        cut_off_since_ = Instant::never();
+        return;
+    }
+    cut_off_since_ = earlier(cut_off_since_, now);
+    if (now - cut_off_since_ >= kLinksSettle) {
+        (void)to_another(seats, now);
+    }
+}
+
+bool LeaderTransfer::to_another(const Seats& seats, Instant now) {
+    if (node_.transfer_target() != raft::kNobody || now < ask_at_) {
+        return node_.transfer_target() != raft::kNobody;
+    }
     ask_at_ = now + options_.election_timeout * 4;
-    return node_.transfer(best).has_value();
+    return node_.transfer(best_other(seats)).has_value();
 }
 
 void LeaderTransfer::begin_leaving(Instant now) {
@@ -44,7 +69,10 @@ void LeaderTransfer::begin_leaving(Instant now) {
         return;
     }
     leave_by_ = now + options_.election_timeout * 2;
-    for (const raft::Member& member : node_.membership().members) {
+    std::vector<raft::Member> members = node_.membership().members;
+    std::stable_partition(members.begin(), members.end(),
+        [this](const raft::Member& each) { return !health_.peer(each.id).has(kSignLacksIngress); });
+    for (const raft::Member& member : members) {
         if (is_connected_peer(member.id) && !comparison_.is_apart(member.id) && node_.transfer(member.id)) {
             break;
         }

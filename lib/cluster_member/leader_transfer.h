@@ -1,5 +1,5 @@
-/// Passes the leadership to another member when this one shuts down, differs from a quorum, or is in the way
-/// of a change of members.
+/// Passes the leadership to another member when this one shuts down, differs from a quorum, is cut off from
+/// its clients, or is in the way of a change of members.
 /// threads: the member's.
 #pragma once
 
@@ -8,23 +8,26 @@
 #include "cluster/seat.h"
 #include "cluster_member/consensus_links.h"
 #include "cluster_member/health/member_comparison.h"
+#include "health/member_health.h"
 #include "raft/node.h"
 
 namespace fulmar::cluster {
 
 class LeaderTransfer {
   public:
-    /// All four outlive this object.
+    /// All of these outlive this object.
     LeaderTransfer(const MemberOptions& options, raft::Node& node, const ConsensusLinks& links,
-        const MemberComparison& comparison)
-        : options_(options), node_(node), links_(links), comparison_(comparison) {}
+        const MemberComparison& comparison, const MemberHealth& health)
+        : options_(options), node_(node), links_(links), comparison_(comparison), health_(health) {}
 
     /// A leader that differs from a quorum asks one of that quorum to lead. It asks the next one each time,
     /// because a member may be silent.
     void if_apart();
+    /// A leader that has lost its ingress asks a sound voter that has its own to lead (lib/decisions/0085).
+    void if_cut_off(const Seats& seats, Instant now);
 
-    /// Asks the voter with the longest log to lead. The log stands still meanwhile, so a failed attempt is
-    /// followed by a pause. Returns whether an attempt is under way.
+    /// Asks the voter with the longest log to lead, if possible one that clients reach. The log stands still
+    /// meanwhile, so a failed attempt is followed by a pause. Returns whether an attempt is under way.
     bool to_another(const Seats& seats, Instant now);
 
     /// The member shuts down. A successor gets two election timeouts to take over.
@@ -35,6 +38,8 @@ class LeaderTransfer {
     [[nodiscard]] bool has_left() const { return has_left_; }
 
   private:
+    [[nodiscard]] raft::MemberId best_other(const Seats& seats) const;
+    [[nodiscard]] bool can_serve(raft::MemberId member) const;
     [[nodiscard]] bool is_connected_peer(raft::MemberId member) const {
         return member != options_.id && links_.is_connected(member);
     }
@@ -43,6 +48,8 @@ class LeaderTransfer {
     raft::Node& node_;
     const ConsensusLinks& links_;
     const MemberComparison& comparison_;
+    const MemberHealth& health_;
+    Instant cut_off_since_ = Instant::never();  // while another member could serve
     raft::MemberId asked_last_ = raft::kNobody;
     std::optional<Instant> leave_by_;
     Instant ask_at_{};

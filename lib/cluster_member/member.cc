@@ -104,7 +104,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
       clients_({options_, client_, node_, state_, appender_, health_}),
       requests_(client_, init.draw, {options_, storage_, node_, *log_, state_, snapshots_, health_},
           {options_, state_, clients_.leadership(), appender_}, [this](Visit& visit) { on_visit(visit); }),
-      transfer_(options_, node_, links_, comparison_),
+      transfer_(options_, node_, links_, comparison_, health_.health()),
       succession_({options_, node_, links_, comparison_, health_.health(), streams_.publisher(),
           state_.sessions(), clients_.sessions()}),
       layer_(options_.layer.make
@@ -114,6 +114,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
                  : nullptr),
       desk_(client_, {options_, links_, clients_.leadership(), layer_.get()}),
       counters_(options_, client_) {
+    health_.facts().ran_in_memory = opening.log().ran_in_memory();
     const auto notice = [this] { return membership_.notice(is_serving() || health().has_leader, now_); };
     requests_.server().set_notice(notice);
     clients_.sessions().set_notice(notice);
@@ -247,6 +248,7 @@ void Member::watch_health() {
         health_.set_removed(comparison_.settings().was_removed());
         MemberHealth& facts = health_.facts();
         membership_.founding.describe(facts);
+        facts.layer_state = layer_ ? layer_->state_for_peers() : std::uint8_t{0};
         facts.lacks_ring = log_->lacks_ring();
         facts.has_lost_clients = sessions().has_lost_clients();
         facts.has_differences =

@@ -80,6 +80,10 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     /// Listens on all its addresses.
     [[nodiscard]] bool is_ready() const;
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    /// Returns where the driver listens for clients, as `address:port` each.
+    [[nodiscard]] std::vector<std::string> ingress_addresses() { return clients_.ingress().addresses(); }
+    /// The owner watches the interfaces of those addresses. See MemberHealth::lacks_ingress.
+    void set_ingress_lost(bool is_lost) { health_.facts().lacks_ingress = is_lost; }
 
     [[nodiscard]] const raft::Node& consensus() const { return node_; }
     [[nodiscard]] const StateMachine& state() const { return state_; }
@@ -160,6 +164,7 @@ class Member final : private ConsensusHandler, private StateOutput, private Oper
     [[nodiscard]] Status on_verb(OperatorVerb verb, std::int32_t member) override;
     [[nodiscard]] Status on_add(
         std::int32_t member, std::string_view address, std::string_view ingress) override;
+    [[nodiscard]] health::Troubles all_troubles() const;
     void tell_history(sbe::Encoder<StatusAnswer>& answer) const;
     [[nodiscard]] std::string why_not_serving() const;
 

@@ -66,6 +66,7 @@ int Member::attend_leadership() {
     if (has_begun_term_) {
         transfer_.if_apart();
     }
+    transfer_.if_cut_off(state_.seats(), now_);
     succession_.poll(now_);
     read_tail_ahead();
     const int work = clients_.do_chores(now_);

@@ -3,6 +3,7 @@
 
 #include "cluster/history_entries.h"
 #include "cluster_member/member.h"
+#include "health/path_troubles.h"
 #include "health/trouble_list.h"
 #include "raft/given_up_disks.h"
 
@@ -46,9 +47,9 @@ void tell_health(
             .set<"hasClock">(peer.clock_difference ? 1 : 0)
             .set<"clockDifference">(peer.clock_difference.value_or(Duration{}).ns);
     }
-    answer.data<"whyNotReady">(health.why_not_ready().empty() && is_apart
-                                   ? std::string_view("the member differs from a quorum")
-                                   : health.why_not_ready());
+    const std::string why = health.why_not_ready();
+    answer.data<"whyNotReady">(
+        why.empty() && is_apart ? "the member differs from a quorum" : std::string_view(why));
     answer.data<"snapshotFailure">(std::string_view(health.snapshot_failure).substr(0, kSnapshotFailureMax));
 }
 
@@ -58,7 +59,7 @@ std::string line_for_older_tools(const health::Troubles& troubles, const std::st
     constexpr std::size_t kLineMax = 1024;
     constexpr std::array kUnknownToThem{Kind::kSuperseded, Kind::kSequencerDisabled, Kind::kClaimHigh,
         Kind::kClaimNearLimit, Kind::kClaimLost, Kind::kVoterLeaving, Kind::kRingMissing,
-        Kind::kMayFoundAlone};
+        Kind::kMayFoundAlone, Kind::kIngressLost, Kind::kWindowLimited, Kind::kPacketsTooLong};
     std::string line;
     for (const health::Trouble& trouble : troubles) {
         const std::string text = words_for(trouble, {dir}).text;
@@ -123,16 +124,29 @@ void Member::on_status(sbe::Encoder<StatusAnswer>& answer) {
     }
     tell_health(answer, health(), is_apart(), clock_ns());
     answer.data<"directory">(client_.dir());
-    health::Troubles troubles = troubles_of(health());
-    if (layer_) {
-        std::ranges::move(layer_->troubles(), std::back_inserter(troubles));
-    }
+    const health::Troubles troubles = all_troubles();
     answer.data<"layerTrouble">(line_for_older_tools(troubles, client_.dir()));
     tell_history(answer);
     const auto backups = encode_backup_claims(state_.backups());
     answer.data<"backups">(backups);
     const std::size_t used = std::min(kDifferencesBytesMax - room + backups.size(), kListsBytesMax);
     answer.data<"troubles">(encode_troubles(troubles, kListsBytesMax - used));
+}
+
+health::Troubles Member::all_troubles() const {
+    health::Troubles troubles = troubles_of(health());
+    if (layer_) {
+        std::ranges::move(layer_->troubles(), std::back_inserter(troubles));
+    }
+    client_.counters().for_each([&troubles](const auto& counter) {
+        if (const auto trouble = health::path_trouble(counter.type_id, counter.value)) {
+            troubles.push_back(*trouble);
+        }
+    });
+    for (health::Trouble& trouble : troubles) {
+        trouble.when("login", options_.authenticator != nullptr && trouble.figures.contains("members"));
+    }
+    return troubles;
 }
 
 void Member::tell_history(sbe::Encoder<StatusAnswer>& answer) const {
@@ -191,7 +205,13 @@ Status Member::on_verb(OperatorVerb verb, std::int32_t member) {
             if (is_peer(health(), member, Standing::kOtherDisk)) {
                 return fulmar::fail(ErrorCode::kGeneric,
                     "member " + std::to_string(member) +
-                        " has lost its disk and cannot lead: see `fulmar cluster status`");
+                        (health().has_only_restarted(member) ? " has no vote" : " has lost its disk") +
+                        " and cannot lead: see `fulmar cluster status`");
+            }
+            if (health().peer(member).has(kSignLacksIngress) && !health().lacks_ingress) {
+                return fulmar::fail(
+                    ErrorCode::kGeneric, "clients cannot reach member " + std::to_string(member) +
+                                             ": first repair the interface of its [ingress] address");
             }
             if (is_peer(health(), member, Standing::kPermanentLearner)) {
                 return fulmar::fail(ErrorCode::kGeneric,

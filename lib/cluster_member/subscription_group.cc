@@ -68,4 +68,14 @@ Image* SubscriptionGroup::image_by_session_id(std::int32_t session_id) const {
     return nullptr;
 }
 
+std::vector<std::string> SubscriptionGroup::addresses() const {
+    std::vector<std::string> all;
+    poll([&all](const Subscription& subscription) {
+        const std::vector<std::string> bound = subscription.local_socket_addresses();
+        all.insert(all.end(), bound.begin(), bound.end());
+        return 0;
+    });
+    return all;
+}
+
 }  // namespace fulmar::cluster

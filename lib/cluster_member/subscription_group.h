@@ -35,6 +35,8 @@ class SubscriptionGroup {
     /// All that were asked for are there.
     [[nodiscard]] bool is_open() const { return open_ == subscriptions_.size(); }
     [[nodiscard]] const std::optional<Error>& error() const { return error_; }
+    /// Returns the sockets that the driver has bound for them, as `address:port` each.
+    [[nodiscard]] std::vector<std::string> addresses() const;
 
     /// Null: none of them has it.
     [[nodiscard]] Image* image_by_session_id(std::int32_t session_id) const;

@@ -73,12 +73,14 @@ void Succession::name_successor(Instant now) {
     }
 }
 
-/// A member of an older build would not know that it is named, and one with a wrong clock campaigns last.
+/// A member of an older build would not know that it is named, and one with a wrong clock or without
+/// its ingress campaigns last.
 bool Succession::is_fit(raft::MemberId member) const {
     const raft::Member* listed = parts_.node.membership().find(member);
     const auto peer = std::ranges::find(parts_.health.peers, member, &PeerHealth::id);
     return listed != nullptr && listed->is_voter && peer != parts_.health.peers.end() &&
-           peer->standing != Standing::kUnreachable && parts_.node.acknowledged_by(member) >= mark_ &&
+           peer->standing != Standing::kUnreachable && !peer->has(kSignLacksIngress) &&
+           parts_.node.acknowledged_by(member) >= mark_ &&
            std::abs(peer->clock_difference.value_or(Duration{}).ns) <= kClockDifferenceMax.ns &&
            !parts_.comparison.is_apart(member) && parts_.links.protocol(member) >= SuccessorSchema::kProtocol;
 }

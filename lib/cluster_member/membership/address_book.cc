@@ -162,7 +162,7 @@ void AddressBook::tell_members() {
 void AddressBook::list_for_visitors() {
     members_now_.clear();
     const std::optional<raft::MembershipEntry>& committed = parts_.state.membership();
-    if (!committed || parts_.state.seats().empty() || !parts_.health.why_not_ready().empty()) {
+    if (!committed || parts_.state.seats().empty() || !parts_.health.is_current()) {
         return;
     }
     std::string voters;

@@ -71,6 +71,8 @@ void Monitor::update(Instant now, const Facts& facts) {
         static_cast<std::int64_t>(leader_.counts().refused_in_log));
     set(totals_, counter_type::kLogNeeded, "log needed", facts.log.end - from);
     set(totals_, counter_type::kLogAllowed, "log allowed", facts.log.allowed);
+    old_snapshot_ =
+        facts.log.retention == nullptr ? old_snapshot(facts.log.end - from, facts.log.allowed) : std::nullopt;
     update_inputs(now, facts);
     if (facts.log.retention != nullptr) {
         update_retention(*facts.log.retention);

@@ -44,6 +44,7 @@ class Monitor {
     /// An update is due at each interval, and at once after a change of leadership.
     [[nodiscard]] bool is_due(Instant now, bool leads) const { return now >= update_due_ || leads != leads_; }
     void update(Instant now, const Facts& facts);
+    [[nodiscard]] std::optional<health::Trouble> old_snapshot_trouble() const { return old_snapshot_; }
 
   private:
     static constexpr Duration kUpdateInterval = milliseconds(50);
@@ -75,6 +76,7 @@ class Monitor {
     ServiceWarnings warnings_;
     const Claims* claims_ = nullptr;
     const SwitchDesk* switches_ = nullptr;
+    std::optional<health::Trouble> old_snapshot_;
     Subject totals_;
     std::map<SourceId, Subject> sources_;
     std::map<std::string, Subject> holders_;

@@ -122,7 +122,14 @@ class SequencerLayer final : public OrderLayer {
         health::Troubles all;
         std::ranges::transform(
             desk_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);
+        if (const auto old = monitor_.old_snapshot_trouble()) {
+            all.push_back(*old);
+        }
         return all;
+    }
+
+    [[nodiscard]] std::uint8_t state_for_peers() const override {
+        return leads() ? static_cast<std::uint8_t>(leader_.admission().verdict()) : std::uint8_t{0};
     }
 
     Result<std::span<const std::byte>> answer(
@@ -146,7 +153,9 @@ class SequencerLayer final : public OrderLayer {
             .clock_ns = member_.health.clock_ns(now),
             .leads = leads(),
             .is_suspended = member_.state.is_suspended(),
-            .claims = &claims()};
+            .claims = &claims(),
+            .leaders_inputs = static_cast<InputVerdict>(
+                member_.health.health().peer(member_.consensus.leader()).layer_state)};
         return question.verb == cluster::OperatorVerb::kStandbys ? encode_standbys(view, question, buffer)
                                                                  : encode_status(view, question, buffer);
     }

@@ -133,6 +133,8 @@ Result<std::span<const std::byte>> encode_status(
     if (view.leads) {
         answer.set<"inputs">(static_cast<InputVerdict>(view.leader.admission().verdict()));
         awaited = view.leader.admission().awaited();
+    } else {
+        answer.set<"inputs">(view.leaders_inputs);
     }
     add_sources(answer, view, static_cast<SourceId>(question.first),
         buffer.size() - sbe::encoded_length<SequencerAnswer> - awaited.size());

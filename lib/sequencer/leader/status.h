@@ -29,7 +29,8 @@ struct StatusView {
     std::int64_t clock_ns = 0;
     bool leads = false;
     bool is_suspended = false;
-    const Claims* claims = nullptr;  ///< It says which names are retired.
+    const Claims* claims = nullptr;                      ///< It says which names are retired.
+    InputVerdict leaders_inputs = InputVerdict::kTaken;  ///< as a follower has last heard it
 };
 
 /// Returns a SequencerAnswer with as many sources as fit into `buffer`, beginning with `question.first`.

@@ -98,7 +98,7 @@ class AlarmFinder {
     [[nodiscard]] Trouble about(const LogHolder& holder, Kind kind) const {
         Trouble trouble = Trouble{kind, holder.name}.with("it", holder_text(holder));
         return holder.kind == HolderKind::kBackup
-                   ? trouble.when("backup", true).with("members", facts_.members)
+                   ? trouble.when("backup", true).when("sequencer", true).with("members", facts_.members)
                    : trouble.when("lost", holder.is_lost)
                          .when("unregistered", holder.kind == HolderKind::kOldReplica)
                          .when("idle", is_idle(holder.name));

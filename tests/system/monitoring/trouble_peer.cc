@@ -14,6 +14,7 @@
 #include "cluster_member/member_counters.h"
 #include "fulmar/sbe/decoder.h"
 #include "health/trouble_list.h"
+#include "layout/path_counters.h"
 #include "layout/port_counters.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/leader/counters.h"
@@ -51,6 +52,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kMemberBehind: return {{member::kLeaderCommit, 4096}};
         case Kind::kMembersDiffer: return {{member::kDifferences, 1}};
         case Kind::kSequencerDisabled: return {{order::kDisabled, 1}};
+        case Kind::kIngressLost: return {{member::kIngressLost, 1}};
         case Kind::kClientsLost: return {{member::kClientsLost, 1}};
         case Kind::kDiskLow: return {{member::kDiskLow, 1}};
         case Kind::kMayFoundAlone: return {{member::kMayFoundAlone, 1}};
@@ -90,6 +92,8 @@ Values symptoms_of(Kind kind) {
         case Kind::kPortWithoutLink: return {{layout::counter_type::kPortLink, 0}};
         case Kind::kPortRefusesGroups:
             return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortGroupsRefused, 1}};
+        case Kind::kWindowLimited: return {{layout::counter_type::kWindowLimit, 212'992}};
+        case Kind::kPacketsTooLong: return {{layout::counter_type::kLongPacketsLost, 8192}};
         case Kind::kSilent:
         case Kind::kOther: break;
     }
@@ -178,6 +182,8 @@ int main(int argc, char** argv) {
     examples::CommandLine command("Has every trouble.");
     command.add("--dir", dir, "The driver's directory; without one it only prints the table");
     command.add("--name", name, "The application that the commands are about");
+    std::string only;
+    command.add("--only", only, "Has only this trouble, and leaves the answers to a real member");
     command.parse(argc, argv);
     examples::stop_on_signal();
 
@@ -187,7 +193,7 @@ int main(int argc, char** argv) {
             {"metric", row.metric}, {"alert", row.alert}, {"in_status", row.about != health::About::kProcess},
             {"commands", commands_of(row, name)}};
         std::puts(line.dump().c_str());
-        if (!dir.empty()) {
+        if (!dir.empty() && (only.empty() || only == row.name)) {
             patients.emplace_back(dir, row);
         }
     }
@@ -210,7 +216,7 @@ int main(int argc, char** argv) {
                     sbe::Decoder<cluster::OperatorRequest>::decode(bytes)->get<"correlationId">());
             },
             1);
-        if (!answer.empty() && answers->offer(answer).is_ok()) {
+        if (only.empty() && !answer.empty() && answers->offer(answer).is_ok()) {
             answer.clear();
         }
     }

@@ -112,6 +112,51 @@ class Troubles(SequencerTest):
         for look in (top, lambda directory: status(directory, 'sequencer')):
             self.assertEqual(await_that(lambda: look(follower.driver_dir).get('away'), 'the trouble')['subject'], 'counter')
 
+    def test_a_member_tells_what_the_paths_do_to_its_driver(self):
+        self.members(1)
+        for name, words in (('window_limited', '212992 bytes.*`sysctl -w net.core.rmem_max=4194304`'),
+                            ('packets_too_long', 'MTU of 8192 bytes.*`mtu-length`')):
+            peer = self.start([PEER, '--dir', self.leader.driver_dir, '--only', name])
+            self.assertRegex(await_that(lambda: status(self.leader.driver_dir).get(name), name, 30, peer)['text'], words)
+            peer.stop()
+            await_that(lambda: name not in status(self.leader.driver_dir), 'its end', 30)
+
+    def test_two_in_one_row_count_as_two(self):
+        self.members(3)
+        self.assertEqual(run([FULMAR, 'cluster', 'suspend', '--dir', self.leader.driver_dir]).returncode, 0)
+        await_that(lambda: len({member.status()['position'] for member in self.cluster.members}) == 1, 'equal logs', 30)
+        next(member for member in self.cluster.members if member is not self.leader).process.stop()
+        words = [FULMAR, 'top', '--dir', self.leader.driver_dir, '--once']
+
+        def is_counted():
+            rows = [row for row in json_lines(run([*words, '--json']).stdout) if row['severity'] in ('warning', 'critical')]
+            count = sum(len(row.get('troubles', [row])) for row in rows)
+            return count > len(rows) and run(words).stdout.startswith(f'{count} problems')
+        await_that(is_counted, 'a count of the troubles', 30)
+
+    def test_a_follower_knows_what_becomes_of_inputs(self):
+        self.members(3, sequencer={'enabled': True, 'away-max': '200ms'})
+        follower, other = (member for member in self.cluster.members if member is not self.leader)
+
+        def await_inputs(word):
+            await_that(lambda: json.loads(self.status(follower, '--json'))['inputs'] == word, word, 30)
+        replica = self.peer('count', '--replica', 'a', '--halt-status', 75)
+        replica.await_line('live at index', 30)
+        self.assertEqual(self.peer('ask', '--count', 1).wait(60), 0)
+        await_inputs('taken')
+        replica.stop()
+        self.assertIn('warning: --halt-status 75', replica.stderr)
+        await_inputs('refused')
+        usual_place = f'/dev/shm/fulmar-member-{os.getpid()}'
+        os.symlink(follower.driver_dir, usual_place)
+        self.addCleanup(os.remove, usual_place)
+        # A replica advises its commands in this form. The members have no admins.
+        self.assert_done(run([FULMAR, 'sequencer', 'halt', 'counter', '--members', self.cluster.ingress()]))
+        await_inputs('taken')
+        other.kill()
+        self.leader.kill()
+        await_inputs('unknown')
+
 
 if __name__ == '__main__':
     main()

@@ -18,11 +18,11 @@ class LostDisks(ClusterTest):
         super().setUp()
         self.http = {}
 
-    def start_member(self, member, **options):
+    def start_member(self, member, durability='quorum', **options):
         with socket.socket() as probe:
             probe.bind(('127.0.0.1', 0))
             self.http[member] = probe.getsockname()[1]
-        self.start_node(member, more=f'idle = "sleep"\nhttp = "{self.http[member]}"', **options)
+        self.start_node(member, more=f'durability = "{durability}"\nidle = "sleep"\nhttp = "{self.http[member]}"', **options)
 
     def start_sound_cluster(self):
         """Returns the leader and the two followers."""
@@ -48,6 +48,57 @@ class LostDisks(ClusterTest):
         self.assertEqual(self.readiness(2)[0], 503)
         self.assertFalse(self.status(2)['ready'])
         await_that(lambda: self.readiness(0)[0] == self.readiness(1)[0] == 200, 'the others are ready', 30)
+
+    def await_trouble(self, at, name, member):
+        return await_that(lambda: next((each['text'] for each in self.status(at)['troubles']
+                                        if (each['name'], each['subject']) == (name, str(member))), None), name, 30)
+
+    def await_readiness(self, members, code):
+        await_that(lambda: all(self.readiness(member)[0] == code for member in members), f'{code} from {members}', 30)
+
+    def test_nobody_is_ready_while_durability_all_waits_for_a_voter(self):
+        for member in MEMBERS:
+            self.start_member(member, 'all')
+        self.await_readiness(MEMBERS, 200)
+        for member in MEMBERS:
+            self.nodes[member].stop()
+            for other in set(MEMBERS) - {member}:
+                await_that(lambda: 'commits nothing' in self.readiness(other)[1], 'the outage', 30)
+                self.assertFalse(self.status(other)['ready'])
+            self.start_member(member, 'all')
+            self.await_readiness(MEMBERS, 200)
+
+    def test_a_member_with_another_durability_has_not_lost_its_disk(self):
+        leader, member, _ = self.start_sound_cluster()
+        self.put(leader, 'first')
+        self.nodes[member].stop()
+        self.start_member(member, 'memory')
+        self.assertIn('with another `durability`', self.await_trouble(leader, 'restarted', member))
+        top = run([FULMAR, 'top', '--once', '--dir', f'{self.scratch}/driver{leader}'])
+        self.assertNotIn('lost its disk', self.verb(leader, 'status').stdout + top.stdout)
+        self.assertEqual(self.verb(leader, 'replace', member).returncode, 0)
+        self.await_readiness([member], 200)
+
+        self.nodes[member].stop()
+        self.start_member(member)
+        self.await_trouble(member, 'restarted', member)
+        self.assertEqual(follow(self.await_trouble(leader, 'restarted', member), 'replace').returncode, 0)
+        self.await_readiness([member], 200)
+
+    def test_the_others_show_a_low_disk(self):
+        self.mount_small_disk(2)
+        self.start_sound_cluster()
+        for member in MEMBERS:
+            self.await_trouble(member, 'disk_low', 2)
+        self.assertIn('its disk is nearly full', run([FULMAR, 'top', '--once', '--dir', f'{self.scratch}/driver0']).stdout)
+
+    def test_the_status_shows_a_member_that_is_behind(self):
+        leader, member, _ = self.start_sound_cluster()
+        self.nodes[member].child.send_signal(signal.SIGSTOP)
+        self.put(leader, 'later')
+        self.await_trouble(leader, 'member_behind', member)
+        self.nodes[member].child.send_signal(signal.SIGCONT)
+        await_that(lambda: not self.status(leader)['troubles'], 'no trouble', 30)
 
     def test_the_status_names_a_ring_that_cannot_be_made(self):
         in_the_way = f'{self.directory(0)}/member.ring'

@@ -1,0 +1,94 @@
+#include "drivers/node_runtime/ingress_watch.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <linux/rtnetlink.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "client/hosts.h"
+#include "drivers/driver_runtime/media_driver.h"
+#include "drivers/packet_udp/interfaces.h"
+#include "layout/port_counters.h"
+
+namespace fulmar::drivers {
+
+IngressWatch::IngressWatch(
+    const std::vector<std::string>& bound, MediaDriver& driver, CountersReader counters)
+    : counters_(counters), can_be_lost_(!bound.empty()) {
+    for (const std::string& text : bound) {
+        const port::IpAddress ip = port::parse_endpoint(text).value_or(port::Endpoint{}).ip;
+        if (ip.is_any() || client::is_loopback(text)) {
+            can_be_lost_ = false;
+        } else if (const auto link = counters_.find(layout::counter_type::kPortLink, port_with(driver, ip))) {
+            links_.push_back(*link);
+        } else {
+            addresses_.push_back({ip});
+        }
+    }
+    if (can_be_lost_ && !addresses_.empty()) {
+        is_kernel_up_ = true;
+        news_ = ::socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
+        sockaddr_nl groups{};
+        groups.nl_family = AF_NETLINK;
+        groups.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
+        can_be_lost_ =
+            news_ >= 0 && ::bind(news_, reinterpret_cast<const sockaddr*>(&groups), sizeof groups) == 0;
+    }
+}
+
+IngressWatch::~IngressWatch() {
+    if (news_ >= 0) {
+        (void)::close(news_);
+    }
+}
+
+bool IngressWatch::is_lost() {
+    if (!can_be_lost_) {
+        return false;
+    }
+    if (news_ >= 0) {
+        follow_kernel();
+    }
+    return !is_kernel_up_ &&
+           std::ranges::none_of(links_, [this](std::int32_t id) { return counters_.value(id) != 0; });
+}
+
+void IngressWatch::follow_kernel() {
+    if (job_ && !job_->is_done()) {
+        return;
+    }
+    job_.reset();
+    is_kernel_up_ = answer_.value_or(is_kernel_up_);
+    if (take_news() || !answer_) {
+        job_.emplace(workers_, [this] { answer_ = ask_kernel(); });
+    }
+}
+
+/// The messages are dropped unread. ENOBUFS means that the kernel has dropped some itself.
+bool IngressWatch::take_news() const {
+    constexpr int kNewsMax = 64;
+    int count = 0;
+    char unread = 0;
+    while (count < kNewsMax && (::recv(news_, &unread, 1, 0) >= 0 || errno == ENOBUFS)) {
+        ++count;
+    }
+    return count > 0;
+}
+
+/// Returns whether any address works, or nothing if the kernel does not tell.
+std::optional<bool> IngressWatch::ask_kernel() {
+    bool is_any_up = false;
+    for (KernelAddress& address : addresses_) {
+        const AddressState state = address_state(address.ip);
+        if (state == AddressState::kUnknown) {
+            return std::nullopt;
+        }
+        // A socket can be bound to an address that no interface lists, such as one of a local route.
+        address.was_listed = address.was_listed || state != AddressState::kUnlisted;
+        is_any_up = is_any_up || state == AddressState::kUp || !address.was_listed;
+    }
+    return is_any_up;
+}
+
+}  // namespace fulmar::drivers
