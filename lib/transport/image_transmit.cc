@@ -15,6 +15,7 @@ constexpr std::size_t kFramesPerPath = 3;
 static_assert(kFramesPerPath * ImagePaths::kPathsMax <= TransmitBatch::kCapacity);
 /// An image that gets data and loses none measures its round trip so often.
 constexpr Duration kProbeInterval = seconds(1);
+constexpr std::int32_t kFirstProbes = 3;
 /// On a shorter path, the machines' own delays make up the round trip, and a window is not to blame.
 constexpr Duration kLongPath = milliseconds(5);
 }  // namespace
@@ -62,7 +63,8 @@ void Image::move_window() {
 
 /// The first probe leaves before the first status message, so that it meets none of this stream's data.
 [[gnu::noinline]] void Image::watch_path(Instant now, TransmitBatch& batch) {
-    if (!round_trip_.has_probed() || last_data_ - round_trip_.last_probe() >= kProbeInterval) {
+    const bool is_new = !round_trip_.is_known() && round_trip_.unanswered() < kFirstProbes;
+    if (is_new || last_data_ - round_trip_.last_probe() >= kProbeInterval) {
         send_probe(now, batch);
     }
     paths_.check_next_address();

@@ -36,7 +36,6 @@ class RoundTrip {
     }
 
     [[nodiscard]] bool is_known() const { return least_.ns > 0; }
-    [[nodiscard]] bool has_probed() const { return is_known() || unanswered_ > 0; }
     /// Returns the path's own round trip, without its queues. It is 0 until it is known.
     [[nodiscard]] Duration least() const { return least_; }
     /// Returns the shorter of the last two, so that one stall of either side does not count.
