@@ -100,7 +100,8 @@ struct SendChannelEndpoint : ChannelEndpoint {
     /// Of destinations that another port reaches, each with its own; conductor.
     std::vector<std::unique_ptr<Transport>> transports;
     port::Endpoint destination;
-    std::int32_t ttl = 0;  ///< of a multicast group; 0: as the system has it
+    std::int64_t call_tag = 0;  ///< see call_routes.h; 0: none; never changes
+    std::int32_t ttl = 0;       ///< of a multicast group; 0: as the system has it
     std::unique_ptr<transport::DestinationTracker> destinations;  ///< of a multi-destination publication
     observe::Counter destination_count;                           ///< conductor allocates
     port::PacketPort* port = nullptr;                             ///< conductor

@@ -35,6 +35,9 @@ void Conductor::on_add_result(PendingAdd& add, ResourceTask& task) {
     }
     if (task.error && task.error->code == ErrorCode::kUnknownHost && add.takes_unknown_host()) {
         services_.log_error(task.error->code, task.error->message + ": channel=" + add.channel);
+    } else if (task.error && task.kind == ResourceTask::Kind::kOpenBinding && add.call_tag() != 0 &&
+               !add.is_for_calls_only) {
+        add.is_for_calls_only = true;  // The next attempt does not connect its socket.
     } else if (task.error) {
         finish_add(add, Unexpected{*task.error});
         return;

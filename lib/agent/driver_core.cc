@@ -208,6 +208,7 @@ void DriverCore::create_network_agents() {
         }
     }
     sender_ = std::make_unique<Sender>(std::move(sender));
+    receiver.relay = &sender_->relay();
     receiver.sender = needs_one_network_thread_ ? sender_.get() : nullptr;
     const bool lends = receiver.queues.size() == 1 && receiver.queues.front()->lends_buffers();
     receiver_ = std::make_unique<Receiver>(std::move(receiver));

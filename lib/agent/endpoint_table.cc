@@ -20,6 +20,9 @@ std::string canonical_of(const PendingAdd& add) {
     std::string canonical = "UDP-" + port::to_string(local) + "-" + port::to_string(remote);
     if (is_unique) {
         canonical += "#" + std::to_string(add.correlation_id);
+    } else if (add.call_tag() != 0) {
+        // Subscribers behind different NATs may have the same address.
+        canonical += "#" + std::to_string(add.call_tag());
     }
     return canonical;
 }

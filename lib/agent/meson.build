@@ -1,4 +1,6 @@
 agent_sources = files(
+    'call_relay.cc',
+    'call_routes.cc',
     'client_counters.cc',
     'client_events.cc',
     'clients.cc',

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "config/call_tag.h"
+
 namespace fulmar::agent {
 namespace {
 
@@ -39,6 +41,15 @@ PortRange port_range(const DriverOptions& options, const PendingAdd& add) {
 }
 
 }  // namespace
+
+std::int64_t PendingAdd::call_tag() const {
+    const bool publishes =
+        kind != Kind::kSubscription && kind != Kind::kReceiveDestination && kind != Kind::kSendDestination;
+    const bool has_one_peer =
+        !is_multicast() && !params.control && params.control_mode == config::ControlMode::kNone;
+    const std::int64_t tag = params.group_tag.value_or(0);
+    return publishes && has_one_peer && config::is_call_tag(tag) ? tag : 0;
+}
 
 bool PendingAdd::lacks_interface() const {
     if (interface_found) {

@@ -33,10 +33,11 @@ struct PendingAdd {
     std::string channel;
     config::ChannelParams params;
 
-    std::uint64_t task_id = 0;  ///< 0: not waiting for the resource agent
-    port::Endpoint address;     ///< of the endpoint parameter; invalid until resolved
-    port::Endpoint control;     ///< of the control parameter; of a multicast endpoint: its control group
-    port::Endpoint local;       ///< of the interface parameter
+    std::uint64_t task_id = 0;       ///< 0: not waiting for the resource agent
+    port::Endpoint address;          ///< of the endpoint parameter; invalid until resolved
+    port::Endpoint control;          ///< of the control parameter; of a multicast endpoint: its control group
+    port::Endpoint local;            ///< of the interface parameter
+    bool is_for_calls_only = false;  ///< it has a call tag, and no route leads to its endpoint
     bool interface_found = false;
     port::PacketPort* port = nullptr;
     std::unique_ptr<port::Binding> binding;
@@ -82,6 +83,8 @@ struct PendingAdd {
     /// True when the interface parameter names one or a network, so that the address is still to be found.
     /// Multicast goes by one interface in any case.
     [[nodiscard]] bool lacks_interface() const;
+    /// Returns the call tag of a publication that has one destination, or 0.
+    [[nodiscard]] std::int64_t call_tag() const;
     /// What to look for when it does.
     [[nodiscard]] port::InterfaceQuery interface_query() const;
     void take_interface(const port::IpAddress& ip) {

@@ -50,6 +50,9 @@ Receiver::Receiver(ReceiverContext context) : context_(std::move(context)) {}
 int Receiver::poll(Instant now, Sender* neighbour) {
     check_for_stall(now);
     int work = drain_commands(now);
+    if (is_called_) [[unlikely]] {
+        work += context_.relay->send_posted(now);
+    }
     const int received = poll_queues(now, true);
     work += received;
     // An application that polls the driver itself gets a single packet first. The rest waits for one cycle.
@@ -251,8 +254,18 @@ void Receiver::on_datagram(Instant now, ReceiveTransport& transport, const port:
         case wire::FrameType::kPad: on_data(now, transport, packet); break;
         case wire::FrameType::kSetup: on_setup(now, transport, packet); break;
         case wire::FrameType::kRttMeasurement: on_rtt_measurement(now, transport, packet); break;
-        default: context_.system[SystemCounter::kInvalidPackets].increment_shared(); break;
+        default:
+            if (!relay(transport, packet)) {
+                context_.system[SystemCounter::kInvalidPackets].increment_shared();
+            }
+            break;
     }
+}
+
+[[gnu::noinline]] bool Receiver::relay(ReceiveTransport& transport, const port::RxPacket& packet) {
+    const bool is_taken = context_.relay != nullptr && context_.relay->take(transport, packet);
+    is_called_ = is_called_ || is_taken;
+    return is_taken;
 }
 
 void Receiver::on_rtt_measurement(Instant now, ReceiveTransport& transport, const port::RxPacket& packet) {
@@ -266,6 +279,8 @@ void Receiver::on_rtt_measurement(Instant now, ReceiveTransport& transport, cons
         images_.wake(*entry->image);
         entry->image->on_rtt_measurement(now, request, origin_of(transport, packet), batch_);
         (void)send(now, batch_.packets());
+    } else {
+        (void)relay(transport, packet);
     }
 }
 

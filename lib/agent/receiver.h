@@ -27,6 +27,7 @@
 
 namespace fulmar::agent {
 
+class CallRelay;
 class FastPath;
 class Sender;
 
@@ -40,6 +41,7 @@ struct ReceiverContext {
     std::vector<port::PacketQueue*> queues;
     /// Set when sender and receiver share queues and thread: its datagrams go there.
     Sender* sender = nullptr;
+    CallRelay* relay = nullptr;  ///< the sender's
     layout::Arrivals arrivals;
     const wake::Bells* bells = nullptr;  ///< none: nobody sleeps on one
     transport::SystemCounters system;
@@ -84,6 +86,7 @@ class Receiver {
   private:
     void on_packet(Instant now, const port::RxPacket& packet);
     void on_datagram(Instant now, ReceiveTransport& transport, const port::RxPacket& packet);
+    [[nodiscard]] bool relay(ReceiveTransport& transport, const port::RxPacket& packet);
     void check_for_stall(Instant now);
     int drain_commands(Instant now);
     int poll_queues(Instant now, bool may_hold);
@@ -126,6 +129,7 @@ class Receiver {
     std::uint64_t listeners_ = 0;      ///< of the images that this burst has written to
     bool is_postponed_ = false;        ///< the last cycle ended before it served the images
     bool started_ = false;
+    bool is_called_ = false;  ///< the relay is open
     Instant last_poll_;
     PendingSetups pending_setups_;
     Sweep setup_requests_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "agent/call_relay.h"
 #include "agent/receiver.h"
 #include "agent/receiver_detail.h"
 #include "base/assert.h"
@@ -67,6 +68,9 @@ void Receiver::add_transport(Instant now, ReceiveTransport& transport) {
 void Receiver::remove_transport(ReceiveTransport& transport) {
     ReceiveChannelEndpoint& endpoint = receive_endpoint_of(transport);
     std::erase(endpoint.polled, &transport);
+    if (is_called_) {
+        context_.relay->forget(transport);
+    }
     transport.queue->remove(*transport.binding);
     controls_ -= transport.asks_for_setups() ? 1 : 0;
     endpoint.streams.for_each([&transport](std::uint64_t, std::unique_ptr<StreamInterest>& stream) {

@@ -32,14 +32,15 @@ Result<AddStep> SendEndpoints::open_binding_of(PendingAdd& add) {
     port::BindRequest bind;
     bind.is_for_sender = true;
     bind.local = add.control.valid() ? add.control : add.local.valid() ? add.local : any_like(add.address);
-    const bool names_port = !bind.local.ip.is_any() || !add.address.valid();
+    add.is_for_calls_only |= add.call_tag() != 0 && !services_.ports.route(add.address.ip);
+    const bool names_port = !bind.local.ip.is_any() || !add.address.valid() || add.is_for_calls_only;
     FULMAR_TRY(route, services_.ports.route(add.is_multicast() ? add.local.ip
                                             : names_port       ? bind.local.ip
                                                                : add.address.ip));
     add.port = route;
     const bool has_one_peer =
         !add.is_multicast() && !add.params.is_multi_destination() && !add.params.is_response();
-    if (options.connect_sockets && has_one_peer) {
+    if (options.connect_sockets && has_one_peer && !add.is_for_calls_only) {
         bind.remote = add.address;
     }
     bind.interface = add.local.ip;
@@ -57,6 +58,7 @@ Result<SendChannelEndpoint*> SendEndpoints::create(PendingAdd& add) {
     }
     endpoint->ttl = add.is_multicast() ? add.ttl(services_.options) : 0;
     endpoint->port = add.port;
+    endpoint->call_tag = add.call_tag();
     FULMAR_TRY_VOID(add_endpoint_counters(services_, endpoint->transport, *add.binding, add));
     if (add.params.is_multi_destination()) {
         FULMAR_TRY_VOID(add_destination_tracker(*endpoint, add));

@@ -1,6 +1,7 @@
 #include "agent/sender.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <span>
 #include <utility>
@@ -70,6 +71,9 @@ int Sender::poll(Instant now, Receiver* neighbour) {
         work += look_for_claims(now, neighbour);
         const int received = poll_queues(now);
         work += received + (received > 1 && is_crowded ? read_backlog(now) : 0);
+        if (relay_.is_open()) [[unlikely]] {
+            work += poll_calls(now);
+        }
     }
     if (now >= next_destination_check_) {
         check_destinations(now);
@@ -130,11 +134,13 @@ void Sender::execute(Instant now, const SenderCommand& command) {
     switch (command.kind) {
         case Kind::kAddEndpoint:
             endpoint.transport.queue->add(*endpoint.transport.binding);
+            calls_.add(now, endpoint);
             if (endpoint.destinations != nullptr) {
                 multi_destination_.push_back(&endpoint);
             }
             break;
         case Kind::kRemoveEndpoint:
+            calls_.remove(endpoint);
             endpoint.transport.queue->remove(*endpoint.transport.binding);
             if (endpoint.destinations != nullptr) {
                 for (const auto& destination : endpoint.destinations->with_binding()) {
@@ -159,6 +165,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
         case Kind::kRemovePublication: {
             transport::NetworkPublication& publication = *command.publication;
             endpoint.publications.erase(stream_key(publication.session_id(), publication.stream_id()));
+            calls_.remove_stream(endpoint, stream_key(publication.session_id(), publication.stream_id()));
             publications_.remove(publication);
             producers_.remove(publication);
             expected_ = expected_ == &publication ? nullptr : expected_;
@@ -329,7 +336,21 @@ int Sender::poll_queues(Instant now) {
     return work;
 }
 
-void Sender::on_datagram(Instant now, SendChannelEndpoint& endpoint, const port::RxPacket& packet) {
+[[gnu::noinline]] int Sender::poll_calls(Instant now) {
+    return relay_.poll_taken([&](const CallPath& path, std::span<const std::byte> bytes) {
+        alignas(wire::kFrameAlignment) std::array<std::byte, CallRelay::kFrameMax> frame;
+        std::ranges::copy(bytes, frame.begin());
+        if (SendChannelEndpoint* endpoint = calls_.on_frame(now, path, frame.data())) {
+            on_datagram(now, *endpoint,
+                {frame.data(), static_cast<std::uint32_t>(bytes.size()), path.caller,
+                    endpoint->transport.binding.get()},
+                /*is_relayed=*/true);
+        }
+    });
+}
+
+void Sender::on_datagram(
+    Instant now, SendChannelEndpoint& endpoint, const port::RxPacket& packet, bool is_relayed) {
     const std::span<const std::byte> bytes{packet.bytes, packet.length};
     if (wire::check_datagram(bytes) != wire::FrameFault::kNone) {
         context_.system[SystemCounter::kInvalidPackets].increment_shared();
@@ -349,6 +370,10 @@ void Sender::on_datagram(Instant now, SendChannelEndpoint& endpoint, const port:
             packet.binding->is_unreachable = false;
             const wire::StatusMessage message = wire::read_status_message(packet.bytes);
             context_.system[SystemCounter::kStatusMessagesReceived].increment_relaxed();
+            if (endpoint.call_tag != 0 && !is_relayed && !calls_.admits(now, endpoint, message)) {
+                context_.system[SystemCounter::kStatusMessagesRejected].increment_relaxed();
+                break;
+            }
             auto* publication = find(message.session_id, message.stream_id);
             const bool accepted =
                 publication == nullptr || on_status_message(now, *publication, message, packet.source);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "agent/agent_commands.h"
+#include "agent/call_routes.h"
 #include "agent/channel_endpoint.h"
 #include "agent/crowd.h"
 #include "agent/producer_search.h"
@@ -72,7 +73,10 @@ class Sender {
     [[nodiscard]] Instant last_connection() const { return last_connection_; }
 
     /// A datagram for one of our endpoints; also called by the receiver when both share a queue (and thread).
-    void on_datagram(Instant now, SendChannelEndpoint& endpoint, const port::RxPacket& packet);
+    void on_datagram(
+        Instant now, SendChannelEndpoint& endpoint, const port::RxPacket& packet, bool is_relayed = false);
+
+    [[nodiscard]] CallRelay& relay() { return relay_; }
 
     // sender_sleep.cc, for DriverWatch:
     /// Producers ring this seat from now on.
@@ -89,6 +93,7 @@ class Sender {
     void check_for_stall(Instant now);
     int drain_commands(Instant now);
     int poll_queues(Instant now);
+    int poll_calls(Instant now);
     int transmit(Instant now);
     int transmit(Instant now, transport::NetworkPublication& publication);
     int serve_crowd(Instant now, Receiver* neighbour);
@@ -138,6 +143,8 @@ class Sender {
     std::vector<port::TxPacket> copies_;  ///< of one burst
     std::vector<port::RxPacket> received_;
     Sweep destination_checks_;
+    CallRelay relay_{context_.bells};
+    CallRoutes calls_{relay_};
 };
 
 }  // namespace fulmar::agent
