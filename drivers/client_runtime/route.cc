@@ -8,6 +8,7 @@
 #include <memory>
 #include <netdb.h>
 #include <optional>
+#include <random>
 #include <sys/socket.h>
 #include <system_error>
 #include <thread>
@@ -17,6 +18,7 @@
 
 #include "client/hosts.h"
 #include "client/requested.h"
+#include "config/call_tag.h"
 #include "drivers/client_runtime/route_search.h"
 #include "fulmar/idle.h"
 #include "port/endpoint.h"
@@ -184,6 +186,17 @@ class RouteSearch final : public connecting::EndpointSearch {
 std::unique_ptr<connecting::EndpointSearch> drivers::search_route(
     Client& client, std::string_view endpoints) {
     return std::make_unique<RouteSearch>(client, endpoints, /*may_block=*/false);
+}
+
+std::string drivers::with_new_call_tag(const std::string& channel) {
+    std::random_device device;
+    return channel + config::call_tag_parameter(
+                         config::make_call_tag(std::uniform_int_distribution<std::uint64_t>()(device)));
+}
+
+Result<std::string> drivers::channel_for_members(Client& client, std::string_view members) {
+    FULMAR_TRY(channel, channel_reaching(client, members));
+    return channel == kLocalChannel ? channel : with_new_call_tag(channel);
 }
 
 Result<std::string> channel_reaching(Client& client, std::string_view endpoints) {

@@ -33,11 +33,12 @@ std::string endpoints_to_reach(const ArchiveClientOptions& options) {
                                                     : std::string();
 }
 
-void choose_channel(Client& client, const std::string& endpoints, std::string& channel) {
+void choose_channel(
+    Client& client, const std::string& endpoints, std::string& channel, decltype(&channel_reaching) choose) {
     if (endpoints.empty()) {
         return;
     }
-    if (auto chosen = channel_reaching(client, endpoints)) {
+    if (auto chosen = choose(client, endpoints)) {
         channel = *std::move(chosen);
     }
 }
@@ -50,19 +51,22 @@ std::unique_ptr<connecting::EndpointSearch> search_for(Client& client, const std
 
 ClusterResult<std::unique_ptr<ClusterClient>> ClusterClient::connect(
     Client& client, ClusterClientOptions options) {
-    choose_channel(client, endpoints_to_reach(options), options.egress_channel);
+    choose_channel(client, endpoints_to_reach(options), options.egress_channel, drivers::channel_for_members);
     return cluster_client::connect(client, std::move(options));
 }
 
 ClusterResult<std::unique_ptr<AsyncClusterConnect>> ClusterClient::async_connect(
     Client& client, ClusterClientOptions options) {
     auto search = search_for(client, endpoints_to_reach(options));
+    if (search != nullptr) {
+        options.egress_channel = drivers::with_new_call_tag(options.egress_channel);
+    }
     return cluster_client::async_connect(client, std::move(options), std::move(search));
 }
 
 ArchiveResult<std::unique_ptr<ArchiveClient>> ArchiveClient::connect(
     Client& client, ArchiveClientOptions options) {
-    choose_channel(client, endpoints_to_reach(options), options.control_response_channel);
+    choose_channel(client, endpoints_to_reach(options), options.control_response_channel, channel_reaching);
     return archive_client::connect(client, std::move(options));
 }
 

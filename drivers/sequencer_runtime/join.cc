@@ -1,4 +1,5 @@
 // The functions of fulmar/sequencer.h that need files or this machine's addresses.
+#include "drivers/client_runtime/route_search.h"
 #include "drivers/sequencer_runtime/snapshot_folder.h"
 #include "fulmar/route.h"
 #include "sequencer/client/follower_core.h"
@@ -13,7 +14,7 @@ void choose_channel(Client& client, SequencerOptions& options) {
     if (options.channel != kLocalChannel) {
         return;
     }
-    if (auto chosen = channel_reaching(client, options.members)) {
+    if (auto chosen = drivers::channel_for_members(client, options.members)) {
         options.channel = *std::move(chosen);
     }
 }

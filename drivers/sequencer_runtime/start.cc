@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "drivers/client_runtime/route_search.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
 #include "drivers/output/output.h"
@@ -58,7 +59,7 @@ Result<std::unique_ptr<Client>> await_start(
     FULMAR_TRY(client, Client::connect(std::move(driver)));
     const auto find_route = [&]() -> Status {
         if (sequencer.channel == kLocalChannel) {
-            FULMAR_TRY(chosen, channel_reaching(*client, sequencer.members));
+            FULMAR_TRY(chosen, channel_for_members(*client, sequencer.members));
             sequencer.channel = std::move(chosen);
         }
         return Done{};

@@ -8,8 +8,10 @@
 #include "cluster/history_notice.h"
 #include "cluster/session_details.h"
 #include "cluster_client/endpoints.h"
+#include "config/call_tag.h"
 #include "config/text.h"
 #include "connecting/connector.h"
+#include "fulmar/route.h"
 #include "fulmar/sbe/dispatch.h"
 
 namespace fulmar::cluster_client {
@@ -80,6 +82,9 @@ Handshake::Handshake(Client& client, ClusterClientOptions options, std::unique_p
 void Handshake::receive_at(const std::string& endpoint) {
     egress_.channel().set("endpoint", endpoint);
     options_.egress_channel = "aeron:udp?endpoint=" + endpoint;
+    if (options_.egress_channel == kLocalChannel) {
+        egress_.channel().erase("gtag");  // Loopback has no NAT.
+    }
 }
 
 std::string_view Handshake::step() const {
@@ -97,6 +102,9 @@ std::string_view Handshake::step() const {
 
 ClusterResult<bool> Handshake::advance(Instant now) {
     ingress_->poll(now);
+    if (step_ > Step::kPort) {
+        caller_->poll(egress_.subscription(), now, asked_ != nullptr && step_ <= Step::kAnswer, *ingress_);
+    }
     FULMAR_TRY(has_advanced, take_step(now));
     if (const std::string trouble = has_advanced ? "" : ingress_->trouble(); !trouble.empty()) {
         return fail(ClusterErrorCode::kClient, "connect: no stream to any member: " + trouble);
@@ -118,13 +126,18 @@ ClusterResult<bool> Handshake::take_step(Instant now) {
 }
 
 ClusterResult<bool> Handshake::await_subscription() {
+    if (caller_ == nullptr) {
+        caller_ = std::make_unique<Caller>(client_, egress_.channel());
+        egress_.channel() = caller_->channel_to_subscribe();
+    }
     FULMAR_TRY(is_there, egress_.await_subscription(client_));
     step_ = is_there ? Step::kPort : step_;
     return is_there;
 }
 
 ClusterResult<bool> Handshake::await_port() {
-    if (!egress_.await_port()) {
+    FULMAR_TRY(is_known, caller_->await_address(egress_.subscription()));
+    if (!is_known) {
         return false;
     }
     step_ = Step::kMember;
@@ -167,13 +180,13 @@ IngressMember* Handshake::choose_member() {
 ClusterResult<bool> Handshake::send_connect(IngressMember& member) {
     const connecting::Introduction own(options_.client_name, options_.credentials);
     std::vector<std::byte> buffer(sbe::encoded_length<cluster::SessionConnectRequest> +
-                                  egress_.address().size() + own.credentials.size() + own.info.size());
+                                  caller_->address().size() + own.credentials.size() + own.info.size());
     sbe::Encoder<cluster::SessionConnectRequest> request(buffer);
     correlation_ids_.push_back(client_.next_correlation_id());
     request.set<"correlationId">(correlation_ids_.back());
     request.set<"responseStreamId">(options_.egress_stream_id);
     request.set<"version">(cluster::kClientProtocolVersion);
-    request.data<"responseChannel">(egress_.address());
+    request.data<"responseChannel">(caller_->address());
     request.data<"encodedCredentials">(std::span<const std::byte>(own.credentials));
     request.data<"clientInfo">(own.info);
     const std::span<const std::byte> encoded = *request.finish();
@@ -238,10 +251,11 @@ void Handshake::on_notice(std::span<const std::byte> bytes) {
     const std::vector<MemberEndpoint> listed = ingress_->endpoints(opened_.member->id);
     known_->survey.on_notice(opened_.member->id, bytes, listed, client_.now());
     if (known_->survey.is_pending()) {
-        const std::string endpoint(egress_.channel().find("endpoint").value_or(""));
-        visitor_.emplace(client_, Visitor::Options{.members = endpoints_text(listed),
-                                      .channel = "aeron:udp?endpoint=" + endpoint,
-                                      .known = known_});
+        const std::string endpoint(caller_->own().find("endpoint").value_or(""));
+        visitor_.emplace(client_,
+            Visitor::Options{.members = endpoints_text(listed),
+                .channel = "aeron:udp?endpoint=" + endpoint + config::call_tag_parameter(caller_->tag()),
+                .known = known_});
         hello_ = visitor_->ask(VisitTarget::any(), hello_request(), options_.message_timeout / 3);
     }
 }
@@ -350,12 +364,13 @@ ClusterError Handshake::timeout_error(std::string text) const {
         text += ": nobody takes requests on " + ingress_->text() + "; is the cluster running there?";
     } else if (step_ == Step::kAnswer) {
         const auto member = config::ChannelUri::parse(asked_->channel);
-        text += ": nothing came to " + egress_.address() +
-                (member && client::may_be_unreachable(egress_.channel(), *member)
+        text += ": nothing came to " + caller_->address() +
+                (member && client::may_be_unreachable(caller_->own(), *member)
                         ? ", a loopback address, which a member on another machine cannot reach; "
                           "set egress_channel to an address of this machine, or check that the cluster "
                           "has a leader"
                         : "; does the cluster have a leader, and can it reach that address?");
+        text += caller_->tag() != 0 ? " Members of older versions cannot answer through NAT." : "";
     }
     if (was_redirected_) {
         text +=
@@ -368,8 +383,8 @@ std::unique_ptr<Session> Handshake::finish() {
     auto egress = egress_.take();
     const auto images = egress->images();  // once, because the conductor may empty the list at any time
     opened_.egress_term_length = images.empty() ? options_.term_length : images.back()->term_length();
-    return std::make_unique<Session>(
-        SessionInit{&client_, std::move(options_), std::move(ingress_), std::move(egress), opened_});
+    return std::make_unique<Session>(SessionInit{
+        &client_, std::move(options_), std::move(ingress_), std::move(egress), opened_, std::move(caller_)});
 }
 
 }  // namespace fulmar::cluster_client

@@ -16,6 +16,7 @@
 #include "base/backoff.h"
 #include "cluster/client_messages.h"
 #include "cluster/command_schema.h"
+#include "cluster_client/caller.h"
 #include "cluster_client/ingress.h"
 #include "cluster_client/open_messages.h"
 #include "fulmar/cluster_client.h"
@@ -59,6 +60,7 @@ struct SessionInit {
     std::unique_ptr<Ingress> ingress;
     std::unique_ptr<Subscription> egress;
     SessionOpening opening;
+    std::unique_ptr<Caller> caller;  ///< of the egress
 };
 
 class Session {

@@ -48,6 +48,7 @@ void Session::watch(Instant now) {
         well_at_ = now;
     }
     const Duration silence = now - well_at_;
+    init_.caller->poll(*init_.egress, now, silence >= kSilence, *init_.ingress);
     if (silence >= silence_max()) {
         return end(EndReason::kTimedOut,
             {ClusterErrorCode::kNotConnected,

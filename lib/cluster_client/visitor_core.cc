@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/prng.h"
-#include "client/wildcard_port.h"
 
 namespace fulmar::cluster_client {
 namespace {
@@ -139,6 +138,7 @@ int Visitor::Core::poll(Instant now, Instant& due_at) {
     for (const auto& link : links_) {
         link->poll(now);
     }
+    call_members(work > 0);
     survey();
     for (Request& request : requests_) {
         work += request.result ? 0 : advance(request);
@@ -166,37 +166,57 @@ void Visitor::Core::listen() {
     if (!sender_.endpoint.empty() || now_ < listen_at_ || !own_) {
         return;
     }
+    Caller& caller = caller_ ? *caller_ : caller_.emplace(sender_.client, *own_);
+    Result<bool> is_there = true;
     if (answers_ == nullptr) {
         SubscriptionHandlers handlers;
         handlers.on_unavailable_image = [this](
                                             Image& image) { assembler_.remove_session(image.session_id()); };
-        const auto is_there = answers_.await(sender_.client, own_->text(),
+        is_there = answers_.await(sender_.client, caller.channel_to_subscribe().text(),
             cluster::visit_streams(options_.is_bulk).answer_stream_id, handlers);
-        if (!is_there) {
-            driver_error_ = "cannot listen on " + options_.channel + ": " + is_there.error().message;
-            listen_at_ = now_ + kListenAgainAfter;
-        }
     }
-    const auto resolved = answers_ != nullptr ? client::resolve_port(*own_, *answers_) : std::nullopt;
-    if (!resolved) {
+    if (answers_ != nullptr) {
+        is_there = caller.await_address(*answers_);
+    }
+    if (!is_there) {
+        driver_error_ = "cannot listen on " + options_.channel + ": " + is_there.error().message;
+        listen_at_ = now_ + kListenAgainAfter;
+    }
+    if (!is_there || !*is_there) {
         return;
     }
     driver_error_.clear();
-    sender_.endpoint =
-        std::string(config::ChannelUri::parse(*resolved).value().find("endpoint").value_or(""));
+    sender_.endpoint = caller.endpoint();
     // Visitors at one endpoint differ by their subscriptions, or by the time if the driver has restarted.
     std::uint64_t seed = static_cast<std::uint64_t>(now_.ns);
     for (const char each : sender_.endpoint) {
         seed = seed * 131 + static_cast<unsigned char>(each);
     }
     base::Prng random(seed, static_cast<std::uint64_t>(answers_.registration_id()));
-    sender_.visitor_id = random.next();
+    sender_.visitor_id = caller.tag() != 0 ? static_cast<std::uint64_t>(caller.tag()) : random.next();
     preferred_ = preferred_.value_or(random.below(links_.size()));
+}
+
+void Visitor::Core::call_members(bool has_heard) {
+    if (answers_ == nullptr || !caller_ || caller_->tag() == 0) {
+        return;
+    }
+    const bool is_waiting =
+        !has_heard && std::ranges::any_of(links_, &VisitLink::is_connected) &&
+        std::ranges::any_of(requests_, [](const Request& request) { return !request.result; });
+    if (caller_->poll(*answers_, now_, is_waiting)) {
+        for (const auto& link : links_) {
+            if (link->is_connected()) {
+                caller_->call(*answers_, link->endpoint(), now_);
+            }
+        }
+    }
 }
 
 void Visitor::Core::close() {
     if (std::exchange(is_open_, false)) {
         answers_ = {};
+        caller_.reset();
         sender_.endpoint.clear();
         for (const auto& link : links_) {
             link->close();

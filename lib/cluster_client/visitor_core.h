@@ -13,6 +13,7 @@
 
 #include "base/backoff.h"
 #include "client/requested.h"
+#include "cluster_client/caller.h"
 #include "cluster_client/visit_link.h"
 #include "cluster_client/visitor.h"
 #include "config/channel_uri.h"
@@ -80,6 +81,7 @@ class Visitor::Core {
     [[nodiscard]] Status configure();
     void excuse_pause(Duration since_last_poll);
     void listen();
+    void call_members(bool has_heard);
     void close();
 
     int advance(Request& request);
@@ -109,6 +111,7 @@ class Visitor::Core {
     std::vector<std::unique_ptr<VisitLink>> links_;
     FragmentAssembler<Taker> assembler_;
     client::Requested<Subscription> answers_;
+    std::optional<Caller> caller_;  // of answers_
     std::string driver_error_;
     Instant listen_at_;
 

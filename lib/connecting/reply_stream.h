@@ -39,7 +39,7 @@ class ReplyStream {
     }
     /// Returns the channel to which the server is to send its replies.
     [[nodiscard]] const std::string& address() const { return address_; }
-    [[nodiscard]] const Subscription& subscription() const { return *subscription_; }
+    [[nodiscard]] Subscription& subscription() const { return *subscription_; }
 
     /// Reads at most one fragment, because what follows the last reply belongs to the session.
     int poll() { return subscription_->controlled_poll(assembler_, 1); }

@@ -159,7 +159,7 @@ class FeedMember final : public sim::Actor {
         const sbe::Error error =
             sbe::dispatch<Requests>(message, [&]<class M>(const sbe::Decoder<M>& request) {
                 if constexpr (std::is_same_v<M, sequencer::ReplayRequest>) {
-                    replays->on_request(request, message.subspan(request.encoded_length()));
+                    replays->on_request(request, message);
                 } else {
                     replays->on_stop(request);
                 }

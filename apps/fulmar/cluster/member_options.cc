@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "drivers/client_runtime/route_search.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/secret_file/credentials.h"
-#include "fulmar/route.h"
 
 namespace fulmar::cli {
 
 Result<std::string> MemberAddresses::own_channel(Client& client) const {
-    return channel.empty() ? channel_reaching(client, members) : Result<std::string>(channel);
+    return channel.empty() ? drivers::channel_for_members(client, members) : Result<std::string>(channel);
 }
 
 Duration timeout_of(double timeout_s) {

@@ -8,6 +8,8 @@
 
 #include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/stream_options.h"
+#include "cluster/tagged_request.h"
+#include "cluster_client/caller.h"
 #include "cluster_client/ingress.h"
 #include "connecting/connector.h"
 #include "connecting/reply_stream.h"
@@ -33,7 +35,8 @@ class RemoteLine final : public MemberLine {
     RemoteLine(ToolClient client, ClusterClientOptions options, config::ChannelUri channel)
         : client_(std::move(client)),
           options_(std::move(options)),
-          answers_(std::move(channel), cluster::kOperatorAnswerStream,
+          caller_(*client_, std::move(channel)),
+          answers_(caller_.channel_to_subscribe(), cluster::kOperatorAnswerStream,
               [this](std::span<const std::byte> answer) { on_answer(answer); }) {}
 
     [[nodiscard]] Status open_streams();
@@ -67,6 +70,7 @@ class RemoteLine final : public MemberLine {
 
     ToolClient client_;
     ClusterClientOptions options_;
+    cluster_client::Caller caller_;
     connecting::ReplyStream answers_;
     std::string endpoint_;  // of answers_
     std::unique_ptr<cluster_client::Ingress> members_;
@@ -88,7 +92,8 @@ Status RemoteLine::open_streams() {
     Waiter waiter(*client_);
     for (const Instant end = client_->now() + options_.message_timeout;;) {
         FULMAR_TRY(is_there, answers_.await_subscription(*client_));
-        if (is_there && answers_.await_port()) {
+        FULMAR_TRY(is_known, is_there ? caller_.await_address(answers_.subscription()) : Result<bool>(false));
+        if (is_known) {
             break;
         }
         if (client_->now() > end || !await_news(waiter)) {
@@ -96,8 +101,7 @@ Status RemoteLine::open_streams() {
                 ErrorCode::kGeneric, "the driver has not opened --channel in time: see `fulmar errors`");
         }
     }
-    FULMAR_TRY(address, config::ChannelUri::parse(answers_.address()));
-    endpoint_ = address.find("endpoint").value_or("");
+    endpoint_ = caller_.endpoint();
     if (endpoint_.empty()) {
         return fail(ErrorCode::kInvalidChannel, "--channel has no endpoint: give aeron:udp?endpoint=HOST:0");
     }
@@ -115,6 +119,7 @@ Status RemoteLine::poll(Instant now) {
             FULMAR_TRY_VOID(send(*member, question, now));
         }
     }
+    caller_.poll(answers_.subscription(), now, takes_questions(), *members_);
     while (answers_.poll() > 0) {
     }
     return failure_ ? Status(Unexpected{*failure_}) : Done{};
@@ -126,7 +131,7 @@ Status RemoteLine::send(IngressMember& member, Question& question, Instant now) 
                                                                               : std::vector<std::byte>();
     std::vector<std::byte> buffer(
         sbe::encoded_length<cluster::RemoteRequest> + endpoint_.size() + credentials.size());
-    if (std::cmp_greater(buffer.size(), member.publication->max_payload_length())) {
+    if (std::cmp_greater(buffer.size() + sizeof(std::int64_t), member.publication->max_payload_length())) {
         return fail(ErrorCode::kGeneric, "the credentials do not fit into one packet: use a shorter secret");
     }
     question.correlation_id = question.correlation_id.value_or(client_->next_correlation_id());
@@ -137,7 +142,8 @@ Status RemoteLine::send(IngressMember& member, Question& question, Instant now) 
         .set<"verb">(question.verb);
     request.data<"endpoint">(endpoint_);
     request.data<"credentials">(std::span<const std::byte>(credentials));
-    if (member.publication->offer(*request.finish()).is_ok()) {
+    const auto tagged = cluster::with_call_tag<cluster::RemoteRequest>(*request.finish(), caller_.tag());
+    if (member.publication->offer(std::span<const std::byte>(tagged)).is_ok()) {
         question.ask_at = now + kAskAgainAfter;
         question.challenge_id = 0;  // A repetition logs in from the beginning.
     }

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/tagged_request.h"
 #include "cluster_member/channels.h"
+#include "config/call_tag.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -25,7 +27,7 @@ int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
             [&](std::span<const std::byte> message, const Header& header) {
                 const auto request = sbe::Decoder<RemoteRequest>::decode(message);
                 if (request && header.is_unfragmented()) {
-                    take(*request, now);
+                    take(*request, call_tag_in<RemoteRequest>(message), now);
                 }
             },
             kRemoteRequestsMax);
@@ -45,16 +47,17 @@ int RemoteStatus::poll(Instant now, OperatorHandler& handler) {
     return work;
 }
 
-void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, Instant now) {
+void RemoteStatus::take(const sbe::Decoder<RemoteRequest>& request, std::int64_t call_tag, Instant now) {
     const std::string endpoint(request.data<"endpoint">());
-    auto visitor = std::ranges::find(visitors_, endpoint, &Visitor::endpoint);
+    const std::string channel =
+        "aeron:udp?endpoint=" + endpoint + "|term-length=64k|linger=0" + config::call_tag_parameter(call_tag);
+    auto visitor = std::ranges::find(visitors_, channel, &Visitor::channel);
     if (visitor == visitors_.end()) {
         if (visitors_.size() >= kVisitorsMax || !is_plain_endpoint(endpoint)) {
             return;
         }
-        const std::string channel = "aeron:udp?endpoint=" + endpoint + "|term-length=64k|linger=0";
         visitor = visitors_.insert(
-            visitor, Visitor{endpoint, std::make_unique<Egress>(client_, channel, kOperatorAnswerStream)});
+            visitor, Visitor{channel, std::make_unique<Egress>(client_, channel, kOperatorAnswerStream)});
     }
     const auto credentials = request.data<"credentials">();
     visitor->heard = now;

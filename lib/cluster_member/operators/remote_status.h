@@ -44,14 +44,14 @@ class RemoteStatus {
     };
     /// One run of a tool. It has at most one question open.
     struct Visitor {
-        std::string endpoint;
+        std::string channel;
         std::unique_ptr<Egress> egress;
         Instant heard{};
         std::optional<Question> question{};
         Login login{};
     };
 
-    void take(const sbe::Decoder<RemoteRequest>& request, Instant now);
+    void take(const sbe::Decoder<RemoteRequest>& request, std::int64_t call_tag, Instant now);
     void answer(Visitor& visitor, const Question& question, Instant now, OperatorHandler& handler);
     /// Returns whether the visitor is accepted. If it is not, it has been told why.
     [[nodiscard]] bool log_in(Visitor& visitor, const Question& question, Instant now);

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/bytes.h"
+#include "config/call_tag.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -13,10 +14,11 @@ constexpr Duration kGuestSilenceMax = seconds(4);
 constexpr Duration kGuestConnectPatience = seconds(3);
 
 /// Most visitors get a few short answers, so a sparse log saves both drivers from filling three terms.
+/// A visitor that may be behind NAT has its call tag as its id.
 std::string guest_channel(const VisitGuest::Name& name) {
     return "aeron:udp?endpoint=" + std::string(name.endpoint) +
            "|term-length=" + std::to_string(visit_streams(name.is_bulk).term_length) +
-           "|sparse=true|linger=0";
+           "|sparse=true|linger=0" + config::call_tag_parameter(static_cast<std::int64_t>(name.visitor_id));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/plant.h"
+#include "cluster_client/caller.h"
 #include "config/text.h"
 #include "fulmar/counters_reader.h"
 #include "sequencer/order/feed.h"
@@ -20,6 +21,9 @@ constexpr std::string_view kWindow = "2m";
 
 /// The channel of the live subscription. It keeps the reader's own parameters, such as rcv-wnd.
 std::string live_channel(config::ChannelUri own, bool has_large_window) {
+    if (cluster_client::call_tag_of(own) != 0) {
+        own.erase("gtag");
+    }
     own.erase("endpoint");
     own.set("tether", "true");  // the driver must not reuse memory that a handler reads
     if (!own.find("so-rcvbuf")) {
@@ -72,9 +76,12 @@ FeedLive::FeedLive(
 }
 
 void FeedLive::add(const Feed& feed) {
+    // A feed answers whoever asks, so a default channel need not name an address that the machine may lose.
+    const std::string endpoint = cluster_client::call_tag_of(own_) != 0
+                                     ? ""
+                                     : "endpoint=" + own_endpoint(own_, destinations_.size()) + "|";
     destinations_.push_back({.member = feed.member,
-        .channel = "aeron:udp?endpoint=" + own_endpoint(own_, destinations_.size()) +
-                   "|control=" + feed.endpoint + "|control-mode=dynamic",
+        .channel = "aeron:udp?" + endpoint + "control=" + feed.endpoint + "|control-mode=dynamic",
         .feed = feed.endpoint});
 }
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/plant.h"
-#include "client/wildcard_port.h"
+#include "cluster/tagged_request.h"
 #include "config/channel_uri.h"
 #include "sequencer/client/feed_timing.h"
 #include "sequencer/order/feed.h"
@@ -35,28 +35,21 @@ config::ChannelUri sparse_by_default(config::ChannelUri channel) {
 FeedReplay::FeedReplay(Client& client, config::ChannelUri own,
     std::unique_ptr<cluster_client::Ingress> ingress, std::uint64_t seed)
     : client_(client),
-      own_(sparse_by_default(std::move(own))),
+      caller_(client, sparse_by_default(std::move(own))),
       ingress_(std::move(ingress)),
       random_(seed, 37),
       current_{static_cast<std::size_t>(random_.below(ingress_->members().size())), 0} {}
 
 std::optional<Duration> FeedReplay::poll(Instant now) {
     ingress_->poll(now);
-    if (subscription_ == nullptr && now >= retry_at_) {
-        Status status =
-            subscription_.is_asked() ? Done{} : subscription_.ask(client_, own_.text(), kFeedStreamId);
-        status = status ? subscription_.look() : status;
-        if (!status) {
+    if (address_.empty() && now >= retry_at_) {
+        if (const Status status = listen(); !status) {
             driver_error_ = status.error().message;
             retry_at_ = now + kListenRetry;
         }
     }
-    if (subscription_ != nullptr && address_.empty()) {
-        if (const auto resolved = client::resolve_port(own_, *subscription_)) {
-            address_ = std::string(*config::ChannelUri::parse(*resolved)->find("endpoint"));
-        }
-    }
     if (subscription_ != nullptr) {
+        caller_.poll(*subscription_, now, is_requested() && current_.sent_at && !has_started(), *ingress_);
         discard_abandoned();
     }
     if (login_ && login_->poll(now, is_requested() && !has_started())) {
@@ -79,6 +72,18 @@ std::optional<Duration> FeedReplay::poll(Instant now) {
     return elapsed;
 }
 
+Status FeedReplay::listen() {
+    if (!subscription_.is_asked()) {
+        FULMAR_TRY_VOID(subscription_.ask(client_, caller_.channel_to_subscribe().text(), kFeedStreamId));
+    }
+    FULMAR_TRY_VOID(subscription_.look());
+    if (subscription_ != nullptr) {
+        FULMAR_TRY(is_known, caller_.await_address(*subscription_));
+        address_ = is_known ? caller_.endpoint() : "";
+    }
+    return Done{};
+}
+
 /// Drains abandoned replays. The driver keeps an image and its memory until the reader has reached its end.
 void FeedReplay::discard_abandoned() {
     for (Image* image : subscription_->images()) {
@@ -90,7 +95,7 @@ void FeedReplay::discard_abandoned() {
             continue;
         }
         // The first request to stop may have been lost. On a fixed port the replay may be another reader's.
-        if (own_.find("endpoint").value_or("").ends_with(":0")) {
+        if (caller_.own().find("endpoint").value_or("").ends_with(":0")) {
             for (std::size_t member = 0; member < ingress_->members().size(); ++member) {
                 send_stop({member, session_id});
             }
@@ -190,8 +195,9 @@ void FeedReplay::send_request(Instant now) {
         // member that this reader can log in.
         constexpr std::array<std::byte, 1> kNoTicket{};
         const auto ticket = login_ ? login_->ticket(current_.member) : std::span<const std::byte>();
+        const auto tagged = cluster::with_call_tag<ReplayRequest>(*encoded, caller_.tag());
         const std::array<std::span<const std::byte>, 2> pieces{
-            *encoded, login_ && ticket.empty() ? kNoTicket : ticket};
+            tagged, login_ && ticket.empty() ? kNoTicket : ticket};
         if (cluster_client::offer(*member.publication, pieces).is_ok() && !current_.sent_at) {
             current_.sent_at = now;
         }

@@ -13,6 +13,7 @@
 
 #include "base/prng.h"
 #include "client/requested.h"
+#include "cluster_client/caller.h"
 #include "cluster_client/ingress.h"
 #include "config/channel_uri.h"
 #include "fulmar/client.h"
@@ -76,6 +77,7 @@ class FeedReplay {
 
     [[nodiscard]] std::size_t next_member() const;
     [[nodiscard]] Image* image_of(const Request& request);
+    [[nodiscard]] Status listen();
     void send_request(Instant now);
     void send_stop(const Request& request);
     void stop_earlier();
@@ -84,7 +86,7 @@ class FeedReplay {
     [[nodiscard]] std::optional<Duration> check_image(Instant now);
 
     Client& client_;
-    const config::ChannelUri own_;
+    cluster_client::Caller caller_;
     const std::unique_ptr<cluster_client::Ingress> ingress_;
     std::optional<ReplayLogin> login_;
     base::Prng random_;

@@ -4,7 +4,9 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/tagged_request.h"
 #include "cluster_member/channels.h"
+#include "config/call_tag.h"
 #include "wire/frame.h"
 
 namespace fulmar::sequencer {
@@ -25,7 +27,8 @@ std::string_view reader_address(std::string_view channel) {
 
 }  // namespace
 
-void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> ticket) {
+void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> message) {
+    const std::span<const std::byte> ticket = message.subspan(request.encoded_length());
     const auto session_id = request.get<"sessionId">();
     const bool is_known = std::any_of(replays_.begin(), replays_.end(),
         [session_id](const Replay& replay) { return replay.session_id == session_id; });
@@ -53,6 +56,7 @@ void FeedReplays::on_request(const sbe::Decoder<ReplayRequest>& request, std::sp
         position);
     const Status opened =
         replay->open(cluster::catchup_channel(options_, std::string(address), session_id, position) +
+                         config::call_tag_parameter(cluster::call_tag_in<ReplayRequest>(message)) +
                          "|pub-wnd=" + std::to_string(std::min(kReplayWindow, options_.log_term_length / 2)),
             options_.feed_stream_id);
     if (!opened) {

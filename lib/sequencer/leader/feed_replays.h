@@ -33,8 +33,8 @@ class FeedReplays {
         const cluster::LogStore& log, const cluster::VisitTickets& tickets)
         : options_(options), client_(client), storage_(storage), log_(log), tickets_(tickets) {}
 
-    /// A repeated request is ignored.  ticket: the bytes that follow the request in its message.
-    void on_request(const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> ticket);
+    /// A repeated request is ignored.  message: the request's bytes, and then its ticket.
+    void on_request(const sbe::Decoder<ReplayRequest>& request, std::span<const std::byte> message);
     void on_stop(const sbe::Decoder<ReplayStop>& stop);
     int poll(Instant now, std::int64_t commit);
 

@@ -177,7 +177,7 @@ class SequencerLayer final : public OrderLayer {
     /// Every member replays its log, whoever leads.
     std::optional<ControlledAction> on_replay(std::span<const std::byte> message) {
         if (const auto request = sbe::Decoder<ReplayRequest>::decode(message)) {
-            replays_.on_request(*request, message.subspan(request->encoded_length()));
+            replays_.on_request(*request, message);
         } else if (const auto stop = sbe::Decoder<ReplayStop>::decode(message)) {
             replays_.on_stop(*stop);
         } else {
