@@ -1,0 +1,113 @@
+"""Gateways, replicas, backups and the tool behind NAT, with their default channels."""
+import json
+import os
+import shutil
+import sys
+
+from harness import FULMAR, IS_ROOT, SystemTest, await_that, json_lines, main, run
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
+from cluster import PATIENT, Cluster  # noqa: E402
+from nat_network import NatSwitch  # noqa: E402
+
+PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
+
+
+class Nat(SystemTest):
+    def setUp(self):
+        super().setUp()
+        if not IS_ROOT or not shutil.which('nft'):
+            self.skipTest('NAT needs root and the package nftables')
+        try:
+            self.network = NatSwitch()
+            self.addCleanup(self.network.close)
+            self.hosts = [self.network.hidden_host(), self.network.hidden_host()]
+        except OSError as error:
+            self.skipTest(f'this kernel has no namespaces or no NAT: {error}')
+        self.login = f'{self.scratch}/login'
+        with open(os.open(self.login, os.O_CREAT | os.O_WRONLY, 0o600), 'w', encoding='ascii') as file:
+            file.write('operator secret\n')
+        # Both hosts then have the same ports, too.
+        self.drivers = [self.driver('--receiver-port-range', '20200-20299', directory=f'{self.dir}{number}', netns=host.netns)
+                        for number, host in enumerate(self.hosts)]
+
+    def members(self, count):
+        self.cluster = Cluster(self.network, members=count, settings={
+            **PATIENT, 'services': [], 'sequencer': {'enabled': True}, 'credentials-file': self.login,
+            'admins': ['operator']})
+        self.addCleanup(self.cluster.close)
+        self.cluster.start_all()
+        return self.cluster.leader()
+
+    def launch(self, host, *args):
+        return self.start([*args, '--dir', self.drivers[host].dir, '--members', self.cluster.ingress(),
+                           '--credentials-file', self.login], netns=self.hosts[host].netns)
+
+    def tool(self, host, *args):
+        tool = self.launch(host, FULMAR, *args)
+        self.assertEqual(tool.wait(60), 0, tool.output())
+        return tool.stdout
+
+    def status(self, of):
+        return json.loads(self.tool(1, of, 'status', '--json'))
+
+    def gateway(self, host):
+        return self.launch(host, PEER, 'ask', '--name', f'gateway{host}', '--count', 0, '--window', 1, '--gateways', 2)
+
+    def await_answers(self, *gateways):
+        def answered(gateway):
+            lines = json_lines(gateway.stdout.partition('open\n')[2])
+            return lines[-1]['answered'] if lines else 0
+        # The first report may be of earlier answers.
+        for gateway in gateways * 2:
+            before = answered(gateway)
+            await_that(lambda: answered(gateway) > before + 2, 'answers', 40, gateway)
+
+    def test_everything_goes_on_under_a_new_leader(self):
+        leader = self.members(3)
+        self.network.route_to(self.hosts[0], leader.host)
+        first = self.launch(0, PEER, 'count', '--replica', 'a')
+        first.await_line('live at')
+        gateways = [self.gateway(0), self.gateway(1)]
+        self.await_answers(*gateways)
+        self.tool(1, 'sequencer', 'snapshot', 'counter')
+
+        leader.kill()
+        self.cluster.leader(besides=leader)
+        self.await_answers(*gateways)
+        # Nobody has had to open another session.
+        self.assertEqual([source['epoch'] for source in self.status('sequencer')['sources']], [1, 1, 1])
+        self.assertEqual(self.status('cluster')['sessions'], 3)
+
+        # This replica downloads the snapshot, and gets the log after it by a replay.
+        second = self.launch(1, PEER, 'count', '--replica', 'b')
+        second.await_line('began with the snapshot')
+        await_that(lambda: any(source.get('live') == 2 for source in self.status('sequencer')['sources']), 'two live replicas')
+        self.assertEqual(first.stop(), 0, first.output())
+        self.await_answers(*gateways)
+        for process in [*gateways, second]:
+            self.assertEqual(process.stop(), 0, process.output())
+
+        backup = f'{self.scratch}/backup'
+        self.tool(0, 'backup', 'run', backup, '--once')
+        self.assertIn('counter', run([FULMAR, 'backup', 'list', backup, '--snapshots']).stdout)
+
+    def survive(self, change):
+        self.members(1)
+        self.launch(0, PEER, 'count', '--replica', 'a').await_line('live at')
+        gateway = self.gateway(0)
+        self.await_answers(gateway)
+        change(self.hosts[0])
+        self.await_answers(gateway)
+        self.tool(1, 'sequencer', 'snapshot', 'counter')
+        self.assertEqual(gateway.stop(), 0, gateway.output())
+
+    def test_the_router_forgets_its_mappings(self):
+        self.survive(self.network.forget_mappings)
+
+    def test_the_host_gets_another_address(self):
+        self.survive(lambda host: self.network.renumber(host, 3))
+
+
+if __name__ == '__main__':
+    main()
