@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/plant.h"
+#include "transport/moving_address.h"
 
 namespace fulmar::transport {
 
@@ -26,7 +27,11 @@ bool DestinationTracker::on_status_message(
         if (matches(known, receiver_id, source)) {
             known.receiver_id = receiver_id;
             known.has_receiver = true;
-            known.heard = now;
+            if (mode_ == Mode::kDynamic) {
+                follow_receiver(now, source, known.address, known.heard);
+            } else {
+                known.heard = now;
+            }
             return true;
         }
     }

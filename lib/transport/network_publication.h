@@ -145,6 +145,7 @@ class NetworkPublication {
     /// The sender's process stood still for that long: receivers were not silent, we did not listen.
     void on_sender_stall(Duration length) {
         receivers_.forgive(length);
+        requester_heard_ = requester_heard_ + length;
         if (group_) {
             group_->forgive(length);
         }
@@ -260,6 +261,7 @@ class NetworkPublication {
     Instant next_expiry_check_;
     Instant lossy_until_ = Instant::never();  ///< never: the probes' delay stays as it is
     port::Endpoint destination_;
+    Instant requester_heard_;  ///< by a response publication, from destination_
     bool eos_announced_ = false;
     bool has_initial_connection_ = false;
     bool setup_elicited_ = false;

@@ -3,6 +3,7 @@
 
 #include "base/plant.h"
 #include "base/position.h"
+#include "transport/moving_address.h"
 #include "transport/network_publication.h"
 
 namespace fulmar::transport {
@@ -37,7 +38,8 @@ bool NetworkPublication::on_status_message(
                 group_->on_setup(now, message, sender_limit_);
             }
             if (options_.is_response) {
-                destination_ = source;
+                destination_ = receivers_.empty() ? source : destination_;
+                follow_receiver(now, source, destination_, requester_heard_);
             }
         }
         return true;
@@ -62,6 +64,9 @@ bool NetworkPublication::on_status_message(
         }
         show_receivers();
         return true;
+    }
+    if (options_.is_response) {
+        follow_receiver(now, source, destination_, requester_heard_);
     }
     receivers_.heard(message.receiver_id, now);
     if (log_.is_unreachable()) {
