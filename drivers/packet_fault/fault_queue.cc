@@ -143,6 +143,19 @@ void FaultQueue::release(std::span<const port::RxPacket> packets) {
     }
 }
 
+/// A packet that was held has no time: the delay stands for the network, so the packet arrives only now.
+std::int64_t FaultQueue::received_at(const port::RxPacket& packet) const {
+    if (passing_) {
+        return inner_.received_at(packet);
+    }
+    for (const port::RxPacket& original : std::span(batch_).first(batch_size_)) {
+        if (original.bytes == packet.bytes) {
+            return inner_.received_at(original);
+        }
+    }
+    return 0;
+}
+
 std::size_t FaultQueue::send(Instant now, std::span<const port::TxPacket> packets) {
     refresh_spec();
     send_due(now);

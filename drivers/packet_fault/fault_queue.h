@@ -62,6 +62,7 @@ class FaultQueue final : public port::PacketQueue {
     void remove(port::Binding& binding) override;
     [[nodiscard]] std::size_t receive(Instant now, std::span<port::RxPacket> out) override;
     void release(std::span<const port::RxPacket> packets) override;
+    [[nodiscard]] std::int64_t received_at(const port::RxPacket& packet) const override;
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override;
     [[nodiscard]] bool resolve(Instant now, port::Endpoint remote) override {
         return inner_.resolve(now, remote);

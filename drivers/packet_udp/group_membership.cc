@@ -63,4 +63,13 @@ bool join_group(int fd, const port::BindRequest& request) {
     return request.local.ip.is_v4() ? join_v4(fd, request) : join_v6(fd, request);
 }
 
+void leave_group(int fd, const port::IpAddress& group, unsigned interface) {
+    SocketAddress address;
+    const socklen_t length = to_socket_address({group, 0}, address);
+    group_req membership{};
+    membership.gr_interface = interface;
+    std::memcpy(&membership.gr_group, &address, length);
+    (void)set_option(fd, group.is_v4() ? IPPROTO_IP : IPPROTO_IPV6, MCAST_LEAVE_GROUP, membership);
+}
+
 }  // namespace fulmar::drivers

@@ -15,5 +15,7 @@ namespace fulmar::drivers {
 /// After bind(): joins `request.local` on the request's interface, and sends to groups from there, with its
 /// time to live, so that members on this host hear it too. False leaves errno.
 [[nodiscard]] bool join_group(int fd, const port::BindRequest& request);
+/// `interface` is the number that it had when the group was joined.
+void leave_group(int fd, const port::IpAddress& group, unsigned interface);
 
 }  // namespace fulmar::drivers

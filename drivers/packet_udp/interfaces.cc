@@ -14,14 +14,9 @@
 namespace fulmar::drivers {
 namespace {
 
-struct FreeInterfaces {
-    void operator()(ifaddrs* list) const { ::freeifaddrs(list); }
-};
-using Interfaces = std::unique_ptr<ifaddrs, FreeInterfaces>;
-
-Interfaces list_interfaces() {
+ifaddrs* list_interfaces() {
     ifaddrs* list = nullptr;
-    return Interfaces(::getifaddrs(&list) == 0 ? list : nullptr);
+    return ::getifaddrs(&list) == 0 ? list : nullptr;
 }
 
 /// Invalid for what is no IP address.
@@ -72,11 +67,12 @@ std::string text_of(const port::InterfaceQuery& query) {
 
 }  // namespace
 
-Result<port::IpAddress> find_interface(const port::InterfaceQuery& query) {
-    const auto interfaces = list_interfaces();
+Interfaces::Interfaces() : list_(list_interfaces(), ::freeifaddrs) {}
+
+Result<port::IpAddress> Interfaces::find(const port::InterfaceQuery& query) const {
     port::IpAddress best;
     int best_rank = -1;
-    for (const ifaddrs* each = interfaces.get(); each != nullptr; each = each->ifa_next) {
+    for (const ifaddrs* each = list_.get(); each != nullptr; each = each->ifa_next) {
         const auto ip = ip_of(each->ifa_addr);
         const bool is_meant = query.name.empty()
                                   ? port::prefix_matches(ip, query.network, query.prefix_length)
@@ -98,29 +94,35 @@ Result<port::IpAddress> find_interface(const port::InterfaceQuery& query) {
     return best;
 }
 
-unsigned interface_index(const port::IpAddress& address) {
-    const auto interfaces = list_interfaces();
-    for (const ifaddrs* each = interfaces.get(); each != nullptr; each = each->ifa_next) {
+std::string Interfaces::name_of(const port::IpAddress& address) const {
+    for (const ifaddrs* each = list_.get(); each != nullptr; each = each->ifa_next) {
         auto ip = ip_of(each->ifa_addr);
         if (address.scope == 0) {
             ip.scope = 0;  // the first interface that has it, where the user names none
         }
         if (ip == address) {
-            return ::if_nametoindex(each->ifa_name);
+            return each->ifa_name;
         }
     }
-    return 0;
+    return {};
 }
 
-bool leaves_by_device(const port::IpAddress& local) {
-    const auto interfaces = list_interfaces();
+unsigned Interfaces::index_of(const port::IpAddress& address) const {
+    return ::if_nametoindex(name_of(address).c_str());
+}
+
+bool Interfaces::leaves_by_device(const port::IpAddress& local) {
     bool is_found = false;
-    for (const ifaddrs* each = interfaces.get(); each != nullptr; each = each->ifa_next) {
+    for (const ifaddrs* each = list_.get(); each != nullptr; each = each->ifa_next) {
         const bool is_meant = (local.is_any() || ip_of(each->ifa_addr) == local) &&
                               (each->ifa_flags & IFF_LOOPBACK) == 0 && (each->ifa_flags & IFF_UP) != 0;
         if (is_meant) {
             is_found = true;
-            if (!is_device(std::filesystem::path("/sys/class/net") / each->ifa_name)) {
+            const auto [known, is_new] = devices_.try_emplace(each->ifa_name);
+            if (is_new) {
+                known->second = is_device(std::filesystem::path("/sys/class/net") / each->ifa_name);
+            }
+            if (!known->second) {
                 return false;
             }
         }

@@ -1,20 +1,46 @@
 /// The host's network interfaces, by address.
-/// threads: any.
+/// threads: any; an Interfaces has one owner.
 #pragma once
+
+#include <ifaddrs.h>
+#include <map>
+#include <memory>
+#include <string>
 
 #include "fulmar/result.h"
 #include "port/resolver.h"
 
 namespace fulmar::drivers {
 
-/// The address of the interface that is up and fits best: of several, one that carries multicast and has
-/// the longest prefix; the loopback interface where no other fits.
-/// errors: kInvalidChannel naming what was looked for.
-[[nodiscard]] Result<port::IpAddress> find_interface(const port::InterfaceQuery& query);
-/// The kernel's number of the interface that has the address; 0: none has.
-[[nodiscard]] unsigned interface_index(const port::IpAddress& address);
-/// Whether what is sent from this address leaves the machine by real devices, and not by a pair of virtual
-/// interfaces or a bridge. The any-address means all interfaces that are up.
-[[nodiscard]] bool leaves_by_device(const port::IpAddress& local);
+/// The interfaces as they were when the object was made.
+class Interfaces {
+  public:
+    Interfaces();
+    /// False if the kernel could not be asked, as when the process has no descriptor left.
+    [[nodiscard]] bool is_known() const { return list_ != nullptr; }
+
+    /// The address of the interface that is up and fits best: of several, one that carries multicast and has
+    /// the longest prefix; the loopback interface where no other fits.
+    /// errors: kInvalidChannel naming what was looked for.
+    [[nodiscard]] Result<port::IpAddress> find(const port::InterfaceQuery& query) const;
+    /// The name of the interface that has the address; empty: none has.
+    [[nodiscard]] std::string name_of(const port::IpAddress& address) const;
+    /// The kernel's number of the interface that has the address; 0: none has.
+    [[nodiscard]] unsigned index_of(const port::IpAddress& address) const;
+    /// Whether what is sent from this address leaves the machine by real devices, and not by a pair of
+    /// virtual interfaces or a bridge. The any-address means all interfaces that are up.
+    [[nodiscard]] bool leaves_by_device(const port::IpAddress& local);
+
+  private:
+    std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> list_;
+    std::map<std::string, bool> devices_;  // by name, as far as they were asked for
+};
+
+[[nodiscard]] inline Result<port::IpAddress> find_interface(const port::InterfaceQuery& query) {
+    return Interfaces().find(query);
+}
+[[nodiscard]] inline unsigned interface_index(const port::IpAddress& address) {
+    return Interfaces().index_of(address);
+}
 
 }  // namespace fulmar::drivers

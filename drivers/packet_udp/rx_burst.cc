@@ -22,6 +22,28 @@ constexpr std::size_t stride_for(std::size_t length) {
     return base::align_up(length, base::kCacheLineBytes) + kSkewBytes;
 }
 
+template <class T>
+T control_value(const cmsghdr& control) {
+    T value;
+    std::memcpy(&value, CMSG_DATA(&control), sizeof value);
+    return value;
+}
+
+/// Returns the address of ours that a packet came to, or the any-address if the control message is another.
+port::IpAddress own_address_in(const cmsghdr& control) {
+    SocketAddress own{};
+    if (control.cmsg_level == IPPROTO_IP && control.cmsg_type == IP_PKTINFO) {
+        own.v4.sin_family = AF_INET;
+        own.v4.sin_addr = control_value<in_pktinfo>(control).ipi_spec_dst;
+    } else if (control.cmsg_level == IPPROTO_IPV6 && control.cmsg_type == IPV6_PKTINFO) {
+        const auto info = control_value<in6_pktinfo>(control);
+        own.v6.sin6_family = AF_INET6;
+        own.v6.sin6_addr = info.ipi6_addr;
+        own.v6.sin6_scope_id = info.ipi6_ifindex;
+    }
+    return from_socket_address(own).ip;
+}
+
 }  // namespace
 
 RxBurst::RxBurst(std::size_t payload_max)
@@ -35,7 +57,7 @@ RxBurst::RxBurst(std::size_t payload_max)
         headers_[i].msg_hdr.msg_iov = &vectors_[i];
         headers_[i].msg_hdr.msg_iovlen = 1;
         headers_[i].msg_hdr.msg_name = &addresses_[i];
-        headers_[i].msg_hdr.msg_control = joins_ ? &controls_[i] : nullptr;
+        headers_[i].msg_hdr.msg_control = &controls_[i];
         make_ready(i);
     }
 }
@@ -43,7 +65,7 @@ RxBurst::RxBurst(std::size_t payload_max)
 /// The kernel writes how long what it gave was over how much there was room for.
 void RxBurst::make_ready(std::size_t buffer) {
     headers_[buffer].msg_hdr.msg_namelen = sizeof(SocketAddress);
-    headers_[buffer].msg_hdr.msg_controllen = joins_ ? sizeof(Control) : 0;
+    headers_[buffer].msg_hdr.msg_controllen = sizeof(Control);
 }
 
 void RxBurst::prepare(const UdpBinding& binding) const {
@@ -54,36 +76,38 @@ void RxBurst::prepare(const UdpBinding& binding) const {
     }
 }
 
-bool RxBurst::read(UdpBinding& binding, std::size_t packets_wanted) {
+bool RxBurst::read(Instant now, UdpBinding& binding, std::size_t packets_wanted) {
     if (packets_ >= packets_wanted || end_ == port::kBurstMax) {
         return false;
     }
     const std::size_t room = std::min(packets_wanted - packets_, port::kBurstMax - end_);
     const std::size_t most = binding.has_joined() ? std::min(room, kJoinedAtOnce) : room;
-    const int received =
-        ::recvmmsg(binding.fd(), &headers_[end_], static_cast<unsigned>(most), MSG_DONTWAIT, nullptr);
+    const int fd = binding.retired().is_open() ? binding.retired().fd() : binding.fd();
+    const int received = ::recvmmsg(fd, &headers_[end_], static_cast<unsigned>(most), MSG_DONTWAIT, nullptr);
     // Nothing came, or an ICMP answer to something we sent (ECONNREFUSED and its kin), which reading clears:
     // a peer that is not there yet is no error of this socket.
     if (received < 0 && errno == ECONNREFUSED) {
         binding.is_unreachable = true;
     }
     for (int i = 0; i < received; ++i) {
-        add(binding, end_);
+        add(now, binding, end_);
     }
     return packets_ < packets_wanted && end_ < port::kBurstMax;
 }
 
-void RxBurst::add(UdpBinding& binding, std::size_t buffer) {
+void RxBurst::add(Instant now, UdpBinding& binding, std::size_t buffer) {
     const std::size_t length = headers_[buffer].msg_len;
-    const std::size_t datagram = datagram_length(buffer);
-    make_ready(buffer);
-    binding.set_joined(datagram < length);
     Message& message = messages_[end_++];
     message = {.binding = &binding,
         .source = from_socket_address(addresses_[buffer]),
         .bytes = static_cast<std::byte*>(vectors_[buffer].iov_base),
         .length = length,
-        .datagram = datagram};
+        .datagram = length};
+    read_controls(now, headers_[buffer].msg_hdr, message);
+    make_ready(buffer);
+    const std::size_t datagram = message.datagram;
+    binding.set_joined(datagram < length);
+    binding.on_heard(now);
     const std::size_t packets = datagram == 0 ? 1 : (length + datagram - 1) / datagram;
     if (datagram > payload_max_ || (headers_[buffer].msg_hdr.msg_flags & MSG_TRUNC) != 0) {
         truncated_ += packets;
@@ -93,19 +117,21 @@ void RxBurst::add(UdpBinding& binding, std::size_t buffer) {
     packets_ += packets;
 }
 
-/// All datagrams of a message have this length, but for the last, which may be shorter.
-std::size_t RxBurst::datagram_length(std::size_t buffer) {
-    msghdr& header = headers_[buffer].msg_hdr;
+void RxBurst::read_controls(Instant now, msghdr& header, Message& message) {
     for (cmsghdr* each = CMSG_FIRSTHDR(&header); each != nullptr; each = CMSG_NXTHDR(&header, each)) {
         if (each->cmsg_level == IPPROTO_UDP && each->cmsg_type == UDP_GRO) {
-            int length = 0;
-            std::memcpy(&length, CMSG_DATA(each), sizeof length);
-            return length > 0
-                       ? std::min<std::size_t>(static_cast<std::size_t>(length), headers_[buffer].msg_len)
-                       : headers_[buffer].msg_len;
+            if (const int length = control_value<int>(*each); length > 0) {
+                message.datagram = std::min(static_cast<std::size_t>(length), message.length);
+            }
+        } else if (each->cmsg_level == SOL_SOCKET && each->cmsg_type == SCM_TIMESTAMPNS) {
+            const auto stamp = control_value<timespec>(*each);
+            message.received_at = seconds(stamp.tv_sec).ns + stamp.tv_nsec;
+        } else if (const port::IpAddress own = own_address_in(*each); !own.is_any() && !own.is_multicast()) {
+            SocketPeer& peer = message.binding->peers().at(now, message.source);
+            peer.own = own;
+            peer.own_until = now + SocketPeer::kOwnAddressLife;
         }
     }
-    return headers_[buffer].msg_len;
 }
 
 std::size_t RxBurst::take(std::span<port::RxPacket> out) {
@@ -119,7 +145,8 @@ std::size_t RxBurst::take(std::span<port::RxPacket> out) {
         out[taken] = {.bytes = message.bytes,
             .length = static_cast<std::uint32_t>(length),
             .source = message.source,
-            .binding = message.binding};
+            .binding = message.binding,
+            .handle = &message};
         message.bytes += length;
         message.length -= length;
         --message.packets;

@@ -29,11 +29,15 @@ class RxBurst {
     /// Forgets what was handed out: those packets must not be in use any more.
     void clear() { first_ = end_ = 0; }
     /// Reads a socket, until so many packets are here. Returns whether there is room for another one's.
-    bool read(UdpBinding& binding, std::size_t packets_wanted);
+    bool read(Instant now, UdpBinding& binding, std::size_t packets_wanted);
     /// Packets to hand out.
     [[nodiscard]] std::size_t size() const { return packets_; }
     /// Hands out the oldest; returns how many.
     [[nodiscard]] std::size_t take(std::span<port::RxPacket> out);
+    /// The kernel's time for a packet that was handed out, or 0.  units: ns since 1970
+    [[nodiscard]] static std::int64_t received_at(const port::RxPacket& packet) {
+        return static_cast<const Message*>(packet.handle)->received_at;
+    }
     /// Drops what came for a socket that is closed.
     void forget(const UdpBinding& binding);
 
@@ -47,15 +51,18 @@ class RxBurst {
         std::size_t length = 0;    // of what was not handed out yet
         std::size_t datagram = 0;  // length of each but the last
         std::size_t packets = 0;
+        std::int64_t received_at = 0;
     };
     union Control {
         cmsghdr header;
-        std::array<std::byte, CMSG_SPACE(sizeof(int))> bytes;
+        std::array<std::byte,
+            CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(timespec)) + CMSG_SPACE(sizeof(in6_pktinfo))>
+            bytes;
     };
 
     void make_ready(std::size_t buffer);
-    void add(UdpBinding& binding, std::size_t buffer);
-    [[nodiscard]] std::size_t datagram_length(std::size_t buffer);
+    void add(Instant now, UdpBinding& binding, std::size_t buffer);
+    static void read_controls(Instant now, msghdr& header, Message& message);
 
     const std::size_t payload_max_;
     const bool joins_;  // buffers hold as much as one message can have

@@ -12,6 +12,8 @@ constexpr std::size_t kDatagramsMax = 48;
 constexpr std::size_t kJoinedMax = 65'000;
 /// So many destinations may take turns and still have their packets joined.
 constexpr std::size_t kDestinationsJoined = 8;
+/// Stands for the message of a packet that goes with none.
+constexpr std::uint8_t kDropped = UINT8_MAX;
 
 bool is_full(int error) {
     return error == EAGAIN || error == EWOULDBLOCK || error == ENOBUFS || error == ENOMEM;
@@ -26,7 +28,7 @@ bool cannot_cut(int error) {
 /// Returns what sendmmsg does. A single datagram takes the cheaper call, which has no headers to copy.
 int send_messages(int fd, std::span<mmsghdr> messages) {
     const msghdr& first = messages.front().msg_hdr;
-    if (messages.size() > 1 || first.msg_iovlen > 1) {
+    if (messages.size() > 1 || first.msg_iovlen > 1 || first.msg_controllen > 0) {
         return ::sendmmsg(fd, messages.data(), static_cast<unsigned>(messages.size()), MSG_DONTWAIT);
     }
     const ssize_t sent = ::sendto(fd, first.msg_iov->iov_base, first.msg_iov->iov_len, MSG_DONTWAIT,
@@ -34,15 +36,29 @@ int send_messages(int fd, std::span<mmsghdr> messages) {
     return sent < 0 ? -1 : 1;
 }
 
-}  // namespace
+template <class T>
+void add_control(msghdr& header, int level, int type, const T& value) {
+    std::byte* end = static_cast<std::byte*>(header.msg_control) + header.msg_controllen;
+    cmsghdr control{};
+    control.cmsg_level = level;
+    control.cmsg_type = type;
+    control.cmsg_len = CMSG_LEN(sizeof value);
+    std::memcpy(end, &control, sizeof control);
+    std::memcpy(end + CMSG_LEN(0), &value, sizeof value);
+    header.msg_controllen += CMSG_SPACE(sizeof value);
+}
 
-TxBurst::TxBurst() {
-    for (Control& control : controls_) {
-        control.header.cmsg_level = IPPROTO_UDP;
-        control.header.cmsg_type = UDP_SEGMENT;
-        control.header.cmsg_len = CMSG_LEN(sizeof(std::uint16_t));
+void send_from(msghdr& header, const port::IpAddress& own) {
+    SocketAddress address;
+    (void)to_socket_address({own, 0}, address);
+    if (own.is_v4()) {
+        add_control(header, IPPROTO_IP, IP_PKTINFO, in_pktinfo{0, address.v4.sin_addr, {}});
+    } else {
+        add_control(header, IPPROTO_IPV6, IPV6_PKTINFO, in6_pktinfo{address.v6.sin6_addr, own.scope});
     }
 }
+
+}  // namespace
 
 /// The message that the packet goes with; a new one where it fits none.
 std::size_t TxBurst::message_for(
@@ -65,10 +81,14 @@ std::size_t TxBurst::message_for(
     return count_++;
 }
 
-std::size_t TxBurst::gather(std::span<const port::TxPacket> packets, const UdpBinding& binding) {
+std::size_t TxBurst::gather(Instant now, std::span<const port::TxPacket> packets, UdpBinding& binding) {
     count_ = 0;
     std::size_t total = 0;
     for (; total < std::min(packets.size(), port::kBurstMax) && packets[total].binding == &binding; ++total) {
+        if (!binding.peers().at(now, packets[total].destination).admit(packets[total].length)) {
+            message_of_[total] = kDropped;
+            continue;
+        }
         const std::size_t at = message_for(packets, total, binding);
         message_of_[total] = static_cast<std::uint8_t>(at);
         Message& message = messages_[at];
@@ -79,17 +99,20 @@ std::size_t TxBurst::gather(std::span<const port::TxPacket> packets, const UdpBi
     std::size_t vector = 0;
     for (std::size_t i = 0; i < count_; ++i) {
         messages_[i].vector = vector;
-        prepare(packets[messages_[i].first], i, binding);
+        prepare(now, packets[messages_[i].first], i, binding);
         vector += messages_[i].packets;
     }
     for (std::size_t i = 0; i < total; ++i) {
+        if (message_of_[i] == kDropped) {
+            continue;
+        }
         auto& header = headers_[message_of_[i]].msg_hdr;
         header.msg_iov[header.msg_iovlen++] = {const_cast<std::byte*>(packets[i].bytes), packets[i].length};
     }
     return total;
 }
 
-void TxBurst::prepare(const port::TxPacket& first, std::size_t message, const UdpBinding& binding) {
+void TxBurst::prepare(Instant now, const port::TxPacket& first, std::size_t message, UdpBinding& binding) {
     auto& header = headers_[message].msg_hdr;
     header.msg_iov = &vectors_[messages_[message].vector];
     header.msg_iovlen = 0;
@@ -100,20 +123,20 @@ void TxBurst::prepare(const port::TxPacket& first, std::size_t message, const Ud
         header.msg_name = &addresses_[message];
         header.msg_namelen = to_socket_address(first.destination, addresses_[message]);
     }
-    header.msg_control = nullptr;
+    header.msg_control = &controls_[message];
     header.msg_controllen = 0;
+    if (const SocketPeer& peer = binding.peers().at(now, first.destination); now < peer.own_until) {
+        send_from(header, peer.own);
+    }
     if (messages_[message].packets > 1) {
-        const auto datagram = static_cast<std::uint16_t>(messages_[message].datagram);
-        std::memcpy(CMSG_DATA(&controls_[message].header), &datagram, sizeof datagram);
-        header.msg_control = &controls_[message];
-        header.msg_controllen = sizeof(Control);
+        add_control(
+            header, IPPROTO_UDP, UDP_SEGMENT, static_cast<std::uint16_t>(messages_[message].datagram));
     }
 }
 
-TxBurst::Sent TxBurst::send(std::span<const port::TxPacket> packets) {
+TxBurst::Sent TxBurst::send(Instant now, std::span<const port::TxPacket> packets) {
     auto& binding = *static_cast<UdpBinding*>(packets.front().binding);
-    const std::size_t total = gather(packets, binding);
-    Sent sent;
+    Sent sent{.taken = gather(now, packets, binding)};
     std::size_t next = 0;
     bool retried = false;
     while (next < count_) {
@@ -129,7 +152,7 @@ TxBurst::Sent TxBurst::send(std::span<const port::TxPacket> packets) {
         if (is_full(errno)) {
             sent.taken = messages_[next].first;
             sent.is_full = true;
-            return sent;
+            break;
         }
         if (errno == EINTR || (errno == ECONNREFUSED && !retried)) {
             // An earlier packet was answered by "port unreachable"; the report stands in for this one's
@@ -138,33 +161,52 @@ TxBurst::Sent TxBurst::send(std::span<const port::TxPacket> packets) {
             binding.is_unreachable = binding.is_unreachable || retried;
             continue;
         }
-        if (messages_[next].packets > 1 && cannot_cut(errno)) {
-            binding.cut_only_below(messages_[next].datagram);
-            send_singly(binding.fd(), next, sent);
-        } else {
-            sent.errors += messages_[next].packets;
-        }
+        on_refused(now, packets[messages_[next].first], next, sent);
         ++next;
         retried = false;
     }
-    sent.taken = total;
+    sent.dropped =
+        static_cast<std::uint64_t>(std::count(message_of_.data(), message_of_.data() + sent.taken, kDropped));
     return sent;
 }
 
-/// A datagram that finds no room here is lost, and the stream repairs it as any other loss.
-void TxBurst::send_singly(int fd, std::size_t message, Sent& sent) {
+void TxBurst::on_refused(Instant now, const port::TxPacket& first, std::size_t message, Sent& sent) {
+    int error = errno;
+    auto& binding = *static_cast<UdpBinding*>(first.binding);
+    if (messages_[message].packets > 1 && cannot_cut(error)) {
+        error = send_singly(binding.fd(), message, sent);
+        if (error == 0) {
+            binding.cut_only_below(messages_[message].datagram);
+        }
+    } else {
+        sent.errors += messages_[message].packets;
+    }
+    if (error != 0 && error != ECONNREFUSED && !is_full(error)) {
+        SocketPeer& peer = binding.peers().at(now, first.destination);
+        if (error == ENETUNREACH || error == EINVAL) {
+            peer.own_until = {};  // The machine may have lost that address.
+        }
+        failures_.note(now, peer, {error, first.destination});
+    }
+}
+
+/// A datagram that finds no room here is lost, and the stream repairs it as any other loss. Returns the first
+/// datagram's error, or 0.
+int TxBurst::send_singly(int fd, std::size_t message, Sent& sent) {
+    int error = 0;
     msghdr header = headers_[message].msg_hdr;
-    header.msg_control = nullptr;
-    header.msg_controllen = 0;
+    header.msg_controllen -= CMSG_SPACE(sizeof(std::uint16_t));  // UDP_SEGMENT comes last.
     header.msg_iovlen = 1;
     for (std::size_t i = 0; i < messages_[message].packets; ++i, ++header.msg_iov) {
         if (::sendmsg(fd, &header, MSG_DONTWAIT) < 0) {
+            error = i == 0 ? errno : error;
             ++sent.errors;
         } else {
             ++sent.packets;
             sent.bytes += header.msg_iov->iov_len;
         }
     }
+    return error;
 }
 
 }  // namespace fulmar::drivers

@@ -13,6 +13,7 @@
 #include <span>
 #include <sys/socket.h>
 
+#include "drivers/packet_udp/send_failures.h"
 #include "drivers/packet_udp/socket_address.h"
 #include "drivers/packet_udp/udp_binding.h"
 #include "port/packet_port.h"
@@ -22,18 +23,20 @@ namespace fulmar::drivers {
 class TxBurst {
   public:
     struct Sent {
-        std::size_t taken = 0;  ///< packets from the front: sent, or refused for good
+        std::size_t taken = 0;  ///< packets from the front: sent, dropped, or refused for good
         bool is_full = false;   ///< the next one found no room
         std::uint64_t packets = 0;
         std::uint64_t bytes = 0;
-        std::uint64_t errors = 0;  ///< packets that the kernel refused for good
+        std::uint64_t errors = 0;   ///< packets that the kernel refused for good
+        std::uint64_t dropped = 0;  ///< packets for machines that are off
     };
-
-    TxBurst();
 
     /// Sends the packets from the front that have the first one's socket, up to kBurstMax. What finds no room
     /// is not taken; of several destinations some may have got it all the same.
-    [[nodiscard]] Sent send(std::span<const port::TxPacket> packets);
+    [[nodiscard]] Sent send(Instant now, std::span<const port::TxPacket> packets);
+
+    [[nodiscard]] SendFailures& failures() { return failures_; }
+    [[nodiscard]] const SendFailures& failures() const { return failures_; }
 
   private:
     /// One destination's packets, of one length; the last may be shorter.
@@ -47,14 +50,16 @@ class TxBurst {
     };
     union Control {
         cmsghdr header;
-        std::array<std::byte, CMSG_SPACE(sizeof(std::uint16_t))> bytes;
+        std::array<std::byte, CMSG_SPACE(sizeof(std::uint16_t)) + CMSG_SPACE(sizeof(in6_pktinfo))> bytes;
     };
 
-    [[nodiscard]] std::size_t gather(std::span<const port::TxPacket> packets, const UdpBinding& binding);
+    [[nodiscard]] std::size_t gather(
+        Instant now, std::span<const port::TxPacket> packets, UdpBinding& binding);
     [[nodiscard]] std::size_t message_for(
         std::span<const port::TxPacket> packets, std::size_t packet, const UdpBinding& binding);
-    void prepare(const port::TxPacket& first, std::size_t message, const UdpBinding& binding);
-    void send_singly(int fd, std::size_t message, Sent& sent);
+    void prepare(Instant now, const port::TxPacket& first, std::size_t message, UdpBinding& binding);
+    void on_refused(Instant now, const port::TxPacket& first, std::size_t message, Sent& sent);
+    [[nodiscard]] int send_singly(int fd, std::size_t message, Sent& sent);
 
     std::array<Message, port::kBurstMax> messages_;
     std::size_t count_ = 0;
@@ -63,6 +68,7 @@ class TxBurst {
     std::array<iovec, port::kBurstMax> vectors_{};
     std::array<SocketAddress, port::kBurstMax> addresses_{};
     std::array<Control, port::kBurstMax> controls_{};
+    SendFailures failures_;
 };
 
 }  // namespace fulmar::drivers

@@ -3,7 +3,6 @@
 #include <cerrno>
 #include <string>
 #include <system_error>
-#include <unistd.h>
 #include <utility>
 
 #include "drivers/packet_udp/group_membership.h"
@@ -51,14 +50,21 @@ Unexpected<Error> fail_join(const port::BindRequest& request, int error) {
     return fail(ErrorCode::kGeneric, text + std::generic_category().message(error));
 }
 
-bool set_option(int fd, int level, int name, int value) {
-    return ::setsockopt(fd, level, name, &value, sizeof value) == 0;
-}
-
-std::int32_t get_option(int fd, int name) {
-    int value = 0;
-    socklen_t length = sizeof value;
-    return ::getsockopt(fd, SOL_SOCKET, name, &value, &length) == 0 ? value : 0;
+bool set_options(const KernelSocket& socket, const port::BindRequest& request) {
+    const port::IpAddress& ip = request.local.ip;
+    const auto set = [&](int name, int value) { return value <= 0 || socket.set(SOL_SOCKET, name, value); };
+    const auto set_ip = [&](int v4, int v6, int value) {
+        return value <= 0 ||
+               (ip.is_v4() ? socket.set(IPPROTO_IP, v4, value) : socket.set(IPPROTO_IPV6, v6, value));
+    };
+    const bool has_many_addresses = ip.is_any() && !request.remote.valid();
+    // The kernel clamps buffer lengths to net.core.[rw]mem_max without an error; who cares reads them back.
+    return (ip.is_v4() || socket.set(IPPROTO_IPV6, IPV6_V6ONLY, 1)) &&
+           set(SO_RCVBUF, request.rcvbuf_length) && set(SO_SNDBUF, request.sndbuf_length) &&
+           set(SO_TIMESTAMPNS, request.is_timed ? 1 : 0) && set_ip(IP_TOS, IPV6_TCLASS, request.tos) &&
+           set_ip(IP_PKTINFO, IPV6_RECVPKTINFO, has_many_addresses ? 1 : 0) &&
+           (ip.is_multicast() ? share_group(socket.fd(), ip)
+                              : set_ip(IP_TTL, IPV6_UNICAST_HOPS, request.ttl));
 }
 
 /// A request without a local address follows its remote, else IPv4.
@@ -79,68 +85,62 @@ Result<std::unique_ptr<UdpBinding>> UdpBinding::create(const port::BindRequest& 
             "local and remote addresses are of different families: " + port::to_string(local) + " and " +
                 port::to_string(request.remote));
     }
-    const int family = local.ip.family == Family::kV6 ? AF_INET6 : AF_INET;
-    const int fd = ::socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
+    KernelSocket socket(local.ip);
+    if (!socket.is_open()) {
         return fail_errno("open", local, errno);
     }
-    auto binding = std::unique_ptr<UdpBinding>(new UdpBinding(fd));
-    FULMAR_TRY_VOID(binding->configure(request, local));
+    auto binding = std::unique_ptr<UdpBinding>(new UdpBinding(request));
+    binding->request_.local = local;
+    binding->rcvbuf_length_default_ = socket.get(SOL_SOCKET, SO_RCVBUF);
+    binding->sndbuf_length_default_ = socket.get(SOL_SOCKET, SO_SNDBUF);
+    FULMAR_TRY_VOID(binding->configure(socket));
+    binding->local_ = socket.local();
+    if (!binding->local_.valid()) {
+        return fail_errno("examine", local, errno);
+    }
+    binding->request_.local.port = binding->local_.port;
+    binding->rcvbuf_length_ = socket.get(SOL_SOCKET, SO_RCVBUF);
+    binding->sndbuf_length_ = socket.get(SOL_SOCKET, SO_SNDBUF);
+    Interfaces interfaces;
+    // A group whose channel names no interface must not move to another network later.
+    if (auto& query = binding->request_.interface_query;
+        query && query->name.empty() && query->prefix_length == 0) {
+        query->name = interfaces.name_of(request.interface);
+    }
+    binding->adopt(std::move(socket), interfaces);
     return binding;
 }
 
-Status UdpBinding::configure(const port::BindRequest& request, const port::Endpoint& local) {
-    const bool is_v6 = local.ip.family == Family::kV6;
-    bool set = !is_v6 || set_option(fd_, IPPROTO_IPV6, IPV6_V6ONLY, 1);
-    rcvbuf_length_default_ = get_option(fd_, SO_RCVBUF);
-    sndbuf_length_default_ = get_option(fd_, SO_SNDBUF);
-    // The kernel clamps buffer lengths to net.core.[rw]mem_max without an error; who cares reads them back.
-    set =
-        set && (request.rcvbuf_length <= 0 || set_option(fd_, SOL_SOCKET, SO_RCVBUF, request.rcvbuf_length));
-    set =
-        set && (request.sndbuf_length <= 0 || set_option(fd_, SOL_SOCKET, SO_SNDBUF, request.sndbuf_length));
-    if (local.ip.is_multicast()) {
-        set = set && share_group(fd_, local.ip);
-    } else {
-        set =
-            set && (request.ttl <= 0 || (is_v6 ? set_option(fd_, IPPROTO_IPV6, IPV6_UNICAST_HOPS, request.ttl)
-                                               : set_option(fd_, IPPROTO_IP, IP_TTL, request.ttl)));
-    }
-    if (!set) {
+Status UdpBinding::configure(const KernelSocket& socket) const {
+    const port::Endpoint& local = request_.local;
+    if (!set_options(socket, request_)) {
         return fail_errno("set options of", local, errno);
     }
     SocketAddress address;
-    auto length = to_socket_address(local, address);
-    if (local.ip.is_multicast() && !set_scope(request, address)) {
-        return fail_join(request, errno);
+    const auto length = to_socket_address(local, address);
+    if (local.ip.is_multicast() && !set_scope(request_, address)) {
+        return fail_join(request_, errno);
     }
-    if (::bind(fd_, &address.any, length) != 0) {
+    if (::bind(socket.fd(), &address.any, length) != 0) {
         return fail_errno("bind", local, errno);
     }
-    if (local.ip.is_multicast() && !join_group(fd_, request)) {
-        return fail_join(request, errno);
+    if (local.ip.is_multicast() && !join_group(socket.fd(), request_)) {
+        return fail_join(request_, errno);
     }
-    if (request.remote.valid()) {
-        length = to_socket_address(request.remote, address);
-        if (::connect(fd_, &address.any, length) != 0) {
-            return fail_errno("connect", request.remote, errno);
-        }
-        remote_ = request.remote;
+    if (request_.remote.valid() && !socket.connect(request_.remote)) {
+        return fail_errno("connect", request_.remote, errno);
     }
-    length = sizeof address;
-    if (::getsockname(fd_, &address.any, &length) != 0) {
-        return fail_errno("examine", local, errno);
-    }
-    local_ = from_socket_address(address);
-    // A virtual interface hands a message over before it is cut, which a reader of raw packets cannot take.
-    is_by_device_ = leaves_by_device(local_.ip);
-    rcvbuf_length_ = get_option(fd_, SO_RCVBUF);
-    sndbuf_length_ = get_option(fd_, SO_SNDBUF);
     return Done{};
 }
 
-UdpBinding::~UdpBinding() {
-    (void)::close(fd_);
+void UdpBinding::adopt(KernelSocket socket, Interfaces& interfaces) {
+    retired_ = std::exchange(socket_, std::move(socket));
+    source_ = socket_.local().ip;
+    // A virtual interface hands a message over before it is cut, which a reader of raw packets cannot take.
+    is_by_device_ = interfaces.leaves_by_device(source_);
+    group_interface_ = request_.interface;
+    group_index_ = source_.is_multicast() ? interfaces.index_of(group_interface_) : 0;
+    peers_.on_new_socket();
 }
 
 }  // namespace fulmar::drivers

@@ -1,4 +1,5 @@
-/// A kernel UDP socket as a Binding.
+/// A kernel UDP socket as a Binding. A fresh socket with the same port takes over when the machine's network
+/// has changed, or when packets for dead machines fill the send buffer.
 #pragma once
 
 #include <cstddef>
@@ -6,6 +7,9 @@
 #include <limits>
 #include <memory>
 
+#include "drivers/packet_udp/interfaces.h"
+#include "drivers/packet_udp/socket.h"
+#include "drivers/packet_udp/socket_peers.h"
 #include "fulmar/result.h"
 #include "port/packet_port.h"
 
@@ -19,8 +23,8 @@ class UdpBinding final : public port::Binding {
     /// errors: kInvalidChannel (not an address of this machine), kGeneric (in use, no permission, out of
     /// descriptors).
     [[nodiscard]] static Result<std::unique_ptr<UdpBinding>> create(const port::BindRequest& request);
-    ~UdpBinding() override;
 
+    /// As it was opened. threads: any.
     [[nodiscard]] port::Endpoint local() const override { return local_; }
     /// As the kernel reports them, which on Linux is twice what was granted, bookkeeping included.
     [[nodiscard]] std::int32_t rcvbuf_length() const override { return rcvbuf_length_; }
@@ -30,9 +34,12 @@ class UdpBinding final : public port::Binding {
 
     void move_remote(const port::Endpoint& remote) override;
 
-    [[nodiscard]] int fd() const { return fd_; }
+    [[nodiscard]] int fd() const { return socket_.fd(); }
+    /// The address that the socket has now.
+    [[nodiscard]] const port::IpAddress& source() const { return source_; }
+    [[nodiscard]] SocketPeers& peers() { return peers_; }
     /// The peer it was connected to; invalid if none.
-    [[nodiscard]] const port::Endpoint& remote() const { return remote_; }
+    [[nodiscard]] const port::Endpoint& remote() const { return request_.remote; }
 
     /// Whether packets of this length may go there as one message, which is cut at the end of the kernel's
     /// path.
@@ -40,7 +47,7 @@ class UdpBinding final : public port::Binding {
         constexpr std::uint8_t kLoopback = 127;
         const port::IpAddress& ip = destination.ip;
         return length < cut_below_ &&
-               (is_by_device_ || ip == local_.ip || (ip.is_v4() && ip.bytes[0] == kLoopback));
+               (is_by_device_ || ip == source_ || (ip.is_v4() && ip.bytes[0] == kLoopback));
     }
     /// The kernel refused to cut packets of this length.
     void cut_only_below(std::size_t length) { cut_below_ = length; }
@@ -49,14 +56,39 @@ class UdpBinding final : public port::Binding {
     [[nodiscard]] bool has_joined() const { return has_joined_; }
     void set_joined(bool has_joined) { has_joined_ = has_joined; }
 
-  private:
-    explicit UdpBinding(int fd) : fd_(fd) {}
-    [[nodiscard]] Status configure(const port::BindRequest& request, const port::Endpoint& local);
+    // udp_binding_move.cc:
+    /// Lets a fresh socket take over. False: the old one stays.
+    [[nodiscard]] bool renew(Interfaces& interfaces);
+    /// The socket before renew(). The queue reads it to its end, and closes it.
+    [[nodiscard]] KernelSocket& retired() { return retired_; }
+    /// The machine's network has changed. Returns whether that takes a fresh socket.
+    [[nodiscard]] bool follow(Interfaces& interfaces);
+    /// Returns whether the only peer is silent, and a fresh socket would reach it from another address.
+    [[nodiscard]] bool has_stale_source(Instant now) {
+        return doubts_source_ && now - heard_ > kSourceSilence && check_source(now);
+    }
+    void on_heard(Instant now) { heard_ = now; }
 
-    int fd_;
+  private:
+    static constexpr Duration kSourceSilence = seconds(1);
+
+    explicit UdpBinding(port::BindRequest request) : request_(std::move(request)) {}
+    [[nodiscard]] Status configure(const KernelSocket& socket) const;
+    void adopt(KernelSocket socket, Interfaces& interfaces);
+    void choose_interface(const Interfaces& interfaces);
+    [[nodiscard]] bool check_source(Instant now);
+
+    KernelSocket socket_;
+    KernelSocket retired_;
+    port::BindRequest request_;  // for the next socket
     port::Endpoint local_;
-    port::Endpoint remote_;
-    bool is_by_device_ = false;  // what leaves the machine
+    port::IpAddress source_;
+    port::IpAddress group_interface_;  // where the group is joined
+    unsigned group_index_ = 0;         // that interface's number; 0: it is gone
+    SocketPeers peers_;
+    Instant heard_;
+    bool doubts_source_ = false;  // The network has changed since the kernel chose it.
+    bool is_by_device_ = false;   // what leaves the machine
     bool has_joined_ = false;
     std::size_t cut_below_ = std::numeric_limits<std::size_t>::max();
     std::int32_t rcvbuf_length_ = 0;

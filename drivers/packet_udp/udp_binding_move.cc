@@ -1,7 +1,8 @@
-// A connected socket whose peer has another address.
+// A binding follows its peer's address, and the changes of its own machine's network.
 #include <cerrno>
 #include <sys/socket.h>
 
+#include "drivers/packet_udp/group_membership.h"
 #include "drivers/packet_udp/socket_address.h"
 #include "drivers/packet_udp/udp_binding.h"
 
@@ -11,25 +12,72 @@ namespace fulmar::drivers {
 /// has to stay, since receivers answer to it. Should one of the calls fail, packets name their destination,
 /// as on a socket that was never connected.
 void UdpBinding::move_remote(const port::Endpoint& remote) {
-    if (!remote_.valid()) {
+    if (!request_.remote.valid()) {
         return;
     }
-    remote_ = {};
+    request_.remote = {};
     SocketAddress address{};
     address.any.sa_family = AF_UNSPEC;
-    if (::connect(fd_, &address.any, sizeof address.any) != 0) {
+    if (::connect(fd(), &address.any, sizeof address.any) != 0) {
         return;
     }
-    socklen_t length = sizeof address;
-    if (::getsockname(fd_, &address.any, &length) == 0) {
-        const port::Endpoint own{from_socket_address(address).ip, local_.port};
-        length = to_socket_address(own, address);
-        (void)::bind(fd_, &address.any, length);  // EINVAL: the port was kept
+    const socklen_t length = to_socket_address({socket_.local().ip, local_.port}, address);
+    (void)::bind(fd(), &address.any, length);  // EINVAL: the port was kept
+    if (socket_.connect(remote)) {
+        request_.remote = remote;
     }
-    length = to_socket_address(remote, address);
-    if (::connect(fd_, &address.any, length) == 0) {
-        remote_ = remote;
+    if (const port::IpAddress before = std::exchange(source_, socket_.local().ip); before != source_) {
+        is_by_device_ = Interfaces().leaves_by_device(source_);
     }
+    cut_below_ = std::numeric_limits<std::size_t>::max();
+}
+
+/// Both sockets share the port for a moment, so it is never free, and no other user can take it.
+bool UdpBinding::renew(Interfaces& interfaces) {
+    KernelSocket fresh(request_.local.ip);
+    const bool is_ready = fresh.set(SOL_SOCKET, SO_REUSEPORT, 1) &&
+                          socket_.set(SOL_SOCKET, SO_REUSEPORT, 1) && configure(fresh).has_value();
+    if (is_ready) {
+        (void)socket_.connect(socket_.local());  // It gets no more packets, even if a forked child keeps it.
+        adopt(std::move(fresh), interfaces);
+    }
+    (void)socket_.set(SOL_SOCKET, SO_REUSEPORT, 0);
+    return is_ready;
+}
+
+bool UdpBinding::follow(Interfaces& interfaces) {
+    cut_below_ = std::numeric_limits<std::size_t>::max();
+    is_by_device_ = interfaces.leaves_by_device(source_);
+    doubts_source_ = request_.remote.valid() && request_.local.ip.is_any();
+    choose_interface(interfaces);
+    if (!source_.is_multicast()) {
+        return request_.interface_query && !request_.local.ip.is_any() && request_.local.ip != source_;
+    }
+    const unsigned index = interfaces.index_of(request_.interface);
+    if (group_index_ != 0 && (index != group_index_ || request_.interface != group_interface_)) {
+        leave_group(fd(), source_, std::exchange(group_index_, 0));
+    }
+    return index != group_index_;
+}
+
+/// The binding keeps its address for as long as the machine has it.
+void UdpBinding::choose_interface(const Interfaces& interfaces) {
+    if (!request_.interface_query || !interfaces.name_of(request_.interface).empty()) {
+        return;
+    }
+    if (const auto found = interfaces.find(*request_.interface_query)) {
+        if (request_.local.ip == request_.interface) {
+            request_.local.ip = *found;
+        }
+        request_.interface = *found;
+    }
+}
+
+bool UdpBinding::check_source(Instant now) {
+    heard_ = now;  // A renewal that fails is tried again after another silence.
+    const KernelSocket trial(source_);
+    doubts_source_ = trial.connect(request_.remote) && trial.local().ip != source_;
+    return doubts_source_;
 }
 
 }  // namespace fulmar::drivers

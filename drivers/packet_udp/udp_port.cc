@@ -28,6 +28,22 @@ void UdpPort::statistics(port::StatisticsList& out) const {
     out.add(types::kPortRxPackets, "rx-packets", total(&port::QueueStats::rx_packets));
     out.add(types::kPortTxPackets, "tx-packets", total(&port::QueueStats::tx_packets));
     out.add(types::kPortTxRejected, "tx-rejected", total(&port::QueueStats::tx_rejected));
+    out.add(types::kPortNeighbourMisses, "neighbour-misses", total(&port::QueueStats::neighbour_misses));
+    out.add(types::kPortTxErrors, "tx-errors",
+        base::read_count(sender_.tx_errors()) + base::read_count(receiver_.tx_errors()));
+    const SendFailure failure = send_failure();
+    out.add_level(types::kPortSendErrno, "send-errno", static_cast<std::uint64_t>(failure.error));
+    out.add_level(types::kPortExceededMtu, "exceeded-mtu", static_cast<std::uint64_t>(failure.mtu));
+}
+
+SendFailure UdpPort::send_failure() const {
+    const SendFailure failure = sender_.send_failure();
+    return failure.error != 0 ? failure : receiver_.send_failure();
+}
+
+std::string UdpPort::trouble() const {
+    const SendFailure failure = send_failure();
+    return failure.error == 0 ? std::string() : "port " + options_.name + " " + failure.text();
 }
 
 Result<std::unique_ptr<port::Binding>> UdpPort::open(const port::BindRequest& request) {
@@ -39,6 +55,9 @@ Result<std::unique_ptr<port::Binding>> UdpPort::open(const port::BindRequest& re
     }
     if (adjusted.interface.is_any()) {
         adjusted.interface = options_.address;
+    }
+    if (adjusted.interface == options_.address) {
+        adjusted.interface_query.reset();  // The port has no other address.
     }
     FULMAR_TRY(binding, UdpBinding::create(adjusted));
     return std::unique_ptr<port::Binding>(std::move(binding));

@@ -35,9 +35,12 @@ class UdpPort final : public port::PacketPort {
     [[nodiscard]] bool has_separate_queues() const override { return true; }
     [[nodiscard]] port::PacketQueue& queue(Role role) override;
     void statistics(port::StatisticsList& out) const override;
+    [[nodiscard]] std::string trouble() const override;
     [[nodiscard]] Result<std::unique_ptr<port::Binding>> open(const port::BindRequest& request) override;
 
   private:
+    [[nodiscard]] SendFailure send_failure() const;
+
     Options options_;
     UdpQueue sender_;
     UdpQueue receiver_;

@@ -27,5 +27,9 @@ inline constexpr std::int32_t kPortLink = 7113;
 inline constexpr std::int32_t kPortResets = 7114;  ///< that the device has asked for
 /// 1 while the device does not let all multicast groups of the port in.
 inline constexpr std::int32_t kPortGroupsRefused = 7115;
+inline constexpr std::int32_t kPortTxErrors = 7130;  ///< packets that the kernel has refused
+/// The errno while the kernel keeps refusing a destination's packets, else 0.
+inline constexpr std::int32_t kPortSendErrno = 7131;
+inline constexpr std::int32_t kPortExceededMtu = 7132;  ///< the path's MTU while that is EMSGSIZE, else 0
 
 }  // namespace fulmar::layout::counter_type

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@
 #include "fulmar/result.h"
 #include "fulmar/time.h"
 #include "port/endpoint.h"
+#include "port/resolver.h"
 
 namespace fulmar::port {
 
@@ -61,6 +63,8 @@ struct BindRequest {
     std::uint8_t tos = 0;        ///< the IP header's byte, with the DSCP in its upper six bits
     bool is_timed = false;       ///< PacketQueue::received_at will be asked about its packets
     bool is_for_sender = false;  ///< it goes to the sender's queue: status messages, NAKs and such come to it
+    /// How `interface` was found. A kernel port searches again when the machine loses that address.
+    std::optional<InterfaceQuery> interface_query{};
 };
 
 /// A datagram received. bytes stay valid until PacketQueue::release.

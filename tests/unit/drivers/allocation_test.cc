@@ -117,6 +117,7 @@ TEST_CASE("allocation: none in kernel UDP bursts") {
     auto to = open_on(port, {IpAddress::v4(127, 0, 0, 1), 0});
     queue.add(*to);
     std::size_t arrived = 0;
+    (void)exchange(queue, *from, *to, 1);  // A socket makes an entry for a new peer.
     CHECK(allocations_in([&] { arrived = exchange(queue, *from, *to, 20); }) == 0);
     CHECK(arrived > 0);
     queue.remove(*to);

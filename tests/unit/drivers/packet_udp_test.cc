@@ -234,6 +234,31 @@ TEST_CASE("packet_udp: what the kernel refuses for good is taken and counted as 
     CHECK(queue.stats().tx_packets == 1);
 }
 
+TEST_CASE("packet_udp: packets that stay too long are a trouble that names the MTU") {
+    Pair pair;
+    const std::string text(65'520, 'x');
+    const auto packet = packet_of(text, *pair.from, pair.to->local());
+    for (int second = 0; second < 3; ++second) {
+        CHECK(pair.port.trouble().empty());
+        CHECK(pair.sender.send(fulmar::Instant{} + fulmar::seconds(second), {&packet, 1}) == 1);
+    }
+    CHECK(pair.port.trouble().find("MTU is 6553") != std::string::npos);
+}
+
+TEST_CASE("packet_udp: a fresh socket keeps the port to itself, and loses nothing that had arrived") {
+    Pair pair;
+    fulmar::drivers::Interfaces interfaces;
+    const std::string text = "x";
+    const auto packet = packet_of(text, *pair.from, pair.to->local());
+    for (int round = 0; round < 3; ++round) {
+        REQUIRE(pair.sender.send({}, {&packet, 1}) == 1);
+        await_readable(*pair.to);
+        REQUIRE(static_cast<UdpBinding&>(*pair.to).renew(interfaces));
+        CHECK(receive_once(pair.receiver).size() == 1);
+        CHECK_FALSE(pair.port.open({.local = pair.to->local()}));
+    }
+}
+
 TEST_CASE("packet_udp: errors say what, why and how to mend it in one line") {
     UdpPort port;
     auto taken = open_loopback(port);

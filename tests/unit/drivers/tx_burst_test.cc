@@ -34,7 +34,7 @@ class Sockets {
         packets_.push_back({reinterpret_cast<const std::byte*>(texts_.back()->data()),
             static_cast<std::uint32_t>(text.size()), bindings_[0].get(), bindings_[1 + receiver]->local()});
     }
-    [[nodiscard]] TxBurst::Sent send() { return burst_.send(packets_); }
+    [[nodiscard]] TxBurst::Sent send() { return burst_.send({}, packets_); }
     /// So many datagrams that came, as they came.
     std::vector<std::string> read(std::size_t receiver, std::size_t count) {
         std::vector<std::string> read;
