@@ -203,6 +203,8 @@ void add_lengths(SettingTable& table, DriverSettings& s) {
         "Send buffer of a kernel socket; 0: the system's default.");
     table.add({"multicast-ttl", "aeron.socket.multicast.ttl"}, s.multicast_ttl, Count{0, 255},
         "Time to live of multicast; 0: the system's default.");
+    table.add({"socket-tos"}, s.socket_tos, Count{0, UINT8_MAX},
+        "Type-of-service byte of all packets, which is four times the DSCP: 184 is EF.");
     table.add({"term-buffer-sparse-file", "aeron.term.buffer.sparse.file"}, s.sparse_terms, Switch{},
         "A log allocates its memory on first write (true) or when it is created (false). If true, writers "
         "wait while memory is short.");

@@ -41,6 +41,7 @@ struct ChannelEndpoint {
     std::int32_t mtu_max = 0;             ///< largest datagram the port carries
     std::int32_t requested_sndbuf = 0;    ///< by whom it was opened; sharers must agree
     std::int32_t requested_rcvbuf = 0;
+    std::uint8_t tos = 0;
     observe::Counter status;  ///< channel status; conductor writes
     int references = 0;       ///< publications or subscriptions on it; conductor
     bool closing = false;     ///< conductor

@@ -56,6 +56,7 @@ struct DriverOptions {
     std::int32_t so_sndbuf = 0;
     std::int32_t so_rcvbuf = 128 * 1024;
     std::int32_t multicast_ttl = 0;  ///< 0: as the system has it
+    std::int32_t socket_tos = 0;
     bool connect_sockets = true;
     PortRange sender_ports;             ///< for control addresses without a port; none: the system chooses
     PortRange receiver_ports;           ///< likewise for endpoints

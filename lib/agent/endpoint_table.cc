@@ -28,6 +28,7 @@ void describe_endpoint(const DriverOptions& options, const PendingAdd& add, Chan
     endpoint.canonical = canonical_of(add);
     endpoint.identity = {channel_tag(add), add.params.control_mode, add.address, add.control};
     endpoint.timestamps = add.params.timestamps;
+    endpoint.tos = add.tos(options);
     endpoint.mtu_max = add.port != nullptr ? add.port->payload_max() : 0;
     endpoint.requested_sndbuf = add.params.socket_sndbuf_length.value_or(options.so_sndbuf);
     endpoint.requested_rcvbuf = add.params.socket_rcvbuf_length.value_or(options.so_rcvbuf);
@@ -85,6 +86,9 @@ Status check_shared_endpoint(const ChannelEndpoint& endpoint, const PendingAdd& 
     }
     if (differs(add.params.socket_rcvbuf_length, endpoint.requested_rcvbuf)) {
         return message("so-rcvbuf");
+    }
+    if (differs(add.params.socket_tos, endpoint.tos)) {
+        return message("socket-tos");
     }
     return check_shared_timestamps(endpoint, add);
 }

@@ -41,7 +41,7 @@ PortRange port_range(const DriverOptions& options, const PendingAdd& add) {
 }  // namespace
 
 bool PendingAdd::lacks_interface() const {
-    if (interface_found) {
+    if (found_by) {
         return false;
     }
     if (!params.network_interface) {

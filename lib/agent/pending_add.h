@@ -37,7 +37,7 @@ struct PendingAdd {
     port::Endpoint address;     ///< of the endpoint parameter; invalid until resolved
     port::Endpoint control;     ///< of the control parameter; of a multicast endpoint: its control group
     port::Endpoint local;       ///< of the interface parameter
-    bool interface_found = false;
+    std::optional<port::InterfaceQuery> found_by;  ///< the search that gave `local`
     port::PacketPort* port = nullptr;
     std::unique_ptr<port::Binding> binding;
     ChannelEndpoint* endpoint = nullptr;  ///< of a publication that waits for its log: it must not be closed
@@ -85,12 +85,15 @@ struct PendingAdd {
     /// What to look for when it does.
     [[nodiscard]] port::InterfaceQuery interface_query() const;
     void take_interface(const port::IpAddress& ip) {
+        found_by = interface_query();
         local = {ip, params.network_interface ? params.network_interface->port : std::uint16_t{0}};
-        interface_found = true;
     }
     /// Of what is sent to a group; the setting is of multicast alone.
     [[nodiscard]] std::int32_t ttl(const DriverOptions& options) const {
         return params.ttl.value_or(is_multicast() ? options.multicast_ttl : 0);
+    }
+    [[nodiscard]] std::uint8_t tos(const DriverOptions& options) const {
+        return static_cast<std::uint8_t>(params.socket_tos.value_or(options.socket_tos));
     }
     /// Keeps an endpoint open that has no publication of ours yet.
     void hold(ChannelEndpoint& held) {

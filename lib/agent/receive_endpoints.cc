@@ -86,6 +86,9 @@ Result<AddStep> ReceiveEndpoints::open_binding_of(PendingAdd& add, std::int32_t 
     bind.sndbuf_length = sndbuf;
     bind.rcvbuf_length = rcvbuf;
     bind.ttl = add.ttl(services_.options);
+    bind.tos = add.tos(services_.options);
+    bind.is_timed = add.params.timestamps.media_receive.has_value();
+    bind.interface_query = add.found_by;
     return open_binding(services_, add, bind);
 }
 
@@ -155,6 +158,9 @@ Result<AddStep> ReceiveEndpoints::add_destination(PendingAdd& add, ReceiveChanne
             return fail(ErrorCode::kGeneric, "the subscription has its maximum of " +
                                                  std::to_string(kReceiveDestinationsMax) + " destinations");
         }
+        // A destination takes these from its subscription.
+        add.params.socket_tos = add.params.socket_tos.value_or(endpoint.tos);
+        add.params.timestamps = endpoint.timestamps;
         return open_binding_of(add, endpoint.requested_sndbuf, endpoint.requested_rcvbuf);
     }
     auto transport = std::make_unique<ReceiveTransport>(endpoint);

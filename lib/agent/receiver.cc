@@ -224,16 +224,16 @@ int Receiver::transmit(Instant now, transport::Image& image) {
     return static_cast<int>(taken);
 }
 
-/// What an image says may leave by several ports. One that is full does not hold up the others.
+/// An image's packets may leave by several sockets and ports. One that is full does not hold up the others.
 std::size_t Receiver::send(Instant now, std::span<const port::TxPacket> packets) {
     std::size_t taken = 0;
     while (!packets.empty()) {
-        port::PacketQueue* queue = Transport::of(*packets.front().binding).queue;
+        const port::Binding* binding = packets.front().binding;
         std::size_t length = 1;
-        while (length < packets.size() && Transport::of(*packets[length].binding).queue == queue) {
+        while (length < packets.size() && packets[length].binding == binding) {
             ++length;
         }
-        taken += queue->send(now, packets.first(length));
+        taken += Transport::of(*binding).queue->send(now, packets.first(length));
         packets = packets.subspan(length);
     }
     return taken;
@@ -324,13 +324,16 @@ void Receiver::note_arrival(const transport::Image& image, const port::RxPacket&
     }
 }
 
-/// No port says when the medium had a packet, so both times are the one at which we have it.
+/// The driver's own time stands in where the port does not say when the medium had a packet.
 void Receiver::write_timestamps(const config::TimestampOffsets& offsets, const port::RxPacket& packet) {
     const std::int64_t epoch_ns = context_.clock->epoch_ns();
-    for (const auto& offset : {offsets.media_receive, offsets.channel_receive}) {
-        if (offset) {
-            transport::write_timestamps({packet.bytes, packet.length}, *offset, epoch_ns);
-        }
+    const std::span frames(packet.bytes, packet.length);
+    if (offsets.media_receive) {
+        const std::int64_t media_ns = Transport::of(*packet.binding).queue->received_at(packet);
+        transport::write_timestamps(frames, *offsets.media_receive, media_ns != 0 ? media_ns : epoch_ns);
+    }
+    if (offsets.channel_receive) {
+        transport::write_timestamps(frames, *offsets.channel_receive, epoch_ns);
     }
 }
 

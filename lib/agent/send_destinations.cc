@@ -22,6 +22,10 @@ Status check_send_destination(const config::ChannelParams& params) {
     if (params.endpoint->port == 0) {
         return fail(ErrorCode::kInvalidChannel, "a publication's destination needs a port other than 0");
     }
+    if (params.socket_tos) {
+        return fail(ErrorCode::kInvalidChannel,
+            "destinations share a socket, so put socket-tos into the publication's channel");
+    }
     return config::check_destination(params);
 }
 
@@ -90,6 +94,7 @@ Result<AddStep> SendDestinations::open_own_binding(
     bind.local.ip.family = add.address.ip.family;
     bind.sndbuf_length = endpoint.requested_sndbuf;
     bind.rcvbuf_length = endpoint.requested_rcvbuf;
+    bind.tos = endpoint.tos;
     add.port = &port;
     return open_binding(services_, add, bind);
 }

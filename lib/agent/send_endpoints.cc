@@ -46,6 +46,8 @@ Result<AddStep> SendEndpoints::open_binding_of(PendingAdd& add) {
     bind.sndbuf_length = add.params.socket_sndbuf_length.value_or(options.so_sndbuf);
     bind.rcvbuf_length = add.params.socket_rcvbuf_length.value_or(options.so_rcvbuf);
     bind.ttl = add.ttl(options);
+    bind.tos = add.tos(options);
+    bind.interface_query = add.found_by;
     return open_binding(services_, add, bind);
 }
 

@@ -191,6 +191,7 @@ constexpr std::array kKeys{
     KeyRow{"untethered-resting-timeout", store_duration<&P::untethered_resting_timeout>},
     KeyRow{"so-sndbuf", store_size<&P::socket_sndbuf_length, 0, INT32_MAX>},
     KeyRow{"so-rcvbuf", store_size<&P::socket_rcvbuf_length, 0, INT32_MAX>},
+    KeyRow{"socket-tos", store_int<&P::socket_tos, 0, UINT8_MAX>},
     KeyRow{"fc", store<&P::flow_control, detail::flow_control_value>},
     KeyRow{"gtag", store<&P::group_tag, detail::int64_value>},
     KeyRow{"cc", store_congestion_control},

@@ -111,6 +111,7 @@ struct ChannelParams {
 
     std::optional<std::int32_t> socket_sndbuf_length;
     std::optional<std::int32_t> socket_rcvbuf_length;
+    std::optional<std::int32_t> socket_tos;
 
     FlowControl flow_control;
     std::optional<std::int64_t> group_tag;
