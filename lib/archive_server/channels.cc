@@ -12,10 +12,10 @@ namespace {
 
 using config::ChannelUri;
 
-constexpr std::array<std::string_view, 23> kKept = {"endpoint", "interface", "control", "control-mode",
+constexpr std::array<std::string_view, 24> kKept = {"endpoint", "interface", "control", "control-mode",
     "tags", "rejoin", "group", "tether", "fc", "gtag", "cc", "so-rcvbuf", "so-sndbuf", "rcv-wnd",
     "media-rcv-ts-offset", "channel-rcv-ts-offset", "channel-snd-ts-offset", "session-id", "alias",
-    "response-correlation-id", "response-endpoint", "ttl", "stream-id"};
+    "response-correlation-id", "response-endpoint", "ttl", "stream-id", "socket-tos"};
 /// What tells recording subscriptions apart.
 constexpr std::array<std::string_view, 5> kKeyed = {"endpoint", "interface", "control", "session-id", "tags"};
 
