@@ -72,6 +72,7 @@ enum class Kind : std::uint8_t {
     kRecordingDamaged,
     kRecordingUnlisted,
     kRecordingNotSynced,
+    kPortCannotSend,
     kPortWithoutLink,
     kPortRefusesGroups,
     // What a member of another version says

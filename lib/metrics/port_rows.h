@@ -1,4 +1,5 @@
-/// Judges the network devices of a driver by their counters. Kernel sockets have no row.
+/// Judges the network devices of a driver by their counters. Kernel sockets have a row only while they cannot
+/// send.
 /// threads: pure functions.
 #pragma once
 

@@ -87,6 +87,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kRecordingNotSynced:
             return {{archive::counter_type::kRecordingPosition, 0},
                 {archive::counter_type::kRecordingWritten, 64}};
+        case Kind::kPortCannotSend: return {{layout::counter_type::kPortSendErrno, 1}};
         case Kind::kPortWithoutLink: return {{layout::counter_type::kPortLink, 0}};
         case Kind::kPortRefusesGroups:
             return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortGroupsRefused, 1}};
