@@ -36,6 +36,8 @@ foreach name, kinds : {'queues': ['MemifPairs', 'MemifOnePair', 'AfPacketPairs']
         suite: name == 'queues' ? ['system'] : ['system', 'long'], timeout: 600, is_parallel: false)
 endforeach
 system_env.set('ASK_RESET', ask_reset.full_path())
+test('system networks', system_python, args: files('networks.py'), env: system_env, depends: [fulmard_exe, fulmar_exe],
+    timeout: 300, kwargs: side_by_side)
 test('system reset', system_python, args: files('reset.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, ask_reset],
     timeout: 120, kwargs: alone)
 system_env.set('FULMAR_NODE', fulmar_node_exe.full_path())
