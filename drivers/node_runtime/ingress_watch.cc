@@ -78,9 +78,10 @@ bool IngressWatch::take_news() const {
 
 /// Returns whether any address works, or nothing if the kernel does not tell.
 std::optional<bool> IngressWatch::ask_kernel() {
+    const Interfaces interfaces;
     bool is_any_up = false;
     for (KernelAddress& address : addresses_) {
-        const AddressState state = address_state(address.ip);
+        const AddressState state = interfaces.state_of(address.ip);
         if (state == AddressState::kUnknown) {
             return std::nullopt;
         }

@@ -52,7 +52,7 @@ std::int64_t PendingAdd::call_tag() const {
 }
 
 bool PendingAdd::lacks_interface() const {
-    if (interface_found) {
+    if (found_by) {
         return false;
     }
     if (!params.network_interface) {

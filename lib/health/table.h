@@ -73,6 +73,7 @@ enum class Kind : std::uint8_t {
     kRecordingDamaged,
     kRecordingUnlisted,
     kRecordingNotSynced,
+    kPortCannotSend,
     kPortWithoutLink,
     kPortRefusesGroups,
     kWindowLimited,
