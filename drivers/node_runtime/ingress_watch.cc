@@ -1,10 +1,6 @@
 #include "drivers/node_runtime/ingress_watch.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <linux/rtnetlink.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "client/hosts.h"
 #include "drivers/driver_runtime/media_driver.h"
@@ -28,18 +24,7 @@ IngressWatch::IngressWatch(
     }
     if (can_be_lost_ && !addresses_.empty()) {
         is_kernel_up_ = true;
-        news_ = ::socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
-        sockaddr_nl groups{};
-        groups.nl_family = AF_NETLINK;
-        groups.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
-        can_be_lost_ =
-            news_ >= 0 && ::bind(news_, reinterpret_cast<const sockaddr*>(&groups), sizeof groups) == 0;
-    }
-}
-
-IngressWatch::~IngressWatch() {
-    if (news_ >= 0) {
-        (void)::close(news_);
+        routing_.emplace();
     }
 }
 
@@ -47,7 +32,7 @@ bool IngressWatch::is_lost() {
     if (!can_be_lost_) {
         return false;
     }
-    if (news_ >= 0) {
+    if (routing_) {
         follow_kernel();
     }
     return !is_kernel_up_ &&
@@ -60,20 +45,9 @@ void IngressWatch::follow_kernel() {
     }
     job_.reset();
     is_kernel_up_ = answer_.value_or(is_kernel_up_);
-    if (take_news() || !answer_) {
+    if (routing_->has_changed() || !answer_) {
         job_.emplace(workers_, [this] { answer_ = ask_kernel(); });
     }
-}
-
-/// The messages are dropped unread. ENOBUFS means that the kernel has dropped some itself.
-bool IngressWatch::take_news() const {
-    constexpr int kNewsMax = 64;
-    int count = 0;
-    char unread = 0;
-    while (count < kNewsMax && (::recv(news_, &unread, 1, 0) >= 0 || errno == ENOBUFS)) {
-        ++count;
-    }
-    return count > 0;
 }
 
 /// Returns whether any address works, or nothing if the kernel does not tell.

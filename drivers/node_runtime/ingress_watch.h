@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "drivers/packet_udp/routing.h"
 #include "drivers/workers/worker_threads.h"
 #include "fulmar/counters_reader.h"
 #include "fulmar/driver.h"
@@ -19,7 +20,6 @@ class IngressWatch {
   public:
     /// `bound` has the member's sockets for clients, as `address:port` each. The counters are the driver's.
     IngressWatch(const std::vector<std::string>& bound, MediaDriver& driver, CountersReader counters);
-    ~IngressWatch();
     IngressWatch(const IngressWatch&) = delete;
     IngressWatch& operator=(const IngressWatch&) = delete;
 
@@ -33,13 +33,12 @@ class IngressWatch {
     };
 
     void follow_kernel();
-    [[nodiscard]] bool take_news() const;
     [[nodiscard]] std::optional<bool> ask_kernel();
 
     CountersReader counters_;
     std::vector<std::int32_t> links_;  // the counters of the ports that bypass the kernel
     bool can_be_lost_;
-    int news_ = -1;  // a netlink socket that hears of each change of a link or an address
+    std::optional<Routing> routing_;
     bool is_kernel_up_ = false;
 
     // These two are the worker's while there is a job.

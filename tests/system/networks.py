@@ -136,13 +136,14 @@ class TwoMachines(Streams):
                 self.assert_flows(*pair)
 
     def test_a_publisher_follows_its_machine_to_another_address(self):
-        channels = [at('10.0.0.2'), at('10.0.0.2') + '|interface=10.0.0.0/24', at('[fd00::2]')]
-        pubs = [self.pub(self.a, channel, '--stream', stream) for stream, channel in enumerate(channels, 1)]
-        await_that(lambda: len(json_lines(self.a.fulmar('channels', '--json').stdout)) == len(pubs), 'the sockets are open')
+        pairs = [(self.pub(self.a, at(host) + key, '--stream', stream), self.sub(self.b, at(host), '--stream', stream))
+                 for stream, host, key in ((1, '10.0.0.2', ''), (2, '10.0.0.2', '|interface=10.0.0.0/24'), (3, '[fd00::2]', ''))]
+        for pair in pairs:
+            self.assert_flows(*pair)
         self.ip(self.ns_a, 'link del eth0')
         self.plug(11, 2)
-        for stream, (pub, channel) in enumerate(zip(pubs, channels), 1):
-            self.assert_flows(pub, self.sub(self.b, channel.partition('|')[0], '--stream', stream))
+        for pair in pairs:
+            self.assert_flows(*pair)
 
     def test_refused_packets_show_with_their_reason_while_that_lasts(self):
         self.pub(self.a, MANUAL, *destinations('10.1.0.1'))
