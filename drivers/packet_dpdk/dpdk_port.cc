@@ -87,6 +87,7 @@ DpdkPort::DpdkPort(
     const DpdkPortOptions& options, port::IpAddress ip, pmd_glue::PortParts made_of, Devices devices)
     : ip_(ip),
       prefix_length_(options.prefix_length),
+      has_router_(options.gateway.is_v4()),
       queue_pairs_(static_cast<std::uint16_t>(
           std::max<std::size_t>(devices.size(), devices.front()->info().queue_pairs))),
       parts_(std::move(made_of)),

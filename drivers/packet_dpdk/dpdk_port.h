@@ -49,6 +49,7 @@ class DpdkPort final : public port::PacketPort {
     [[nodiscard]] std::int32_t payload_max() const override;
     [[nodiscard]] port::Endpoint address() const override { return {ip_, 0}; }
     [[nodiscard]] int prefix_length() const override { return prefix_length_; }
+    [[nodiscard]] bool has_router() const override { return has_router_; }
     [[nodiscard]] bool has_separate_queues() const override { return sender_ != receiver_; }
     [[nodiscard]] port::PacketQueue& queue(Role role) override {
         return role == Role::kSender ? *sender_ : *receiver_;
@@ -79,6 +80,7 @@ class DpdkPort final : public port::PacketPort {
 
     port::IpAddress ip_;
     int prefix_length_;
+    bool has_router_;
     std::uint16_t queue_pairs_;
     const pmd_glue::PortParts parts_;
     Devices devices_;                           ///< one, or a memif for each queue

@@ -27,6 +27,7 @@ class FaultPort final : public port::PacketPort {
     [[nodiscard]] std::int32_t payload_max() const override { return inner_->payload_max(); }
     [[nodiscard]] port::Endpoint address() const override { return inner_->address(); }
     [[nodiscard]] int prefix_length() const override { return inner_->prefix_length(); }
+    [[nodiscard]] bool has_router() const override { return inner_->has_router(); }
     [[nodiscard]] bool has_separate_queues() const override { return inner_->has_separate_queues(); }
     [[nodiscard]] port::PacketQueue& queue(Role role) override;
     [[nodiscard]] Result<std::unique_ptr<port::Binding>> open(const port::BindRequest& request) override {

@@ -22,6 +22,10 @@ Result<port::PacketPort*> PortTable::route(const port::IpAddress& address) const
     if (best != nullptr) {
         return best;
     }
+    const auto routed = std::ranges::find_if(ports_, &port::PacketPort::has_router);
+    if (routed != ports_.end() && address.is_v4()) {
+        return *routed;
+    }
     if (ports_.empty()) {
         return fail(
             ErrorCode::kInvalidChannel, "no network port is configured: start the driver with --port");

@@ -184,6 +184,8 @@ class PacketPort {
     [[nodiscard]] virtual Endpoint address() const = 0;
     /// Prefix length of the port's own network, for longest-prefix routes; 0 takes everything.
     [[nodiscard]] virtual int prefix_length() const = 0;
+    /// A port with a router also takes the addresses that no port's network has.
+    [[nodiscard]] virtual bool has_router() const { return false; }
     /// True when sender and receiver may poll different queues from different threads.
     [[nodiscard]] virtual bool has_separate_queues() const = 0;
 

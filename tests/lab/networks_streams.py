@@ -28,7 +28,7 @@ class Streams:
         channel = f'aeron:udp?endpoint={receiver.host.address}:40000' + ('|term-length=1m' if streams > 20 else '')
         sites.client(receiver, MANY_STREAMS, '--channel', channel, '--subscribe', streams, '--interval', 1).await_line('open')
         for sender in self.senders:
-            sites.client(sender, MANY_STREAMS, '--channel', f'{channel}|interface={sender.host.address}', '--publish', streams,
+            sites.client(sender, MANY_STREAMS, '--channel', channel, '--publish', streams,
                          '--length', MESSAGE, '--burst', 400, '--interval', 20).await_line('open')
         await_that(lambda: len(self.positions()) == streams * senders, 'an image of each stream', 20, receiver)
 
