@@ -4,12 +4,20 @@ namespace, so the lab needs root. It judges rates and times, so nothing else sho
 import fnmatch
 import json
 import os
+import subprocess
 from functools import partial
 
 import lab
 from harness import IS_ROOT
 from networks_clusters import catch_up, dead_machines, distant_learner
 from networks_streams import beside_tcp, bottleneck
+
+
+def behind_nat(_out):
+    tests = subprocess.run(['tests/system/isolated', 'tests/system/nat.py'], capture_output=True, text=True, check=False)
+    figures = {'failure': (tests.stdout + tests.stderr)[-2000:]} if tests.returncode else {}
+    return figures, {'gateways, replicas and the tool work behind NAT, through a change of leader': tests.returncode == 0}
+
 
 BOTTLENECKS = {'one-stream': {}, 'short-queue': {'queue_kb': 64}, '8-streams': {'streams': 8}, '50-streams': {'streams': 50},
                'random-loss': {'delay_ms': 5, 'loss': 0.01}, '12-senders': {'senders': 12}}
@@ -24,6 +32,7 @@ SCENARIOS = {
     'dead-machines': dead_machines,
     'catch-up-log': partial(catch_up, log_mb=8),
     'catch-up-snapshot': partial(catch_up, log_mb=1, snapshot_mb=8),
+    'nat': behind_nat,
 }
 
 
