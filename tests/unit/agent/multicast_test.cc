@@ -159,9 +159,9 @@ TEST_CASE("agent: who asks a group's publication for the round trip is answered 
         if (wire::read_frame_header(received[i].bytes).type == wire::FrameType::kRttMeasurement) {
             const auto answer = wire::read_rtt_measurement(received[i].bytes);
             CHECK(answer.flags == 0);
-            CHECK(answer.receiver_id == 77);
-            CHECK(answer.echo_timestamp == 12345);
-            ++answers;
+            // The group's own receivers measure too.
+            CHECK((answer.receiver_id == 77) == (answer.echo_timestamp == 12345));
+            answers += answer.receiver_id == 77 ? 1 : 0;
         }
     }
     queue.release({received.data(), count});
