@@ -11,6 +11,7 @@
 #pragma once
 
 #include <array>
+#include <climits>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -67,14 +68,19 @@ enum class TxOutcome : std::uint8_t {
     kTooLong,     ///< longer than payload_max
 };
 
-/// Who sends a datagram, and how far it may go.
+/// Who sends a datagram, how far it may go, and how it is marked.
 struct TxSource {
     // NOLINTNEXTLINE(google-explicit-constructor): a port alone is the usual case.
-    constexpr TxSource(std::uint16_t udp_port, std::uint8_t time_to_live = 0)
-        : port(udp_port), ttl(time_to_live) {}
+    constexpr TxSource(
+        std::uint16_t udp_port, std::uint8_t time_to_live = 0, std::uint8_t type_of_service = 0)
+        : port(udp_port), marks(static_cast<std::uint16_t>(type_of_service << CHAR_BIT | time_to_live)) {}
+
+    /// 0: the stack's own for one host, 1 for a group.
+    [[nodiscard]] std::uint8_t ttl() const { return static_cast<std::uint8_t>(marks); }
+    [[nodiscard]] std::uint8_t tos() const { return static_cast<std::uint8_t>(marks >> CHAR_BIT); }
 
     std::uint16_t port;
-    std::uint8_t ttl;  ///< 0: the stack's own for one host, 1 for a group
+    std::uint16_t marks;  ///< both, so that a packet costs one comparison
 };
 
 /// How UDP checksums are sent. The IPv4 header's is always written.
@@ -155,7 +161,7 @@ class IpStack {
     /// Whether a datagram would go out at once; starts asking if not.
     [[nodiscard]] TxOutcome resolve(Instant now, const port::Endpoint& destination);
     /// Keeps a copy of an unresolved datagram, which pending() yields once the neighbour answers. The oldest
-    /// of the same neighbour makes room.
+    /// of the same neighbour makes room. A silent neighbour takes no other's place.
     void park(
         Instant now, TxSource source, const port::Endpoint& destination, std::span<const std::byte> payload);
 
@@ -170,6 +176,8 @@ class IpStack {
     void consume(std::size_t count) { output_.consume(count); }
     /// Tells the network where we are: at start, and when the link comes up.
     void announce();
+    /// The device has another address now.
+    void set_mac(const wire::MacAddress& mac);
 
     [[nodiscard]] std::uint32_t payload_max() const {
         return options_.mtu - static_cast<std::uint32_t>(wire::kIpv4HeaderLength + wire::kUdpHeaderLength);
@@ -189,7 +197,7 @@ class IpStack {
         std::uint64_t key = 0;
         std::uint64_t version = 0;    // of the neighbour table; 0 is never current
         std::uint32_t neighbour = 0;  // none of a group
-        std::uint8_t ttl = 0;         // as asked for
+        std::uint16_t marks = 0;      // as asked for
         std::uint16_t ip_sum = 0;     // folded
         wire::ChecksumSum pseudo_sum;
         wire::ChecksumSum ports_sum;
@@ -244,7 +252,10 @@ class IpStack {
     [[nodiscard]] bool is_on_link(std::uint32_t ip) const { return (ip & mask_) == (options_.ip & mask_); }
     [[nodiscard]] bool is_broadcast(std::uint32_t ip) const;
     [[nodiscard]] bool may_be_source(std::uint32_t ip) const;
-    [[nodiscard]] bool is_neighbour(std::uint32_t ip) const { return may_be_source(ip) && is_on_link(ip); }
+    /// The gateway may lie outside the port's network.
+    [[nodiscard]] bool is_neighbour(std::uint32_t ip) const {
+        return may_be_source(ip) && (is_on_link(ip) || ip == options_.gateway);
+    }
     struct Route {
         TxOutcome outcome = TxOutcome::kUnroutable;
         std::uint32_t next_hop = 0;

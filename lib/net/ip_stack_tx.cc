@@ -46,8 +46,10 @@ TxOutcome IpStack::resolve_route(Instant now, const Route& route, std::uint32_t&
     }
     neighbour = neighbours_.need(now, route.next_hop);
     if (neighbour == NeighbourTable::kNone || !neighbours_.usable(neighbour)) {
-        heard_ip_ = 0;  // the next datagram from there may be the answer
-        forget_flows();
+        if (neighbour != NeighbourTable::kNone && !neighbours_.is_silent(neighbour)) {
+            heard_ip_ = 0;  // the next datagram from there may be the answer
+            forget_flows();
+        }
         return TxOutcome::kUnresolved;
     }
     neighbours_.mark_used(neighbour);
@@ -78,7 +80,8 @@ TxOutcome IpStack::fill_template(
     wire::write_ethernet({mac, options_.mac, wire::kEtherTypeIpv4}, bytes);
     // Never fragmented, so the identification may stay 0 (RFC 6864) and only lengths vary.
     wire::Ipv4Header ip;
-    ip.ttl = source.ttl != 0 ? source.ttl : is_group ? kGroupTtl : options_.ttl;
+    ip.type_of_service = source.tos();
+    ip.ttl = source.ttl() != 0 ? source.ttl() : is_group ? kGroupTtl : options_.ttl;
     ip.source = options_.ip;
     ip.destination = destination.ip.to_v4();
     wire::write_ipv4(ip, bytes + kIpOffset);
@@ -88,7 +91,7 @@ TxOutcome IpStack::fill_template(
     t.pseudo_sum = wire::pseudo_header_sum(ip.source, ip.destination, wire::kProtocolUdp, 0);
     t.ports_sum = wire::sum_of_be16(source.port) + wire::sum_of_be16(destination.port);
     t.neighbour = neighbour;
-    t.ttl = source.ttl;
+    t.marks = source.marks;
     t.key = key;
     t.version = neighbours_.version();
     return TxOutcome::kReady;
@@ -101,7 +104,7 @@ TxOutcome IpStack::build_headers(Instant now, TxSource source, const port::Endpo
     }
     const auto key = key_of(source.port, destination);
     auto& t = template_for(key);
-    if (t.key != key || t.version != neighbours_.version() || t.ttl != source.ttl) [[unlikely]] {
+    if (t.key != key || t.version != neighbours_.version() || t.marks != source.marks) [[unlikely]] {
         const auto outcome = fill_template(now, source, destination, key, t);
         if (outcome != TxOutcome::kReady) {
             base::count(stats_.neighbour_misses, outcome == TxOutcome::kUnresolved ? 1 : 0);
@@ -119,7 +122,7 @@ bool IpStack::keep_headers(
     TxSource source, const port::Endpoint& destination, KeptHeaders& kept, std::byte* out) {
     const auto key = key_of(source.port, destination);
     const auto& t = template_for(key);
-    if (t.key != key || t.version != neighbours_.version() || t.ttl != source.ttl ||
+    if (t.key != key || t.version != neighbours_.version() || t.marks != source.marks ||
         t.neighbour == NeighbourTable::kNone) {
         return false;
     }
@@ -159,6 +162,9 @@ void IpStack::park(
     auto& parked = pick_parking(to.next_hop);
     if (parked.used) {
         base::count(stats_.parked_dropped);
+        if (parked.next_hop != to.next_hop && neighbours_.is_silent(neighbour)) {
+            return;
+        }
     } else {
         ++parked_count_;
     }
@@ -252,7 +258,8 @@ void IpStack::drop_parked(std::uint32_t next_hop) {
 }
 
 bool IpStack::ask(const NeighbourQuestion& question) {
-    if (output_.room() == 0) {
+    // Half of the room stays for replies and for datagrams that have waited.
+    if (output_.room() <= options_.output_max / 2) {
         base::count(stats_.tx_output_full);
         return false;
     }
@@ -268,6 +275,12 @@ void IpStack::announce() {
     send_arp({wire::ArpOperation::kRequest, options_.mac, options_.ip, {}, options_.ip},
         wire::MacAddress::broadcast(), stats_.tx_arp_requests);
     igmp_.announce();
+}
+
+void IpStack::set_mac(const wire::MacAddress& mac) {
+    options_.mac = mac;
+    std::ranges::fill(templates_, Template{});
+    forget_flows();
 }
 
 std::span<const OutputFrame> IpStack::pending(Instant now) {

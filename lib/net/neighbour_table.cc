@@ -12,16 +12,18 @@ namespace {
 
 /// How often an idle entry is looked at for new use.
 constexpr Duration kStaleCheck = seconds(1);
+/// A question that found no room waits no longer, or those before it in the table would take all turns.
+constexpr Duration kUnsentRetry = milliseconds(1);
 
 }  // namespace
 
 NeighbourTable::NeighbourTable(const Options& options, NetStats& stats)
     : options_(options),
       stats_(stats),
-      entries_(options.capacity),
       usable_(options.capacity),
       used_(options.capacity),
       slots_(options.capacity * 2, kNone) {
+    entries_.reserve(options.capacity);
     FULMAR_ASSERT(base::is_power_of_two(options.capacity), "hashing masks the capacity");
     FULMAR_ASSERT(
         options.unicast_probes + options.broadcast_probes <= std::numeric_limits<std::uint8_t>::max(),
@@ -102,14 +104,17 @@ std::uint32_t NeighbourTable::pick_victim(bool needed) const {
 }
 
 std::uint32_t NeighbourTable::make(Instant now, std::uint32_t ip, bool needed) {
-    const bool full = size_ == entries_.size();
-    if (full || (!needed && unneeded_ >= entries_.size() / 2)) {
+    const bool full = size_ == options_.capacity;
+    if (full || (!needed && unneeded_ >= options_.capacity / 2)) {
         const auto victim = pick_victim(needed);
         if (victim == kNone) {
             base::count(stats_.neighbour_table_full);
             return kNone;
         }
         drop(victim);
+    }
+    if (size_ == entries_.size()) {
+        entries_.emplace_back();
     }
     std::uint32_t index = 0;
     while (entries_[index].state != NeighbourState::kFree) {
@@ -158,6 +163,7 @@ std::uint32_t NeighbourTable::need(Instant now, std::uint32_t ip) {
 void NeighbourTable::confirm(Instant now, std::uint32_t index, const wire::MacAddress& mac) {
     auto& entry = entries_[index];
     entry.heard = now;
+    entry.is_silent = false;
     if (entry.mac != mac) {
         entry.mac = mac;
         ++version_;
@@ -168,7 +174,7 @@ void NeighbourTable::confirm(Instant now, std::uint32_t index, const wire::MacAd
     entry.asked = 0;
     used_[index] = 0;
     set_state(index, NeighbourState::kReachable);
-    set_due(index, now + options_.reachable_time - options_.refresh_before);
+    set_due(index, now + options_.reachable_time);
 }
 
 void NeighbourTable::on_arp(Instant now, std::uint32_t ip, const wire::MacAddress& mac, bool create) {
@@ -221,8 +227,7 @@ NeighbourTable::Step NeighbourTable::advance(Instant now, std::uint32_t index) {
             }
             break;
         case NeighbourState::kReachable:
-            if (const auto check_at = entry.heard + options_.reachable_time - options_.refresh_before;
-                now < check_at) {
+            if (const auto check_at = entry.heard + options_.reachable_time; now < check_at) {
                 entry.due = check_at;
             } else if (used_[index] != 0) {
                 entry.asked = 0;
@@ -261,7 +266,12 @@ wire::MacAddress NeighbourTable::question_destination(std::uint32_t index) const
 
 void NeighbourTable::asked(Instant now, std::uint32_t index, bool sent) {
     auto& entry = entries_[index];
-    entry.asked = static_cast<std::uint8_t>(entry.asked + (sent ? 1 : 0));
+    if (!sent) {
+        entry.due = now + kUnsentRetry;
+        return;
+    }
+    entry.is_silent = entry.is_silent || entry.asked != 0;
+    ++entry.asked;
     entry.due = now + (entry.state == NeighbourState::kProbing ? options_.probe_retry : options_.retry);
 }
 

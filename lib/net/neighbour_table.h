@@ -36,15 +36,16 @@ struct NeighbourQuestion {
 class NeighbourTable {
   public:
     struct Options {
-        std::size_t capacity = 256;  ///< a power of two
+        std::size_t capacity = 4096;  ///< a power of two
         Duration retry = milliseconds(100);
         int attempts = 5;  ///< by broadcast, until it counts as failed
         Duration failed_pause = seconds(1);
-        Duration reachable_time = seconds(30);
-        Duration refresh_before = seconds(5);  ///< how long before its end a used entry is checked
+        /// A used entry that is silent for so long is checked. A MAC address that changes without a word is
+        /// thus found before streams time out.
+        Duration reachable_time = seconds(2);
         Duration probe_retry = seconds(1);
-        int unicast_probes = 3;
-        int broadcast_probes = 3;
+        int unicast_probes = 1;
+        int broadcast_probes = 9;
         Duration forget_unused = seconds(600);
     };
     static constexpr std::uint32_t kNone = 0xFFFF'FFFF;
@@ -60,6 +61,8 @@ class NeighbourTable {
     [[nodiscard]] const wire::MacAddress& mac(std::uint32_t index) const { return entries_[index].mac; }
     [[nodiscard]] std::uint32_t ip(std::uint32_t index) const { return entries_[index].ip; }
     [[nodiscard]] NeighbourState state(std::uint32_t index) const { return entries_[index].state; }
+    /// It has left a question unanswered, and has not been heard since.
+    [[nodiscard]] bool is_silent(std::uint32_t index) const { return entries_[index].is_silent; }
     /// A packet went there; keeps the entry fresh.
     void mark_used(std::uint32_t index) { used_[index] = 1; }
     /// Rises whenever a MAC address changes or an entry stops or starts being usable.
@@ -94,6 +97,7 @@ class NeighbourTable {
         wire::MacAddress mac;
         NeighbourState state = NeighbourState::kFree;
         bool needed = false;  ///< made or used by a sender of ours
+        bool is_silent = false;
         std::uint8_t asked = 0;
         Instant heard;
         Instant due = Instant::never();
@@ -130,7 +134,7 @@ class NeighbourTable {
 
     Options options_;
     NetStats& stats_;
-    std::vector<Entry> entries_;
+    std::vector<Entry> entries_;  // grows within its capacity, so that a few neighbours cost a short scan
     std::vector<std::uint8_t> usable_;
     std::vector<std::uint8_t> used_;
     std::vector<std::uint32_t> slots_;  // open addressing, twice the capacity: index or kNone

@@ -262,3 +262,87 @@ TEST_CASE("ip_stack: an announcement asks for our own address") {
     CHECK(arp->sender_ip == kOurIp);
     CHECK(arp->target_ip == kOurIp);
 }
+
+namespace {
+
+/// Takes one burst of the stack's frames, as a port does, and answers for the peer. Returns the datagrams.
+int play_peer(IpStack& stack, Instant now, const wire::MacAddress& mac = kPeerMac) {
+    int datagrams = 0;
+    for (const Bytes& frame : take_output(stack, now)) {
+        const auto to = wire::load_mac(frame.data());
+        const auto arp = wire::parse_arp(std::span(frame).subspan(wire::kEthernetHeaderLength));
+        if (arp && arp->target_ip == kPeerIp && (to == mac || to.is_group())) {
+            give(stack, now, arp_frame({wire::ArpOperation::kReply, mac, kPeerIp, kOurMac, kOurIp}));
+        }
+        datagrams += arp ? 0 : 1;
+    }
+    return datagrams;
+}
+
+}  // namespace
+
+TEST_CASE("ip_stack: hundreds of dead neighbours do not hold up a new one, nor push its datagram out") {
+    auto options = our_options();
+    options.prefix_length = 16;
+    IpStack stack(options);
+    const Bytes payload = text_bytes("x");
+    int arrived = 0;
+    for (int ms = 0; ms < 300; ++ms) {
+        const Instant now = kStart + milliseconds(ms);
+        if (ms == 200) {
+            stack.park(now, kOurPort, peer_endpoint(), payload);
+        }
+        for (std::uint32_t dead = 1; ms % 20 == 0 && dead <= 600; ++dead) {
+            stack.park(now, kOurPort, at(kPeerIp + dead), payload);
+        }
+        arrived += play_peer(stack, now);
+    }
+    CHECK(arrived == 1);
+}
+
+TEST_CASE("ip_stack: questions for dead neighbours leave room for a reply") {
+    IpStack stack(our_options());
+    for (std::uint32_t dead = 1; dead <= 100; ++dead) {
+        (void)stack.resolve(kStart, at(kPeerIp + dead));
+    }
+    (void)stack.pending(kStart);
+    give(stack, kStart, arp_frame(peer_request()));
+    CHECK(stack.stats().tx_arp_replies == 1);
+}
+
+TEST_CASE("ip_stack: a next hop whose MAC address changes without a word is found within four seconds") {
+    auto options = our_options();
+    options.gateway = kPeerIp;
+    auto destination = at(0x0B000001);
+    SUBCASE("a neighbour") {
+        destination = peer_endpoint();
+    }
+    SUBCASE("a gateway") {}
+    SUBCASE("a gateway outside the network") {
+        options.prefix_length = 32;
+    }
+    IpStack stack(options);
+    Instant now = kStart;
+    for (const wire::MacAddress& mac : {kPeerMac, wire::MacAddress{{2, 0, 0, 0, 0, 9}}}) {
+        Bytes frame;
+        for (const Instant end = now + seconds(4); now < end; now = now + milliseconds(50)) {
+            frame = build(stack, now, destination, text_bytes("x"));
+            play_peer(stack, now, mac);
+        }
+        REQUIRE_FALSE(frame.empty());
+        CHECK(wire::load_mac(frame.data()) == mac);
+    }
+}
+
+TEST_CASE("ip_stack: each source's mark is in its headers, also where two share a port") {
+    IpStack stack(our_options());
+    make_reachable(stack, kStart);
+    for (const std::uint8_t tos : std::array<std::uint8_t, 3>{0xB8, 0, 0x28}) {
+        Bytes frame(kHeadersLength);
+        REQUIRE(stack.build_headers(kStart, {kOurPort, 0, tos}, peer_endpoint(), {}, frame.data()) ==
+                TxOutcome::kReady);
+        const auto packet = std::span(frame).subspan(wire::kEthernetHeaderLength);
+        CHECK(wire::parse_ipv4(packet)->type_of_service == tos);
+        CHECK(wire::ipv4_checksum_ok(packet.first(wire::kIpv4HeaderLength)));
+    }
+}

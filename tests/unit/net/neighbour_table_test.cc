@@ -124,7 +124,7 @@ TEST_CASE("neighbour_table: a used entry is refreshed by unicast before it expir
         }
         f.now = f.now + milliseconds(50);
     }
-    CHECK(answered == 3);  // at 25, 50 and 75 of 100 seconds
+    CHECK(answered == 49);  // every 2 of 100 seconds
     CHECK(f.table.version() == version);
 }
 
@@ -166,9 +166,9 @@ TEST_CASE("neighbour_table: a silent used neighbour is probed by unicast, then b
     f.table.on_arp(f.now, kIp, kMac, false);
     f.table.mark_used(index);
     f.pass(seconds(40));
-    REQUIRE(f.questions.size() == 6);
-    CHECK(f.questions[2].destination == kMac);
-    CHECK(f.questions[3].destination == MacAddress::broadcast());
+    REQUIRE(f.questions.size() == 10);
+    CHECK(f.questions[0].destination == kMac);
+    CHECK(f.questions[1].destination == MacAddress::broadcast());
     CHECK_FALSE(f.table.usable(index));
     CHECK(f.failures == std::vector<std::uint32_t>{kIp});
 }
