@@ -9,6 +9,7 @@
 
 #include "fuzz.h"
 #include "net/ip_stack.h"
+#include "net/lacp_frame.h"
 
 namespace ip_stack_fuzz {
 namespace {
@@ -36,6 +37,16 @@ IpStackOptions options_from(std::uint8_t bits) {
     options.parked_max = 4;
     options.parked_per_neighbour_max = 2;
     return options;
+}
+
+/// A bond reads these before the stack does.
+void check_slow_frame(std::span<const std::byte> frame) {
+    if (const auto message = parse_lacp(frame)) {
+        FUZZ_CHECK(parse_lacp(write_lacp(*message, kMac)) == message);
+    }
+    if (const auto answer = answer_marker(frame, kMac)) {
+        FUZZ_CHECK(!answer_marker(*answer, kMac));
+    }
 }
 
 /// Makes the checksums of a frame right, since no fuzzer guesses them.
@@ -184,6 +195,7 @@ FUZZ_TARGET(ip_stack)(const std::uint8_t* data, std::size_t size) {
         left = left.subspan(3);
         const auto content = left.first(std::min(wanted, left.size()));
         left = left.subspan(content.size());
+        check_slow_frame(content);
         switch (operation % 4) {
             case 0: run.receive(content, false); break;
             case 1: run.receive(content, true); break;
