@@ -77,7 +77,7 @@ void PortCounters::tell_trouble(Port& entry) const {
     if (trouble != entry.told_trouble) {
         entry.told_trouble = std::move(trouble);
         if (!entry.told_trouble.empty() && on_notice_) {
-            on_notice_(entry.told_trouble + "; the driver keeps trying");
+            on_notice_(entry.told_trouble);
         }
     }
 }

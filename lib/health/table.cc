@@ -262,6 +262,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarPortWithoutLink", "it has no link"},
     {Kind::kPortRefusesGroups, "port_refuses_groups", kCritical, kProcess, "fulmar_port_groups_refused",
         "FulmarPortRefusesGroups", "its device does not let all multicast groups in"},
+    {Kind::kPortDeviceGone, "port_device_gone", kCritical, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "its card was removed, or its interface deleted", "the driver's output says what to do"},
+    {Kind::kBondLinkLost, "bond_link_lost", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "its bond has lost a link",
+        "check the cable and the switch of the link that the driver's output names"},
 
     // What a member of another version says
     {Kind::kOther, "other", kWarning, kCluster, "", "",

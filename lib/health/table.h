@@ -74,6 +74,8 @@ enum class Kind : std::uint8_t {
     kRecordingNotSynced,
     kPortWithoutLink,
     kPortRefusesGroups,
+    kPortDeviceGone,
+    kBondLinkLost,
     // What a member of another version says
     kOther,
 };

@@ -244,6 +244,11 @@ constexpr std::array kTyped{
     Typed{
         types::kPortGroupsRefused, gauge("fulmar_port_groups_refused",
                                        "1 while a device does not let all multicast groups in.", By::kPort)},
+    Typed{types::kPortDeviceGone,
+        gauge("fulmar_port_device_gone", "1 while a card is removed, or an interface deleted.", By::kPort)},
+    Typed{
+        types::kPortLinksUsable, gauge("fulmar_port_links_usable", "Links that a bond can use.", By::kPort)},
+    Typed{types::kPortLinksLost, gauge("fulmar_port_links_lost", "Links that a bond has lost.", By::kPort)},
     Typed{types::kPortResets,
         counter("fulmar_port_resets_total", "Resets that a device has asked for.", By::kPort)},
 };

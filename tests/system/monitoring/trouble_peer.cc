@@ -88,6 +88,10 @@ Values symptoms_of(Kind kind) {
             return {{archive::counter_type::kRecordingPosition, 0},
                 {archive::counter_type::kRecordingWritten, 64}};
         case Kind::kPortWithoutLink: return {{layout::counter_type::kPortLink, 0}};
+        case Kind::kPortDeviceGone:
+            return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortDeviceGone, 1}};
+        case Kind::kBondLinkLost:
+            return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortLinksLost, 1}};
         case Kind::kPortRefusesGroups:
             return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortGroupsRefused, 1}};
         case Kind::kSilent:

@@ -190,7 +190,7 @@ TEST_CASE("port counters: a reset is told once, with what keeps it from success"
     counters.update();
     counters.update();
     REQUIRE(lines.size() == 2);
-    CHECK(lines[1] == "device: cannot reset it: busy; the driver keeps trying");
+    CHECK(lines[1] == "device: cannot reset it: busy");
     device.what_is_wrong.clear();
     device.has_link = true;
     counters.update();
