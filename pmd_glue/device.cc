@@ -110,6 +110,7 @@ Result<std::unique_ptr<Device>> Device::open(const DeviceSpec& spec, const Devic
 Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
     kind_ = spec.kind;
     part_ = options.part;
+    is_link_ = options.is_link;
     connect_time_ = kConnectTime;
     info_.name = to_string(spec);
     info_.hugepages = eal_mode().hugepages;
@@ -121,6 +122,7 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
         if (const std::string route = default_route_trouble(spec.target); !route.empty()) {
             return fail(ErrorCode::kGeneric, fmt::format("{}: {}", info_.name, route));
         }
+        watch_card(spec.target);
         return find_port(spec);
     }
     FULMAR_TRY(vdev, vdev_args(spec, options));
@@ -144,6 +146,7 @@ Status Device::create(const DeviceSpec& spec, const DeviceOptions& options) {
     info_.carries_checksums = !is_memif() && spec.kind != Kind::kRing && spec.kind != Kind::kNull;
     info_.kernel_senders = info_.kernel_senders || spec.kind == Kind::kTap;
     vdev_name_ = vdev.name;
+    vdev_arguments_ = vdev.arguments;
     // rte_eal_hotplug_add() takes no more than 128 bytes of arguments.
     const int probed = ::rte_vdev_init(vdev.name.c_str(), vdev.arguments.c_str());
     if (probed != 0) {
@@ -219,7 +222,7 @@ void Device::control(const std::function<void()>& call) {
 }
 
 bool Device::link_up() const {
-    if (!started_ || is_being_reset()) {
+    if (!started_ || is_being_reset() || is_gone()) {
         return false;
     }
     if (may_have_firmware()) {
@@ -283,6 +286,9 @@ Device::~Device() {
         for (int poll = 0; poll < kGreetingPolls && !link_up(); ++poll) {
             ::rte_delay_us_sleep(kGreetingPoll_us);
         }
+    }
+    if (is_link_ && configured_ && !is_gone()) {
+        (void)tell_mac(info_.mac);
     }
     if (port_id_ < RTE_MAX_ETHPORTS) {
         control([this] {

@@ -18,6 +18,7 @@
 
 #include "fulmar/result.h"
 #include "fulmar/time.h"
+#include "pmd_glue/card_clock.h"
 #include "pmd_glue/control_thread.h"
 #include "pmd_glue/device_reset.h"
 #include "pmd_glue/driver_traits.h"
@@ -50,6 +51,10 @@ struct DeviceSpec {
     std::string target;
 };
 
+using MacBytes = std::array<std::uint8_t, 6>;
+
+inline constexpr std::uint16_t kRingDefault = 1024;  ///< units: descriptors
+
 struct DeviceOptions {
     std::uint16_t queue_pairs = 1;  ///< at most; DeviceInfo says how many the device has of them
     std::uint16_t part = 0;         ///< which of the port's devices this is, from 0; see parts_of_port()
@@ -70,15 +75,15 @@ struct DeviceOptions {
     bool gives_up_root = false;  ///< the process does so once the device is open
     /// UDP ports that have these bits are steered to the second queue, if there is one. 0: no steering.
     std::uint16_t steered_bits = 0;
+    bool is_link = false;           ///< of a bond
+    std::optional<MacBytes> mac{};  ///< the port's address, if it is not the device's own
 };
-
-using MacBytes = std::array<std::uint8_t, 6>;
 
 /// What became of the options.
 struct DeviceInfo {
-    std::string name;    ///< as the user typed it, for messages: memif:client:/path
-    std::string driver;  ///< the library's driver name
-    MacBytes mac{};
+    std::string name;            ///< as the user typed it, for messages: memif:client:/path
+    std::string driver;          ///< the library's driver name
+    MacBytes mac{};              ///< its own, when it was opened
     std::int32_t mtu = 0;        ///< largest IP packet.  units: bytes
     std::int32_t frame_max = 0;  ///< largest frame with Ethernet header, without FCS.  units: bytes
     std::uint16_t queue_pairs = 1;
@@ -130,16 +135,28 @@ class Device {
 
     /// A stopped device must not be polled.
     [[nodiscard]] bool started() const { return started_; }
-    /// False while the device is being reset. Who polls a queue asks from time to time, and stops.
+    /// False while the device is being reset, or once its card is removed. Who polls a queue asks from time
+    /// to time, and stops.
     /// threads: the queue's, while it polls nothing.
-    [[nodiscard]] bool may_poll(std::uint16_t queue) { return reset_ == nullptr || reset_->may_poll(queue); }
+    [[nodiscard]] bool may_poll(std::uint16_t queue) {
+        return (reset_ == nullptr || reset_->may_poll(queue)) && !is_gone();
+    }
+    /// Its card was removed, or its interface deleted. threads: any.
+    [[nodiscard]] bool is_gone() const { return is_gone_; }
+    /// The port's address. It changes when an interface is made again. threads: any.
+    [[nodiscard]] MacBytes mac() const;
+    /// Null unless the device stamps the frames that it receives.
+    [[nodiscard]] const CardClock* clock() const { return clock_.get(); }
+    /// Its driver sends frames of its own only within a transmit burst, which may be empty.
+    [[nodiscard]] bool needs_bursts() const { return traits_.is_bond; }
     /// How often the device has asked to be reset. threads: any.
     [[nodiscard]] std::uint64_t resets() const { return reset_ == nullptr ? 0 : reset_->count(); }
     /// The device has not taken all multicast groups. threads: any.
     [[nodiscard]] bool refuses_groups() const {
         return group_filter_ != nullptr && group_filter_->is_refused();
     }
-    /// Why it has not, or why a reset does not succeed, one line; empty: nothing is wrong. threads: any.
+    /// Why it has not, that it is gone, or why a reset does not succeed, one line; empty: nothing is wrong.
+    /// threads: any.
     [[nodiscard]] std::string trouble() const;
     /// To the second queue; null: there is nothing to steer.
     [[nodiscard]] const std::shared_ptr<Steering>& steering() const { return steering_; }
@@ -178,6 +195,20 @@ class Device {
     Status take_apart();
     Status set_up_again();
     Status restart();
+    void choose_offloads(const DeviceOptions& options, std::uint64_t rx_offered, std::uint64_t tx_offered);
+    Status ask_for_stamps(std::uint64_t rx_offered);
+    void make_group_filter();
+    void watch_card(const std::string& address);
+    void check_presence();
+    [[nodiscard]] std::string explain_absence() const;
+    Status make_again();
+    void set_mac(const MacBytes& address);
+    [[nodiscard]] MacBytes ask_mac() const;
+    Status tell_mac(const MacBytes& address);
+    /// The kernel's interface on the device, if it has one.
+    [[nodiscard]] std::string kernel_interface() const {
+        return isolation_ != nullptr ? isolation_->interface() : tapped_interface_;
+    }
     [[nodiscard]] int memory_node() const;
     /// With the device library's reason.
     [[nodiscard]] Unexpected<Error> failure(const std::string& what, int error) const;
@@ -196,6 +227,10 @@ class Device {
     DeviceInfo info_;
     DriverTraits traits_;
     std::string vdev_name_;  ///< empty for PCI
+    std::string vdev_arguments_;
+    std::string driver_link_;  ///< of a card, in /sys
+    bool is_link_ = false;
+    std::atomic<std::uint64_t> mac_{0};
     std::uint16_t port_id_ = 0xFFFF;
     bool configured_ = false;
     bool started_ = false;
@@ -215,10 +250,12 @@ class Device {
     CarrierProbe carrier_;
     std::optional<XdpSockets> xdp_sockets_;
     std::shared_ptr<Steering> steering_;
-    std::unique_ptr<DeviceReset> reset_;  ///< of devices that may ask for one
+    std::unique_ptr<DeviceReset> reset_;  ///< of devices that may ask for one, or are made again
 
     // Written by the control thread.
     std::atomic<bool> seen_up_{false};
+    std::atomic<bool> is_gone_{false};
+    std::unique_ptr<CardClock> clock_;
     DeviceStats seen_stats_;
     std::unique_ptr<ExtendedStats> extended_;
     std::chrono::steady_clock::time_point next_slow_round_;

@@ -53,8 +53,9 @@ void Device::start_control() {
 }
 
 void Device::control_round() {
+    check_presence();
     const std::shared_lock lock(port_lock(port_id_), std::try_to_lock);
-    if (!lock.owns_lock() || is_being_reset()) {
+    if (!lock.owns_lock() || is_being_reset() || is_gone()) {
         seen_up_.store(false, std::memory_order_relaxed);  // relaxed: see link_up()
         return;
     }
@@ -77,6 +78,13 @@ void Device::control_round() {
 }
 
 void Device::slow_round() {
+    if (::rte_eth_dev_is_removed(port_id_) != 0) {
+        is_gone_ = true;
+        return;
+    }
+    if (clock_ != nullptr) {
+        clock_->compare();
+    }
     if (refuses_groups()) {
         group_filter_->set_again();
     }
@@ -90,7 +98,8 @@ void Device::slow_round() {
 
 DeviceStats Device::stats() const {
     if (!may_have_firmware()) {
-        return ask_stats(port_id_).value_or(DeviceStats{});
+        const std::shared_lock lock(port_lock(port_id_), std::try_to_lock);
+        return lock.owns_lock() ? ask_stats(port_id_).value_or(DeviceStats{}) : DeviceStats{};
     }
     DeviceStats stats;
     for (const auto field : kStatsFields) {
@@ -107,8 +116,11 @@ void Device::set_groups(std::span<const std::uint32_t> groups) {
 }
 
 std::string Device::trouble() const {
-    if (is_being_reset()) {
-        return reset_->trouble();
+    if (const std::string failed = is_being_reset() ? reset_->trouble() : std::string(); !failed.empty()) {
+        return failed + "; the driver keeps trying";
+    }
+    if (is_gone()) {
+        return explain_absence();
     }
     const std::string reason = refuses_groups() ? group_filter_->trouble() : std::string();
     if (reason.empty()) {

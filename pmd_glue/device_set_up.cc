@@ -1,5 +1,6 @@
 // From a device that nobody has configured to one that runs: when it is opened, and after a reset.
 #include <algorithm>
+#include <cstring>
 #include <fmt/format.h>
 #include <rte_errno.h>
 #include <rte_ethdev.h>
@@ -11,13 +12,13 @@
 #include "pmd_glue/eal.h"
 #include "pmd_glue/log_capture.h"
 #include "pmd_glue/port_lock.h"
+#include "wire/slow_protocols.h"
 
 namespace fulmar::pmd_glue {
 namespace {
 
 using Kind = DeviceSpec::Kind;
 
-constexpr std::uint16_t kRingDefault = 1024;
 /// Before 23.07, Google's driver took each piece of a frame for a frame, and its pieces have 4 KiB, two bytes
 /// of which are the device's.
 constexpr std::int32_t kGveMtuMax = 4096 - 2 - kEthernetHeaderBytes;
@@ -33,6 +34,14 @@ std::int32_t mtu_max(const rte_eth_dev_info& capabilities) {
                : std::min(told, kGveMtuMax);
 }
 
+/// Google's driver opens such a card, and has no bursts for it. It offers LRO with that format alone.
+/// source: gve_dev_init, gve_dev_info_get
+bool lacks_queue_format(const rte_eth_dev_info& capabilities) {
+    const bool knows_dqo = RTE_VERSION >= RTE_VERSION_NUM(23, 7, 0, 0);
+    return !knows_dqo && std::string_view(capabilities.driver_name) == "net_gve" &&
+           (capabilities.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0;
+}
+
 }  // namespace
 
 Unexpected<Error> Device::failure(const std::string& what, int error) const {
@@ -43,15 +52,83 @@ Unexpected<Error> Device::failure(const std::string& what, int error) const {
     return fail(ErrorCode::kGeneric, fmt::format("{}: cannot {}: {}", info_.name, what, reason));
 }
 
+MacBytes Device::mac() const {
+    const std::uint64_t word = mac_;
+    MacBytes address{};
+    std::memcpy(address.data(), &word, address.size());
+    return address;
+}
+
+void Device::set_mac(const MacBytes& address) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, address.data(), address.size());
+    mac_ = word;
+}
+
+MacBytes Device::ask_mac() const {
+    rte_ether_addr address{};
+    ::rte_eth_macaddr_get(port_id_, &address);
+    return std::to_array(address.addr_bytes);
+}
+
+/// A kernel's interface in a bond keeps its own address, and the group filter adds the bond's.
+Status Device::tell_mac(const MacBytes& address) {
+    if (ask_mac() == address || (is_link_ && !kernel_interface().empty())) {
+        return Done{};
+    }
+    rte_ether_addr wanted{};
+    std::ranges::copy(address, wanted.addr_bytes);
+    const int result = ::rte_eth_dev_default_mac_addr_set(port_id_, &wanted);
+    return result == 0
+               ? Status(Done{})
+               : failure(is_link_ ? "give it the bond's Ethernet address" : "restore its Ethernet address",
+                     result);
+}
+
+void Device::choose_offloads(
+    const DeviceOptions& options, std::uint64_t rx_offered, std::uint64_t tx_offered) {
+    if (options.checksum_offload) {
+        info_.rx_checksum_offload = (rx_offered & kRxChecksums) == kRxChecksums;
+        info_.tx_checksum_offload = (tx_offered & kTxChecksums) == kTxChecksums;
+    }
+    info_.fast_free = (tx_offered & RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE) != 0;
+    rx_offloads_ = info_.rx_checksum_offload ? kRxChecksums : 0;
+    if (options.vlan != 0 && (rx_offered & RTE_ETH_RX_OFFLOAD_VLAN_FILTER) != 0) {
+        rx_offloads_ |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
+        vlan_ = options.vlan;
+    }
+    // sfc refuses the UDP checksum without the TCP checksum.  source: sfc_tx_qcheck_conf
+    const std::uint64_t tx_checksums = kTxChecksums | (tx_offered & RTE_ETH_TX_OFFLOAD_TCP_CKSUM);
+    tx_offloads_ = (info_.tx_checksum_offload ? tx_checksums : 0) |
+                   (info_.fast_free ? RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE : 0);
+}
+
+/// mlx5 can read its clock only once it is configured.  source: mlx5_proc_priv_init
+Status Device::ask_for_stamps(std::uint64_t rx_offered) {
+    using Stamps = DriverTraits::Stamps;
+    if (traits_.stamps != Stamps::kNone && (rx_offered & RTE_ETH_RX_OFFLOAD_TIMESTAMP) != 0) {
+        clock_ = CardClock::open(port_id_, traits_.stamps == Stamps::kWallClock);
+    }
+    if (clock_ == nullptr) {
+        return Done{};
+    }
+    rx_offloads_ |= RTE_ETH_RX_OFFLOAD_TIMESTAMP;
+    return apply_configuration();
+}
+
 Status Device::configure(const DeviceOptions& options) {
     rte_eth_dev_info capabilities{};
     if (const int result = ::rte_eth_dev_info_get(port_id_, &capabilities); result != 0) {
         return failure("ask for its capabilities", result);
     }
     traits_ = traits_of(capabilities.driver_name);
-    rte_ether_addr mac{};
-    ::rte_eth_macaddr_get(port_id_, &mac);
-    std::copy_n(mac.addr_bytes, info_.mac.size(), info_.mac.begin());
+    if (lacks_queue_format(capabilities)) {
+        return fail(ErrorCode::kGeneric,
+            info_.name +
+                ": this card has the queue format DQO, which DPDK drives from 23.07 on: use Debian 13, or --port udp");
+    }
+    info_.mac = ask_mac();
+    set_mac(options.mac.value_or(info_.mac));
     if (traits_.shares_with_kernel && options.ip != 0) {
         FULMAR_TRY_VOID(isolate(options, capabilities.if_index));
     }
@@ -63,21 +140,7 @@ Status Device::configure(const DeviceOptions& options) {
         }
         info_.mtu = most;
     }
-    if (options.checksum_offload) {
-        info_.rx_checksum_offload = (capabilities.rx_offload_capa & kRxChecksums) == kRxChecksums;
-        info_.tx_checksum_offload = (capabilities.tx_offload_capa & kTxChecksums) == kTxChecksums;
-    }
-    info_.fast_free = (capabilities.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE) != 0;
-    rx_offloads_ = info_.rx_checksum_offload ? kRxChecksums : 0;
-    if (options.vlan != 0 && (capabilities.rx_offload_capa & RTE_ETH_RX_OFFLOAD_VLAN_FILTER) != 0) {
-        rx_offloads_ |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
-        vlan_ = options.vlan;
-    }
-    // sfc refuses the UDP checksum without the TCP checksum.  source: sfc_tx_qcheck_conf
-    const std::uint64_t tx_checksums =
-        kTxChecksums | (capabilities.tx_offload_capa & RTE_ETH_TX_OFFLOAD_TCP_CKSUM);
-    tx_offloads_ = (info_.tx_checksum_offload ? tx_checksums : 0) |
-                   (info_.fast_free ? RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE : 0);
+    choose_offloads(options, capabilities.rx_offload_capa, capabilities.tx_offload_capa);
 
     auto configured = apply_configuration();
     if (!configured && info_.queue_pairs > 1) {
@@ -88,6 +151,7 @@ Status Device::configure(const DeviceOptions& options) {
     }
     FULMAR_TRY_VOID(configured);
     configured_ = true;
+    FULMAR_TRY_VOID(ask_for_stamps(capabilities.rx_offload_capa));
 
     info_.rx_ring = options.rx_ring != 0 ? options.rx_ring : kRingDefault;
     info_.tx_ring = options.tx_ring != 0 ? options.tx_ring : kRingDefault;
@@ -102,7 +166,7 @@ Status Device::configure(const DeviceOptions& options) {
 
 Status Device::isolate(const DeviceOptions& options, unsigned interface) {
     auto isolation = Isolation::begin(port_id_, {.interface = interface,
-                                                    .mac = {info_.mac},
+                                                    .mac = {mac()},
                                                     .ip = options.ip,
                                                     .vlan = options.vlan,
                                                     .takes_all_groups = options.gives_up_root});
@@ -183,7 +247,25 @@ Status Device::start_device() {
     return Done{};
 }
 
+void Device::make_group_filter() {
+    group_filter_ =
+        std::make_unique<GroupFilter>(port_id_, traits_.group_list_max, kernel_interface(), isolation_.get());
+    if (is_link_ || traits_.is_bond) {
+        group_filter_->keep(wire::kSlowProtocolsMac);
+    }
+    if (is_link_ && !kernel_interface().empty()) {
+        group_filter_->keep({mac()});
+    }
+}
+
 Status Device::start(const DeviceOptions& options) {
+    if (traits_.is_bond) {
+        info_.mac = ask_mac();  // It has none until it is configured.
+        set_mac(info_.mac);
+    }
+    if (is_link_) {
+        FULMAR_TRY_VOID(tell_mac(mac()));
+    }
     Status done = start_device();
     started_ = done.has_value();
     if (!started_ && kind_ != Kind::kMemifClient) {
@@ -202,10 +284,9 @@ Status Device::start(const DeviceOptions& options) {
             port_id_, common, traits_.obeys_port_masks ? options.steered_bits : std::uint16_t{0});
     }
     if (may_have_firmware() || !tapped_interface_.empty()) {
-        group_filter_ = std::make_unique<GroupFilter>(port_id_, traits_.group_list_max,
-            isolation_ != nullptr ? isolation_->interface() : tapped_interface_, isolation_.get());
+        make_group_filter();
     }
-    if (may_have_firmware()) {
+    if (may_have_firmware() || kind_ == Kind::kAfPacket) {
         reset_ = std::make_unique<DeviceReset>(port_id_, info_.queue_pairs,
             DeviceReset::Steps{
                 [this] { return take_apart(); }, [this] { return set_up_again(); }, traits_.needs_timers});
@@ -215,6 +296,9 @@ Status Device::start(const DeviceOptions& options) {
 }
 
 Status Device::take_apart() {
+    if (kind_ == Kind::kAfPacket) {
+        return make_again();
+    }
     const std::lock_guard lock(port_lock(port_id_));
     clear_log_lines();
     int result = ::rte_eth_dev_reset(port_id_);
@@ -243,14 +327,7 @@ Status Device::restart() {
     FULMAR_TRY_VOID(apply_configuration());
     FULMAR_TRY_VOID(setup_queues());
     // Peers know the address that it had, and the host may have given it another.
-    rte_ether_addr mac{};
-    ::rte_eth_macaddr_get(port_id_, &mac);
-    if (!std::equal(info_.mac.begin(), info_.mac.end(), mac.addr_bytes)) {
-        std::copy(info_.mac.begin(), info_.mac.end(), mac.addr_bytes);
-        if (const int result = ::rte_eth_dev_default_mac_addr_set(port_id_, &mac); result != 0) {
-            return failure("restore its Ethernet address", result);
-        }
-    }
+    FULMAR_TRY_VOID(tell_mac(mac()));
     return start_device();
 }
 

@@ -1,5 +1,6 @@
 #include "pmd_glue/eal.h"
 
+#include <algorithm>
 #include <atomic>
 #include <cstdlib>
 #include <fmt/format.h>
@@ -63,7 +64,9 @@ std::vector<std::string> build_args(
     } else {
         args.insert(args.end(), {"--no-huge", "-m", std::to_string(options.memory_mib)});
     }
-    if (options.pci_devices.empty()) {
+    const bool user_allows_cards = std::ranges::any_of(options.extra_args,
+        [](const std::string& word) { return word.starts_with("-a") || word.starts_with("--allow"); });
+    if (options.pci_devices.empty() && !user_allows_cards) {
         args.insert(args.end(), {"--no-pci", "--iova-mode=va"});
     }
     // The first -a for a device counts. So a port's own arguments go before the user's -a, and a bare address

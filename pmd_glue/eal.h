@@ -21,7 +21,7 @@ struct EalOptions {
     /// Empty: fulmar-<pid>, so that processes never meet.
     std::string file_prefix;
     /// PCI addresses that will become ports, each with its driver's arguments after a comma if it has any;
-    /// empty leaves the PCI bus alone.
+    /// empty leaves the PCI bus alone, unless extra_args allow a device.
     std::vector<std::string> pci_devices;
     /// Raw arguments behind ours, an escape for what has no option.
     std::vector<std::string> extra_args;

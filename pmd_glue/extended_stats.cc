@@ -6,7 +6,8 @@
 namespace fulmar::pmd_glue {
 namespace {
 
-constexpr std::array<std::string_view, 6> kTroubles{"err", "drop", "discard", "miss", "no_buf", "nombuf"};
+constexpr std::array<std::string_view, 7> kTroubles{
+    "err", "drop", "discard", "miss", "no_buf", "nombuf", "allowance_exceeded"};
 
 }  // namespace
 

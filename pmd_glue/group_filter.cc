@@ -17,8 +17,8 @@ namespace fulmar::pmd_glue {
 namespace {
 
 /// With the group of the queries, as long as there are any.
-std::vector<wire::MacAddress> addresses_of(std::span<const std::uint32_t> groups) {
-    std::vector<wire::MacAddress> addresses;
+std::vector<wire::MacAddress> addresses_of(
+    std::span<const std::uint32_t> groups, std::vector<wire::MacAddress> addresses) {
     for (const std::uint32_t group : groups) {
         addresses.push_back(wire::MacAddress::of_group(group));
     }
@@ -64,6 +64,11 @@ void GroupFilter::set_again() {
     has_changed_ = true;
 }
 
+void GroupFilter::move_to(const std::string& interface) {
+    interface_ = ::if_nametoindex(interface.c_str());
+    joined_.clear();
+}
+
 void GroupFilter::apply() {
     std::vector<std::uint32_t> groups;
     {
@@ -88,7 +93,8 @@ Status GroupFilter::tell(std::span<const std::uint32_t> groups) {
     if (isolation_ != nullptr) {
         FULMAR_TRY_VOID(isolation_->admit(groups));
     }
-    return interface_ != 0 ? tell_interface(addresses_of(groups)) : tell_device(addresses_of(groups));
+    const Addresses addresses = addresses_of(groups, kept_);
+    return interface_ != 0 ? tell_interface(addresses) : tell_device(addresses);
 }
 
 Status GroupFilter::tell_device(const Addresses& addresses) const {
@@ -126,7 +132,7 @@ Status GroupFilter::tell_device(const Addresses& addresses) const {
 int GroupFilter::change_membership(int option, const wire::MacAddress& address) const {
     packet_mreq request{};
     request.mr_ifindex = static_cast<int>(interface_);
-    request.mr_type = PACKET_MR_MULTICAST;
+    request.mr_type = address.is_group() ? PACKET_MR_MULTICAST : PACKET_MR_UNICAST;
     request.mr_alen = sizeof address.bytes;
     std::copy(address.bytes.begin(), address.bytes.end(), request.mr_address);
     return ::setsockopt(fd_, SOL_PACKET, option, &request, sizeof request) == 0 ? 0 : errno;

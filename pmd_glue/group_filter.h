@@ -33,6 +33,10 @@ class GroupFilter {
 
     /// These groups, in host byte order, and no others from the next apply() on.
     void set(std::span<const std::uint32_t> groups);
+    /// Lets this address in besides the groups. Only an interface takes one that is no group's.
+    void keep(const wire::MacAddress& address) { kept_.push_back(address); }
+    /// The interface was made again.
+    void move_to(const std::string& interface);
     /// Tells the device what has changed.
     void apply();
     /// The next apply() tells the device all groups again.
@@ -54,10 +58,11 @@ class GroupFilter {
 
     const std::uint16_t port_id_;
     const std::size_t list_max_;
-    const unsigned interface_;  ///< 0: none
+    unsigned interface_;  ///< 0: none
     Isolation* const isolation_;
     /// Holds the interface's memberships. It is opened at the start, since the process may give up root.
     int fd_ = -1;
+    Addresses kept_;
     Addresses joined_;  ///< by fd_
 
     std::atomic<bool> is_refused_{false};

@@ -156,11 +156,24 @@ CarrierProbe::~CarrierProbe() {
 void CarrierProbe::open(const std::string& interface_name) {
     name_ = interface_name;
     fd_ = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    follow(current_index());
+}
+
+int CarrierProbe::current_index() const {
+    auto request = request_for(name_);
+    return ::ioctl(fd_, SIOCGIFINDEX, &request) == 0 ? request.ifr_ifindex : 0;
+}
+
+bool CarrierProbe::is_gone() const {
+    if (int known = index_; known != current_index()) {
+        index_.compare_exchange_strong(known, 0);
+    }
+    return index_ == 0;
 }
 
 bool CarrierProbe::up() const {
     auto request = request_for(name_);
-    return ::ioctl(fd_, SIOCGIFFLAGS, &request) == 0 && carrier_from(request.ifr_flags);
+    return !is_gone() && ::ioctl(fd_, SIOCGIFFLAGS, &request) == 0 && carrier_from(request.ifr_flags);
 }
 
 }  // namespace fulmar::pmd_glue

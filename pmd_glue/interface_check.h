@@ -2,6 +2,7 @@
 /// threads: any; opens a socket for each question, so never on a data path.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -29,7 +30,7 @@ struct InterfaceInfo {
 /// Whether an interface of this network namespace has the IPv4 address, given in host byte order.
 [[nodiscard]] bool kernel_has_address(std::uint32_t ip);
 
-/// Carrier state alone, by one ioctl on an own socket.
+/// Watches one interface, by ioctls on an own socket.
 class CarrierProbe {
   public:
     CarrierProbe() = default;
@@ -40,10 +41,16 @@ class CarrierProbe {
     void open(const std::string& interface_name);
     [[nodiscard]] bool active() const { return fd_ >= 0; }
     [[nodiscard]] bool up() const;
+    /// The interface was deleted. That stays true when another one gets its name, until follow() is called.
+    [[nodiscard]] bool is_gone() const;
+    /// Of the interface that has the name now; 0: there is none.
+    [[nodiscard]] int current_index() const;
+    void follow(int index) { index_ = index; }
 
   private:
     int fd_ = -1;
     std::string name_;
+    mutable std::atomic<int> index_{0};  ///< 0: it is gone
 };
 
 }  // namespace fulmar::pmd_glue

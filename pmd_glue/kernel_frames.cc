@@ -12,15 +12,17 @@
 namespace fulmar::pmd_glue {
 namespace {
 
-/// Lets in the ARP and IGMP frames that arrive in this VLAN. Jumps count the instructions that they skip.
+/// Lets in the ARP and IGMP frames that arrive in this VLAN, and LACP's. Jumps count the instructions that
+/// they skip.
 bool attach_frame_filter(int fd, std::uint16_t vlan) {
     constexpr auto kAncillary = static_cast<std::uint32_t>(SKF_AD_OFF);
     constexpr std::uint32_t kEtherTypeAt = 12;
     constexpr std::uint32_t kIpProtocolAt = 23;
     constexpr std::uint16_t kLoadWord = BPF_LD | BPF_W | BPF_ABS;
     constexpr std::uint16_t kIfEqual = BPF_JMP | BPF_JEQ | BPF_K;
-    std::array<sock_filter, 14> program{{
-        {kLoadWord, 0, 0, kAncillary + SKF_AD_PKTTYPE}, {kIfEqual, 11, 0, PACKET_OUTGOING},
+    std::array<sock_filter, 16> program{{
+        {kLoadWord, 0, 0, kAncillary + SKF_AD_PKTTYPE}, {kIfEqual, 13, 0, PACKET_OUTGOING},
+        {BPF_LD | BPF_H | BPF_ABS, 0, 0, kEtherTypeAt}, {kIfEqual, 10, 0, ETH_P_SLOW},
         {kLoadWord, 0, 0, kAncillary + SKF_AD_VLAN_TAG_PRESENT},
         {kIfEqual, 2, 0, 0},  // without a tag, that 0 is the VLAN
         {kLoadWord, 0, 0, kAncillary + SKF_AD_VLAN_TAG}, {BPF_ALU | BPF_AND | BPF_K, 0, 0, 0x0FFF},

@@ -1,4 +1,4 @@
-/// Copies of the ARP and IGMP frames that the kernel receives on an interface.
+/// Copies of the ARP, IGMP and LACP frames that the kernel receives on an interface.
 ///
 /// A flow rule gives a frame either to a port or to the kernel, and both need these. So the kernel keeps
 /// them, and the port reads them from a packet socket.
@@ -32,7 +32,8 @@ class KernelFrames {
     KernelFrames(const KernelFrames&) = delete;
     KernelFrames& operator=(const KernelFrames&) = delete;
 
-    /// Reads what the socket has, and does not wait. What finds no room is dropped, as both protocols repeat.
+    /// Reads what the socket has, and does not wait. What finds no room is dropped, as these protocols
+    /// repeat.
     void collect();
     /// False: none waits.
     [[nodiscard]] bool take(KernelFrame& out) { return frames_.pop_burst({&out, 1}) == 1; }

@@ -1,6 +1,7 @@
 # The only rte_*, hwloc and libnuma includes outside drivers/packet_dpdk.
 pmd_glue_lib = static_library('fulmar_pmd_glue',
-    'control_thread.cc', 'cpu_claims.cc', 'device.cc', 'device_args.cc', 'device_control.cc', 'device_reset.cc', 'device_set_up.cc',
+    'card_clock.cc', 'control_thread.cc', 'cpu_claims.cc', 'device.cc', 'device_args.cc', 'device_control.cc', 'device_presence.cc',
+    'device_reset.cc', 'device_set_up.cc',
     'eal.cc', 'extended_stats.cc', 'flow_rules.cc', 'frame_queue.cc', 'group_filter.cc', 'hugepages.cc', 'interface_check.cc',
     'interrupt_thread.cc', 'isolation.cc', 'kernel_frames.cc', 'log_capture.cc', 'pci_check.cc', 'placement.cc', 'probe_failure.cc',
     'region_guard.cc', 'runtime_dir.cc', 'steering.cc', 'telemetry.cc', 'xdp_queue.cc', 'xdp_sockets.cc',

@@ -15,6 +15,7 @@ class AllSignalsBlocked {
     AllSignalsBlocked() {
         sigset_t all;
         ::sigfillset(&all);
+        ::sigdelset(&all, SIGBUS);  // A removed card raises it, and it kills a process that blocks it.
         ::pthread_sigmask(SIG_BLOCK, &all, &before_);
     }
     ~AllSignalsBlocked() { ::pthread_sigmask(SIG_SETMASK, &before_, nullptr); }

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "drivers/packet_dpdk/port_groups.h"
 #include "drivers/packet_dpdk/udp_ports.h"
@@ -18,15 +19,16 @@ namespace fulmar::drivers {
 class DpdkBinding final : public port::Binding {
   public:
     static constexpr std::uint16_t kNoIndex = 0xFFFF;
+    using Steerings = std::vector<std::shared_ptr<pmd_glue::Steering>>;
 
-    /// It has taken local.port, and gives it back. `steering` has that port meanwhile, and may be null.
+    /// It has taken local.port, and gives it back. `steerings` have that port meanwhile.
     DpdkBinding(port::Endpoint local, const port::BindRequest& request, std::shared_ptr<UdpPorts> ports,
-        std::shared_ptr<pmd_glue::Steering> steering = nullptr)
+        Steerings steerings = {})
         : DpdkBinding(local, request) {
         ports_ = std::move(ports);
-        steering_ = std::move(steering);
-        if (steering_ != nullptr) {
-            steering_->add(local_.port);
+        steerings_ = std::move(steerings);
+        for (const auto& steering : steerings_) {
+            steering->add(local_.port);
         }
     }
     /// It has joined the group local.ip, and leaves it.
@@ -39,8 +41,8 @@ class DpdkBinding final : public port::Binding {
             groups_->leave(local_.ip.to_v4());
             return;
         }
-        if (steering_ != nullptr) {
-            steering_->remove(local_.port);
+        for (const auto& steering : steerings_) {
+            steering->remove(local_.port);
         }
         ports_->give_back(local_.port);
     }
@@ -62,14 +64,14 @@ class DpdkBinding final : public port::Binding {
         : local_(local),
           ttl_(static_cast<std::uint8_t>(std::clamp(request.ttl, 0, 255))),
           is_for_sender_(request.is_for_sender),
-          source_(local.port, ttl_) {}
+          source_(local.port, ttl_, request.tos) {}
 
     port::Endpoint local_;
     std::uint8_t ttl_;  ///< 0: the usual one
     bool is_for_sender_;
     net::TxSource source_;
     std::shared_ptr<UdpPorts> ports_;
-    std::shared_ptr<pmd_glue::Steering> steering_;
+    Steerings steerings_;
     std::shared_ptr<PortGroups> groups_;
 };
 

@@ -1,6 +1,7 @@
 #include "drivers/packet_dpdk/dpdk_port.h"
 
 #include <algorithm>
+#include <bit>
 #include <fmt/format.h>
 #include <utility>
 
@@ -13,8 +14,16 @@ namespace {
 
 using Kind = pmd_glue::DeviceSpec::Kind;
 
+std::string port_name(const DpdkPortOptions& options) {
+    std::string links;
+    for (const pmd_glue::DeviceSpec& link : options.links) {
+        links += (links.empty() ? "" : ",") + pmd_glue::to_string(link);
+    }
+    return links.empty() ? pmd_glue::to_string(options.device) : "bond:[" + links + "]";
+}
+
 Result<port::IpAddress> choose_address(const DpdkPortOptions& options) {
-    const auto name = pmd_glue::to_string(options.device);
+    const auto name = port_name(options);
     if (options.ip.family == port::IpAddress::Family::kNone) {
         switch (options.device.kind) {
             case Kind::kMemifClient: return port::IpAddress::v4(10, 77, 0, 1);
@@ -74,7 +83,11 @@ Result<std::unique_ptr<DpdkPort>> DpdkPort::open(const DpdkPortOptions& options)
     device_options.buffers_lent =
         std::max(pairs, parts.devices) > 1 || options.two_threads ? kHandedBuffers : 0;
     Devices devices;
-    for (std::uint16_t part = 0; part < parts.devices; ++part) {
+    if (!options.links.empty()) {
+        FULMAR_TRY(links, open_links(options.links, device_options));
+        devices = std::move(links);
+    }
+    for (std::uint16_t part = 0; options.links.empty() && part < parts.devices; ++part) {
         device_options.part = part;
         FULMAR_TRY(device, pmd_glue::Device::open(options.device, device_options));
         devices.push_back(std::move(device));
@@ -85,12 +98,15 @@ Result<std::unique_ptr<DpdkPort>> DpdkPort::open(const DpdkPortOptions& options)
 
 DpdkPort::DpdkPort(
     const DpdkPortOptions& options, port::IpAddress ip, pmd_glue::PortParts made_of, Devices devices)
-    : ip_(ip),
+    : name_(port_name(options)),
+      ip_(ip),
       prefix_length_(options.prefix_length),
-      queue_pairs_(static_cast<std::uint16_t>(
-          std::max<std::size_t>(devices.size(), devices.front()->info().queue_pairs))),
+      queue_pairs_(std::max(made_of.devices, devices.front()->info().queue_pairs)),
       parts_(std::move(made_of)),
       devices_(std::move(devices)) {
+    if (!options.links.empty()) {
+        make_bond(options.speaks_lacp);
+    }
     auto stack = stack_options(options, ip, devices_.front()->info());
     if (options.two_threads || queue_pairs_ > 1) {
         stack.shares_address = true;
@@ -100,8 +116,16 @@ DpdkPort::DpdkPort(
     DpdkQueueParts parts{devices_.front().get()};
     parts.groups = groups_.get();
     parts.vlan = options.vlan;
+    parts.bond = bond_.get();
     queues_.push_back(std::make_unique<DpdkQueue>(parts, stack));
     sender_ = receiver_ = queues_.front().get();
+}
+
+DpdkPort::~DpdkPort() {
+    queues_.clear();
+    if (bond_ != nullptr) {
+        devices_.resize(1);  // The others hold buffers of the first link's pools.
+    }
 }
 
 /// The sender at each end should be joined to the receiver at the other. So the first memif joins the
@@ -110,8 +134,9 @@ void DpdkPort::make_two_queues(const DpdkPortOptions& options, const net::IpStac
     to_receiver_ = std::make_unique<PacketRelay>();
     to_sender_ = std::make_unique<PacketRelay>();
     DpdkQueueParts receiver{devices_.front().get(), 0, true, to_sender_.get(), to_receiver_.get()};
-    DpdkQueueParts sender{devices_.back().get(), 0, queue_pairs_ > 1, to_receiver_.get(), to_sender_.get()};
-    if (devices_.size() == 1 && queue_pairs_ > 1) {
+    DpdkQueueParts sender{
+        devices_[parts_.devices - 1U].get(), 0, queue_pairs_ > 1, to_receiver_.get(), to_sender_.get()};
+    if (parts_.devices == 1 && queue_pairs_ > 1) {
         sender.index = 1;
     } else if (devices_.size() > 1 && options.device.kind == Kind::kMemifClient) {
         std::swap(sender.device, receiver.device);
@@ -119,6 +144,7 @@ void DpdkPort::make_two_queues(const DpdkPortOptions& options, const net::IpStac
     for (DpdkQueueParts* parts : {&sender, &receiver}) {
         parts->groups = groups_.get();
         parts->vlan = options.vlan;
+        parts->bond = bond_.get();
     }
     auto silent = stack;
     silent.speaks_igmp = false;  // the receiver's does, for both
@@ -152,8 +178,14 @@ Result<std::unique_ptr<port::Binding>> DpdkPort::open(const port::BindRequest& r
                                              : fmt::format("{}: no ephemeral UDP port is free", name()));
     }
     local.port = taken;
-    return std::unique_ptr<port::Binding>(std::make_unique<DpdkBinding>(
-        local, request, udp_ports_, request.is_for_sender ? device().steering() : nullptr));
+    DpdkBinding::Steerings steerings;
+    for (const auto& each : devices_) {
+        if (request.is_for_sender && each->steering() != nullptr) {
+            steerings.push_back(each->steering());
+        }
+    }
+    return std::unique_ptr<port::Binding>(
+        std::make_unique<DpdkBinding>(local, request, udp_ports_, std::move(steerings)));
 }
 
 Result<std::unique_ptr<port::Binding>> DpdkPort::open_in_group(const port::BindRequest& request) {
@@ -186,9 +218,9 @@ Result<std::unique_ptr<port::Binding>> DpdkPort::open_in_group(const port::BindR
 std::string DpdkPort::describe() const {
     const auto& info = device().info();
     return fmt::format("{} driver={} ip={}/{} mtu={} queues={} hugepages={} zero-copy={} checksum-offload={}",
-        info.name, info.driver, port::to_string(ip_), prefix_length_, info.mtu, queue_pairs_,
-        info.hugepages ? "yes" : "no", info.zero_copy ? "yes" : "no",
-        info.rx_checksum_offload || info.tx_checksum_offload ? "yes" : "no");
+        bond_ != nullptr ? fmt::format("{} mode={}", name_, bond_mode_) : name_, info.driver,
+        port::to_string(ip_), prefix_length_, info.mtu, queue_pairs_, info.hugepages ? "yes" : "no",
+        info.zero_copy ? "yes" : "no", info.rx_checksum_offload || info.tx_checksum_offload ? "yes" : "no");
 }
 
 pmd_glue::DeviceStats DpdkPort::device_stats() const {
@@ -225,13 +257,46 @@ void DpdkPort::statistics(port::StatisticsList& out) const {
         out.add(types::kPortHandOverDropped, "hand-over-dropped",
             to_receiver_->dropped() + to_sender_->dropped());
     }
-    out.add(types::kPortResets, "resets", devices_.front()->resets());
-    out.add_level(types::kPortGroupsRefused, "groups-refused", devices_.front()->refuses_groups() ? 1 : 0);
-    out.add_level(types::kPortLink, "link", is_link_up() ? 1 : 0);
+    add_state_counters(out);
     add_dpdk_counters(device, out);
 }
 
+void DpdkPort::add_state_counters(port::StatisticsList& out) const {
+    namespace types = layout::counter_type;
+    std::uint64_t resets = 0;
+    bool refuses_groups = false;
+    bool is_gone = false;
+    for (const auto& each : devices_) {
+        resets += each->resets();
+        refuses_groups = refuses_groups || each->refuses_groups();
+        is_gone = is_gone || each->is_gone();
+    }
+    out.add(types::kPortResets, "resets", resets);
+    out.add_level(types::kPortGroupsRefused, "groups-refused", refuses_groups ? 1 : 0);
+    out.add_level(types::kPortLink, "link", is_link_up() ? 1 : 0);
+    out.add_level(types::kPortDeviceGone, "device-gone", is_gone ? 1 : 0);
+    if (bond_ != nullptr) {
+        const net::BondState state = bond_->state;
+        out.add_level(
+            types::kPortLinksUsable, "links-usable", static_cast<std::uint64_t>(std::popcount(state.usable)));
+        out.add_level(
+            types::kPortLinksLost, "links-lost", static_cast<std::uint64_t>(std::popcount(state.lost)));
+    }
+}
+
+std::string DpdkPort::trouble() const {
+    for (const auto& each : devices_) {
+        if (std::string text = each->trouble(); !text.empty()) {
+            return text;
+        }
+    }
+    return bond_ != nullptr ? bond_trouble() : std::string();
+}
+
 bool DpdkPort::is_link_up() const {
+    if (bond_ != nullptr) {
+        return bond_->state.load().usable != 0;
+    }
     return std::ranges::any_of(devices_, [](const auto& device) { return device->link_up(); });
 }
 

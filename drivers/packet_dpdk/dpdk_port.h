@@ -1,4 +1,5 @@
-/// A PacketPort over one poll-mode device with its own IP address and no kernel below it.
+/// A PacketPort over one poll-mode device, or a bond of several, with its own IP address and no kernel below
+/// it.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +24,8 @@ struct DpdkPortOptions {
     };
 
     pmd_glue::DeviceSpec device;
+    std::vector<pmd_glue::DeviceSpec> links;  ///< of a bond; they take the place of `device`
+    bool speaks_lacp = false;
     pmd_glue::DeviceOptions device_options;
     port::IpAddress ip;  ///< none: on memif client 10.77.0.1, server 10.77.0.2; elsewhere required
     int prefix_length = 24;
@@ -44,8 +47,9 @@ class DpdkPort final : public port::PacketPort {
   public:
     /// errors: kInvalidChannel for the address; kGeneric for the device, one line with the mending command.
     [[nodiscard]] static Result<std::unique_ptr<DpdkPort>> open(const DpdkPortOptions& options);
+    ~DpdkPort() override;
 
-    [[nodiscard]] std::string_view name() const override { return device().info().name; }
+    [[nodiscard]] std::string_view name() const override { return name_; }
     [[nodiscard]] std::int32_t payload_max() const override;
     [[nodiscard]] port::Endpoint address() const override { return {ip_, 0}; }
     [[nodiscard]] int prefix_length() const override { return prefix_length_; }
@@ -56,7 +60,7 @@ class DpdkPort final : public port::PacketPort {
     [[nodiscard]] Result<std::unique_ptr<port::Binding>> open(const port::BindRequest& request) override;
 
     void statistics(port::StatisticsList& out) const override;
-    [[nodiscard]] std::string trouble() const override { return device().trouble(); }
+    [[nodiscard]] std::string trouble() const override;
 
     [[nodiscard]] const pmd_glue::Device& device() const { return *devices_.front(); }
     /// How many the port works with.
@@ -74,14 +78,22 @@ class DpdkPort final : public port::PacketPort {
 
     DpdkPort(
         const DpdkPortOptions& options, port::IpAddress ip, pmd_glue::PortParts made_of, Devices devices);
+    [[nodiscard]] static Result<Devices> open_links(
+        std::span<const pmd_glue::DeviceSpec> links, pmd_glue::DeviceOptions options);
+    void make_bond(bool speaks_lacp);
+    [[nodiscard]] std::string bond_trouble() const;
+    void add_state_counters(port::StatisticsList& out) const;
     void make_two_queues(const DpdkPortOptions& options, const net::IpStackOptions& stack);
     void add_dpdk_counters(const pmd_glue::DeviceStats& device, port::StatisticsList& out) const;
 
+    std::string name_;
     port::IpAddress ip_;
     int prefix_length_;
     std::uint16_t queue_pairs_;
     const pmd_glue::PortParts parts_;
-    Devices devices_;                           ///< one, or a memif for each queue
+    Devices devices_;  ///< one, a memif for each queue, or a bond's links
+    std::unique_ptr<PortBond> bond_;
+    std::string_view bond_mode_;
     std::unique_ptr<PacketRelay> to_receiver_;  ///< none: one queue
     std::unique_ptr<PacketRelay> to_sender_;
     std::shared_ptr<PortGroups> groups_ = std::make_shared<PortGroups>();

@@ -32,7 +32,9 @@ DpdkQueue::DpdkQueue(const DpdkQueueParts& parts, const net::IpStackOptions& sta
       own_{port::IpAddress::from_v4(stack.ip), 0},
       stack_(stack),
       bindings_(kBindingsMax, nullptr),
-      groups_(*parts.groups) {
+      groups_(*parts.groups),
+      bond_(parts.bond),
+      devices_(bond_ != nullptr ? bond_->links : std::vector{parts.device}) {
     if (stack.tx_checksum == net::TxChecksum::kPartial) {
         rte_mbuf lengths{};
         lengths.l2_len = vlan_.ethernet_length() & 0x7F;
@@ -97,17 +99,30 @@ void DpdkQueue::attach_thread() {
     thread_attached_ = true;
 }
 
+/// Returns whether the queue can send by its device.
+bool DpdkQueue::check_device(Instant now) {
+    const bool may_poll = has_pair_ && device_.may_poll(queue_index_);
+    const bool is_up = may_poll && device_.retry(now);
+    pollable_ = may_poll && device_.started();
+    if (pollable_ && device_.needs_bursts()) {
+        rte_mbuf* none = nullptr;
+        (void)::rte_eth_tx_burst(port_id_, queue_index_, &none, 0);
+    }
+    if (const wire::MacAddress mac{device_.mac()}; device_.resets() != 0 && mac != stack_.options().mac) {
+        stack_.set_mac(mac);
+    }
+    return is_up;
+}
+
 void DpdkQueue::check_link(Instant now) {
     link_check_at_ = now + kLinkCheck;
-    const bool may_poll = has_pair_ && device_.may_poll(queue_index_);
-    const bool own_up = may_poll && device_.retry(now);
-    pollable_ = may_poll && device_.started();
+    const bool own_up = bond_ != nullptr ? check_bond(now) : check_device(now);
     bool by_other = false;
     if (to_other_ != nullptr) {
         to_other_->tell_link(own_up);
         // Fast free returns all buffers of a queue pair to one pool, and each pair has its own. Two pairs of
         // a device share its link, so the other queue has just not seen it fall yet.
-        const bool keeps_to_own_pool = has_pair_ && device_.info().fast_free;
+        const bool keeps_to_own_pool = has_pair_ && (device_.info().fast_free || bond_ != nullptr);
         by_other = !own_up && !keeps_to_own_pool && from_other_->link_up();
     }
     const bool up = own_up || by_other;
@@ -120,15 +135,21 @@ void DpdkQueue::check_link(Instant now) {
     link_up_ = up;
     own_flow_.binding = nullptr;
     sends_by_other_ = by_other;
-    if (auto* const frames = device_.kernel_frames(); frames != nullptr && stack_.options().speaks_igmp) {
-        hear_kernel(now, *frames);
+    for (std::size_t link = 0; speaks_for_port() && link < devices_.size(); ++link) {
+        if (auto* const frames = devices_[link]->kernel_frames()) {
+            hear_kernel(now, link, *frames);
+        }
     }
 }
 
-/// ARP and IGMP, which a device that is shared with the kernel does not give to the port.
-void DpdkQueue::hear_kernel(Instant now, pmd_glue::KernelFrames& frames) {
+/// ARP, IGMP and LACP, which a device that is shared with the kernel does not give to the port.
+void DpdkQueue::hear_kernel(Instant now, std::size_t link, pmd_glue::KernelFrames& frames) {
     pmd_glue::KernelFrame frame;
     for (std::size_t taken = 0; taken < kBurst && frames.take(frame); ++taken) {
+        if (bond_ == nullptr &&
+            wire::load_be16(&frame.bytes[wire::kEtherTypeOffset]) == wire::kEtherTypeSlow) {
+            continue;  // for a bond of the kernel
+        }
         auto* const buffer = ::rte_pktmbuf_alloc(pool_);
         if (buffer == nullptr) {
             break;
@@ -136,6 +157,9 @@ void DpdkQueue::hear_kernel(Instant now, pmd_glue::KernelFrames& frames) {
         auto* const bytes = rte_pktmbuf_mtod(buffer, std::byte*);
         std::memcpy(bytes, frame.bytes.data(), frame.length);
         pmd_glue::set_length(*buffer, frame.length);
+        if (bond_ != nullptr && take_for_bond(now, link, *buffer)) {
+            continue;
+        }
         net::Datagram none;
         if (!is_for_other(stack_.classify(now, {bytes, frame.length}, {}, none), *buffer)) {
             ::rte_pktmbuf_free(buffer);
@@ -208,6 +232,9 @@ std::size_t DpdkQueue::receive(Instant now, std::span<port::RxPacket> out) {
         out = out.subspan(delivered);
     }
     if (!pollable_) [[unlikely]] {
+        if (polled_links_ != 0) {
+            return delivered + poll_links(now, out);
+        }
         if (sends_by_other_) {
             run_stack(now);
         }
@@ -316,6 +343,16 @@ void DpdkQueue::release(std::span<const port::RxPacket> packets) {
         pmd_glue::give_back_buffers(pool_, std::span(buffers).first(part));
         packets = packets.subspan(part);
     }
+}
+
+std::int64_t DpdkQueue::received_at(const port::RxPacket& packet) const {
+    const auto& buffer = *static_cast<const rte_mbuf*>(packet.handle);
+    for (const pmd_glue::Device* const device : devices_) {
+        if (device->port_id() == buffer.port && device->clock() != nullptr) {
+            return device->clock()->received_at(buffer);
+        }
+    }
+    return 0;
 }
 
 port::Binding* DpdkQueue::find_binding(std::uint16_t udp_port) const {

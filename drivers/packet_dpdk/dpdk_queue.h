@@ -15,6 +15,7 @@
 
 #include "drivers/packet_dpdk/dpdk_binding.h"
 #include "drivers/packet_dpdk/packet_relay.h"
+#include "drivers/packet_dpdk/port_bond.h"
 #include "drivers/packet_dpdk/port_groups.h"
 #include "drivers/packet_dpdk/udp_ports.h"
 #include "drivers/packet_dpdk/vlan_tag.h"
@@ -36,7 +37,8 @@ struct DpdkQueueParts {
     PacketRelay* to_other = nullptr;  ///< none: the port has one queue
     PacketRelay* from_other = nullptr;
     PortGroups* groups = nullptr;
-    std::uint16_t vlan = 0;  ///< 0: frames carry no tag
+    std::uint16_t vlan = 0;    ///< 0: frames carry no tag
+    PortBond* bond = nullptr;  ///< `device` is its first link
 };
 
 class DpdkQueue final : public port::PacketQueue {
@@ -50,6 +52,7 @@ class DpdkQueue final : public port::PacketQueue {
     void remove(port::Binding& binding) override;
     [[nodiscard]] std::size_t receive(Instant now, std::span<port::RxPacket> out) override;
     void release(std::span<const port::RxPacket> packets) override;
+    [[nodiscard]] std::int64_t received_at(const port::RxPacket& packet) const override;
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override;
     [[nodiscard]] bool resolve(Instant now, port::Endpoint remote) override;
     [[nodiscard]] bool lends_buffers() const override { return true; }
@@ -73,7 +76,10 @@ class DpdkQueue final : public port::PacketQueue {
 
     void attach_thread();
     void check_link(Instant now);
-    void hear_kernel(Instant now, pmd_glue::KernelFrames& frames);
+    [[nodiscard]] bool check_device(Instant now);
+    /// One queue of a port runs IGMP and LACP for both.
+    [[nodiscard]] bool speaks_for_port() const { return stack_.options().speaks_igmp; }
+    void hear_kernel(Instant now, std::size_t link, pmd_glue::KernelFrames& frames);
     [[nodiscard]] std::size_t receive_with_chores(Instant now, std::span<port::RxPacket> out);
     [[nodiscard]] inline std::size_t poll_device(Instant now, std::span<port::RxPacket> out);
     [[nodiscard]] inline bool take_predicted(Instant now, rte_mbuf& buffer, port::RxPacket& out);
@@ -104,6 +110,13 @@ class DpdkQueue final : public port::PacketQueue {
     [[nodiscard]] std::size_t take_local(std::span<port::RxPacket> out);
     void deliver_local(const Local& local, port::RxPacket& out);
 
+    // Bonds.
+    [[nodiscard]] bool check_bond(Instant now);
+    void run_bond(Instant now);
+    void send_lacp(Instant now, std::size_t link);
+    [[nodiscard]] bool take_for_bond(Instant now, std::size_t link, rte_mbuf& buffer);
+    [[nodiscard]] std::size_t poll_links(Instant now, std::span<port::RxPacket> out);
+
     // Multicast groups.
     void update_groups();
     void leave_groups();
@@ -130,11 +143,11 @@ class DpdkQueue final : public port::PacketQueue {
     PacketRelay* from_other_;
     pmd_glue::RegionGuard* guard_;
     rte_mempool* pool_;
-    std::uint16_t port_id_;
+    std::uint16_t port_id_;  ///< in a bond, of the link that sends
     std::uint16_t queue_index_;
     bool has_pair_;
     bool thread_attached_ = false;
-    bool pollable_ = false;  ///< the device is started, and a queue pair of it ours
+    bool pollable_ = false;  ///< the device is started, and a queue pair of it ours; false in a bond
     bool link_up_ = false;
     bool sends_by_other_ = false;
     bool rx_checked_by_device_;
@@ -172,6 +185,12 @@ class DpdkQueue final : public port::PacketQueue {
         std::uint16_t port = 0;
         net::IpStack::KeptHeaders headers;
     } own_flow_;
+
+    PortBond* bond_;
+    std::vector<pmd_glue::Device*> devices_;  ///< a bond's links, or the one device
+    net::LinkSet polled_links_ = 0;
+    net::LinkSet grouped_links_ = 0;
+    std::size_t last_link_ = 0;
 };
 
 }  // namespace fulmar::drivers

@@ -17,14 +17,17 @@ void DpdkQueue::update_groups() {
         return;
     }
     stack_.set_groups(joined_);
-    if (stack_.options().speaks_igmp) {
-        device_.set_groups(joined_);
+    if (speaks_for_port()) {
+        for (pmd_glue::Device* const device : devices_) {
+            device->set_groups(joined_);
+        }
     }
 }
 
 /// Nobody polls any more: without a word, switches would send the groups here for minutes.
 void DpdkQueue::leave_groups() {
-    if (stack_.options().speaks_igmp && pollable_ && link_up_ && device_.may_poll(queue_index_)) {
+    if (speaks_for_port() && link_up_ &&
+        (bond_ != nullptr ? check_bond(link_check_at_) : pollable_ && device_.may_poll(queue_index_))) {
         stack_.set_groups({});
         run_stack(link_check_at_);
     }

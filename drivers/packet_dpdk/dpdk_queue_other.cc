@@ -60,7 +60,7 @@ void DpdkQueue::hand_over() {
 
 std::size_t DpdkQueue::take_handed(Instant now, std::span<port::RxPacket> out) {
     // Half of the room is for our own device, if we have one.
-    const auto room = std::min(kBurst, pollable_ ? (out.size() + 1) / 2 : out.size());
+    const auto room = std::min(kBurst, pollable_ || polled_links_ != 0 ? (out.size() + 1) / 2 : out.size());
     const auto taken = from_other_->take(std::span(handed_).first(room));
     std::size_t delivered = 0;
     for (std::size_t i = 0; i < taken; ++i) {
@@ -79,6 +79,10 @@ std::size_t DpdkQueue::take_handed(Instant now, std::span<port::RxPacket> out) {
 /// True if it went into `out`; else the buffer is done with.
 bool DpdkQueue::take_one(Instant now, const HandedPacket& handed, port::RxPacket& out) {
     rte_mbuf& buffer = *handed.buffer;
+    if (handed.kind == HandedPacket::Kind::kLacp) {
+        bond_->logic.hear(now, handed.source_port, frame_of(buffer));
+        return false;
+    }
     if (handed.kind == HandedPacket::Kind::kNeighbour) {
         stack_.overhear(now, frame_of(buffer));
         return false;

@@ -60,7 +60,12 @@ void DpdkPort::add_dpdk_counters(const pmd_glue::DeviceStats& device, port::Stat
     out.add_level(types::kDpdkFreeBuffers, "dpdk free buffers", free_buffers);
     const pmd_glue::ExtendedStats& extended = devices_.front()->extended_stats();
     for (std::size_t i = 0; i < extended.size(); ++i) {
-        out.add(types::kDpdkExtended, extended.name(i), extended.value(i));
+        std::uint64_t sum = 0;
+        for (const auto& each : devices_) {
+            const pmd_glue::ExtendedStats& its = each->extended_stats();
+            sum += i < its.size() && its.name(i) == extended.name(i) ? its.value(i) : 0;
+        }
+        out.add(types::kDpdkExtended, extended.name(i), sum);
     }
 }
 

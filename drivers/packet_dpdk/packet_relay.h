@@ -24,6 +24,7 @@ struct HandedPacket {
         kFrame,      ///< as received, for a UDP port that the giver does not have
         kNeighbour,  ///< ARP that the giver has answered
         kLocal,      ///< a payload alone, from a binding of one queue to one of the other
+        kLacp,       ///< a frame of a bond's link, whose number is in source_port
     };
     rte_mbuf* buffer = nullptr;
     Kind kind = Kind::kFrame;

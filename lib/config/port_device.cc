@@ -28,10 +28,11 @@ constexpr std::array kDevices{
     DeviceRow{"ring:", DeviceKind::kRing, "ring:r0"},
     DeviceRow{"null:", DeviceKind::kNull, "null:"},
     DeviceRow{"vdev:", DeviceKind::kVdev, "vdev:[net_pcap0,iface=eth1]"},
+    DeviceRow{"bond:[", DeviceKind::kBond, "bond:[pci:3b:00.0,pci:3b:00.1]"},
 };
 
-constexpr std::array<std::string_view, 10> kDeviceNames{"udp",
-    "pci:", "af_packet:", "af_xdp:", "memif:server:", "memif:client:", "tap:", "ring:", "null:", "vdev:"};
+constexpr std::array<std::string_view, 11> kDeviceNames{"udp", "pci:", "af_packet:", "af_xdp:",
+    "memif:server:", "memif:client:", "tap:", "ring:", "null:", "vdev:", "bond:"};
 Unexpected<Error> bad_device(std::string message) {
     return fail(ErrorCode::kGeneric, std::move(message));
 }
@@ -120,12 +121,34 @@ Status check_device(const DeviceRow& row, std::string_view device) {
                 return bad_device("vdev: needs a device string" + such_as);
             }
             break;
+        case DeviceKind::kBond:
         case DeviceKind::kUdp: break;
     }
     return Done{};
 }
 
 }  // namespace
+
+std::vector<std::string> PortSpec::pci_devices() const {
+    if (kind == DeviceKind::kPci) {
+        return {pci_device_text()};
+    }
+    std::vector<std::string> cards;
+    for (const PortSpec& link : links) {
+        if (link.kind == DeviceKind::kPci) {
+            cards.push_back(link.pci_device_text());
+        }
+    }
+    // DPDK's own bond names its cards as values.
+    for (std::size_t at = device.find('='); kind == DeviceKind::kVdev && at != std::string::npos;
+         at = device.find('=', at + 1)) {
+        const std::string value = device.substr(at + 1, device.find(',', at) - at - 1);
+        if (is_pci_address(value)) {
+            cards.push_back(full_pci_address(value));
+        }
+    }
+    return cards;
+}
 
 Status parse_device(std::string_view text, PortSpec& out) {
     if (text == "udp") {
@@ -140,6 +163,9 @@ Status parse_device(std::string_view text, PortSpec& out) {
         if ((row.kind == DeviceKind::kVdev || row.kind == DeviceKind::kPci) && device.starts_with('[')) {
             device = device.substr(1, device.size() - 2);
         }
+        if (row.kind == DeviceKind::kBond) {
+            device = device.substr(0, device.size() - 1);
+        }
         if (const std::size_t comma = device.find(',');
             row.kind == DeviceKind::kPci && comma != std::string_view::npos) {
             out.pci_arguments = device.substr(comma + 1);
@@ -153,6 +179,9 @@ Status parse_device(std::string_view text, PortSpec& out) {
     const std::size_t colon = text.find(':');
     if (text.substr(0, colon) == "memif") {
         return bad_device("memif is memif:server:/path or memif:client:/path");
+    }
+    if (text.substr(0, colon) == "bond") {
+        return bad_device("a bond's devices go into brackets: bond:[DEVICE,DEVICE]");
     }
     if (text.substr(0, colon) == "netvsc" || text.substr(0, colon) == "vmbus") {
         return bad_device(

@@ -14,9 +14,11 @@ constexpr std::int32_t kDeviceMtuMin = 576;
 constexpr std::int32_t kDeviceMtuMax = 65535;
 constexpr std::int32_t kQueuesMax = 64;
 constexpr std::int32_t kVlanMax = 4094;  // 802.1Q keeps 0 and 4095 for itself
+constexpr std::size_t kBondLinksMax = 8;
 constexpr int kDefaultPrefixLength = 24;
 
-constexpr std::array<std::string_view, 7> kOptionNames{"ip", "gw", "vlan", "mtu", "queues", "csum", "fault"};
+constexpr std::array<std::string_view, 8> kOptionNames{
+    "ip", "gw", "vlan", "mtu", "queues", "csum", "fault", "mode"};
 
 struct NumberOption {
     std::string_view key;
@@ -48,7 +50,7 @@ std::size_t closing_bracket(std::string_view text) {
 /// Splits the device off the front; `options` starts after its comma.
 Result<std::string_view> take_device_text(std::string_view text, std::string_view& options) {
     std::size_t end = text.find(',');
-    if (text.starts_with("vdev:[") || text.starts_with("pci:[")) {
+    if (text.starts_with("vdev:[") || text.starts_with("pci:[") || text.starts_with("bond:[")) {
         const std::string opening(text.substr(0, text.find('[') + 1));
         const std::size_t close = closing_bracket(text);
         if (close == std::string_view::npos) {
@@ -82,9 +84,43 @@ Status parse_cidr(std::string_view text, PortSpec& out) {
     return Done{};
 }
 
+Status parse_bond_mode(std::string_view value, PortSpec& out) {
+    if (out.kind != DeviceKind::kBond) {
+        return wrong("only bond:[DEVICE,DEVICE] has a mode; leave it out");
+    }
+    if (value != "active-backup" && value != "lacp") {
+        return wrong("mode=" + quoted(value) + " must be active-backup or lacp");
+    }
+    out.speaks_lacp = value == "lacp";
+    return Done{};
+}
+
+Status parse_links(PortSpec& bond) {
+    for (std::string_view rest = bond.device; !rest.empty();) {
+        FULMAR_TRY(device, take_device_text(rest, rest));
+        PortSpec link;
+        FULMAR_TRY_VOID(parse_device(device, link));
+        if ((link.kind != DeviceKind::kPci && link.kind != DeviceKind::kAfPacket) ||
+            (!bond.links.empty() && link.kind != bond.links.front().kind)) {
+            return wrong("the devices of a bond must be all pci: or all af_packet:");
+        }
+        if (std::ranges::count(bond.links, link.device, &PortSpec::device) != 0) {
+            return wrong("the bond has " + quoted(device) + " twice");
+        }
+        bond.links.push_back(std::move(link));
+    }
+    if (bond.links.empty() || bond.links.size() > kBondLinksMax) {
+        return wrong("a bond has 1 to 8 devices, write it as in bond:[pci:3b:00.0,pci:3b:00.1]");
+    }
+    return Done{};
+}
+
 Status parse_option(std::string_view key, std::string_view value, PortSpec& out) {
     if (key == "ip") {
         return parse_cidr(value, out);
+    }
+    if (key == "mode") {
+        return parse_bond_mode(value, out);
     }
     if (key == "gw") {
         const auto ip = port::parse_ip(value);
@@ -126,7 +162,7 @@ Status parse_option(std::string_view key, std::string_view value, PortSpec& out)
                                  ? "; arguments for the device's driver go into pci:[ADDRESS,key=value]"
                                  : "";
     return wrong("option " + quoted(key) + " is unknown" + suggestion(key, kOptionNames) +
-                 " (known: ip gw vlan mtu queues csum fault)" + hint);
+                 " (known: ip gw vlan mtu queues csum fault mode)" + hint);
 }
 
 Status parse_options(std::string_view options, PortSpec& out) {
@@ -197,6 +233,9 @@ Status parse_parts(std::string_view text, PortSpec& out) {
     std::string_view options;
     FULMAR_TRY(device, take_device_text(text, options));
     FULMAR_TRY_VOID(parse_device(device, out));
+    if (out.kind == DeviceKind::kBond) {
+        FULMAR_TRY_VOID(parse_links(out));
+    }
     FULMAR_TRY_VOID(parse_options(options, out));
     FULMAR_TRY_VOID(apply_address_defaults(out));
     return check_together(out);
@@ -226,6 +265,7 @@ std::string_view to_string(DeviceKind kind) {
         case DeviceKind::kRing: return "ring";
         case DeviceKind::kNull: return "null";
         case DeviceKind::kVdev: return "vdev";
+        case DeviceKind::kBond: return "bond";
     }
     return "?";
 }

@@ -1,14 +1,15 @@
 /// What a user types for a port:
 /// `DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=auto|on|off][,fault=SPEC]` with DEVICE one of
 /// `udp`, `pci:ADDR`, `pci:[ADDR,driver's,arguments]`, `af_packet:IF`, `af_xdp:IF`, `memif:server:/path`,
-/// `memif:client:/path`, `tap:NAME`, `ring:NAME`, `null:`, `vdev:[raw,string]`. A device takes commas only
-/// inside its brackets.
+/// `memif:client:/path`, `tap:NAME`, `ring:NAME`, `null:`, `vdev:[raw,string]`, `bond:[DEVICE,DEVICE]`. A
+/// device takes commas only inside its brackets. A bond also has `mode=active-backup|lacp`.
 /// threads: values, no sharing.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "fulmar/result.h"
 #include "port/endpoint.h"
@@ -26,6 +27,7 @@ enum class DeviceKind : std::uint8_t {
     kRing,
     kNull,
     kVdev,
+    kBond,
 };
 
 enum class ChecksumMode : std::uint8_t { kAuto, kOn, kOff };
@@ -40,15 +42,19 @@ struct PortSpec {
     std::int32_t mtu = 0;     ///< IP packet; 0: as the device has it
     std::int32_t queues = 0;  ///< 0: as many as the threading mode wants and the device has
     ChecksumMode checksum = ChecksumMode::kAuto;
-    std::string fault;          ///< text for the fault model; empty: none
-    std::string text;           ///< as typed
-    std::string pci_arguments;  ///< for the driver of a PCI device; empty: none
+    std::string fault;            ///< text for the fault model; empty: none
+    std::string text;             ///< as typed
+    std::string pci_arguments;    ///< for the driver of a PCI device; empty: none
+    std::vector<PortSpec> links;  ///< of a bond; they have only a device
+    bool speaks_lacp = false;
 
     [[nodiscard]] bool has_kernel_stack() const { return kind == DeviceKind::kUdp; }
     /// A PCI device as DPDK takes it after -a.
     [[nodiscard]] std::string pci_device_text() const {
         return pci_arguments.empty() ? device : device + "," + pci_arguments;
     }
+    /// That text for each card that the port needs.
+    [[nodiscard]] std::vector<std::string> pci_devices() const;
     [[nodiscard]] bool is_memif() const {
         return kind == DeviceKind::kMemifServer || kind == DeviceKind::kMemifClient;
     }

@@ -3,6 +3,7 @@
 #include <rte_devargs.h>
 #include <rte_ethdev.h>
 #include <rte_malloc.h>
+#include <rte_version.h>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -231,4 +232,47 @@ TEST_CASE("dpdk cards: a failed probe has DPDK's reason for that device, and a f
     CHECK(has(reason("fff0:02:00.0"), "sudo scripts/nic bind fff0:02:00.0 --apply"));
     CHECK(has(reason("fff0:03:00.0"), "ulimit -l unlimited"));
     CHECK(reason("fff0:04:00.0").starts_with("no driver of DPDK has taken it"));
+}
+
+TEST_CASE("dpdk cards: gve's format DQO is refused where DPDK cannot drive it") {
+    CHECK(open({"net_gve"})->is_link_up());
+    const auto port = test::open_card({.driver = "net_gve", .rx_offloads = RTE_ETH_RX_OFFLOAD_TCP_LRO});
+    CHECK(port.has_value() == (RTE_VERSION >= RTE_VERSION_NUM(23, 7, 0, 0)));
+    CHECK((port || has(port.error().message, "Debian 13")));
+}
+
+TEST_CASE("dpdk cards: ena's exceeded allowances count as troubles") {
+    CHECK(pmd_glue::tells_of_trouble("pps_allowance_exceeded"));
+    CHECK_FALSE(pmd_glue::tells_of_trouble("conntrack_allowance_available"));
+}
+
+TEST_CASE("dpdk cards: a removed card is a trouble, although its driver reports a link") {
+    const auto port = open({"net_ixgbe"});
+    card().is_removed = true;
+    REQUIRE(eventually(*port, [&] { return statistic(*port, "device-gone") == 1; }));
+    CHECK(has(port->trouble(), "was removed"));
+    CHECK_FALSE(port->is_link_up());
+}
+
+TEST_CASE("dpdk cards: a card is not asked for stamps that cannot be converted") {
+    const auto port = open({.driver = "net_igc", .rx_offloads = RTE_ETH_RX_OFFLOAD_TIMESTAMP});
+    CHECK_FALSE(card().stamps_frames);
+}
+
+TEST_CASE("dpdk cards: a binding's mark is in the frames that the card gets") {
+    const auto port = open({"net_ixgbe"});
+    const auto from = bind(*port, {.tos = 0xB8});
+    test::poll(port->queue(Role::kSender));
+    std::uint8_t tos = 0;
+    const auto* const callback = ::rte_eth_add_tx_callback(
+        port->device().port_id(), 0,
+        [](std::uint16_t, std::uint16_t, rte_mbuf** buffers, std::uint16_t count, void* seen) {
+            *static_cast<std::uint8_t*>(seen) = rte_pktmbuf_mtod(buffers[0], std::uint8_t*)[15];
+            return count;
+        },
+        &tos);
+    CHECK(send_to_group(port->queue(Role::kSender), *from, test::monotonic_now()) == 1);
+    CHECK(tos == 0xB8);
+    ::rte_eth_remove_tx_callback(port->device().port_id(), 0, callback);
+    ::rte_free(const_cast<rte_eth_rxtx_callback*>(callback));
 }

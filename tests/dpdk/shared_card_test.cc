@@ -8,6 +8,7 @@
 #include <net/if.h>
 #include <rte_ethdev.h>
 #include <rte_malloc.h>
+#include <rte_mbuf_dyn.h>
 #include <sstream>
 #include <sys/mount.h>
 #include <sys/socket.h>
@@ -39,7 +40,8 @@ Result<std::unique_ptr<DpdkPort>> try_open(const char* driver, const DpdkPortOpt
     test::start_dpdk();
     const unsigned interface = ::if_nametoindex("left");
     REQUIRE_MESSAGE(interface != 0, "run this by with_veth.sh");
-    return test::open_card({.driver = driver, .interface = interface}, options);
+    return test::open_card(
+        {.driver = driver, .interface = interface, .rx_offloads = RTE_ETH_RX_OFFLOAD_TIMESTAMP}, options);
 }
 
 std::unique_ptr<DpdkPort> open(const char* driver, const DpdkPortOptions& options = {}) {
@@ -72,6 +74,49 @@ void ask_by_arp(std::uint8_t host, std::uint8_t vlan) {
 }
 
 }  // namespace
+
+TEST_CASE("dpdk shared card: the stamp of mlx5 becomes the wall clock's time") {
+    const auto port = open("mlx5_pci");
+    CHECK(card().stamps_frames);
+    rte_mbuf buffer{};
+    buffer.port = port->device().port_id();
+    int field = 0;
+    REQUIRE(::rte_mbuf_dyn_rx_timestamp_register(&field, &buffer.ol_flags) == 0);
+    auto& stamp = *RTE_MBUF_DYNFIELD(&buffer, field, rte_mbuf_timestamp_t*);
+    const auto received_at = [&] { return port->queue(Role::kReceiver).received_at({.handle = &buffer}); };
+    CHECK(eventually(*port, [&] {
+        stamp = test::card_ticks() - 100'000'000;
+        const std::chrono::nanoseconds wall = std::chrono::system_clock::now().time_since_epoch();
+        return std::abs(wall.count() - milliseconds(600).ns - received_at()) < microseconds(100).ns;
+    }));
+    stamp = test::card_ticks() + 10'000'000'000;
+    CHECK(received_at() == 0);
+    stamp = test::card_ticks();
+    buffer.ol_flags = 0;
+    CHECK(received_at() == 0);
+}
+
+TEST_CASE("dpdk shared card: a bond hears LACP through the kernel, also in a VLAN") {
+    DpdkPortOptions options;
+    options.links = {{pmd_glue::DeviceSpec::Kind::kPci, test::kCardName}};
+    options.speaks_lacp = true;
+    options.vlan = 7;
+    const auto port = open("mlx5_pci", options);
+    test::poll(port->queue(Role::kReceiver));
+    CHECK_FALSE(port->is_link_up());
+    const wire::MacAddress partner{{2, 0, 0, 0, 0, 9}};
+    const auto frame =
+        net::write_lacp({{{1, partner, 1}, 1, 1, 0x3F}, {{0xFFFF, card().mac, 1}, 0xFFFF, 1}}, partner);
+    sockaddr_ll to{};
+    to.sll_family = AF_PACKET;
+    to.sll_ifindex = static_cast<int>(::if_nametoindex("right"));
+    const int fd = ::socket(AF_PACKET, SOCK_RAW, 0);
+    CHECK(eventually(*port, [&] {
+        ::sendto(fd, frame.data(), frame.size(), 0, reinterpret_cast<const sockaddr*>(&to), sizeof to);
+        return port->is_link_up();
+    }));
+    ::close(fd);
+}
 
 TEST_CASE("dpdk shared card: the port gets its own packets, and the kernel keeps the rest") {
     for (const char* const driver : {"mlx5_pci", "net_mlx4"}) {

@@ -111,6 +111,10 @@ void read_item(const rte_flow_item& item, Card::Rule& rule) {
 
 }  // namespace
 
+std::uint64_t card_ticks() {
+    return static_cast<std::uint64_t>(monotonic_now().ns) / 6 + 12345;
+}
+
 Card& card() {
     return *current_card();
 }
@@ -194,8 +198,25 @@ int rte_eth_dev_info_get(uint16_t port, rte_eth_dev_info* info) {
     const int result = library<decltype(rte_eth_dev_info_get)>("rte_eth_dev_info_get")(port, info);
     info->driver_name = card().model.driver.c_str();
     info->tx_offload_capa = card().model.tx_offloads;
+    info->rx_offload_capa = card().model.rx_offloads;
     info->if_index = card().model.interface;
     return result;
+}
+
+int rte_eth_dev_is_removed(uint16_t) {
+    return card().is_removed ? 1 : 0;
+}
+
+/// source: mlx5_txpp_read_clock, mlx5_proc_priv_init
+int rte_eth_read_clock(uint16_t, uint64_t* ticks) {
+    *ticks = card_ticks();
+    return card().is_configured ? 0 : -ENOTSUP;
+}
+
+int rte_eth_rx_queue_setup(uint16_t port, uint16_t queue, uint16_t descriptors, unsigned node,
+    const rte_eth_rxconf*, rte_mempool* pool) {
+    return library<decltype(rte_eth_rx_queue_setup)>("rte_eth_rx_queue_setup")(
+        port, queue, descriptors, node, nullptr, pool);
 }
 
 int rte_eth_dev_set_mtu(uint16_t, uint16_t) {
@@ -216,7 +237,9 @@ int rte_eth_tx_queue_setup(
         port, queue, descriptors, node, nullptr);
 }
 
-int rte_eth_dev_configure(uint16_t port, uint16_t rx, uint16_t tx, const rte_eth_conf*) {
+int rte_eth_dev_configure(uint16_t port, uint16_t rx, uint16_t tx, const rte_eth_conf* wanted) {
+    card().is_configured = true;
+    card().stamps_frames = (wanted->rxmode.offloads & RTE_ETH_RX_OFFLOAD_TIMESTAMP) != 0;
     const rte_eth_conf plain{};  // for the device that is there
     return library<decltype(rte_eth_dev_configure)>("rte_eth_dev_configure")(port, rx, tx, &plain);
 }

@@ -24,6 +24,7 @@ struct CardModel {
     std::string driver;
     std::uint64_t tx_offloads = 0;
     unsigned interface = 0;  ///< the kernel's, where it keeps one
+    std::uint64_t rx_offloads = 0;
 };
 
 /// A packet that arrives at the card.
@@ -45,6 +46,9 @@ struct Card {
 
     CardModel model;
     std::atomic<bool> has_link{true};
+    std::atomic<bool> is_removed{false};
+    std::atomic<bool> is_configured{false};
+    std::atomic<bool> stamps_frames{false};
     std::atomic<bool> has_net_raw{true};  ///< the process has CAP_NET_RAW
     std::atomic<bool> is_trusted{true};   ///< a virtual function may receive all groups
     std::atomic<int> extended_reads{0};
@@ -61,6 +65,9 @@ struct Card {
     std::vector<std::shared_ptr<Rule>> rules;
     std::set<std::thread::id> callers;
 };
+
+/// What the clock of a card reads now.
+std::uint64_t card_ticks();
 
 /// The one that was opened last.
 Card& card();

@@ -114,6 +114,14 @@ TEST_CASE("config: a port that cannot be is refused with what to write instead")
         {"pci:[eth0,a=1],ip=10.0.0.1/24", "is not domain:bus:device.function"},
         {"pci:0000:3b:00.0,rx_low_latency=1", "pci:[ADDRESS,key=value]"},
         {"netvsc:eth1,ip=10.0.0.1/24", "vmbus are not supported"},
+        {"bond:pci:3b:00.0,pci:3b:00.1", "into brackets"},
+        {"bond:[pci:3b:00.0", "closing ]"},
+        {"bond:[]", "1 to 8 devices"},
+        {"bond:[pci:3b:00.0,af_packet:a]", "all pci: or all af_packet:"},
+        {"bond:[bond:[af_packet:a]]", "all pci: or all af_packet:"},
+        {"bond:[pci:3b:00.0,pci:0000:3B:00.0]", "twice"},
+        {"bond:[af_packet:a,af_packet:b],mode=4", "active-backup or lacp"},
+        {"null:,mode=lacp", "only bond:"},
         {"vdev:[a]b", "follows the ]"},
         {"null:,ip=10.0.0.1", "address/length"},
         {"null:,ip=10.0.0.1/33", "address/length"},
@@ -151,4 +159,15 @@ TEST_CASE("config: a port that cannot be is refused with what to write instead")
         CHECK(spec.error().message.find('\n') == std::string::npos);
     }
     CHECK_FALSE(parse_port_spec("null:,fault=" + std::string(5000, 'x')).has_value());
+}
+
+TEST_CASE("config: a bond names its cards, also in DPDK's syntax") {
+    using Cards = std::vector<std::string>;
+    const auto bond =
+        parse_port_spec("bond:[pci:[3b:00.0,a=1],pci:3b:00.1],mode=lacp,ip=10.0.0.1/24").value();
+    CHECK(bond.speaks_lacp);
+    CHECK(bond.pci_devices() == Cards{"0000:3b:00.0,a=1", "0000:3b:00.1"});
+    const auto raw =
+        parse_port_spec("vdev:[net_bonding0,mode=1,member=3b:00.0,member=3b:00.1],ip=10.0.0.1/24");
+    CHECK(raw.value().pci_devices() == Cards{"0000:3b:00.0", "0000:3b:00.1"});
 }
