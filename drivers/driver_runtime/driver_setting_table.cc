@@ -115,7 +115,8 @@ void add_ports(SettingTable& table, DriverSettings& s) {
         "DEVICE[,ip=CIDR][,gw=IP][,vlan=N][,mtu=N][,queues=N][,csum=MODE][,fault=SPEC]. With queues=2 "
         "sender and receiver have a queue each. DEVICE is udp (kernel sockets), pci:ADDRESS, "
         "pci:[ADDRESS,DRIVER_ARGUMENTS], af_packet:INTERFACE, af_xdp:INTERFACE, memif:server:/PATH, "
-        "memif:client:/PATH, tap:NAME, ring:NAME, null: or vdev:[RAW].");
+        "memif:client:/PATH, tap:NAME, ring:NAME, null:, vdev:[RAW] or bond:[DEVICE,DEVICE]. A bond also "
+        "takes mode=active-backup or mode=lacp.");
     table.add({"eal"}, s.eal, Text{}, "Arguments passed unchanged to DPDK's EAL.");
     table.add({"hugepages"}, s.hugepages, Words<Hugepages>{kHugepageWords},
         "Put the buffers of DPDK devices in hugepages: on, off, or auto (if enough are free). Unless this "

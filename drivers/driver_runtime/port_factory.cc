@@ -32,6 +32,7 @@ DeviceSpec::Kind device_kind(DeviceKind kind) {
         case DeviceKind::kRing: return DeviceSpec::Kind::kRing;
         case DeviceKind::kVdev: return DeviceSpec::Kind::kVdev;
         case DeviceKind::kNull:
+        case DeviceKind::kBond:
         case DeviceKind::kUdp: break;
     }
     return DeviceSpec::Kind::kNull;
@@ -51,8 +52,8 @@ Status start_devices(
     pmd_glue::EalOptions options;
     options.hugepages = settings.hugepages;
     for (const config::PortSpec& spec : specs) {
-        if (spec.kind == DeviceKind::kPci) {
-            options.pci_devices.push_back(spec.pci_device_text());
+        for (const std::string& card : spec.pci_devices()) {
+            options.pci_devices.push_back(card);
         }
     }
     std::istringstream words(settings.eal);
@@ -83,6 +84,10 @@ Result<std::unique_ptr<port::PacketPort>> open_device(
     const config::PortSpec& spec, const DriverSettings& settings, bool two_threads, OpenPorts& out) {
     DpdkPortOptions options;
     options.device = device_spec_of(spec);
+    for (const config::PortSpec& link : spec.links) {
+        options.links.push_back(device_spec_of(link));
+    }
+    options.speaks_lacp = spec.speaks_lacp;
     options.device_options.mtu = spec.mtu;
     options.device_options.gives_up_root = !settings.identity.user.empty();
     options.queue_pairs = static_cast<std::uint16_t>(spec.queues);

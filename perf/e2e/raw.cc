@@ -54,11 +54,12 @@ Result<Opened> open_device(const Options& options) {
     if (spec.has_kernel_stack()) {
         return fail(ErrorCode::kGeneric, "raw measures a poll-mode device; udp has a kernel below it");
     }
+    if (!spec.links.empty()) {
+        return fail(ErrorCode::kGeneric, "raw measures one device, and a bond has several: name one of them");
+    }
     pmd_glue::EalOptions eal;
     eal.hugepages = hugepages_of(options.hugepages);
-    if (spec.kind == config::DeviceKind::kPci) {
-        eal.pci_devices.push_back(spec.pci_device_text());
-    }
+    eal.pci_devices = spec.pci_devices();
     FULMAR_TRY(mode, pmd_glue::start_eal(eal));
     pmd_glue::DeviceOptions device_options;
     device_options.mtu = spec.mtu;
