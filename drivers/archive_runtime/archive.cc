@@ -141,13 +141,18 @@ Status RunningArchive::start() {
     options_.server.on_error = [this](const Error& error) { on_error(error); };
     constexpr std::array kModes{"DEDICATED", "SHARED", "INVOKER"};
     options_.server.threading_mode = kModes.at(static_cast<std::size_t>(options_.threading));
-    FULMAR_TRY_VOID(read_credentials());
-    FULMAR_TRY_VOID(open_directory());
     if (options_.idle == config::IdleStrategy::kWake) {
         sleep_.emplace(options_.threading == Threading::kDedicated ? storages_.size() : 1);
     }
+    if (const Identity identity = identity_of(options_.driver); !identity.empty()) {
+        FULMAR_TRY_VOID(options_.attach_to.empty() ? open_driver() : become(identity));
+    }
+    FULMAR_TRY_VOID(read_credentials());
+    FULMAR_TRY_VOID(open_directory());
     FULMAR_TRY_VOID(open_storages());
-    FULMAR_TRY_VOID(open_driver());
+    if (client_ == nullptr) {
+        FULMAR_TRY_VOID(open_driver());
+    }
     FULMAR_TRY_VOID(open_mark());
     open_errors();
     FULMAR_TRY_VOID(start_server());

@@ -411,6 +411,12 @@ Status check_driver(MediaDriverOptions options) {
     return check_driver(settings);
 }
 
+Identity identity_of(MediaDriverOptions options) {
+    options.dir = default_directory();  // as above
+    const auto settings = load_settings(options);
+    return settings ? settings->identity : Identity{};
+}
+
 Result<std::unique_ptr<MediaDriver>> start_driver(
     DriverSettings settings, DriverCallbacks callbacks, bool has_resource_thread) {
     std::unique_ptr<RunningDriver> driver(::new RunningDriver(std::move(callbacks), has_resource_thread));

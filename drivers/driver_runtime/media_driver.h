@@ -27,6 +27,10 @@ struct DriverCallbacks {
 [[nodiscard]] Status check_driver(const DriverSettings& settings);
 [[nodiscard]] Status check_driver(MediaDriverOptions options);
 
+/// Whom the process becomes when this driver starts. A program opens its own files after that, so that they
+/// do not belong to root. Wrong settings give an empty one.
+[[nodiscard]] Identity identity_of(MediaDriverOptions options);
+
 /// Conductor, sender and receiver have each finished a poll since the last call: what a watchdog wants to
 /// know. Always true for a driver that its program polls. `driver` comes from start_driver() or
 /// MediaDriver::start().

@@ -145,9 +145,14 @@ Status RunningNode::start() {
     } else {
         sequencer::install_disabled(options_.member, options_.sequencer);
     }
+    if (!identity_of(options_.driver).empty()) {
+        FULMAR_TRY_VOID(open_driver());
+    }
     FULMAR_TRY_VOID(read_secrets());
     FULMAR_TRY_VOID(open_directory());
-    FULMAR_TRY_VOID(open_driver());
+    if (client_ == nullptr) {
+        FULMAR_TRY_VOID(open_driver());
+    }
     FULMAR_TRY_VOID(open_errors());
     FULMAR_TRY_VOID(check_log_mtu());
     return open_member();
