@@ -35,6 +35,8 @@ foreach name, kinds : {'queues': ['MemifPairs', 'MemifOnePair', 'AfPacketPairs']
         args: [files('queues.py'), kinds], env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_perf_exe],
         suite: name == 'queues' ? ['system'] : ['system', 'long'], timeout: 600, is_parallel: false)
 endforeach
+test('system bonds', system_python, args: files('bonds.py'), env: system_env, depends: [fulmard_exe, fulmar_exe],
+    timeout: 300, kwargs: side_by_side)
 system_env.set('ASK_RESET', ask_reset.full_path())
 test('system reset', system_python, args: files('reset.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, ask_reset],
     timeout: 120, kwargs: alone)
@@ -99,3 +101,5 @@ test('system sequencer powercut', system_python,
     args: [files('../lab/sequencer_powercut.py'), '--json', '--rounds', '3'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
     timeout: 300, kwargs: alone)
+test('system drop in', system_python, args: files('drop_in.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_node_exe, fulmar_archive_exe], timeout: 120, kwargs: side_by_side)
