@@ -76,6 +76,8 @@ enum class Kind : std::uint8_t {
     kPortCannotSend,
     kPortWithoutLink,
     kPortRefusesGroups,
+    kPortDeviceGone,
+    kBondLinkLost,
     kWindowLimited,
     kPacketsTooLong,
     // What a member of another version says

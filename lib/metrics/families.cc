@@ -258,6 +258,11 @@ constexpr std::array kTyped{
     Typed{
         types::kPortGroupsRefused, gauge("fulmar_port_groups_refused",
                                        "1 while a device does not let all multicast groups in.", By::kPort)},
+    Typed{types::kPortDeviceGone,
+        gauge("fulmar_port_device_gone", "1 while a card is removed, or an interface deleted.", By::kPort)},
+    Typed{
+        types::kPortLinksUsable, gauge("fulmar_port_links_usable", "Links that a bond can use.", By::kPort)},
+    Typed{types::kPortLinksLost, gauge("fulmar_port_links_lost", "Links that a bond has lost.", By::kPort)},
     Typed{types::kWindowLimit,
         gauge("fulmar_window_limit_bytes", "Size of a socket buffer that holds a stream's rate back, or 0.")},
     Typed{types::kLongPacketsLost, gauge("fulmar_long_packets_lost_mtu_bytes",

@@ -26,6 +26,9 @@ std::vector<PortRow> port_rows(const Look& look) {
             .received = values.find(kPortRxPackets).value_or(0),
             .sent = values.find(kPortTxPackets).value_or(0),
             .missed = values.find(kPortRxMissed).value_or(0)});
+        if (values.is_set(kPortDeviceGone)) {
+            add_trouble(row, {health::Kind::kPortDeviceGone}, look);
+        }
         if (!row.has_link) {
             add_trouble(row, {health::Kind::kPortWithoutLink}, look);
         }
@@ -36,6 +39,9 @@ std::vector<PortRow> port_rows(const Look& look) {
                 trouble.with("mtu", mtu);
             }
             add_trouble(row, trouble, look);
+        }
+        if (values.find(kPortLinksLost).value_or(0) > 0) {
+            add_trouble(row, {health::Kind::kBondLinkLost}, look);
         }
         if (values.is_set(kPortGroupsRefused)) {
             add_trouble(row, {health::Kind::kPortRefusesGroups}, look);

@@ -91,6 +91,10 @@ Values symptoms_of(Kind kind) {
                 {archive::counter_type::kRecordingWritten, 64}};
         case Kind::kPortCannotSend: return {{layout::counter_type::kPortSendErrno, 1}};
         case Kind::kPortWithoutLink: return {{layout::counter_type::kPortLink, 0}};
+        case Kind::kPortDeviceGone:
+            return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortDeviceGone, 1}};
+        case Kind::kBondLinkLost:
+            return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortLinksLost, 1}};
         case Kind::kPortRefusesGroups:
             return {{layout::counter_type::kPortLink, 1}, {layout::counter_type::kPortGroupsRefused, 1}};
         case Kind::kWindowLimited: return {{layout::counter_type::kWindowLimit, 212'992}};
