@@ -181,7 +181,7 @@ void TxBurst::on_refused(Instant now, const port::TxPacket& first, std::size_t m
     } else {
         sent.errors += messages_[message].packets;
     }
-    if (error != 0 && error != ECONNREFUSED && !is_full(error)) {
+    if (error != 0 && error != ECONNREFUSED && !is_full(error) && !binding.is_tentative()) {
         SocketPeer& peer = binding.peers().at(now, first.destination);
         if (error == ENETUNREACH || error == EINVAL) {
             peer.own_until = {};  // The machine may have lost that address.

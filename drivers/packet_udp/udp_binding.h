@@ -37,6 +37,7 @@ class UdpBinding final : public port::Binding {
     [[nodiscard]] int fd() const { return socket_.fd(); }
     /// The address that the socket has now.
     [[nodiscard]] const port::IpAddress& source() const { return source_; }
+    [[nodiscard]] bool is_tentative() const { return request_.is_tentative; }
     [[nodiscard]] SocketPeers& peers() { return peers_; }
     /// The peer it was connected to; invalid if none.
     [[nodiscard]] const port::Endpoint& remote() const { return request_.remote; }

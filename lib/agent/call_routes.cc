@@ -22,6 +22,11 @@ bool is_way_probe(const port::TxPacket& packet) {
            base::load_le<std::int32_t>(packet.bytes, wire::field::kFrameLength) == 0;
 }
 
+bool ends_stream(const port::TxPacket& packet) {
+    const wire::FrameHeader header = wire::read_frame_header(packet.bytes);
+    return header.frame_length == 0 && (header.flags & wire::flag::kEndOfStream) != 0;
+}
+
 std::uint64_t stream_key_in(const std::byte* frame) {
     const auto key = [](const auto& read) { return stream_key(read.session_id, read.stream_id); };
     switch (wire::read_frame_header(frame).type) {
@@ -60,6 +65,11 @@ class CallRoutes::Route final : public port::PacketQueue {
 
     std::size_t send(Instant now, std::span<const port::TxPacket> packets) override {
         if (direct_at_ && now - *direct_at_ < kWaySilence) {
+            // An image that has seen both ways ends only when both say so.
+            if (is_confirmed_ && now - called_at_ < kCallLifetime && !packets.empty() &&
+                ends_stream(packets.back())) {
+                (void)relay_.post(path_, packets.back());
+            }
             return direct_.send(now, packets);
         }
         const bool is_calling = now - called_at_ < kCallLifetime;
@@ -94,7 +104,7 @@ class CallRoutes::Route final : public port::PacketQueue {
     std::optional<Instant> direct_at_;  ///< when the subscriber was last heard directly
     CallPath path_;
     Instant called_at_;
-    bool is_confirmed_ = false;  ///< a status message for one of the streams has come by path_
+    bool is_confirmed_ = false;  ///< a frame that names one of the streams has come by path_
 };
 
 CallRoutes::CallRoutes(CallRelay& relay) : relay_(relay) {}
@@ -134,6 +144,12 @@ void CallRoutes::remove(SendChannelEndpoint& endpoint) {
     }
 }
 
+void CallRoutes::add_stream(const SendChannelEndpoint& endpoint, std::uint64_t key) {
+    if (endpoint.call_tag != 0) {
+        tags_.at(key) = endpoint.call_tag;
+    }
+}
+
 void CallRoutes::remove_stream(const SendChannelEndpoint& endpoint, std::uint64_t key) {
     if (endpoint.call_tag != 0) {
         tags_.erase(key);
@@ -162,8 +178,12 @@ SendChannelEndpoint* CallRoutes::on_frame(Instant now, const CallPath& path, con
         return on_status_message(now, path, wire::read_status_message(frame));
     }
     const std::int64_t* tag = tags_.find(stream_key_in(frame));
-    const Route* route = tag != nullptr ? find(*tag) : nullptr;
-    return route != nullptr && route->path() == path ? &route->endpoint() : nullptr;
+    Route* route = tag != nullptr ? find(*tag) : nullptr;
+    if (route == nullptr || route->path() != path) {
+        return nullptr;
+    }
+    route->confirm();
+    return &route->endpoint();
 }
 
 SendChannelEndpoint* CallRoutes::on_status_message(
@@ -178,7 +198,6 @@ SendChannelEndpoint* CallRoutes::on_status_message(
         return nullptr;
     }
     route->confirm();
-    tags_.at(key) = message.group_tag;
     return &route->endpoint();
 }
 

@@ -22,9 +22,10 @@ class CallRoutes {
     CallRoutes(const CallRoutes&) = delete;
     CallRoutes& operator=(const CallRoutes&) = delete;
 
-    /// These three ignore an endpoint without a call tag.
+    /// These four ignore an endpoint without a call tag.
     void add(Instant now, SendChannelEndpoint& endpoint);
     void remove(SendChannelEndpoint& endpoint);
+    void add_stream(const SendChannelEndpoint& endpoint, std::uint64_t key);
     void remove_stream(const SendChannelEndpoint& endpoint, std::uint64_t key);
 
     /// Returns false if a status message at the endpoint's own address is from a stranger. A machine on this

@@ -31,6 +31,7 @@ Result<AddStep> SendEndpoints::open_binding_of(PendingAdd& add) {
     const DriverOptions& options = services_.options;
     port::BindRequest bind;
     bind.is_for_sender = true;
+    bind.is_tentative = add.call_tag() != 0;
     bind.local = add.control.valid() ? add.control : add.local.valid() ? add.local : any_like(add.address);
     add.is_for_calls_only |= add.call_tag() != 0 && !services_.ports.route(add.address.ip);
     const bool names_port = !bind.local.ip.is_any() || !add.address.valid() || add.is_for_calls_only;

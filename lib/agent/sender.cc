@@ -155,6 +155,7 @@ void Sender::execute(Instant now, const SenderCommand& command) {
             transport::NetworkPublication& publication = *command.publication;
             endpoint.publications.at(stream_key(publication.session_id(), publication.stream_id())) =
                 &publication;
+            calls_.add_stream(endpoint, stream_key(publication.session_id(), publication.stream_id()));
             publications_.add(publication);
             at_rest_.reserve(publications_.size());
             crowd_.reserve(publications_.size());

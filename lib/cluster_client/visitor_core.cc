@@ -201,8 +201,12 @@ void Visitor::Core::call_members(bool has_heard) {
     if (answers_ == nullptr || !caller_ || caller_->tag() == 0) {
         return;
     }
+    // One member may reach this machine directly while the others cannot.
+    const auto owes_answer = [has_heard](const auto& link) {
+        return link->is_connected() && (!has_heard || link->is_silent());
+    };
     const bool is_waiting =
-        !has_heard && std::ranges::any_of(links_, &VisitLink::is_connected) &&
+        std::ranges::any_of(links_, owes_answer) &&
         std::ranges::any_of(requests_, [](const Request& request) { return !request.result; });
     if (caller_->poll(*answers_, now_, is_waiting)) {
         for (const auto& link : links_) {

@@ -60,8 +60,10 @@ struct BindRequest {
     std::int32_t sndbuf_length = 0;  ///< 0: leave the default
     std::int32_t rcvbuf_length = 0;
     std::int32_t ttl = 0;
-    std::uint8_t tos = 0;        ///< the IP header's byte, with the DSCP in its upper six bits
-    bool is_timed = false;       ///< PacketQueue::received_at will be asked about its packets
+    std::uint8_t tos = 0;   ///< the IP header's byte, with the DSCP in its upper six bits
+    bool is_timed = false;  ///< PacketQueue::received_at will be asked about its packets
+    bool is_tentative =
+        false;  ///< Its peer may be behind NAT, so packets that cannot be sent are no trouble.
     bool is_for_sender = false;  ///< it goes to the sender's queue: status messages, NAKs and such come to it
     /// How `interface` was found. A kernel port searches again when the machine loses that address.
     std::optional<InterfaceQuery> interface_query{};
