@@ -62,7 +62,9 @@ class UdpBinding final : public port::Binding {
     [[nodiscard]] bool renew(Interfaces& interfaces);
     /// The socket before renew(). The queue reads it to its end, and closes it.
     [[nodiscard]] KernelSocket& retired() { return retired_; }
-    /// The machine's network has changed. Returns whether that takes a fresh socket.
+    /// The machine's network has changed. Returns whether the binding must follow() its interface.
+    [[nodiscard]] bool on_network_change();
+    /// Returns whether that takes a fresh socket.
     [[nodiscard]] bool follow(Interfaces& interfaces);
     /// Returns whether the only peer is silent, and a fresh socket would reach it from another address.
     [[nodiscard]] bool has_stale_source(Instant now) {

@@ -45,10 +45,15 @@ bool UdpBinding::renew(Interfaces& interfaces) {
     return is_ready;
 }
 
-bool UdpBinding::follow(Interfaces& interfaces) {
+/// Listing the interfaces may wait for a lock in the kernel, so most bindings do without.
+bool UdpBinding::on_network_change() {
     cut_below_ = std::numeric_limits<std::size_t>::max();
-    is_by_device_ = interfaces.leaves_by_device(source_);
     doubts_source_ = request_.remote.valid() && request_.local.ip.is_any();
+    return source_.is_multicast() || request_.interface_query;
+}
+
+bool UdpBinding::follow(Interfaces& interfaces) {
+    is_by_device_ = interfaces.leaves_by_device(source_);
     choose_interface(interfaces);
     if (!source_.is_multicast()) {
         return request_.interface_query && !request_.local.ip.is_any() && request_.local.ip != source_;

@@ -92,7 +92,8 @@ void UdpQueue::follow_network(Instant now) {
     }
     for (std::size_t i = 0; i < kFollowedAtOnce && outdated_ > 0; ++i) {
         UdpBinding& binding = *bindings_[--outdated_];
-        if (!interfaces().is_known() || (binding.follow(interfaces()) && !renew(binding))) {
+        if (binding.on_network_change() &&
+            (!interfaces().is_known() || (binding.follow(interfaces()) && !renew(binding)))) {
             has_renewal_failed_ = true;
         }
     }
