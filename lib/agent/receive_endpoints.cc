@@ -19,9 +19,6 @@ std::int32_t wanted_rcvbuf(const DriverOptions& options, const PendingAdd& add) 
         options.so_rcvbuf == DriverOptions::kRcvbufUsual ? kRoomToGrow : options.so_rcvbuf);
 }
 
-}  // namespace
-namespace {
-
 /// Per subscription; each costs a binding. More than an image remembers paths would be asked for nothing.
 constexpr std::size_t kReceiveDestinationsMax = transport::ImagePaths::kPathsMax;
 

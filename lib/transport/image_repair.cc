@@ -1,5 +1,6 @@
 // Receiver agent: asking for what is missing, and the probes that show whether a repair is lost.
 #include <algorithm>
+#include <bit>
 
 #include "base/plant.h"
 #include "base/position.h"
@@ -80,7 +81,9 @@ std::int64_t Image::repairs_max() const {
 }
 
 void Image::ask_for(Instant now, Gap& gap, std::int64_t ahead, TransmitBatch& batch) {
-    if (gap.naks > 0 && is_heeded() && round_trip_.is_answered_since(gap.next_nak)) {
+    // A sender ignores repeats for a while, so not each of them is a loss.
+    if (std::has_single_bit(static_cast<std::uint32_t>(gap.naks)) && is_heeded() &&
+        round_trip_.is_answered_since(gap.next_nak)) {
         window_.on_loss(gaps_.arrived(), std::min(gap.end, gap.asked_end) - gap.begin);
         plan_status_message();
     }

@@ -64,7 +64,9 @@ void Image::move_window() {
 /// The first probe leaves before the first status message, so that it meets none of this stream's data.
 [[gnu::noinline]] void Image::watch_path(Instant now, TransmitBatch& batch) {
     const bool is_new = !round_trip_.is_known() && round_trip_.unanswered() < kFirstProbes;
-    if (is_new || last_data_ - round_trip_.last_probe() >= kProbeInterval) {
+    // A multicast group would hear the answer to each of its receivers.
+    const bool repeats = options_.window.shrinks || !options_.nak_backoff;
+    if (is_new || (repeats && last_data_ - round_trip_.last_probe() >= kProbeInterval)) {
         send_probe(now, batch);
     }
     paths_.check_next_address();

@@ -36,7 +36,7 @@ ReceiveWindow::ReceiveWindow(
       rated_at_(now) {}
 
 bool ReceiveWindow::is_at_maximum() const {
-    return options_.flight_max > 0 && flight_ >= options_.flight_max && 2 * per_round_trip_ > flight_;
+    return options_.flight_max > 0 && flight_ >= options_.flight_max && per_round_trip_ > flight_ * 3 / 4;
 }
 
 void ReceiveWindow::on_progress(Instant now, std::int64_t arrived, Duration round_trip) {

@@ -32,6 +32,7 @@ std::string live_channel(config::ChannelUri own, bool has_large_window) {
     if (has_large_window && !own.find("rcv-wnd")) {
         own.set("rcv-wnd", std::string(kWindow));
     }
+    own.set("cc", "static");  // A feed ignores windows.
     own.set("control-mode", "manual");
     own.set("session-id", std::to_string(kFeedSessionId));
     return own.text();
