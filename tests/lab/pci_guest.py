@@ -11,9 +11,11 @@ import sys
 import tempfile
 import tty
 
-TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), '..', '..'))
+from pci_commands import TOP, command, nics, script
+
 sys.path.insert(0, os.path.join(TOP, 'tests', 'system'))
 from harness import FULMAR, FULMARD, PERF, Driver, Process, await_that, json_lines, run  # noqa: E402
+from pci_scenarios import play_scenario  # noqa: E402
 
 PORT = '/dev/ttyS1'
 ASK_RESET = os.environ['ASK_RESET']
@@ -54,20 +56,6 @@ class Host:
             why = f'{type(error).__name__}: {error}'[-2000:]
         self.say(nic=nic, step=name, why=why)
         return not why
-
-
-def command(*words):
-    done = subprocess.run(words, cwd=TOP, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, f'{" ".join(words)}: {done.stdout}{done.stderr}'
-    return done.stdout
-
-
-def script(name, *words):
-    return command(f'{TOP}/scripts/{name}', *words)
-
-
-def nics():
-    return json.loads(script('nic', '--json'))['nics']
 
 
 class Pair:
@@ -377,14 +365,25 @@ def hide_other_drivers():
     command('mount', '--bind', few, folder)
 
 
-def play_nics(host, machine):
-    pairs, has_iommu, is_short = machine['pairs'], machine['has_iommu'], machine['part'] == 'short'
-    driver = 'vfio-pci' if has_iommu else 'uio_pci_generic'
-    addresses = [end['address'] for pair in pairs for end in pair['ends'] if 'address' in end]
+def load_drivers(addresses):
     for address in addresses:  # as udev does on a server
         for part in ('', 'virtio*/'):
             for alias in glob.glob(f'/sys/bus/pci/devices/{address}/{part}modalias'):
                 command('modprobe', read(alias))
+
+
+def play_scenarios(host, machine):
+    load_drivers(end['address'] for scenario in machine['pairs'] for end in scenario['ends'])
+    host.step('machine', 'hugepages', lambda: script('hugepages', HUGEPAGES, '--apply'))
+    for number, scenario in enumerate(machine['pairs']):
+        play_scenario(host, number, **scenario)
+
+
+def play_nics(host, machine):
+    pairs, has_iommu, is_short = machine['pairs'], machine['has_iommu'], machine['part'] == 'short'
+    driver = 'vfio-pci' if has_iommu else 'uio_pci_generic'
+    addresses = [end['address'] for pair in pairs for end in pair['ends'] if 'address' in end]
+    load_drivers(addresses)
     # Behind an IOMMU, devices reach plain memory.
     if addresses:
         host.step('machine', 'doctor', lambda: make_ready(addresses, ['nic'] if has_iommu else ['nic', 'hugepages']))
@@ -405,6 +404,8 @@ def main():
     if machine['part'] == 'free':
         if host.step('machine', 'free', free_for_agents):
             host.say(arguments=read('/run/arguments'))
+    elif machine['part'] == 'scenarios':
+        play_scenarios(host, machine)
     elif machine['part'] == 'restart':
         host.step('machine', 'restart', freed)
     else:
