@@ -64,11 +64,6 @@ Status Images::check(const ImageRequest& request, std::int32_t& window) const {
         services_.options.initial_window > 0 ? services_.options.initial_window : by_port;
     window = std::min(asked.value_or(usual), setup.term_length / 2);
     if (buffer > 0 && window > buffer) {
-        if (asked) {
-            return fail(ErrorCode::kInvalidChannel,
-                "rcv-wnd=" + std::to_string(window) + " is more than the socket's receive buffer of " +
-                    std::to_string(buffer) + ": raise so-rcvbuf and net.core.rmem_max");
-        }
         window = buffer;
     }
     if (setup.mtu > window) {
@@ -91,17 +86,17 @@ transport::ReceiveWindow::Options Images::window_rules(
         return {};
     }
     const bool is_alone = !is_group(pending.setup, *pending.transport);
-    const bool is_chosen = asked.receiver_window_length || services_.options.initial_window > 0;
-    if (is_chosen || (!is_alone && asked.congestion_control != Kind::kCubic)) {
+    if (!is_alone && asked.congestion_control != Kind::kCubic) {
         return {.shrinks = true};
     }
-    const std::int32_t half_term = pending.setup.term_length / 2;
+    const std::int32_t chosen = asked.receiver_window_length.value_or(services_.options.initial_window);
+    const std::int32_t longest = std::min(chosen > 0 ? chosen : INT32_MAX, pending.setup.term_length / 2);
     // The kernel reports twice what it has granted, and needs the rest for its bookkeeping.
     const std::int32_t granted = pending.transport->binding->rcvbuf_length() / 2;
     return {.shrinks = true,
-        .first = is_alone ? kSocketWindow : 0,
-        .flight_max = granted > 0 ? std::min(granted, half_term) : half_term,
-        .backlog_max = half_term};
+        .first = is_alone && chosen == 0 ? kSocketWindow : 0,
+        .flight_max = granted > 0 ? std::min(granted, longest) : longest,
+        .backlog_max = longest};
 }
 
 void Images::show_hindrance(Instant now, const ImageState& image) {

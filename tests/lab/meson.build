@@ -19,7 +19,7 @@ restore_peer = executable('restore_peer', 'restore_peer.cc', dependencies: [exam
 state_peer = executable('state_peer', 'state_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 place_peer = executable('place_peer', 'place_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, sequencer_client_dep],
     build_by_default: false)
-shared_module('small_buffers', 'small_buffers.cc', name_prefix: '', build_by_default: false)
+small_buffers = shared_module('small_buffers', 'small_buffers.cc', name_prefix: '', build_by_default: false)
 # Clusters: tests/lab/cluster_*.py play what scripts/lab offers, here a few rounds of it.
 cluster_env = environment({
     'FULMAR': fulmar_exe.full_path(),

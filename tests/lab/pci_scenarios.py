@@ -81,7 +81,6 @@ class Sequencer(Scenario):
         await_that(self.leader, 'a leader', 12)
 
     def serve(self):
-        command('sh', '-c', 'echo 4194304 >/proc/sys/net/core/rmem_max')  # as the manual asks of a client's host
         client = ['--dir', self.kernel_driver(*self.interfaces(3)).dir, '--members', self.addresses]
         self.start(PEER, 'count', *client).await_line('live at index', 12)
         self.gateway = self.start(PEER, 'ask', *client, '--name', 'gateway', '--count', 0, '--window', 4)

@@ -3,6 +3,7 @@ import os
 import shutil
 import subprocess
 import sys
+from unittest import mock
 
 from harness import FULMAR, IS_ROOT, SystemTest, await_that, main
 
@@ -24,8 +25,8 @@ class Routers(SystemTest):
         self.sender, self.receiver = (self.sites.driver(site.host()) for site in (self.sites.near, self.sites.far))
         self.sent = ''
 
-    def connect(self):
-        channel = ('--channel', f'aeron:udp?endpoint={self.receiver.host.address}:40000')
+    def connect(self, keys=''):
+        channel = ('--channel', f'aeron:udp?endpoint={self.receiver.host.address}:40000{keys}')
         self.sub = self.sites.client(self.receiver, FULMAR, 'sub', *channel)
         self.pub = self.sites.client(self.sender, FULMAR, 'pub', *channel, '--timeout', 60, stdin=subprocess.PIPE)
         self.send(1, 10)
@@ -58,6 +59,12 @@ class Routers(SystemTest):
         ip(self.receiver.host, 'link set eth0 mtu 1500')
         self.await_all()
         await_that(lambda: not names_mtu(), 'the trouble ends', 30, self.receiver)
+
+    def test_a_window_beyond_the_kernels_limit_is_cut_to_it(self):
+        with mock.patch.dict(os.environ, LD_PRELOAD=os.path.abspath(os.environ['SMALL_BUFFERS'])):
+            self.receiver = self.sites.driver(self.sites.far.host())
+        self.connect('|so-rcvbuf=4m|rcv-wnd=2m')  # A feed's readers ask for these.
+        self.assertRegex(self.receiver.fulmar('metrics').stdout, r'fulmar_stream_window_bytes\{.*\} 425984')
 
     def translate_to(self, port):
         """Another zone of connection tracking makes the router forget its mappings."""
