@@ -28,6 +28,11 @@ void SocketPeers::select(Instant now, const port::Endpoint& address) {
         next_expiry_ = now + kPeerLife;
         std::erase_if(peers_, [now](const auto& entry) { return now - entry.second.used > kPeerLife; });
     }
+    if (peers_.size() >= kPeersMax && now >= next_eviction_) {
+        std::erase_if(peers_, [](const auto& entry) { return !entry.second.was_sent_to; });
+        // A search that frees little must not be repeated for each packet.
+        next_eviction_ = peers_.size() > kPeersMax / 2 ? now + kReviewInterval : now;
+    }
     further_ = {};
     last_ = peers_.size() < kPeersMax ? &peers_[address] : &further_;
 }

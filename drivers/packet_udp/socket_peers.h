@@ -2,7 +2,9 @@
 ///
 /// Packets that wait for ARP count against the send buffer that all peers share. So a peer whose next hop
 /// does not answer gets only the one packet that makes the kernel ask again (lib/decisions/0082).
-/// threads: the socket's user.  bounds: kPeersMax; further peers share one entry. Only a new peer allocates.
+/// threads: the socket's user.
+/// bounds: kPeersMax. A full table drops the sources that were never sent to. If there are none, further peers
+/// share one entry. Only a new peer allocates.
 #pragma once
 
 #include <cstddef>
@@ -27,6 +29,7 @@ struct SocketPeer {
             return false;
         }
         resolution = resolution == Resolution::kFailed ? Resolution::kAsking : resolution;
+        was_sent_to = true;
         charged += 2 * length + kPacketOverhead;
         return true;
     }
@@ -35,6 +38,7 @@ struct SocketPeer {
     port::IpAddress own;  ///< the address that it sent to, if the socket has the any-address
     Instant own_until;
     Resolution resolution = Resolution::kResolved;
+    bool was_sent_to = false;
     std::size_t charged = 0;  ///< the most that its packets can hold of the send buffer
     NextHop hop;
     Instant hop_until;
@@ -78,6 +82,7 @@ class SocketPeers {
     Instant next_review_ = Instant::never();
     Instant next_search_;
     Instant next_expiry_;
+    Instant next_eviction_;
     std::unordered_map<port::Endpoint, SocketPeer, Hash> peers_;
     SocketPeer further_;
 };

@@ -121,3 +121,19 @@ TEST_CASE("tx burst: what the kernel does not cut goes one by one") {
     CHECK(!sockets.sender().cuts(there, 500));
     CHECK(sockets.sender().cuts(there, 499));
 }
+
+TEST_CASE("socket peers: sources that were never sent to make room for real peers") {
+    using fulmar::drivers::SocketPeers;
+    SocketPeers peers;
+    const fulmar::Instant now{};
+    const Endpoint early{IpAddress::v4(127, 0, 0, 1), 1};
+    const Endpoint late{IpAddress::v4(127, 0, 0, 1), 2};
+    for (const Endpoint& real : {early, late}) {
+        REQUIRE(peers.at(now, real).admit(1));
+        for (std::size_t i = 0; i < 2 * SocketPeers::kPeersMax; ++i) {
+            (void)peers.at(now, {IpAddress::v4(127, 0, 0, 2), static_cast<std::uint16_t>(i)});
+        }
+    }
+    CHECK(peers.at(now, early).charged > 0);
+    CHECK(peers.at(now, late).charged > 0);
+}
