@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -174,6 +175,7 @@ class Device {
     void set_groups(std::span<const std::uint32_t> groups);
 
     /// Never waits for a device. The figures of one that may have firmware are up to half a second old.
+    /// They never fall, even if the device starts from zero again.
     [[nodiscard]] DeviceStats stats() const;
     [[nodiscard]] const ExtendedStats& extended_stats() const { return *extended_; }
 
@@ -192,6 +194,7 @@ class Device {
     void start_control();
     void control_round();
     void slow_round();
+    void update_stats() const;
     Status take_apart();
     Status set_up_again();
     Status restart();
@@ -252,11 +255,15 @@ class Device {
     std::shared_ptr<Steering> steering_;
     std::unique_ptr<DeviceReset> reset_;  ///< of devices that may ask for one, or are made again
 
+    mutable std::mutex stats_mutex_;  ///< of those who write the next two; nobody waits for it
+    mutable DeviceStats raw_stats_;   ///< the device's last answer
+    mutable DeviceStats seen_stats_;
+
     // Written by the control thread.
     std::atomic<bool> seen_up_{false};
     std::atomic<bool> is_gone_{false};
+    std::atomic<bool> may_make_again_{false};
     std::unique_ptr<CardClock> clock_;
-    DeviceStats seen_stats_;
     std::unique_ptr<ExtendedStats> extended_;
     std::chrono::steady_clock::time_point next_slow_round_;
     std::unique_ptr<ControlThread> control_thread_;

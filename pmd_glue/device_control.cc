@@ -88,18 +88,30 @@ void Device::slow_round() {
     if (refuses_groups()) {
         group_filter_->set_again();
     }
-    if (const auto stats = may_have_firmware() ? ask_stats(port_id_) : std::nullopt) {
-        for (const auto field : kStatsFields) {
-            base::count(seen_stats_.*field, (*stats).*field - seen_stats_.*field);
-        }
+    if (may_have_firmware()) {
+        update_stats();
     }
     extended_->read();
+}
+
+/// The caller holds the port's lock.
+void Device::update_stats() const {
+    const std::unique_lock lock(stats_mutex_, std::try_to_lock);
+    if (const auto raw = lock.owns_lock() ? ask_stats(port_id_) : std::nullopt) {
+        for (const auto field : kStatsFields) {
+            const std::uint64_t value = (*raw).*field;
+            base::count(seen_stats_.*field, value >= raw_stats_.*field ? value - raw_stats_.*field : value);
+        }
+        raw_stats_ = *raw;
+    }
 }
 
 DeviceStats Device::stats() const {
     if (!may_have_firmware()) {
         const std::shared_lock lock(port_lock(port_id_), std::try_to_lock);
-        return lock.owns_lock() ? ask_stats(port_id_).value_or(DeviceStats{}) : DeviceStats{};
+        if (lock.owns_lock()) {
+            update_stats();
+        }
     }
     DeviceStats stats;
     for (const auto field : kStatsFields) {

@@ -33,20 +33,25 @@ void Device::check_presence() {
         is_gone_ = true;
     }
     if (carrier_.active() && !is_being_reset()) {
-        is_gone_ = carrier_.is_gone();
-        if (is_gone_ && reset_ != nullptr && carrier_.current_index() != 0) {
+        const bool is_deleted = carrier_.is_gone();
+        if (is_deleted) {
+            may_make_again_ = reset_ != nullptr && may_use_raw_packets();
+        }
+        is_gone_ = is_deleted;
+        if (is_deleted && may_make_again_ && carrier_.current_index() != 0) {
             reset_->ask();
         }
     }
 }
 
-/// DPDK's af_xdp does not give the buffers of a closed device back, so it is not opened again.
+/// DPDK's af_xdp does not give the buffers of a closed device back, so it is not opened again. An af_packet
+/// device needs CAP_NET_RAW, which the process gives up with `--user`.
 std::string Device::explain_absence() const {
     if (!carrier_.active()) {
         return info_.name + ": the card was removed: put it back, and restart the driver";
     }
     return info_.name + ": the interface was deleted: make it again" +
-           (reset_ != nullptr ? "" : ", and restart the driver");
+           (may_make_again_ ? "" : ", and restart the driver");
 }
 
 /// An af_packet device stays bound to the interface that it was made for.

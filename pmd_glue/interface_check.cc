@@ -119,15 +119,21 @@ Result<InterfaceInfo> check_tap_interface(const std::string& name) {
                         "choose an interface without an address (see ip -brief addr)",
                 name, info.addresses));
     }
-    const int fd = ::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
+    if (!may_use_raw_packets()) {
         return fail(ErrorCode::kGeneric,
             fmt::format("no permission for raw packets on {}: run as root or sudo setcap cap_net_raw+ep "
                         "on this program",
                 name));
     }
-    ::close(fd);
     return info;
+}
+
+bool may_use_raw_packets() {
+    const int fd = ::socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);
+    if (fd >= 0) {
+        ::close(fd);
+    }
+    return fd >= 0;
 }
 
 bool kernel_has_address(std::uint32_t ip) {

@@ -27,6 +27,9 @@ struct InterfaceInfo {
 /// reach; each with the command that mends it.
 [[nodiscard]] Result<InterfaceInfo> check_tap_interface(const std::string& name);
 
+/// Tries to open a raw socket, which may take milliseconds.
+[[nodiscard]] bool may_use_raw_packets();
+
 /// Whether an interface of this network namespace has the IPv4 address, given in host byte order.
 [[nodiscard]] bool kernel_has_address(std::uint32_t ip);
 

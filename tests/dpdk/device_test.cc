@@ -1,6 +1,8 @@
 #include <array>
 #include <cstring>
 #include <fmt/format.h>
+#include <future>
+#include <mutex>
 #include <unistd.h>
 
 #include <doctest/doctest.h>
@@ -9,6 +11,7 @@
 #include "pmd_glue/eal.h"
 #include "pmd_glue/frame_queue.h"
 #include "pmd_glue/hugepages.h"
+#include "pmd_glue/port_lock.h"
 #include "tests/dpdk/echo.h"
 #include "tests/dpdk/spec.h"
 
@@ -71,6 +74,10 @@ TEST_CASE("dpdk ring: frames come back whole and in order") {
     const auto stats = (*device)->stats();
     CHECK(stats.rx_packets == sent.size());
     CHECK(stats.tx_packets == sent.size());
+
+    // The figures stay while a reset holds the port.
+    const std::scoped_lock reset(pmd_glue::port_lock((*device)->port_id()));
+    CHECK(std::async(std::launch::async, [&] { return (*device)->stats(); }).get().rx_packets == sent.size());
 }
 
 TEST_CASE("dpdk ring: a full device leaves the rest with the sender") {

@@ -1,4 +1,5 @@
 """Bonds of af_packet interfaces, and interfaces that are made again, in network namespaces."""
+import os
 import subprocess
 import unittest
 
@@ -93,6 +94,14 @@ class Links(SystemTest):
             self.cable(0)
             self.flows()
         await_counter(self.a, 'device-gone', 0)
+
+    def test_af_packet_asks_for_a_restart_without_its_rights(self):
+        os.chmod(self.scratch, 0o1777)
+        self.a = self.driver('--port', 'af_packet:a0,ip=10.77.0.1/24', *PATIENT, '--threading', 'shared', '--user', 'nobody',
+                             netns=self.ns_a)
+        self.ip(self.ns_a, 'link delete a0')
+        self.cable(0)
+        self.a.await_line('restart the driver')
 
     def test_af_xdp_asks_for_a_restart(self):
         self.a = self.driver('--port', 'af_xdp:a0,ip=10.77.0.1/24', *PATIENT, netns=self.ns_a, ready=False)
