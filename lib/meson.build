@@ -1,6 +1,6 @@
 # What clients need.
-foreach module : ['fulmar', 'base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'observe', 'term', 'client', 'archive_client',
-        'cluster_client', 'sequencer']
+foreach module : ['fulmar', 'base', 'ring', 'sbe', 'wire', 'layout', 'port', 'config', 'observe', 'term', 'client', 'connecting',
+        'archive_client', 'cluster_client', 'sequencer']
     subdir(module)
 endforeach
 if with_drivers

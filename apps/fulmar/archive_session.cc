@@ -9,6 +9,7 @@
 
 #include "apps/fulmar/stream_options.h"
 #include "config/channel_uri.h"
+#include "drivers/client_runtime/route_search.h"
 #include "drivers/flags/number_flags.h"
 #include "drivers/secret_file/credentials.h"
 #include "fulmar/route.h"
@@ -26,7 +27,7 @@ std::string channel_for_archive(Client& client, const std::string& control_chann
         return "aeron:ipc";
     }
     if (const auto endpoint = uri ? uri->find("endpoint") : std::nullopt) {
-        if (auto channel = channel_reaching(client, *endpoint)) {
+        if (auto channel = drivers::channel_for_members(client, *endpoint)) {
             return *std::move(channel);
         }
     }

@@ -18,8 +18,8 @@ namespace fulmar::drivers {
 /// Returns the channel with a random call tag, by which members answer a program behind NAT.
 [[nodiscard]] std::string with_new_call_tag(const std::string& channel);
 
-/// Returns the default channel of a cluster's client: that of channel_reaching(), with a call tag unless it
-/// is on loopback. It may wait.
+/// Returns the default channel of a cluster's or an archive's client: that of channel_reaching(), with a call
+/// tag unless it is on loopback. It may wait.
 [[nodiscard]] Result<std::string> channel_for_members(Client& client, std::string_view members);
 
 }  // namespace fulmar::drivers

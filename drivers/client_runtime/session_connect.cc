@@ -33,12 +33,11 @@ std::string endpoints_to_reach(const ArchiveClientOptions& options) {
                                                     : std::string();
 }
 
-void choose_channel(
-    Client& client, const std::string& endpoints, std::string& channel, decltype(&channel_reaching) choose) {
+void choose_channel(Client& client, const std::string& endpoints, std::string& channel) {
     if (endpoints.empty()) {
         return;
     }
-    if (auto chosen = choose(client, endpoints)) {
+    if (auto chosen = drivers::channel_for_members(client, endpoints)) {
         channel = *std::move(chosen);
     }
 }
@@ -51,7 +50,7 @@ std::unique_ptr<connecting::EndpointSearch> search_for(Client& client, const std
 
 ClusterResult<std::unique_ptr<ClusterClient>> ClusterClient::connect(
     Client& client, ClusterClientOptions options) {
-    choose_channel(client, endpoints_to_reach(options), options.egress_channel, drivers::channel_for_members);
+    choose_channel(client, endpoints_to_reach(options), options.egress_channel);
     return cluster_client::connect(client, std::move(options));
 }
 
@@ -66,13 +65,16 @@ ClusterResult<std::unique_ptr<AsyncClusterConnect>> ClusterClient::async_connect
 
 ArchiveResult<std::unique_ptr<ArchiveClient>> ArchiveClient::connect(
     Client& client, ArchiveClientOptions options) {
-    choose_channel(client, endpoints_to_reach(options), options.control_response_channel, channel_reaching);
+    choose_channel(client, endpoints_to_reach(options), options.control_response_channel);
     return archive_client::connect(client, std::move(options));
 }
 
 ArchiveResult<std::unique_ptr<AsyncArchiveConnect>> ArchiveClient::async_connect(
     Client& client, ArchiveClientOptions options) {
     auto search = search_for(client, endpoints_to_reach(options));
+    if (search != nullptr) {
+        options.control_response_channel = drivers::with_new_call_tag(std::string(kLocalChannel));
+    }
     return archive_client::async_connect(client, std::move(options), std::move(search));
 }
 

@@ -1,6 +1,7 @@
 #include "archive_client/channels.h"
 
 #include "client/hosts.h"
+#include "connecting/caller.h"
 #include "fulmar/route.h"
 
 namespace fulmar::archive_client {
@@ -48,6 +49,20 @@ std::string reachable_replay_channel(std::string channel, const ArchiveClientOpt
         return channel;
     }
     return "aeron:udp?endpoint=" + std::string(client::host_of(endpoint)) + ":0";
+}
+
+std::string prepare_replay(Client& client, ChannelUri& replay, const ArchiveClientOptions& options) {
+    const auto requests = ChannelUri::parse(options.control_request_channel);
+    const auto responses = ChannelUri::parse(options.control_response_channel);
+    const std::int64_t tag = responses ? connecting::call_tag_of(*responses) : 0;
+    if (tag == 0 || !requests || replay.find("control")) {
+        return replay.text();
+    }
+    set_number(replay, "gtag", connecting::derive_call_tag(client, tag));
+    ChannelUri calling = replay;
+    calling.set("control", std::string(client::unicast_endpoint(*requests)));
+    calling.set("control-mode", "dynamic");
+    return calling.text();
 }
 
 }  // namespace fulmar::archive_client

@@ -1,5 +1,5 @@
 /// What an archive's client does to channels before it sends or opens them.
-/// threads: pure functions.
+/// threads: the client's.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 
 #include "config/channel_uri.h"
 #include "fulmar/archive/options.h"
+#include "fulmar/client.h"
 
 namespace fulmar::archive_client {
 
@@ -26,6 +27,11 @@ void set_number(config::ChannelUri& channel, std::string_view key, std::int64_t 
 /// Replaces the default channel for replays, which is on loopback, by a free port of the address to which the
 /// archive sends its responses. Other channels come back as they are.
 [[nodiscard]] std::string reachable_replay_channel(std::string channel, const ArchiveClientOptions& options);
+
+/// Returns the channel on which to subscribe to one replay at a free port. If the session has had to call the
+/// archive (decisions/0083), `replay` gets a new call tag, and the returned channel calls with it.
+[[nodiscard]] std::string prepare_replay(
+    Client& client, config::ChannelUri& replay, const ArchiveClientOptions& options);
 
 /// How close to its end a replay has come when the live stream is joined: what a receiver's window holds
 /// meanwhile.  units: bytes

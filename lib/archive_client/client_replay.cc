@@ -63,7 +63,7 @@ ArchiveResult<std::unique_ptr<Subscription>> ArchiveClient::replay(std::int64_t 
     const std::string& channel, std::int32_t stream_id, const ReplayParams& params,
     SubscriptionHandlers handlers) {
     FULMAR_TRY_VOID(session_->check_may_wait());
-    FULMAR_TRY(uri, ChannelUri::parse(channel));
+    FULMAR_TRY(uri, ChannelUri::parse(archive_client::reachable_replay_channel(channel, options())));
     if (archive_client::is_response_mode(uri)) {
         FULMAR_TRY(subscription, client().add_subscription(channel, stream_id, std::move(handlers)));
         ReplayParams response_params = params;
@@ -73,7 +73,8 @@ ArchiveResult<std::unique_ptr<Subscription>> ArchiveClient::replay(std::int64_t 
     }
     if (client::has_wildcard_port(uri)) {
         // The port has to be known before the archive is told where to send.
-        FULMAR_TRY(subscription, client().add_subscription(channel, stream_id, std::move(handlers)));
+        const std::string own = archive_client::prepare_replay(client(), uri, options());
+        FULMAR_TRY(subscription, client().add_subscription(own, stream_id, std::move(handlers)));
         std::optional<std::string> resolved;
         FULMAR_TRY_VOID(wait_until(*session_, "the port of " + channel,
             [&] { return (resolved = client::resolve_port(uri, *subscription)).has_value(); }));

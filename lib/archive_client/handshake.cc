@@ -100,7 +100,7 @@ std::string_view Handshake::step() const {
     return "nothing";
 }
 
-ArchiveResult<bool> Handshake::advance(Instant /*now*/) {
+ArchiveResult<bool> Handshake::advance(Instant now) {
     switch (step_) {
         case Step::kSessionId: return await_session_id();
         case Step::kSubscription: return await_subscription();
@@ -112,13 +112,7 @@ ArchiveResult<bool> Handshake::advance(Instant /*now*/) {
             step_ = Step::kResponsePort;
             return true;
         case Step::kResponsePort: return send_connect();
-        case Step::kSubscriptionConnected:
-            FULMAR_TRY_VOID(writer_->flush());
-            if (!responses_.subscription().is_connected()) {
-                return false;
-            }
-            step_ = Step::kConnectResponse;
-            return true;
+        case Step::kSubscriptionConnected: return await_response_stream(now);
         case Step::kConnectResponse:
         case Step::kChallengeResponse:
         case Step::kArchiveIdResponse: return await_response();
@@ -158,6 +152,14 @@ ArchiveResult<bool> Handshake::await_session_id() {
 }
 
 ArchiveResult<bool> Handshake::await_subscription() {
+    if (caller_ == nullptr) {
+        config::ChannelUri& channel = responses_.channel();
+        if (connecting::call_tag_of(channel) != 0 && client::is_loopback(client::unicast_endpoint(channel))) {
+            channel.erase("gtag");
+        }
+        caller_ = std::make_unique<connecting::Caller>(client_, channel);
+        channel = caller_->channel_to_subscribe();
+    }
     FULMAR_TRY(is_there, responses_.await_subscription(client_));
     if (!is_there) {
         return false;
@@ -181,7 +183,8 @@ ArchiveResult<bool> Handshake::await_publication() {
 }
 
 ArchiveResult<bool> Handshake::send_connect() {
-    if (!responses_.await_port()) {
+    FULMAR_TRY(is_known, caller_->await_address(responses_.subscription()));
+    if (!is_known) {
         return false;
     }
     correlation_id_ = client_.next_correlation_id();
@@ -190,11 +193,33 @@ ArchiveResult<bool> Handshake::send_connect() {
         request.template set<"correlationId">(correlation_id_);
         request.template set<"responseStreamId">(options_.control_response_stream_id);
         request.template set<"version">(archive::kControlProtocolVersion);
-        request.template data<"responseChannel">(responses_.address());
+        request.template data<"responseChannel">(caller_->address());
         request.template data<"encodedCredentials">(std::span<const std::byte>(own.credentials));
         request.template data<"clientInfo">(own.info);
     }));
     step_ = Step::kSubscriptionConnected;
+    return true;
+}
+
+ArchiveResult<bool> Handshake::await_response_stream(Instant now) {
+    FULMAR_TRY_VOID(writer_->flush());
+    Subscription& subscription = responses_.subscription();
+    if (!subscription.is_connected()) {
+        if (caller_->poll(subscription, now, /*is_waiting=*/true)) {
+            caller_->call(subscription, std::string(client::unicast_endpoint(request_channel_)), now);
+        }
+        return false;
+    }
+    // The options keep a tag only if the archive has to be called. Replays go by that.
+    FULMAR_TRY(shown, config::ChannelUri::parse(options_.control_response_channel));
+    if (caller_->settle(subscription)) {
+        set_number(shown, "gtag", caller_->tag());
+        options_.control_response_channel = shown.text();
+    } else if (connecting::call_tag_of(shown) != 0) {
+        shown.erase("gtag");
+        options_.control_response_channel = shown.text();
+    }
+    step_ = Step::kConnectResponse;
     return true;
 }
 
@@ -277,8 +302,8 @@ ArchiveError Handshake::timeout_error(std::string text) const {
         text += ": nobody takes requests on " + options_.control_request_channel + " stream " +
                 std::to_string(options_.control_request_stream_id) + "; is an archive running there?";
     } else if (step_ == Step::kSubscriptionConnected) {
-        text += ": nothing came to " + responses_.address() +
-                (client::may_be_unreachable(responses_.channel(), request_channel_)
+        text += ": nothing came to " + caller_->address() +
+                (client::may_be_unreachable(caller_->own(), request_channel_)
                         ? ", a loopback address, which an archive on another machine cannot reach; "
                           "set the response channel (control_response_channel) "
                           "to an address of this machine"

@@ -14,6 +14,7 @@
 #include "archive/session_messages.h"
 #include "archive_client/session.h"
 #include "config/channel_uri.h"
+#include "connecting/caller.h"
 #include "connecting/reply_stream.h"
 
 namespace fulmar::archive_client {
@@ -67,6 +68,7 @@ class Handshake {
     ArchiveResult<bool> await_subscription();
     ArchiveResult<bool> await_publication();
     ArchiveResult<bool> send_connect();
+    ArchiveResult<bool> await_response_stream(Instant now);
     ArchiveResult<bool> await_response();
     void on_message(std::span<const std::byte> message);
     ArchiveResult<bool> on_accepted(const Answer& answer);
@@ -81,6 +83,7 @@ class Handshake {
     Step step_ = Step::kSessionId;
     std::int64_t session_id_request_ = -1;
     connecting::ReplyStream responses_;
+    std::unique_ptr<connecting::Caller> caller_;        ///< of responses_, from Step::kSubscription on
     client::Requested<ExclusivePublication> requests_;  ///< until writer_ has it
     std::optional<RequestWriter> writer_;
     std::int64_t correlation_id_ = -1;

@@ -1,4 +1,4 @@
-archive_client_deps = [client_dep, config_dep, wire_dep, base_dep]
+archive_client_deps = [connecting_dep, client_dep, config_dep, wire_dep, base_dep]
 archive_client_sources = files(
     'channels.cc', 'client.cc', 'client_queries.cc', 'client_recording.cc', 'client_replay.cc', 'client_storage.cc',
     'handshake.cc', 'persistent_subscription.cc', 'recording_position.cc', 'replay_merge.cc', 'request_writer.cc', 'response_replay.cc',

@@ -144,7 +144,12 @@ ArchiveResult<int> PersistentSubscription::describe() {
 ArchiveResult<int> PersistentSubscription::start_replay() {
     FULMAR_TRY(channel, ChannelUri::parse(options_.replay_channel));
     if (client::has_wildcard_port(channel)) {
-        FULMAR_TRY_VOID(poll_replay_subscription(channel.text()));
+        std::string own;
+        if (!replay_.is_asked()) {
+            own = archive_client::prepare_replay(archive_.client(), channel, archive_.options());
+            options_.replay_channel = channel.text();
+        }
+        FULMAR_TRY_VOID(poll_replay_subscription(own));
         if (replay_ == nullptr) {
             return 0;
         }

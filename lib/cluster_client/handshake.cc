@@ -103,7 +103,8 @@ std::string_view Handshake::step() const {
 ClusterResult<bool> Handshake::advance(Instant now) {
     ingress_->poll(now);
     if (step_ > Step::kPort) {
-        caller_->poll(egress_.subscription(), now, asked_ != nullptr && step_ <= Step::kAnswer, *ingress_);
+        ingress_->poll_calls(
+            *caller_, egress_.subscription(), now, asked_ != nullptr && step_ <= Step::kAnswer);
     }
     FULMAR_TRY(has_advanced, take_step(now));
     if (const std::string trouble = has_advanced ? "" : ingress_->trouble(); !trouble.empty()) {
@@ -127,7 +128,7 @@ ClusterResult<bool> Handshake::take_step(Instant now) {
 
 ClusterResult<bool> Handshake::await_subscription() {
     if (caller_ == nullptr) {
-        caller_ = std::make_unique<Caller>(client_, egress_.channel());
+        caller_ = std::make_unique<connecting::Caller>(client_, egress_.channel());
         egress_.channel() = caller_->channel_to_subscribe();
     }
     FULMAR_TRY(is_there, egress_.await_subscription(client_));

@@ -75,7 +75,7 @@ class Handshake {
     std::unique_ptr<Ingress> ingress_;
     Step step_ = Step::kSubscription;
     connecting::ReplyStream egress_;
-    std::unique_ptr<Caller> caller_;  ///< from the first step on
+    std::unique_ptr<connecting::Caller> caller_;  ///< from the first step on
 
     IngressMember* asked_ = nullptr;        ///< the last request went to this member
     std::optional<std::int32_t> redirect_;  ///< a member named this one as the leader

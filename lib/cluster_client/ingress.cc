@@ -185,4 +185,18 @@ std::string Ingress::text() const {
     return text + " stream " + std::to_string(stream_id_);
 }
 
+void Ingress::poll_calls(
+    connecting::Caller& caller, Subscription& answers, Instant now, bool is_waiting) const {
+    if (!caller.poll(answers, now, is_waiting)) {
+        return;
+    }
+    for (const auto& member : members_) {
+        const auto channel = config::ChannelUri::parse(member->channel);
+        if (const auto to = channel ? channel->find("endpoint") : std::nullopt;
+            to && member->is_connected()) {
+            caller.call(answers, std::string(*to), now);
+        }
+    }
+}
+
 }  // namespace fulmar::cluster_client

@@ -14,6 +14,7 @@
 #include "client/requested.h"
 #include "cluster_client/endpoints.h"
 #include "config/channel_uri.h"
+#include "connecting/caller.h"
 #include "fulmar/client.h"
 #include "fulmar/cluster/options.h"
 #include "fulmar/sbe/encoder.h"
@@ -63,6 +64,8 @@ class Ingress {
 
     /// Opens what is not open.
     void poll(Instant now);
+    /// Polls the caller of `answers`, and lets it call the connected members if that is due.
+    void poll_calls(connecting::Caller& caller, Subscription& answers, Instant now, bool is_waiting) const;
     /// Begins a stream anew that has not been connected for long though its member is there. A member may
     /// have given up the old one for good.
     void renew(IngressMember& member, Instant now);

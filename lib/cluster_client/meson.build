@@ -1,7 +1,7 @@
 # Of lib/cluster only messages, which are headers alone: a client links neither consensus nor archive.
-cluster_client_deps = [client_dep, config_dep, wire_dep, base_dep]
+cluster_client_deps = [connecting_dep, client_dep, config_dep, wire_dep, base_dep]
 cluster_client_sources = files(
-    'caller.cc', 'client.cc', 'handshake.cc', 'endpoints.cc', 'history_survey.cc',
+    'client.cc', 'handshake.cc', 'endpoints.cc', 'history_survey.cc',
     'ingress.cc', 'open_messages.cc', 'session.cc', 'session_wait.cc',
     'session_watch.cc', 'visit_download.cc', 'visit_link.cc', 'visit_log.cc', 'visitor.cc',
     'visitor_answers.cc', 'visitor_core.cc')

@@ -16,9 +16,9 @@
 #include "base/backoff.h"
 #include "cluster/client_messages.h"
 #include "cluster/command_schema.h"
-#include "cluster_client/caller.h"
 #include "cluster_client/ingress.h"
 #include "cluster_client/open_messages.h"
+#include "connecting/caller.h"
 #include "fulmar/cluster_client.h"
 #include "fulmar/fragment_assembler.h"
 #include "fulmar/sbe/decoder.h"
@@ -60,7 +60,7 @@ struct SessionInit {
     std::unique_ptr<Ingress> ingress;
     std::unique_ptr<Subscription> egress;
     SessionOpening opening;
-    std::unique_ptr<Caller> caller;  ///< of the egress
+    std::unique_ptr<connecting::Caller> caller;  ///< of the egress
 };
 
 class Session {

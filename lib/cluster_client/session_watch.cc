@@ -48,7 +48,7 @@ void Session::watch(Instant now) {
         well_at_ = now;
     }
     const Duration silence = now - well_at_;
-    init_.caller->poll(*init_.egress, now, silence >= kSilence, *init_.ingress);
+    init_.ingress->poll_calls(*init_.caller, *init_.egress, now, silence >= kSilence);
     if (silence >= silence_max()) {
         return end(EndReason::kTimedOut,
             {ClusterErrorCode::kNotConnected,

@@ -166,7 +166,7 @@ void Visitor::Core::listen() {
     if (!sender_.endpoint.empty() || now_ < listen_at_ || !own_) {
         return;
     }
-    Caller& caller = caller_ ? *caller_ : caller_.emplace(sender_.client, *own_);
+    connecting::Caller& caller = caller_ ? *caller_ : caller_.emplace(sender_.client, *own_);
     Result<bool> is_there = true;
     if (answers_ == nullptr) {
         SubscriptionHandlers handlers;

@@ -13,10 +13,10 @@
 
 #include "base/backoff.h"
 #include "client/requested.h"
-#include "cluster_client/caller.h"
 #include "cluster_client/visit_link.h"
 #include "cluster_client/visitor.h"
 #include "config/channel_uri.h"
+#include "connecting/caller.h"
 #include "fulmar/fragment_assembler.h"
 #include "fulmar/sbe/decoder.h"
 
@@ -111,7 +111,7 @@ class Visitor::Core {
     std::vector<std::unique_ptr<VisitLink>> links_;
     FragmentAssembler<Taker> assembler_;
     client::Requested<Subscription> answers_;
-    std::optional<Caller> caller_;  // of answers_
+    std::optional<connecting::Caller> caller_;  // of answers_
     std::string driver_error_;
     Instant listen_at_;
 

@@ -6,11 +6,9 @@
 #include <functional>
 #include <memory>
 #include <span>
-#include <string>
 #include <utility>
 
 #include "client/requested.h"
-#include "client/wildcard_port.h"
 #include "config/channel_uri.h"
 #include "fulmar/fragment_assembler.h"
 
@@ -32,13 +30,6 @@ class ReplyStream {
     [[nodiscard]] Result<bool> await_subscription(Client& client) {
         return subscription_.await(client, channel_.text(), stream_id_);
     }
-    /// Returns true once the driver has chosen the port, which address() then has.
-    [[nodiscard]] bool await_port() {
-        address_ = client::resolve_port(channel_, *subscription_).value_or("");
-        return !address_.empty();
-    }
-    /// Returns the channel to which the server is to send its replies.
-    [[nodiscard]] const std::string& address() const { return address_; }
     [[nodiscard]] Subscription& subscription() const { return *subscription_; }
 
     /// Reads at most one fragment, because what follows the last reply belongs to the session.
@@ -57,7 +48,6 @@ class ReplyStream {
     config::ChannelUri channel_;
     std::int32_t stream_id_;
     client::Requested<Subscription> subscription_;
-    std::string address_;
     ControlledFragmentAssembler<OneMessage> assembler_;
 };
 

@@ -4,7 +4,7 @@ subdir('include')
 pkgconfig = import('pkgconfig')
 
 fulmar_lib = static_library('fulmar',
-    link_whole: [archive_client_lib, cluster_client_lib, session_connect_lib, client_runtime_lib, client_lib, config_lib, sbe_lib, term_lib, ring_lib, layout_lib,
+    link_whole: [archive_client_lib, cluster_client_lib, connecting_lib, session_connect_lib, client_runtime_lib, client_lib, config_lib, sbe_lib, term_lib, ring_lib, layout_lib,
         observe_lib, port_lib, memory_map_lib, wire_lib, base_lib],
     install: not is_part)
 fulmar_part = declare_dependency(link_with: fulmar_lib, sources: public_headers, include_directories: public_inc,

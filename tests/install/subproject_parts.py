@@ -10,7 +10,7 @@ from harness import SystemTest, main, run  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CLIENT = {'drivers/client_runtime', 'drivers/memory_map', 'lib/archive_client', 'lib/base', 'lib/client', 'lib/cluster_client',
-          'lib/config', 'lib/layout', 'lib/observe', 'lib/port', 'lib/ring', 'lib/sbe', 'lib/term', 'lib/wire'}
+          'lib/config', 'lib/connecting', 'lib/layout', 'lib/observe', 'lib/port', 'lib/ring', 'lib/sbe', 'lib/term', 'lib/wire'}
 PROJECT = """project('user', 'cpp', default_options: 'cpp_std=c++20')
 subproject('fulmar')
 executable('client', 'main.cc', dependencies: dependency('fulmar'))

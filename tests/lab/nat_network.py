@@ -18,10 +18,11 @@ class NatSwitch(Switch):
         self.routers = {}
         self.zone = 0
 
-    def hidden_host(self):
+    def hidden_host(self, on=None):
         """Returns a host behind a router of its own. All such hosts have the same address. The router gives each pair of
-        sockets a random port, and lets nothing else in."""
-        router = self.host()
+        sockets a random port, and lets nothing else in. If `on` names a host, that one is the router, and reaches the new
+        host directly, as it would its container."""
+        router = on or self.host()
         host = Host(f'{PRIVATE}.2', f'{router.netns}-hidden')
         subprocess.run(['ip', 'netns', 'add', host.netns], check=True)
         self.hosts.append(host)
@@ -32,6 +33,8 @@ class NatSwitch(Switch):
         _inside(router, 'sh', '-c', 'echo 1 >/proc/sys/net/ipv4/ip_forward')
         self.renumber(host, 2)
         self.forget_mappings(host)
+        if on:
+            _inside(router, 'nft', 'flush', 'chain', 'ip', 'router', 'own')
         return host
 
     def renumber(self, host, number):
@@ -50,7 +53,8 @@ class NatSwitch(Switch):
                 chain zones {{ type filter hook prerouting priority -300; ct zone set {self.zone}; }}
                 chain own {{ type filter hook input priority 0; drop; }}
                 chain inward {{ type filter hook forward priority 0; iifname eth0 ct state new drop; }}
-                chain outward {{ type nat hook postrouting priority 100; oifname eth0 masquerade random; }}
+                chain outward {{ type nat hook postrouting priority 100;
+                                oifname eth0 ip saddr {PRIVATE}.0/24 masquerade random; }}
             }}\n''')
 
     def route_to(self, hidden, host):

@@ -80,8 +80,6 @@ foreach name : ['sequencer', 'sequencer_disputes', 'sequencer_feed', 'sequencer_
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
         timeout: 600, kwargs: sharing.get(name, alone))
 endforeach
-test('system nat', system_python, args: files('nat.py'), env: system_env,
-    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer], timeout: 300, kwargs: side_by_side)
 # What operators see: fulmar top, and the live page in a browser.
 many_streams = executable('many_streams', 'many_streams.cc', dependencies: example_deps, build_by_default: false)
 system_env.set('MANY_STREAMS', many_streams.full_path())

@@ -1,20 +1,22 @@
-"""Gateways, replicas, backups and the tool behind NAT, with their default channels."""
+"""Gateways, replicas, backups, an archive's clients and the tool behind NAT, with their default channels."""
 import json
 import os
 import re
 import shutil
 import sys
 
-from harness import FULMAR, IS_ROOT, SystemTest, await_that, json_lines, main, run
+from archive_harness import ARCHIVE, SMALL, ArchiveTest
+from harness import FULMAR, IS_ROOT, await_that, json_lines, main, run
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'lab'))
 from cluster import PATIENT, Cluster  # noqa: E402
 from nat_network import NatSwitch  # noqa: E402
 
 PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
+CONNECT_PEER = os.environ['CONNECT_PEER']
 
 
-class Nat(SystemTest):
+class Nat(ArchiveTest):
     def setUp(self):
         super().setUp()
         if not IS_ROOT or not shutil.which('nft'):
@@ -92,6 +94,40 @@ class Nat(SystemTest):
         backup = f'{self.scratch}/backup'
         self.tool(0, 'backup', 'run', backup, '--once')
         self.assertIn('counter', run([FULMAR, 'backup', 'list', backup, '--snapshots']).stdout)
+
+    def test_a_container_on_the_host_of_a_member(self):
+        near = self.members(3)
+        self.hosts[1] = self.network.hidden_host(on=near.host)
+        self.drivers[1] = self.driver(netns=self.hosts[1].netns)
+        self.launch(0, PEER, 'count', '--replica', 'a').await_line('live at')
+        gateway = self.gateway(1)
+        self.await_answers(gateway)
+
+        near.kill()
+        self.cluster.leader(besides=near)
+        self.await_answers(gateway)
+        self.cluster.start(near)
+        self.cluster.await_caught_up(near)
+        # The near member answers directly, and the leader only by a call.
+        self.assertEqual(self.status('cluster')['role'], 'leader')
+        self.assertEqual([source['epoch'] for source in self.status('sequencer')['sources']], [1, 1])
+        self.tool(1, 'sequencer', 'snapshot', 'counter')
+        self.assertEqual(gateway.stop(), 0, gateway.output())
+
+    def test_an_archive_answers_and_replays(self):
+        server = self.network.host()
+        endpoint = f'{server.address}:8010'
+        channel = f'aeron:udp?endpoint={endpoint}'
+        self.start([ARCHIVE, '--dir', self.dir, '--archive-dir', f'{self.scratch}/archive', '--control-channel', channel, *SMALL],
+                   netns=server.netns).await_line('ready in')
+        count = 10_000  # several windows
+        recording = self.recorded(1001, count)
+        for host, driver, mode in zip(self.hosts, self.drivers, ('archive', 'archive-waiting')):
+            replay = run([FULMAR, 'archive', 'replay', recording, '--archive', channel, '--dir', driver.dir],
+                         netns=host.netns)
+            self.assertEqual((replay.returncode, len(replay.stdout.split())), (0, count), replay.stderr)
+            peer = run([CONNECT_PEER, driver.dir, mode, endpoint, 20], 60, netns=host.netns)
+            self.assertEqual((peer.returncode, peer.stdout), (0, '1\n2\n'), peer.output())
 
     def session_positions(self):
         images = re.findall(r'in stream 102 session (\S+).*\n(.*"sub-pos".*)', self.drivers[0].fulmar('streams').stdout)

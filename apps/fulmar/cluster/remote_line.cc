@@ -9,8 +9,8 @@
 #include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/stream_options.h"
 #include "cluster/tagged_request.h"
-#include "cluster_client/caller.h"
 #include "cluster_client/ingress.h"
+#include "connecting/caller.h"
 #include "connecting/connector.h"
 #include "connecting/reply_stream.h"
 #include "fulmar/sbe/encoder.h"
@@ -70,7 +70,7 @@ class RemoteLine final : public MemberLine {
 
     ToolClient client_;
     ClusterClientOptions options_;
-    cluster_client::Caller caller_;
+    connecting::Caller caller_;
     connecting::ReplyStream answers_;
     std::string endpoint_;  // of answers_
     std::unique_ptr<cluster_client::Ingress> members_;
@@ -119,9 +119,13 @@ Status RemoteLine::poll(Instant now) {
             FULMAR_TRY_VOID(send(*member, question, now));
         }
     }
-    caller_.poll(answers_.subscription(), now, takes_questions(), *members_);
     while (answers_.poll() > 0) {
     }
+    const bool is_waiting = std::ranges::any_of(questions_, [this](const auto& asked) {
+        const IngressMember* member = members_->find(asked.first);
+        return !asked.second.answer && member != nullptr && member->is_connected();
+    });
+    members_->poll_calls(caller_, answers_.subscription(), now, is_waiting);
     return failure_ ? Status(Unexpected{*failure_}) : Done{};
 }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/plant.h"
-#include "cluster_client/caller.h"
 #include "config/text.h"
+#include "connecting/caller.h"
 #include "fulmar/counters_reader.h"
 #include "sequencer/order/feed.h"
 
@@ -21,7 +21,7 @@ constexpr std::string_view kWindow = "2m";
 
 /// The channel of the live subscription. It keeps the reader's own parameters, such as rcv-wnd.
 std::string live_channel(config::ChannelUri own, bool has_large_window) {
-    if (cluster_client::call_tag_of(own) != 0) {
+    if (connecting::call_tag_of(own) != 0) {
         own.erase("gtag");
     }
     own.erase("endpoint");
@@ -78,7 +78,7 @@ FeedLive::FeedLive(
 
 void FeedLive::add(const Feed& feed) {
     // A feed answers whoever asks, so a default channel need not name an address that the machine may lose.
-    const std::string endpoint = cluster_client::call_tag_of(own_) != 0
+    const std::string endpoint = connecting::call_tag_of(own_) != 0
                                      ? ""
                                      : "endpoint=" + own_endpoint(own_, destinations_.size()) + "|";
     destinations_.push_back({.member = feed.member,

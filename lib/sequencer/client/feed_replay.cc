@@ -49,7 +49,8 @@ std::optional<Duration> FeedReplay::poll(Instant now) {
         }
     }
     if (subscription_ != nullptr) {
-        caller_.poll(*subscription_, now, is_requested() && current_.sent_at && !has_started(), *ingress_);
+        ingress_->poll_calls(
+            caller_, *subscription_, now, is_requested() && current_.sent_at && !has_started());
         discard_abandoned();
     }
     if (login_ && login_->poll(now, is_requested() && !has_started())) {

@@ -13,9 +13,9 @@
 
 #include "base/prng.h"
 #include "client/requested.h"
-#include "cluster_client/caller.h"
 #include "cluster_client/ingress.h"
 #include "config/channel_uri.h"
+#include "connecting/caller.h"
 #include "fulmar/client.h"
 #include "fulmar/time.h"
 #include "sequencer/client/feed_replay_login.h"
@@ -86,7 +86,7 @@ class FeedReplay {
     [[nodiscard]] std::optional<Duration> check_image(Instant now);
 
     Client& client_;
-    cluster_client::Caller caller_;
+    connecting::Caller caller_;
     const std::unique_ptr<cluster_client::Ingress> ingress_;
     std::optional<ReplayLogin> login_;
     base::Prng random_;

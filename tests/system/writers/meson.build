@@ -8,3 +8,5 @@ system_env.set('CONNECT_PEER', connect_peer.full_path())
 test('system remote clients', system_python, args: files('remote_clients.py'), env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_archive_exe, connect_peer, cluster_test_programs],
     suite: ['system', 'patient'], timeout: 300, is_parallel: true)
+test('system nat', system_python, args: files('../nat.py'), env: system_env,
+    depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, fulmar_archive_exe, sequencer_peer, connect_peer], timeout: 300, kwargs: side_by_side)

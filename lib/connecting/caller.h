@@ -2,7 +2,7 @@
 ///
 /// The subscription listens at the channel's endpoint. If nothing arrives there, it gets a further
 /// destination for each member, which calls that member's ingress address. The member then answers from that
-/// address. A channel without a call tag stays as it is, and never calls.
+/// address. A channel without a call tag stays as it is, and never calls. An archive counts as one member.
 /// threads: the client's.  bounds: kCallsMax members at a time.
 #pragma once
 
@@ -12,14 +12,16 @@
 #include <string>
 #include <vector>
 
-#include "cluster_client/ingress.h"
 #include "config/channel_uri.h"
 #include "fulmar/client.h"
 
-namespace fulmar::cluster_client {
+namespace fulmar::connecting {
 
 /// Returns the call tag of a channel, or 0.
 [[nodiscard]] std::int64_t call_tag_of(const config::ChannelUri& channel);
+
+/// Returns a tag for one subscription. All subscriptions of a program start from the same tag.
+[[nodiscard]] std::int64_t derive_call_tag(Client& client, std::int64_t tag);
 
 /// One object serves one subscription.
 class Caller {
@@ -46,8 +48,9 @@ class Caller {
     /// is_waiting: a member owes an answer. Returns whether call() is due for each connected member.
     [[nodiscard]] bool poll(Subscription& subscription, Instant now, bool is_waiting);
     void call(Subscription& subscription, const std::string& endpoint, Instant now);
-    /// Does both for the members of an ingress.
-    void poll(Subscription& subscription, Instant now, bool is_waiting, const Ingress& ingress);
+    /// Ends the calls, unless a stream has ever come by one. Returns whether they go on. The driver keeps
+    /// them up without this object.
+    bool settle(Subscription& subscription);
 
   private:
     static constexpr std::int64_t kNoRequest = -1;
@@ -63,7 +66,7 @@ class Caller {
     /// Takes one step of adding a destination, and returns true when it is there.
     [[nodiscard]] Result<bool> add(Subscription& subscription, Call& call, const std::string& channel);
     void hang_up(Subscription& subscription, const Call& call);
-    [[nodiscard]] bool has_new_direct_image(const Subscription& subscription);
+    [[nodiscard]] bool has_new_image(const Subscription& subscription);
 
     Client& client_;
     config::ChannelUri own_;
@@ -72,9 +75,12 @@ class Caller {
     std::string address_;
     std::vector<Call> calls_;
     bool is_calling_ = false;
+    bool needs_calls_ = false;  ///< a stream has come by a call
+    bool is_trial_ = false;     ///< the calls end with the wait
+    Instant redirect_until_{};
     std::optional<Instant> waiting_since_;
     Instant look_at_{};
     std::int64_t newest_image_ = -1;
 };
 
-}  // namespace fulmar::cluster_client
+}  // namespace fulmar::connecting

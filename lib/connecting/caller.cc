@@ -1,4 +1,4 @@
-#include "cluster_client/caller.h"
+#include "connecting/caller.h"
 
 #include <algorithm>
 #include <string_view>
@@ -9,12 +9,15 @@
 #include "config/call_tag.h"
 #include "config/text.h"
 
-namespace fulmar::cluster_client {
+namespace fulmar::connecting {
 namespace {
 
 /// Calling starts after this wait if no stream has arrived, and after the longer one if a stream is silent.
 constexpr Duration kCallAfter = milliseconds(100);
 constexpr Duration kCallAfterSilence = seconds(1);
+/// A new stream may redirect to a member that has no direct way. So the short wait holds for this long after
+/// it.
+constexpr Duration kRedirectTime = seconds(1);
 constexpr Duration kCallCheckInterval = milliseconds(20);
 constexpr Duration kCallRetry = seconds(1);
 
@@ -33,13 +36,16 @@ std::int64_t call_tag_of(const config::ChannelUri& channel) {
     return tag && config::is_call_tag(*tag) && client::has_wildcard_port(channel) ? *tag : 0;
 }
 
+std::int64_t derive_call_tag(Client& client, std::int64_t tag) {
+    base::Prng random(
+        static_cast<std::uint64_t>(tag), static_cast<std::uint64_t>(client.next_correlation_id()));
+    return config::make_call_tag(random.next());
+}
+
 Caller::Caller(Client& client, config::ChannelUri own)
     : client_(client), own_(std::move(own)), tag_(call_tag_of(own_)) {
     if (tag_ != 0) {
-        // All subscriptions of a program start from the same channel.
-        base::Prng random(
-            static_cast<std::uint64_t>(tag_), static_cast<std::uint64_t>(client.next_correlation_id()));
-        tag_ = config::make_call_tag(random.next());
+        tag_ = derive_call_tag(client, tag_);
         own_.set("gtag", std::to_string(tag_));
         direct_.endpoint = own_.find("endpoint").value_or("");
     }
@@ -99,18 +105,30 @@ std::string Caller::endpoint() const {
     return std::string(channel ? channel->find("endpoint").value_or("") : "");
 }
 
-/// An image that has come by a call has a member's ingress port as its source.
-bool Caller::has_new_direct_image(const Subscription& subscription) {
-    bool has_new = false;
-    bool has_called = false;
+bool Caller::has_new_image(const Subscription& subscription) {
+    const std::int64_t before = newest_image_;
     for (const Image* image : subscription.images()) {
-        has_new = has_new || image->correlation_id() > newest_image_;
         newest_image_ = std::max(newest_image_, image->correlation_id());
-        has_called = has_called || std::ranges::any_of(calls_, [image](const Call& each) {
+    }
+    return newest_image_ != before;
+}
+
+/// An image that has come by a call has a member's ingress port as its source.
+bool Caller::settle(Subscription& subscription) {
+    for (const Image* image : subscription.images()) {
+        needs_calls_ = needs_calls_ || std::ranges::any_of(calls_, [image](const Call& each) {
             return port_text_of(each.endpoint) == port_text_of(image->source_identity());
         });
     }
-    return has_new && !has_called;
+    if (!needs_calls_) {
+        for (const Call& each : std::exchange(calls_, {})) {
+            hang_up(subscription, each);
+        }
+    }
+    is_calling_ = needs_calls_;
+    is_trial_ = false;
+    waiting_since_.reset();
+    return is_calling_;
 }
 
 bool Caller::poll(Subscription& subscription, Instant now, bool is_waiting) {
@@ -119,29 +137,20 @@ bool Caller::poll(Subscription& subscription, Instant now, bool is_waiting) {
         return false;
     }
     look_at_ = now + kCallCheckInterval;
-    if (has_new_direct_image(subscription)) {
-        for (const Call& each : std::exchange(calls_, {})) {
-            hang_up(subscription, each);
-        }
-        is_calling_ = false;
-        waiting_since_.reset();
+    if (has_new_image(subscription)) {
+        redirect_until_ = now + kRedirectTime;
+        return settle(subscription);
     }
-    const Duration patience = newest_image_ < 0 ? kCallAfter : kCallAfterSilence;
-    is_calling_ = is_calling_ || now - waiting_since_.value_or(now) >= patience;
+    if (is_trial_ && !is_waiting) {
+        return settle(subscription);
+    }
+    const bool may_be_redirected = now < redirect_until_;
+    const Duration patience = newest_image_ < 0 || may_be_redirected ? kCallAfter : kCallAfterSilence;
+    if (!is_calling_ && now - waiting_since_.value_or(now) >= patience) {
+        is_calling_ = true;
+        is_trial_ = may_be_redirected;
+    }
     return is_calling_;
-}
-
-void Caller::poll(Subscription& subscription, Instant now, bool is_waiting, const Ingress& ingress) {
-    if (!poll(subscription, now, is_waiting)) {
-        return;
-    }
-    for (const auto& member : ingress.members()) {
-        const auto channel = config::ChannelUri::parse(member->channel);
-        if (const auto to = channel ? channel->find("endpoint") : std::nullopt;
-            to && member->is_connected()) {
-            call(subscription, std::string(*to), now);
-        }
-    }
 }
 
 /// A call goes on while its member is down, because that member may come back as the leader.
@@ -170,4 +179,4 @@ void Caller::hang_up(Subscription& subscription, const Call& call) {
     }
 }
 
-}  // namespace fulmar::cluster_client
+}  // namespace fulmar::connecting
