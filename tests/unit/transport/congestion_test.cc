@@ -54,7 +54,9 @@ TEST_CASE("congestion: a window grows on a long path, or says what stops it") {
     bounded.run(seconds(1));
     CHECK(bounded.window() == far.flight_max);
     CHECK(bounded.image().hindrance() == Hindrance::kFlightMax);
-    CHECK(bounded.image().counters().round_trip.get_relaxed() / milliseconds(1).ns == 80);
+    const Duration shown{bounded.image().counters().round_trip.get_relaxed()};
+    CHECK(shown >= milliseconds(80));
+    CHECK(shown <= milliseconds(92));  // The first window takes 11 ms to pass the link.
 }
 
 TEST_CASE("congestion: a subscriber can look a whole window ahead, however small the flight") {
