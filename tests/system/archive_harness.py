@@ -3,7 +3,7 @@ import os
 
 from harness import FULMAR, SystemTest, json_lines, run, udp_port
 
-ARCHIVE = os.environ['FULMAR_ARCHIVE']
+ARCHIVE = os.environ.get('FULMAR_ARCHIVE', 'build/bin/fulmar-archive')
 # What the cases of tests/archive_peer expect.
 SMALL = ['--segment-file-length', '1m', '--driver', 'term-buffer-length=256k', '--driver', 'ipc-term-buffer-length=256k']
 
