@@ -188,13 +188,20 @@ void NetworkPublication::on_timer(Instant now) {
             }
             read_spies();
             if ((drained || abandoned) && spies_.all_reached(log_.producer_position())) {
-                announce_end();
                 linger_since_ = now;
                 state_ = State::kLinger;
             }
             break;
         }
         case State::kLinger:
+            // An abandoned stream must not look complete. A receiver that returns still gets the rest.
+            if (!end_of_stream_.load(std::memory_order_relaxed)) {  // relaxed: only this agent writes it
+                check_for_blocked_producer(now);
+                linger_since_ = has_receivers_.load(std::memory_order_acquire) ? now : linger_since_;
+                if (is_drained()) {
+                    announce_end();
+                }
+            }
             if (receiver_saw_eos_.load(std::memory_order_acquire) ||
                 now - linger_since_ >= options_.linger_timeout) {
                 state_ = State::kDone;

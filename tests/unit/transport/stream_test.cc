@@ -662,3 +662,25 @@ TEST_CASE("stream: everything arrives once, in order and intact over loss, dupli
     }
     CHECK(retransmitted_runs == 30);
 }
+
+TEST_CASE("network_publication: a stream that closes during an outage ends only after its last message") {
+    StreamPair pair(0, true, 4096);
+    connect(pair);
+    for (std::uint64_t i = 0; i < 20; ++i) {
+        REQUIRE(pair.offer(message(i, 1000)) > 0);
+    }
+    pair.publication->close(pair.now);
+    std::size_t delivered = 0;
+    for (int tenths = 0; tenths < 100; ++tenths) {
+        pair.now = pair.now + milliseconds(100);
+        pair.publication->on_timer(pair.now);
+        const std::vector<Datagram> sent = pair.sender_out();
+        if (tenths >= 60) {
+            std::ranges::for_each(sent, [&](const Datagram& datagram) { pair.to_image(datagram); });
+            delivered += pair.read().size();
+            REQUIRE((delivered == 20 || !pair.image->is_end_of_stream()));
+            connect(pair);
+        }
+    }
+    CHECK(pair.image->is_end_of_stream());
+}
