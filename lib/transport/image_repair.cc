@@ -144,6 +144,8 @@ void Image::on_rtt_measurement(
     if ((frame.flags & wire::flag::kReply) == 0) {
         round_trip_.on_answer(now, Instant{frame.echo_timestamp});
         counters_.round_trip.set_relaxed(round_trip_.recent().ns);
+        window_.on_queueing(round_trip_.recent() - round_trip_.least());
+        plan_status_message();
     } else if (!batch.full()) {
         wire::RttMeasurement reply = frame;
         reply.flags = 0;

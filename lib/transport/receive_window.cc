@@ -19,6 +19,10 @@ constexpr std::int64_t kCalmRounds = 8;
 constexpr std::int64_t kCalmRoundsMax = 1024;
 /// The rate that was once seen fades by one part in so many for each round trip.
 constexpr std::int64_t kFadeShare = 8;
+/// A deep queue drops nothing, and delays everybody. A flight may take this long to pass a bottleneck.
+constexpr Duration kQueueingMax = milliseconds(100);
+/// The delay may be another sender's doing, so it leaves so many packets.
+constexpr std::int64_t kPacketsDespiteDelay = 8;
 
 }  // namespace
 
@@ -27,8 +31,9 @@ ReceiveWindow::ReceiveWindow(
     : options_(options),
       usual_(usual),
       mtu_(mtu),
+      first_(options.first > 0 ? std::min(options.first, usual) : usual),
       backlog_(usual),
-      flight_(options.first > 0 ? std::min(options.first, usual) : usual),
+      flight_(first_),
       ceiling_(usual),
       arrived_(position),
       round_left_(flight_),
@@ -48,7 +53,9 @@ void ReceiveWindow::on_progress(Instant now, std::int64_t arrived, Duration roun
         rated_at_ = now;
         rated_position_ = arrived;
         // Twice the path's content lets the rate double. The backlog also holds what passes a gap.
-        ceiling_ = std::max(usual_, std::min<std::int64_t>(2 * per_round_trip_, options_.flight_max));
+        const std::int64_t queued =
+            std::clamp(per_round_trip_ * (kQueueingMax.ns / round_trip.ns), first_, usual_);
+        ceiling_ = std::max(queued, std::min<std::int64_t>(2 * per_round_trip_, options_.flight_max));
         backlog_ = std::max(usual_, std::min<std::int64_t>(4 * per_round_trip_, options_.backlog_max));
     }
     count_arrivals(arrived);
@@ -80,6 +87,13 @@ void ReceiveWindow::begin_round() {
     round_left_ = flight_;
     round_lost_ = 0;
     is_cut_ = false;
+}
+
+void ReceiveWindow::on_queueing(Duration delay) {
+    if (options_.shrinks && delay > kQueueingMax * 2) {
+        doubles_below_ = flight_ = std::max(flight_ / 2, std::min(flight_, kPacketsDespiteDelay * mtu_));
+        rounds_since_cut_ = 0;
+    }
 }
 
 void ReceiveWindow::on_loss(std::int64_t arrived, std::int64_t bytes) {

@@ -45,6 +45,8 @@ class ReceiveWindow {
 
     /// `round_trip` is the path's own, or 0 if that is not known.
     void on_progress(Instant now, std::int64_t arrived, Duration round_trip);
+    /// A probe has waited so long in queues.
+    void on_queueing(Duration delay);
     /// New data or a repair was lost.
     void on_loss(std::int64_t arrived, std::int64_t bytes);
 
@@ -56,6 +58,7 @@ class ReceiveWindow {
     const Options options_;
     const std::int64_t usual_;
     const std::int64_t mtu_;
+    const std::int64_t first_;
     std::int64_t backlog_;
     std::int64_t flight_;
     std::int64_t ceiling_;                    ///< A longer flight would only fill queues.

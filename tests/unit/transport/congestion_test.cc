@@ -42,6 +42,25 @@ TEST_CASE("congestion: a window does not grow into a queue, and costs one probe 
     CHECK(path.probes == 3);
 }
 
+TEST_CASE("congestion: streams leave a queue that is seconds deep") {
+    SharedPath path({.streams = 2, .queue = 1'500'000, .bytes_per_s = 125'000});
+    path.run(seconds(10));
+    CHECK(path.run(seconds(2)).of_link >= 0.85);
+    CHECK(Duration{path.image().counters().round_trip.get_relaxed()} < milliseconds(400));
+}
+
+TEST_CASE("congestion: a device's large window opens only on a fast link") {
+    constexpr std::int32_t kLarge = 2 * 1024 * 1024;
+    for (const auto& [pace, flight] :
+        {std::pair(microseconds(30), kLarge), {milliseconds(250), SharedPath::kUsual}}) {
+        transport::ReceiveWindow window({.shrinks = true, .first = SharedPath::kUsual}, kLarge, 1408, {}, 0);
+        for (std::int64_t step = 1; step < 100; ++step) {
+            window.on_progress(Instant{} + pace * step, step * 32'000, microseconds(20));
+        }
+        CHECK(window.flight() == flight);
+    }
+}
+
 TEST_CASE("congestion: a window grows on a long path, or says what stops it") {
     SharedPath::Options far{.queue = 2'000'000, .each_way = milliseconds(40), .term_length = kLongTerm};
     SharedPath unbounded(far);
