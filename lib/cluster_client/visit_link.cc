@@ -101,6 +101,7 @@ std::int64_t VisitLink::wire_id(std::int64_t number) const {
 
 bool VisitLink::offer_pieces(term::Buffers pieces) {
     is_full_ = is_full_ || !is_connected_ || !offer(*stream_->members().front()->publication, pieces).is_ok();
+    sent_at_ = is_full_ ? sent_at_ : polled_at_;
     return !is_full_;
 }
 

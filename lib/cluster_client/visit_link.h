@@ -68,6 +68,7 @@ class VisitLink {
     /// Whether it has left a request unanswered, and has said nothing since.
     [[nodiscard]] bool is_silent() const { return is_silent_; }
     [[nodiscard]] Instant heard_at() const { return heard_at_; }
+    [[nodiscard]] Instant sent_at() const { return sent_at_; }
     /// Returns `member 1 at host:port`.
     [[nodiscard]] std::string name() const;
     /// Says why no answer comes.
@@ -96,6 +97,7 @@ class VisitLink {
         false;  // since the last poll; later requests must not overtake the one that found no room
     bool is_silent_ = false;
     Instant heard_at_;
+    Instant sent_at_;
 
     std::vector<std::byte> ticket_;
     std::uint64_t tickets_ = 0;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
 #include "cluster/seat_schema.h"
 #include "cluster_client/visitor_core.h"
 
@@ -33,6 +34,41 @@ int Visitor::Core::rank_of(VisitFault fault) {
         case VisitFault::kNotLoggedIn: return 2;
         case VisitFault::kUnknown: return 1;
         default: return 0;
+    }
+}
+
+/// Each repeated request would bring another long answer, until a slow link carries nothing else.
+void Visitor::Core::on_fragment(std::span<const std::byte> fragment, const Header& header) {
+    if (header.is_begin()) {
+        arriving_.erase(header.session_id());
+    }
+    if (header.is_begin() && !header.is_end() &&
+        fragment.size() >= sbe::encoded_length<cluster::VisitAnswer>) {
+        // A decoder needs the whole message. visitorId and requestId are its first fields.
+        const std::byte* fields = fragment.data() + sbe::header_length<cluster::VisitAnswer>;
+        if (base::load_le<std::uint64_t>(fields, 0) == sender_.visitor_id) {
+            arriving_[header.session_id()] = base::load_le<std::uint64_t>(fields, sizeof sender_.visitor_id);
+        }
+    }
+    const auto arriving = arriving_.find(header.session_id());
+    if (arriving != arriving_.end() && arriving->second % kMembersMax < links_.size()) {
+        const std::size_t index = arriving->second % kMembersMax;
+        VisitLink& link = *links_[index];
+        link.on_heard(now_);
+        excuse_queued(index, static_cast<VisitId>(arriving->second / kMembersMax), 0);
+        if (now_ - link.sent_at() > kSlowLinkPatience) {
+            (void)link.send(kGreeting, hello_request());  // A member drops a visitor that says nothing.
+        }
+    }
+    assembler_(fragment, header);
+}
+
+void Visitor::Core::excuse_queued(std::size_t link, VisitId first, std::size_t length_min) {
+    for (Request& request : requests_) {
+        if (request.link == link && request.id >= first && request.bytes.size() >= length_min) {
+            request.asked_at = now_;
+            request.queued_until = now_ + kSlowLinkPatience;
+        }
     }
 }
 
@@ -76,6 +112,9 @@ void Visitor::Core::on_message(std::span<const std::byte> message) {
     const auto request = std::ranges::find(requests_, number, &Request::id);
     if (request == requests_.end() || request->result) {
         return;
+    }
+    if (answer->get<"fault">() == 0 && step == VisitStep::kAnswer) {
+        excuse_queued(index, number + 1, kLongRequest);
     }
     if (!is_shunned || request->target.kind == VisitTarget::Kind::kMember) {
         on_answer(*request, index, *answer);

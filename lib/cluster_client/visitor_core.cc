@@ -133,7 +133,10 @@ int Visitor::Core::poll(Instant now, Instant& due_at) {
         return 0;
     }
     listen();
-    int work = answers_ != nullptr ? answers_->poll(assembler_, kAnswerFragmentsMax) : 0;
+    const auto take_fragment = [this](std::span<const std::byte> bytes, const Header& header) {
+        on_fragment(bytes, header);
+    };
+    int work = answers_ != nullptr ? answers_->poll(take_fragment, kAnswerFragmentsMax) : 0;
     follow_known();
     for (const auto& link : links_) {
         link->poll(now);
@@ -170,8 +173,10 @@ void Visitor::Core::listen() {
     Result<bool> is_there = true;
     if (answers_ == nullptr) {
         SubscriptionHandlers handlers;
-        handlers.on_unavailable_image = [this](
-                                            Image& image) { assembler_.remove_session(image.session_id()); };
+        handlers.on_unavailable_image = [this](Image& image) {
+            assembler_.remove_session(image.session_id());
+            arriving_.erase(image.session_id());
+        };
         is_there = answers_.await(sender_.client, caller.channel_to_subscribe().text(),
             cluster::visit_streams(options_.is_bulk).answer_stream_id, handlers);
     }
@@ -220,6 +225,7 @@ void Visitor::Core::call_members(bool has_heard) {
 void Visitor::Core::close() {
     if (std::exchange(is_open_, false)) {
         answers_ = {};
+        arriving_.clear();
         caller_.reset();
         sender_.endpoint.clear();
         for (const auto& link : links_) {
@@ -247,6 +253,9 @@ int Visitor::Core::advance(Request& request) {
         return request.result ? 1 : 0;
     }
     VisitLink& link = *links_[*request.link];
+    if (request.sent_at && now_ < request.queued_until && link.is_connected()) {
+        return 0;
+    }
     const Duration silence = now_ - std::max(link.heard_at(), request.with_link_since);
     if (!link.is_connected() || silence > kMoveOnAfter) {
         link.on_silence();
@@ -261,6 +270,7 @@ int Visitor::Core::advance(Request& request) {
         return 0;
     }
     request.sent_at = now_;
+    request.queued_until = request.bytes.size() >= kLongRequest ? now_ + kSlowLinkPatience : now_;
     request.tickets = link.tickets();
     return 1;
 }

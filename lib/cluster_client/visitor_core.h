@@ -5,6 +5,7 @@
 #include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -46,6 +47,10 @@ class Visitor::Core {
     [[nodiscard]] bool has_left(std::int32_t member_id) const;
 
   private:
+    /// A slow link may take this long for one long request, or for repairing a part of a long answer.
+    static constexpr Duration kSlowLinkPatience = milliseconds(1500);
+    static constexpr std::size_t kLongRequest = 16 * 1024;
+
     /// A request goes through rounds. In one round each member is asked at most once.
     struct Request {
         VisitId id = 0;
@@ -63,6 +68,7 @@ class Visitor::Core {
         std::optional<std::size_t> link{};  ///< whom it is with
         Instant with_link_since{};
         std::optional<Instant> sent_at{};
+        Instant queued_until{};     ///< It may wait behind long messages, so it is not repeated before then.
         std::uint64_t tickets = 0;  ///< VisitLink::tickets() when it was sent
 
         std::optional<VisitResult> result{};
@@ -92,6 +98,9 @@ class Visitor::Core {
     [[nodiscard]] VisitResult explain(const Request& request) const;
 
     // visitor_answers.cc
+    void on_fragment(std::span<const std::byte> fragment, const Header& header);
+    /// The requests from `first` on that are `length_min` long wait behind what the link carries now.
+    void excuse_queued(std::size_t link, VisitId first, std::size_t length_min);
     void on_message(std::span<const std::byte> message);
     void on_answer(Request& request, std::size_t link, const sbe::Decoder<cluster::VisitAnswer>& answer);
     void on_not_leader(Request& request, VisitResult fault, const sbe::Decoder<cluster::VisitAnswer>& answer);
@@ -111,7 +120,8 @@ class Visitor::Core {
     std::vector<std::unique_ptr<VisitLink>> links_;
     FragmentAssembler<Taker> assembler_;
     client::Requested<Subscription> answers_;
-    std::optional<connecting::Caller> caller_;  // of answers_
+    std::optional<connecting::Caller> caller_;        // of answers_
+    std::map<std::int32_t, std::uint64_t> arriving_;  // the wire id of each session's last long answer
     std::string driver_error_;
     Instant listen_at_;
 

@@ -166,6 +166,30 @@ TEST_CASE("visits: a file of any length arrives whole, from the member that has 
     }
 }
 
+TEST_CASE("visits: long answers and long requests cross a slow link once") {
+    VisitStage stage(1, nullptr, seconds(5));
+    Transfers transfers(stage.member(0));
+    VisitingProcess process(stage, {.is_bulk = true});
+    for (const int host : {0, 1}) {
+        stage.net().set_bottleneck(host, {125'000, 10'000});
+    }
+    const std::vector<std::byte> file = transfers.put_file(700'000);  // It has ten seconds.
+    CHECK((fetch_file(stage, process).bytes == file));
+
+    int handled = 0;
+    stage.member(0).on_visit = [&](cluster::Visit& visit) {
+        ++handled;
+        visit.answer({});
+    };
+    std::array<cluster_client::VisitId, 4> ids{};
+    std::ranges::generate(ids, [&] { return process.visitor->ask({}, std::span(file).first(50'000)); });
+    for (const cluster_client::VisitId id : ids) {
+        CHECK(process.await(id).is_ok());
+    }
+    CHECK(process.call({}, "?", seconds(1)).is_ok());
+    CHECK(handled <= 7);  // The short request may be repeated.
+}
+
 TEST_CASE("visits: a download resumes at an offset, and says when the file cannot be read") {
     VisitStage stage(1);
     Transfers transfers(stage.member(0));
