@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cerrno>
 #include <fmt/format.h>
 #include <utility>
 
@@ -51,6 +52,7 @@ net::IpStackOptions stack_options(
     stack.ip = ip.to_v4();
     stack.prefix_length = options.prefix_length;
     stack.gateway = options.gateway.is_v4() ? options.gateway.to_v4() : 0;
+    stack.neighbours.router = stack.gateway;
     stack.mtu = static_cast<std::uint32_t>(device.mtu);
     stack.rx_accept_partial = device.kernel_senders;
     using Checksums = DpdkPortOptions::Checksums;
@@ -273,6 +275,9 @@ void DpdkPort::add_state_counters(port::StatisticsList& out) const {
         is_gone = is_gone || each->is_gone();
     }
     out.add(types::kPortResets, "resets", resets);
+    if (has_router_) {
+        out.add_level(types::kPortSendErrno, "send-errno", is_router_silent() ? EHOSTUNREACH : 0);
+    }
     out.add_level(types::kPortGroupsRefused, "groups-refused", refuses_groups ? 1 : 0);
     out.add_level(types::kPortLink, "link", is_link_up() ? 1 : 0);
     out.add_level(types::kPortDeviceGone, "device-gone", is_gone ? 1 : 0);
@@ -291,7 +296,15 @@ std::string DpdkPort::trouble() const {
             return text;
         }
     }
+    if (is_router_silent() && is_link_up()) {
+        return name_ + ": the router does not answer ARP; check it, and the port's gw=";
+    }
     return bond_ != nullptr ? bond_trouble() : std::string();
+}
+
+bool DpdkPort::is_router_silent() const {
+    return std::ranges::any_of(
+        queues_, [](const auto& queue) { return base::read_count(queue->net_stats().router_silent) != 0; });
 }
 
 bool DpdkPort::is_link_up() const {

@@ -74,6 +74,7 @@ class DpdkPort final : public port::PacketPort {
     [[nodiscard]] std::string describe() const;
 
   private:
+    [[nodiscard]] bool is_router_silent() const;
     [[nodiscard]] Result<std::unique_ptr<port::Binding>> open_in_group(const port::BindRequest& request);
     using Devices = std::vector<std::unique_ptr<pmd_glue::Device>>;
 

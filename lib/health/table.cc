@@ -266,9 +266,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "fulmar_recording_written_position_bytes", "FulmarRecordingNotSynced",
         "it waits for its disk to sync"},
     {Kind::kPortCannotSend, "port_cannot_send", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
-        "the kernel refuses its packets[[ ({reason})]]",
+        "it cannot send some packets[[ ({reason})]]",
         "[[the path's MTU is {mtu}, so lower the channel's `mtu`|"
-        "check the route and the firewall for the destination that the driver has printed]]"},
+        "check the route, the router and the firewall; the driver's output says which]]"},
     {Kind::kPortWithoutLink, "port_without_link", kCritical, kProcess, "fulmar_port_link",
         "FulmarPortWithoutLink", "it has no link"},
     {Kind::kPortRefusesGroups, "port_refuses_groups", kCritical, kProcess, "fulmar_port_groups_refused",

@@ -77,6 +77,10 @@ void NeighbourTable::set_state(std::uint32_t index, NeighbourState state) {
     entries_[index].state = state;
     const bool usable = state == NeighbourState::kReachable || state == NeighbourState::kStale ||
                         state == NeighbourState::kProbing;
+    if (entries_[index].ip == options_.router && state != NeighbourState::kIncomplete) {
+        base::count(
+            stats_.router_silent, (state == NeighbourState::kFailed ? 1U : 0U) - stats_.router_silent);
+    }
     if (usable != (usable_[index] != 0)) {
         usable_[index] = usable ? 1 : 0;
         ++version_;

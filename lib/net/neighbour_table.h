@@ -47,6 +47,7 @@ class NeighbourTable {
         int unicast_probes = 1;
         int broadcast_probes = 9;
         Duration forget_unused = seconds(600);
+        std::uint32_t router = 0;  ///< for NetStats::router_silent
     };
     static constexpr std::uint32_t kNone = 0xFFFF'FFFF;
 

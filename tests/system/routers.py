@@ -66,6 +66,18 @@ class Routers(SystemTest):
         self.connect('|so-rcvbuf=4m|rcv-wnd=2m')  # A feed's readers ask for these.
         self.assertRegex(self.receiver.fulmar('metrics').stdout, r'fulmar_stream_window_bytes\{.*\} 425984')
 
+    def test_a_bypass_port_names_a_silent_router_and_then_sends_through_it(self):
+        near = self.sites.near
+        self.sender = self.sites.driver(near.host(), 'af_packet')
+        ip(near, 'link set bridge arp off')
+        self.sites.client(self.sender, FULMAR, 'pub', '--channel', f'aeron:udp?endpoint={self.receiver.host.address}:9',
+                          '--message', 'unheard', '--timeout', 60)
+        self.sender.await_line('the router does not answer ARP')
+        await_that(lambda: 'cannot send' in self.sender.fulmar('top', '--once').stdout, 'the trouble')
+        ip(near, 'link set bridge arp on')
+        self.connect()
+        await_that(lambda: 'cannot send' not in self.sender.fulmar('top', '--once').stdout, 'the trouble ends')
+
     def translate_to(self, port):
         """Another zone of connection tracking makes the router forget its mappings."""
         near = self.sites.near
