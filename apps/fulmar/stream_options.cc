@@ -93,7 +93,8 @@ Status offer_all(ExclusivePublication& publication, std::span<const std::byte> b
             return Done{};
         }
         if (result.is_not_connected()) {
-            return fail(ErrorCode::kGeneric, "the subscriber is gone");
+            return fail(ErrorCode::kGeneric,
+                "the subscriber is gone or cannot be reached, and may lack the last messages");
         }
         if (!result.is_worth_retrying()) {
             return fail(ErrorCode::kGeneric,

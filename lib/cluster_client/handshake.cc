@@ -375,7 +375,8 @@ ClusterError Handshake::timeout_error(std::string text) const {
     }
     if (was_redirected_) {
         text +=
-            " A member named a leader that opened no session: check that each address has its member's id";
+            " A member named a leader that opened no session: check that the leader can be reached and has a "
+            "quorum, and that each address has its member's id";
     }
     return {ClusterErrorCode::kTimeout, std::move(text)};
 }

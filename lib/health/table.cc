@@ -246,7 +246,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kSilent, "silent", kCritical, kProcess, "fulmar_client_up", "FulmarClientSilent",
         "its process has been silent for {time}"},
     {Kind::kWriterStuck, "writer_stuck", kCritical, kProcess, "fulmar_sequencer_waiting_messages",
-        "FulmarSequencerWriterStuck", "its messages do not get into the order"},
+        "FulmarSequencerWriterStuck", "its messages do not get into the order, or it cannot read them back"},
     {Kind::kReaderBehind, "reader_behind", kWarning, kProcess, "fulmar_sequencer_lag_seconds",
         "FulmarSequencerReaderBehind", "it is behind the end of the order"},
     {Kind::kReaderStopped, "reader_stopped", kCritical, kProcess, "fulmar_subscriber_position_bytes",

@@ -88,7 +88,7 @@ void StreamWatch::judge_sending(StreamRow& row, Stream& now, const Stream& befor
         blame(row, row.backlog > 0 ? Severity::kWarning : Severity::kNotice, std::string(kNoSubscriber));
     } else if (row.backlog > 0 && now.at(types::kSenderLimit) <= sent) {
         blame(row, Severity::kWarning, "it waits for its slowest receiver", slowest);
-    } else if (limit <= written) {
+    } else if (limit <= written && row.losses_per_s == 0) {
         blame(row, Severity::kWarning, "its publisher has to wait: subscribers are slower", slowest);
     } else if (row.losses_per_s > 0) {
         blame(row, Severity::kWarning, "receivers ask for lost data");

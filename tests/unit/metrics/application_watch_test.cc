@@ -21,7 +21,7 @@ TEST_CASE(
     const ApplicationRow busy = look(1500, milliseconds(3), 5);
     CHECK(busy.messages_per_s == 500);
     CHECK(busy.matter.empty());
-    CHECK(look(1500, {}, 5).matter == "its messages do not get into the order");
+    CHECK(look(1500, {}, 5).matter == "its messages do not get into the order, or it cannot read them back");
     CHECK(look(1600, seconds(2), 0).matter == "it is behind the end of the order");
     CHECK(looks.next({{sequencer::counter_type::kFailedSnapshots, 1}}).at(0).severity == Severity::kWarning);
     looks.silence_ms = 5000;
