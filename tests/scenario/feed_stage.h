@@ -262,6 +262,11 @@ class FeedStage {
             node.driver.timer_interval = timer_interval.value_or(plan_.driver.timer_interval);
             node.driver.publication_connection_timeout = silence;
             node.driver.image_liveness_timeout = std::max(silence, plan_.driver.image_liveness_timeout);
+            if (const agent::DriverOptions usual; silence > usual.publication_connection_timeout) {
+                // Such patience is for slow links, which the short intervals would fill.
+                node.driver.heartbeat_interval = usual.heartbeat_interval;
+                node.driver.status_message_timeout = usual.status_message_timeout;
+            }
             node.clock_origin = seconds(1 + i);
             node.threading = sim::Threading::kShared;
             node.pace = {.busy = microseconds(2), .idle_max = microseconds(200)};

@@ -167,7 +167,7 @@ TEST_CASE("visits: a file of any length arrives whole, from the member that has 
 }
 
 TEST_CASE("visits: long answers and long requests cross a slow link once") {
-    VisitStage stage(1, nullptr, seconds(5));
+    VisitStage stage(1, nullptr, seconds(10));
     Transfers transfers(stage.member(0));
     VisitingProcess process(stage, {.is_bulk = true});
     for (const int host : {0, 1}) {
