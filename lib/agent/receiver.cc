@@ -79,10 +79,9 @@ int Receiver::poll(Instant now, Sender* neighbour) {
 /// One burst from the queue does not hold a packet of every stream, and a full queue lost some.
 inline void Receiver::check_for_stall(Instant now) {
     const Duration silence = now - last_poll_;
-    if (started_ && silence > context_.stall_threshold) {
+    if (silence > context_.stall_threshold) {
         images_.for_each([silence](transport::Image& image) { image.on_receiver_stall(silence); });
     }
-    started_ = true;
     last_poll_ = now;
 }
 

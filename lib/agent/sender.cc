@@ -108,14 +108,13 @@ int Sender::look_for_claims(Instant now, const Receiver* neighbour) {
 /// Status messages wait in the queue, behind the check of who has been silent.
 inline void Sender::check_for_stall(Instant now) {
     const Duration silence = now - last_poll_;
-    if (started_ && silence > context_.stall_threshold) {
+    if (silence > context_.stall_threshold) {
         publications_.for_each(
             [silence](transport::NetworkPublication& publication) { publication.on_sender_stall(silence); });
         for (SendChannelEndpoint* endpoint : multi_destination_) {
             endpoint->destinations->forgive(silence);
         }
     }
-    started_ = true;
     last_poll_ = now;
 }
 

@@ -134,7 +134,6 @@ class Sender {
     std::uint64_t seats_ = 0;
     std::uint64_t additions_ = 0;
     bool was_send_short_ = false;  ///< since the last sleep
-    bool started_ = false;
     Instant last_poll_;
     Instant last_connection_;
     SenderCommand command_;  // a member: on the stack it would be initialised at each poll
