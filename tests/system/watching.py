@@ -72,7 +72,7 @@ class Watching(SequencerTest):
             return 'lost data' in text and text.splitlines()
         lines = await_that(first_screen, 'the loss in fulmar top')
         self.assertLess(len(lines), 24)
-        self.assertRegex(lines[3], r'5000 .* orders .*receivers ask for lost data')
+        self.assertRegex(' '.join(lines[3:5]), r'^\S*out +\S+ +5000 .* orders .*receivers ask for lost data')
 
     def test_a_reader_that_stands_still_is_named_as_text(self):
         reader = self.streams(self.clients, MARKUP, 'aeron:ipc?alias=<i>x</i>', '--subscribe', 1)
