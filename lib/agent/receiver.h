@@ -128,7 +128,7 @@ class Receiver {
     std::int64_t bytes_received_ = 0;  ///< not added to the shared counter yet
     std::uint64_t listeners_ = 0;      ///< of the images that this burst has written to
     bool is_postponed_ = false;        ///< the last cycle ended before it served the images
-    bool is_called_ = false;  ///< the relay is open
+    bool is_called_ = false;           ///< the relay is open
     Instant last_poll_;
     PendingSetups pending_setups_;
     Sweep setup_requests_;

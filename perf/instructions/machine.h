@@ -67,6 +67,8 @@ class Machine {
             parts.options.dir = directory(i);
             parts.options.term_length = parts.options.ipc_term_length = kTermLength;
             parts.options.mtu = mtu;
+            // The default window is this long only after a stream's first 2 MiB, which is most of a count.
+            parts.options.initial_window = 2 * 1024 * 1024;
             parts.options.cnc_lengths.counter_values = counter_bytes;
             parts.options.cnc_lengths.counter_metadata = counter_bytes * layout::kCounterMetadataRatio;
             parts.options.send_to_status_poll_ratio = status_poll_ratio;
