@@ -290,6 +290,7 @@ class NetworkPublication {
     std::int64_t last_limit_ = 0;
     ProducerWatch producer_watch_;
     Instant linger_since_;
+    const std::int64_t claim_overshoot_ = claim_overshoot();
     LogReaders spies_;
 };
 

@@ -107,7 +107,7 @@ std::int64_t NetworkPublication::claim_overshoot() const {
 int NetworkPublication::raise_limit(std::int64_t wanted, std::int64_t consumed) {
     // Memory is reused three terms later.
     const std::int64_t lap = std::int64_t{layout::kPartitionCount} * log_.term_length();
-    const std::int64_t reserve = claim_overshoot();
+    const std::int64_t reserve = claim_overshoot_;
     int work = clean_to(FULMAR_PLANTED(kPublicationCleansUnsent) ? consumed : wanted + reserve - lap);
     const std::int64_t limit = std::min(wanted, clean_position_ + lap - reserve);
     if (limit > last_limit_) {
