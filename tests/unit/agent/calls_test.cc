@@ -13,7 +13,7 @@ constexpr std::int32_t kCalledSession = 5;
 constexpr port::IpAddress called_host(std::uint8_t last) {
     return port::IpAddress::v4(10, 77, 0, last);
 }
-const port::Endpoint kCalled{called_host(1), 20000};
+const port::Endpoint called_address{called_host(1), 20000};
 
 /// A bare socket in a subscriber's place.
 struct CallingPeer {
@@ -38,14 +38,14 @@ struct CallingPeer {
         wire::write_status_message(bytes.data(), message);
         send(bytes, to);
     }
-    void call(std::int64_t tag = kCallTag) { send({.flags = wire::flag::kSendSetup}, tag, kCalled); }
-    void report(const port::Endpoint& to = kCalled, std::int64_t tag = kCallTag) {
+    void call(std::int64_t tag = kCallTag) { send({.flags = wire::flag::kSendSetup}, tag, called_address); }
+    void report(const port::Endpoint& to = called_address, std::int64_t tag = kCallTag) {
         send({.session_id = kCalledSession, .stream_id = kStream, .receiver_window = 4096}, tag, to);
     }
     void nak() {
         std::array<std::byte, wire::kNakLength> bytes{};
         wire::write_nak(bytes.data(), {.session_id = kCalledSession, .stream_id = kStream, .length = 64});
-        send(bytes, kCalled);
+        send(bytes, called_address);
     }
     void read() {
         packets = messages = 0;
@@ -118,7 +118,7 @@ TEST_CASE("agent: a caller gets its stream and repairs from the address that it 
     SUBCASE("it has none") {
         at.publish("aeron:udp?endpoint=172.17.0.2:40123");
     }
-    CHECK(at.first.source == kCalled);
+    CHECK(at.first.source == called_address);
     CHECK(at.second.packets == 0);
     at.first.report();
     at.offer();
