@@ -239,7 +239,7 @@ Result<std::unique_ptr<port::Mapping>> FileMemoryMap::create_file(
 }
 
 Result<std::unique_ptr<port::Mapping>> FileMemoryMap::open(const std::string& path, bool writable) {
-    const FileDescriptor fd(::open(path.c_str(), (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC));
+    const FileDescriptor fd(::open(path.c_str(), (writable ? O_RDWR : O_RDONLY) | O_CLOEXEC | O_NONBLOCK));
     if (fd.get() < 0) {
         return fail_errno("cannot open", path, errno);
     }

@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <pwd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
 
@@ -89,6 +91,16 @@ Status status_of(const sbe::Decoder<cluster::OperatorAnswer>& outcome, std::stri
                            : fail(ErrorCode::kGeneric, config::with_directory(base::printable(refusal), dir));
 }
 
+/// Any user can put a member's directory into /dev/shm, and would then get an operator's commands.
+bool has_trusted_owner(const std::filesystem::path& dir) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread of the tool looks users up
+    const passwd* service = ::getpwnam("fulmar");
+    struct stat facts {};
+    return ::lstat(dir.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode) &&
+           (facts.st_uid == 0 || facts.st_uid == ::geteuid() ||
+               (service != nullptr && facts.st_uid == service->pw_uid));
+}
+
 }  // namespace
 
 bool is_member_running(const std::string& dir) {
@@ -109,7 +121,7 @@ std::vector<std::string> other_member_directories(const std::string& dir) {
     std::error_code error;
     for (std::filesystem::directory_iterator entry("/dev/shm", error), end; !error && entry != end;
          entry.increment(error)) {
-        if (is_member_running(entry->path())) {
+        if (has_trusted_owner(entry->path()) && is_member_running(entry->path())) {
             found.push_back(entry->path());
         }
     }

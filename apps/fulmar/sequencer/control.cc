@@ -167,10 +167,14 @@ Status give_command(const ControlOptions& options, ControlVerb verb) {
     Common common = options.common;
     for (const std::string& dir : directories_to_try(options)) {
         common.dir = dir;
-        FULMAR_TRY(line, OperatorLine::open(common, "sequencer", options.login.timeout()));
-        FULMAR_TRY(status, line->status());
-        if (members.empty() || is_cluster_of(status, members)) {
-            return line->command(verb, options.name, options.replica);
+        auto line = OperatorLine::open(common, "sequencer", options.login.timeout());
+        auto status = line ? (*line)->status() : Unexpected<Error>(line.error());
+        if (status && (members.empty() || is_cluster_of(*status, members))) {
+            return (*line)->command(verb, options.name, options.replica);
+        }
+        // A member that was only found may be of another cluster.
+        if (!status && dir == options.common.dir) {
+            return Unexpected<Error>(status.error());
         }
     }
     return command_as_admin(options, verb);
