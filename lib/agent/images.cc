@@ -64,7 +64,7 @@ Status Images::check(const ImageRequest& request, std::int32_t& window) const {
         services_.options.initial_window > 0 ? services_.options.initial_window : by_port;
     window = std::min(asked.value_or(usual), setup.term_length / 2);
     if (buffer > 0 && window > buffer) {
-        window = buffer;
+        window = asked ? buffer / 2 : buffer;
     }
     if (setup.mtu > window) {
         return fail(ErrorCode::kInvalidChannel,

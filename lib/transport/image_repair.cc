@@ -142,9 +142,11 @@ void Image::send_probe(Instant now, TransmitBatch& batch) {
 void Image::on_rtt_measurement(
     Instant now, const wire::RttMeasurement& frame, const PacketOrigin& origin, TransmitBatch& batch) {
     if ((frame.flags & wire::flag::kReply) == 0) {
-        round_trip_.on_answer(now, Instant{frame.echo_timestamp});
+        if (round_trip_.on_answer(now, Instant{frame.echo_timestamp}) &&
+            !window_.on_queueing(now, round_trip_.recent() - round_trip_.least())) {
+            round_trip_.on_longer_path();
+        }
         counters_.round_trip.set_relaxed(round_trip_.recent().ns);
-        window_.on_queueing(round_trip_.recent() - round_trip_.least());
         plan_status_message();
     } else if (!batch.full()) {
         wire::RttMeasurement reply = frame;

@@ -23,6 +23,7 @@ constexpr std::int64_t kFadeShare = 8;
 constexpr Duration kQueueingMax = milliseconds(100);
 /// The delay may be another sender's doing, so it leaves so many packets.
 constexpr std::int64_t kPacketsDespiteDelay = 8;
+constexpr int kDelayCutsMax = 10;
 
 }  // namespace
 
@@ -89,11 +90,17 @@ void ReceiveWindow::begin_round() {
     is_cut_ = false;
 }
 
-void ReceiveWindow::on_queueing(Duration delay) {
-    if (options_.shrinks && delay > kQueueingMax * 2) {
+bool ReceiveWindow::on_queueing(Instant now, Duration delay) {
+    if (!options_.shrinks || delay <= kQueueingMax * 2) {
+        delay_cuts_ = 0;
+    } else if (now >= next_delay_cut_) {
+        next_delay_cut_ = now + std::min(delay, seconds(1));
         doubles_below_ = flight_ = std::max(flight_ / 2, std::min(flight_, kPacketsDespiteDelay * mtu_));
         rounds_since_cut_ = 0;
+        delay_cuts_ = (delay_cuts_ + 1) % kDelayCutsMax;
+        return delay_cuts_ != 0;
     }
+    return true;
 }
 
 void ReceiveWindow::on_loss(std::int64_t arrived, std::int64_t bytes) {

@@ -45,8 +45,9 @@ class ReceiveWindow {
 
     /// `round_trip` is the path's own, or 0 if that is not known.
     void on_progress(Instant now, std::int64_t arrived, Duration round_trip);
-    /// A probe has waited so long in queues.
-    void on_queueing(Duration delay);
+    /// A probe has waited so long in queues. Returns false if cuts do not help, as when the path has got
+    /// longer.
+    [[nodiscard]] bool on_queueing(Instant now, Duration delay);
     /// New data or a repair was lost.
     void on_loss(std::int64_t arrived, std::int64_t bytes);
 
@@ -71,6 +72,9 @@ class ReceiveWindow {
     std::int64_t round_lost_ = 0;
     std::int64_t rounds_since_cut_ = 0;
     bool is_cut_ = false;  ///< This round's data was invited before a cut, so its losses are no news.
+
+    Instant next_delay_cut_;
+    int delay_cuts_ = 0;  ///< in a row
 
     std::int64_t per_round_trip_ = 0;  ///< what arrives in one
     std::int64_t rated_position_;

@@ -20,10 +20,10 @@ class RoundTrip {
         probed_ = now;
         unanswered_ = std::min(unanswered_ + 1, kUnansweredMax);
     }
-    /// `sent` comes from the network. An answer that is old, repeated or impossible is ignored.
-    void on_answer(Instant now, Instant sent) {
+    /// `sent` comes from the network. Returns false for an answer that is old, repeated or impossible.
+    bool on_answer(Instant now, Instant sent) {
         if (sent <= answered_ || sent > probed_) {
-            return;
+            return false;
         }
         const Duration sample = std::max(now - sent, nanoseconds(1));
         if (!is_known()) {
@@ -33,7 +33,9 @@ class RoundTrip {
         recent_ = std::min(std::exchange(latest_, sample), sample);
         answered_ = sent;
         unanswered_ = 0;
+        return true;
     }
+    void on_longer_path() { least_ = recent_; }
 
     [[nodiscard]] bool is_known() const { return least_.ns > 0; }
     /// Returns the path's own round trip, without its queues. It is 0 until it is known.

@@ -64,7 +64,7 @@ class Routers(SystemTest):
         with mock.patch.dict(os.environ, LD_PRELOAD=os.path.abspath(os.environ['SMALL_BUFFERS'])):
             self.receiver = self.sites.driver(self.sites.far.host())
         self.connect('|so-rcvbuf=4m|rcv-wnd=2m')  # A feed's readers ask for these.
-        self.assertRegex(self.receiver.fulmar('metrics').stdout, r'fulmar_stream_window_bytes\{.*\} 425984')
+        self.assertRegex(self.receiver.fulmar('metrics').stdout, r'fulmar_stream_window_bytes\{.*\} 212992')
 
     def test_a_bypass_port_names_a_silent_router_and_then_sends_through_it(self):
         near = self.sites.near

@@ -44,9 +44,17 @@ TEST_CASE("congestion: a window does not grow into a queue, and costs one probe 
 
 TEST_CASE("congestion: streams leave a queue that is seconds deep") {
     SharedPath path({.streams = 2, .queue = 1'500'000, .bytes_per_s = 125'000});
-    path.run(seconds(10));
+    path.run(seconds(14));
     CHECK(path.run(seconds(2)).of_link >= 0.85);
     CHECK(Duration{path.image().counters().round_trip.get_relaxed()} < milliseconds(400));
+}
+
+TEST_CASE("congestion: a path that gets longer is not taken for a queue for ever") {
+    SharedPath path({.bytes_per_s = 1'250'000});
+    path.run(milliseconds(100));
+    path.options.each_way = milliseconds(125);
+    path.run(seconds(30));
+    CHECK(path.window() == SharedPath::kUsual);
 }
 
 TEST_CASE("congestion: a device's large window opens only on a fast link") {
