@@ -168,13 +168,13 @@ Status give_command(const ControlOptions& options, ControlVerb verb) {
     for (const std::string& dir : directories_to_try(options)) {
         common.dir = dir;
         auto line = OperatorLine::open(common, "sequencer", options.login.timeout());
-        auto status = line ? (*line)->status() : Unexpected<Error>(line.error());
+        auto status = line ? (*line)->status() : Unexpected{line.error()};
         if (status && (members.empty() || is_cluster_of(*status, members))) {
             return (*line)->command(verb, options.name, options.replica);
         }
         // A member that was only found may be of another cluster.
         if (!status && dir == options.common.dir) {
-            return Unexpected<Error>(status.error());
+            return Unexpected{status.error()};
         }
     }
     return command_as_admin(options, verb);
