@@ -96,9 +96,8 @@ bool has_trusted_owner(const std::filesystem::path& dir) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread of the tool looks users up
     const passwd* service = ::getpwnam("fulmar");
     struct stat facts {};
-    return ::lstat(dir.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode) &&
-           (facts.st_uid == 0 || facts.st_uid == ::geteuid() ||
-               (service != nullptr && facts.st_uid == service->pw_uid));
+    return ::lstat(dir.c_str(), &facts) == 0 && (facts.st_uid == 0 || facts.st_uid == ::geteuid() ||
+                                                    (service != nullptr && facts.st_uid == service->pw_uid));
 }
 
 }  // namespace
