@@ -104,7 +104,10 @@ class Keeping(SystemTest):
         kept = set(self.await_same_files())
         for member in self.cluster.members:
             self.replace(member)
-            self.assertEqual(set(files_of(member)), kept)
+            at_promotion = set(files_of(member))
+            self.assertLessEqual(at_promotion, kept)
+            # After their restart, the others may still have had a file that the log no longer lists.
+            self.assertLessEqual(set(self.await_same_files()), at_promotion)
             self.assertNotIn('cluster recover', member.output())
         self.assertIn('from member', self.replica().await_line('began with'))
         self.assertEqual(self.send(), count + 1)
