@@ -39,7 +39,9 @@ agent_sources = files(
     'subscriber_links.cc',
     'subscriptions.cc',
 )
+# The only PacketQueue in this library is a caller's route. g++ would guess that each queue is one, and test for it at every call.
 agent_lib = static_library('fulmar_agent', agent_sources,
+    cpp_args: cxx.get_id() == 'gcc' ? ['-fno-devirtualize-speculatively'] : [],
     include_directories: lib_inc,
     dependencies: [transport_dep, net_dep, port_dep, ring_dep, layout_dep, config_dep, observe_dep],
     build_by_default: not is_part)
