@@ -1,4 +1,4 @@
-/// What the queues of a bonded port share (lib/decisions/0084).
+/// The queues of a bonded port share this state (lib/decisions/0084).
 /// threads: the receiver's queue runs `logic` and writes `state`, which any thread reads.
 #pragma once
 

@@ -27,9 +27,9 @@ class Interfaces {
     [[nodiscard]] Result<port::IpAddress> find(const port::InterfaceQuery& query) const;
     /// Says whether an interface has the address, and whether that one is up and has a link.
     [[nodiscard]] AddressState state_of(const port::IpAddress& address) const;
-    /// The name of the interface that has the address; empty: none has.
+    /// Returns the name of the interface that has the address, or an empty text.
     [[nodiscard]] std::string name_of(const port::IpAddress& address) const;
-    /// The kernel's number of the interface that has the address; 0: none has.
+    /// Returns the kernel's number of the interface that has the address, or 0.
     [[nodiscard]] unsigned index_of(const port::IpAddress& address) const;
     /// Whether what is sent from this address leaves the machine by real devices, and not by a pair of
     /// virtual interfaces or a bridge. The any-address means all interfaces that are up.
