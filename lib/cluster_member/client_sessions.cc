@@ -180,6 +180,13 @@ bool ClientSessions::attend(SessionId id, Session& session) {
     return session.is_told && session.egress->is_clear() && session.is_ending == session.is_logged;
 }
 
+bool ClientSessions::are_most_silent(Instant since) const {
+    const auto silent = std::ranges::count_if(sessions_, [since](const auto& each) {
+        return std::max(each.second.heard, each.second.held.value_or(Instant{})) < since;
+    });
+    return sessions_.empty() || 2 * silent > std::ssize(sessions_);
+}
+
 bool ClientSessions::hold(Session& session, Instant now) {
     session.held = now;
     if (now - session.heard < kAssureHeldInterval || now < session.assure_at || !session.egress->is_clear()) {

@@ -107,6 +107,8 @@ class ClientSessions {
     /// The last sessions have timed out, and no client has come since. Either they died, or clients cannot
     /// reach this leader.
     [[nodiscard]] bool has_lost_clients() const { return has_last_timed_out_ && sessions_.empty(); }
+    /// It is also true without sessions.
+    [[nodiscard]] bool are_most_silent(Instant since) const;
     [[nodiscard]] const MemberOptions& options() const { return options_; }
 
   private:

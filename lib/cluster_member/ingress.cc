@@ -182,6 +182,7 @@ void Ingress::on_other(std::span<const std::byte> message) {
     const sbe::Error error = sbe::dispatch<IngressMessages>(message, [&]<class M>(
                                                                          const sbe::Decoder<M>& other) {
         if constexpr (std::is_same_v<M, SessionConnectRequest>) {
+            sought_until_ = now_ + kLately;
             connects_.on_request(other, now_);
         } else if constexpr (std::is_same_v<M, ChallengeResponse>) {
             connects_.on_challenge_response(other, now_);
@@ -190,6 +191,8 @@ void Ingress::on_other(std::span<const std::byte> message) {
             is_known = session != nullptr;
             if (is_known) {
                 session->heard = now_;
+            } else if (!leadership_.is_ours) {
+                sought_until_ = now_ + kLately;
             }
             if (is_known && other.template get<"leadershipTermId">() < leadership_.term) {
                 sessions_.tell_again(*session);

@@ -44,8 +44,18 @@ class Ingress {
     [[nodiscard]] std::vector<std::string> addresses() const { return subscriptions_.addresses(); }
     [[nodiscard]] const std::optional<Error>& error() const { return subscriptions_.error(); }
     [[nodiscard]] const Counts& counts() const { return counts_; }
+    /// This member does not lead, and a client has lately turned to it. Clients do that only until they hear
+    /// from a leader.
+    [[nodiscard]] bool is_sought() const { return !leadership_.is_ours && now_ < sought_until_; }
+    /// This member leads, no new client has lately reached it, and it has no clients or most are silent.
+    [[nodiscard]] bool is_deserted() const {
+        return leadership_.is_ours && now_ >= sought_until_ && sessions_.are_most_silent(now_ - kLately);
+    }
 
   private:
+    /// A client speaks at least once a second.
+    static constexpr Duration kLately = seconds(2);
+
     struct OnMessage {
         Ingress* ingress;
         ControlledAction operator()(std::span<const std::byte> message, const Header& /*header*/) const {
@@ -91,6 +101,7 @@ class Ingress {
     /// Its handlers use the two members above, so it is destroyed before them.
     SubscriptionGroup subscriptions_;
     Counts counts_;
+    Instant sought_until_{};
     // Of this round.
     Instant now_;
     Leadership leadership_;

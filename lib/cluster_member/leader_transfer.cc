@@ -1,7 +1,7 @@
 #include "cluster_member/leader_transfer.h"
 
 #include <algorithm>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 namespace fulmar::cluster {
@@ -30,8 +30,10 @@ bool LeaderTransfer::can_serve(raft::MemberId member) const {
 }
 
 raft::MemberId LeaderTransfer::best_other(const Seats& seats) const {
-    const auto rank = [this](
-                          raft::MemberId id) { return std::pair(can_serve(id), node_.acknowledged_by(id)); };
+    const auto rank = [this](raft::MemberId id) {
+        return std::tuple(can_serve(id), health_.is_out_of_reach && health_.peer(id).has(kSignSought),
+            node_.acknowledged_by(id));
+    };
     raft::MemberId best = raft::kNobody;
     for (const raft::Member& member : node_.membership().members) {
         if (member.is_voter && part_in(seats, member.id) == SeatPart::kVoter &&
@@ -46,7 +48,11 @@ raft::MemberId LeaderTransfer::best_other(const Seats& seats) const {
 void LeaderTransfer::if_cut_off(const Seats& seats, Instant now) {
     // When one switch fails or returns for all, the members learn of it up to a second apart.
     constexpr Duration kLinksSettle = milliseconds(1500);
-    if (!health_.lacks_ingress || node_.role() != raft::Role::kLeader || !can_serve(best_other(seats))) {
+    const auto is_better = [this](raft::MemberId other) {
+        return can_serve(other) && (health_.lacks_ingress || health_.peer(other).has(kSignSought));
+    };
+    const bool is_cut_off = health_.lacks_ingress || health_.is_out_of_reach;
+    if (!is_cut_off || node_.role() != raft::Role::kLeader || !is_better(best_other(seats))) {
         cut_off_since_ = Instant::never();
         return;
     }

@@ -23,7 +23,7 @@ class LeaderTransfer {
     /// A leader that differs from a quorum asks one of that quorum to lead. It asks the next one each time,
     /// because a member may be silent.
     void if_apart();
-    /// A leader that has lost its ingress asks a sound voter that has its own to lead (lib/decisions/0085).
+    /// A leader that clients cannot reach asks a sound voter that they can to lead (lib/decisions/0085).
     void if_cut_off(const Seats& seats, Instant now);
 
     /// Asks the voter with the longest log to lead, if possible one that clients reach. The log stands still

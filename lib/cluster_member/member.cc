@@ -251,6 +251,10 @@ void Member::watch_health() {
         facts.layer_state = layer_ ? layer_->state_for_peers() : std::uint8_t{0};
         facts.lacks_ring = log_->lacks_ring();
         facts.has_lost_clients = sessions().has_lost_clients();
+        facts.is_sought = clients_.ingress().is_sought();
+        facts.is_out_of_reach = std::ranges::any_of(facts.peers, [](const PeerHealth& peer) {
+            return peer.has(kSignSought);
+        }) && clients_.ingress().is_deserted();
         facts.has_differences =
             !comparison_.differences().empty() || !membership_.histories.differences().empty();
         health_.publish(now_);

@@ -70,6 +70,22 @@ class LostIngress(ClusterTest):
         ip(f'link set switch{third} up')
         self.await_lost()
 
+    def test_the_lead_moves_after_a_break_that_the_leader_cannot_see(self):
+        self.start_on_sockets()
+        first = self.leader()
+        ip('rule add priority 2 table local')
+        self.addCleanup(ip, 'rule del priority 2')
+        ip('rule del priority 0')
+        self.addCleanup(ip, 'rule add priority 0 table local')
+        ip(f'rule add priority 1 to 10.9.{first}.1 blackhole')
+        self.addCleanup(ip, 'rule del priority 1')
+        members = ','.join(f'{each}=10.9.{each}.1:20000' for each in sorted(MEMBERS, key=lambda each: each == first))
+        done = run([FULMAR, 'cluster', 'put', 'key', 'value', '--dir', self.driver().dir,
+                    '--members', members, '--timeout', 30], 60)
+        self.assertEqual(done.returncode, 0, done.output())
+        self.assertNotEqual(self.leader(), first)
+        self.await_lost()
+
     def test_a_leader_that_ends_passes_over_a_member_without_its_ingress(self):
         self.start_on_sockets()
         first = self.leader()
