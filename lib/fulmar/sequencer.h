@@ -57,6 +57,9 @@ struct GatewayOptions {
     /// that run. Unless `from` is set, the replay begins after the bookmark, or after the cut if that is
     /// earlier.
     std::optional<Bookmark> bookmark{};
+    /// If true, connect_timeout limits only open(). The open gateway then keeps its messages for as long as
+    /// the cluster is away, and reports that to on_error.
+    bool waits_for_cluster = false;
 };
 
 class Gateway {

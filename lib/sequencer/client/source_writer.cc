@@ -156,8 +156,8 @@ void SourceWriter::on_connect_failure(const ClusterError& why) {
     }
     const EndReason reason = reason_of(why);
     // A replica reconnects for as long as the cluster is away.
-    const bool retries = opening_ ? options_.kind == SourceKind::kGroup
-                                  : options_.waits_for_cluster && reason == EndReason::kTimedOut;
+    const bool retries = (opening_ && options_.kind == SourceKind::kGroup) ||
+                         (options_.waits_for_cluster && reason == EndReason::kTimedOut);
     if (retries && reason != EndReason::kAuthenticationRejected) {
         return report(why);
     }

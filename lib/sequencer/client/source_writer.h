@@ -34,7 +34,7 @@ class SourceWriter final : private cluster_client::Companion {
         std::string name;
         SourceKind kind = SourceKind::kGateway;
         std::string replica;  ///< the replica's name, if the source is a group
-        /// If true, a failed connect before the first opening is reported and retried, like a later one.
+        /// If true, a connect that times out is reported and retried.
         bool waits_for_cluster = false;
         /// A gateway's opening stays on trial until confirm(), as schema.h describes.
         bool needs_confirmation = false;

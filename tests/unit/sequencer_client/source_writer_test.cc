@@ -149,6 +149,21 @@ TEST_CASE("source writer: looks for a leader when the old one is silent") {
     CHECK(at.sequencer.texts() == at.expected);
 }
 
+TEST_CASE("source writer: a gateway that waits for the cluster outlasts a long outage") {
+    for (const bool waits : {false, true}) {
+        Writing at;
+        at.options.waits_for_cluster = waits;
+        at.begin();
+        at.open();
+        std::ranges::fill(at.stage.cluster.is_dead, true);
+        at.add(10);
+        at.run(seconds(25));
+        CHECK(at.writer->end_reason() == (waits ? EndReason::kNone : EndReason::kTimedOut));
+        std::ranges::fill(at.stage.cluster.is_dead, false);
+        CHECK(at.is_sequenced() == waits);
+    }
+}
+
 TEST_CASE("source writer: progress that was lost is asked for") {
     Writing at;
     at.open();
