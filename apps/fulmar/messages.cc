@@ -19,17 +19,33 @@ struct PubOptions : StreamOptions {
     bool from_stdin = true;
 };
 
+/// A subscriber that is away gets as much time as the first one had.
+Status send_one(const PubOptions& options, ExclusivePublication& publication, std::string_view message) {
+    for (;;) {
+        Status offered = offer_all(publication, std::as_bytes(std::span(message)));
+        if (offered || publication.is_connected() || publication.is_closed()) {
+            return offered;
+        }
+        const auto waiting =
+            fmt::format("{}; waiting up to {} s for it", offered.error().message, options.timeout_s);
+        (void)report("pub", {ErrorCode::kGeneric, waiting});
+        if (!wait_for([&] { return publication.is_connected(); }, options.timeout_s)) {
+            return offered;
+        }
+    }
+}
+
 /// Sends what was asked for; `sent` counts also when it fails half way.
 Status send_all(const PubOptions& options, ExclusivePublication& publication, std::int64_t& sent) {
     if (!options.from_stdin) {
         const std::int64_t count = std::max<std::int64_t>(1, options.count);
         for (; sent < count && !stop_requested(); ++sent) {
-            FULMAR_TRY_VOID(offer_all(publication, std::as_bytes(std::span(options.message))));
+            FULMAR_TRY_VOID(send_one(options, publication, options.message));
         }
         return Done{};
     }
     for (std::string line; !stop_requested() && std::getline(std::cin, line); ++sent) {
-        FULMAR_TRY_VOID(offer_all(publication, std::as_bytes(std::span(line))));
+        FULMAR_TRY_VOID(send_one(options, publication, line));
     }
     return Done{};
 }
@@ -112,7 +128,7 @@ Run add_pub(CLI::App& app) {
     verb->add_option("--count", options->count, "how often to send --message")
         ->needs(message)
         ->check(drivers::positive());
-    add_timeout_option(*verb, *options, "seconds to wait for a subscriber");
+    add_timeout_option(*verb, *options, "seconds to wait for a subscriber, at first and whenever it is away");
     add_destination_option(
         *verb, *options, "a destination to send to, if --channel has control-mode=manual; may be repeated");
     return [options, message] {

@@ -284,7 +284,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kPacketsTooLong, "packets_too_long", kCritical, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
         "a stream with an MTU of {mtu} bytes loses all its long packets, although its short ones arrive",
         "raise the path's MTU, or lower `mtu` in the sender's channel or `mtu-length` in its driver; a "
-        "cluster's `log-mtu` can be lowered only before its first start"},
+        "cluster's log keeps its MTU, so give the senders' routes the path's with `ip route change ... mtu`"},
 
     // What a member of another version says
     {Kind::kOther, "other", kWarning, kCluster, "", "",
