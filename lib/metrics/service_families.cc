@@ -79,7 +79,7 @@ constexpr std::array kServiceFamilies{
                                         "1 if a member had durability memory before this start.")},
     Typed{of_service::kPeerSigns,
         member_gauge("fulmar_cluster_peer_signs",
-            "Sum of what another member reports: 1 low disk, 2 lost ingress, 4 durability memory.")},
+            "Sum of what another member reports: 1 low disk, 2 lost ingress, 4 durability memory, 8 sought by clients.")},
     Typed{of_service::kClientsLost,
         member_gauge("fulmar_cluster_clients_lost",
             "1 if a leader's last clients have timed out, and none has connected since.")},

@@ -111,7 +111,8 @@ int main(int argc, char** argv) {
     if (!client) {
         return failed(client.error());
     }
-    auto gateway = fulmar::Gateway::open(**client, {.sequencer = flags.sequencer, .name = name});
+    auto gateway = fulmar::Gateway::open(
+        **client, {.sequencer = flags.sequencer, .name = name, .waits_for_cluster = true});
     if (!gateway) {
         return failed(gateway.error());
     }
