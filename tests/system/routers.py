@@ -60,6 +60,25 @@ class Routers(SystemTest):
         self.await_all()
         await_that(lambda: not names_mtu(), 'the trouble ends', 30, self.receiver)
 
+    def test_a_route_with_the_paths_mtu_revives_a_stream_that_keeps_its_own(self):
+        ip(self.receiver.host, 'link set eth0 mtu 1400')
+        self.connect()
+        self.send(1, 50_000)
+        await_that(lambda: 'ip route change' in self.receiver.fulmar('top', '--once', '--json').stdout, 'the remedy', 30)
+        ip(self.sender.host, f'route change default via {self.sites.near.router} mtu 1400')
+        self.await_all()
+
+    def test_pub_outlasts_an_outage(self):
+        def is_waiting():
+            self.send(1, 10)
+            return 'waiting up to' in self.pub.stderr
+        self.connect()
+        ip(self.sites.near, 'link set bridge down')
+        await_that(is_waiting, 'pub misses its subscriber', 30, self.pub)
+        ip(self.sites.near, 'link set bridge up')
+        self.send(1, 10)
+        self.await_all()
+
     def test_a_window_beyond_the_kernels_limit_is_cut_to_it(self):
         with mock.patch.dict(os.environ, LD_PRELOAD=os.path.abspath(os.environ['SMALL_BUFFERS'])):
             self.receiver = self.sites.driver(self.sites.far.host())
