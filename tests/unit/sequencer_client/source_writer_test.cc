@@ -153,11 +153,12 @@ TEST_CASE("source writer: a gateway that waits for the cluster outlasts a long o
     for (const bool waits : {false, true}) {
         Writing at;
         at.options.waits_for_cluster = waits;
+        at.options.sequencer.connect_timeout = seconds(10);
         at.begin();
         at.open();
         std::ranges::fill(at.stage.cluster.is_dead, true);
         at.add(10);
-        at.run(seconds(25));
+        at.run(seconds(200));
         CHECK(at.writer->end_reason() == (waits ? EndReason::kNone : EndReason::kTimedOut));
         std::ranges::fill(at.stage.cluster.is_dead, false);
         CHECK(at.is_sequenced() == waits);
