@@ -88,8 +88,8 @@ constexpr std::array kTimeUnitWords{Word<TimeUnit>{cluster::kTimeUnitNames[0], T
     Word<TimeUnit>{cluster::kTimeUnitNames[1], TimeUnit{1}},
     Word<TimeUnit>{cluster::kTimeUnitNames[2], TimeUnit{2}}};
 
-constexpr std::array kLevelWords{
-    Word<Level>{"1", Level::kFirst}, Word<Level>{"2", Level::kHistory}, Word<Level>{"3", Level::kFast}};
+constexpr std::array kLevelWords{Word<Level>{"1", Level::kFirst}, Word<Level>{"2", Level::kHistory},
+    Word<Level>{"3", Level::kFast}, Word<Level>{"4", Level::kRepair}};
 
 constexpr std::array kDivergenceWords{
     Word<OnDivergence>{"continue", OnDivergence::kContinue}, Word<OnDivergence>{"hold", OnDivergence::kHold}};

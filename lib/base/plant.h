@@ -118,6 +118,10 @@ enum class Plant : int {
     kStaleEnd,            ///< a reader takes the end of one member's feed for the order's
     kRulesMixed,          ///< a starting replica has old rules and the new version
     kLastSnapshotPruned,  ///< a backup's list and its pruning ignore switches and skips
+    kSingleKillParks,     ///< one death in an event is taken for a witness
+    kParkedHalfWay,       ///< a replica parks after it has handled a part of the entry
+    kUncheckedOffered,    ///< a snapshot that no fresh instance has loaded counts as checked
+    kWrittenTwice,        ///< an output is written again after going back to the former version
     kCount,
 };
 

@@ -19,9 +19,10 @@ enum class Level : std::uint16_t {
     kFirst = 1,    ///< the entries of the first releases
     kHistory = 2,  ///< and histories, claims, and applications' snapshots
     kFast = 3,     ///< and the members may commit and store in ways that older builds do not expect
+    kRepair = 4,   ///< and the ways out of an application's bugs, and the authors of commands
 };
 
-inline constexpr Level kNewestLevel = Level::kFast;
+inline constexpr Level kNewestLevel = Level::kRepair;
 
 /// A random number. It is zero at Level::kFirst, where a history has no identity.
 struct HistoryId {

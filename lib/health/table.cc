@@ -152,6 +152,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[start a corrected build of version {version}|"
         "{?skippable}correct the build, or pass that message with <sequencer skip {subject} {index}>|"
         "<sequencer status> says what helps]]"},
+    {Kind::kReplicaParked, "replica_parked", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} has a parked replica, while others serve",
+        "let it try again with <sequencer continue {subject}>"},
+    {Kind::kHangs, "hangs", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} has a replica that hangs in a handler", "end that process"},
     {Kind::kHandingOver, "handing_over", kNotice, kApplication, "fulmar_sequencer_handing_over",
         "FulmarHandOverSlow", "{it} is handing over to [[version {version}|another version]]",
         "<sequencer switch {subject} --cancel> ends that"},
@@ -182,6 +187,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{it} has a replica that has diverged, and writes nothing until it is restarted]]",
         "[[if that is meant, start it with --await-switch and run <sequencer switch {subject} --to "
         "{version}>|<sequencer status> names it]]"},
+    {Kind::kAnswerLoop, "answer_loop", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} and another application answer each other without end",
+        "end one with <sequencer halt {subject}>"},
     {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",
         "{it} has a canary that differs", "<sequencer status> says where"},
     {Kind::kNeedsSnapshot, "needs_snapshot", kWarning, kApplication, "fulmar_sequencer_log_needed_bytes",
@@ -191,6 +199,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[; beyond {limit} (`sequencer.log-max`, or the disk's room) it cannot start again]]",
         "have a replica that was started with --snapshots store one, with [[<sequencer snapshot {subject}>|"
         "<sequencer snapshot>]]"},
+    {Kind::kCannotLoad, "cannot_load", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} cannot load its snapshot", "start a corrected build"},
     {Kind::kCannotRestart, "cannot_restart", kCritical, kApplication, "fulmar_sequencer_application_log",
         "FulmarApplicationCannotRestart",
         "{it} cannot start again without a new snapshot, since the log that it needs is removed",

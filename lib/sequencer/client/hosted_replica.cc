@@ -280,7 +280,8 @@ Attendance HostedReplica::attendance(const Progress& progress) const {
             .lacks_snapshot = state_ == State::kAwaiting,
             .is_optional = options.is_optional,
             .threw_at = replica_.thrown().index,
-            .outputs_before = replica_.thrown().outputs_before},
+            .outputs_before = replica_.thrown().outputs_before,
+            .knows_repairs = true},
         .history_high = progress.read.history.high,
         .history_low = progress.read.history.low,
         .read_until = progress.read.position};

@@ -57,6 +57,22 @@ bool can_restart(const SwitchFacts& facts) {
 
 }  // namespace
 
+Status check_repairable(const SwitchFacts& facts) {
+    if (facts.level < cluster::Level::kRepair) {
+        return fail(ErrorCode::kGeneric,
+            "the cluster is below level 4, so its log cannot record that: raise it with `fulmar cluster upgrade`");
+    }
+    for (const auto* replicas : {&facts.running, &facts.waiting}) {
+        for (const Attendance* each : *replicas) {
+            if (!each->build.knows_repairs) {
+                return not_yet(why_outdated_replica(base::printable(each->replica)));
+            }
+        }
+    }
+    return facts.unheard.empty() ? Status(Done{})
+                                 : not_yet(why_outdated_replica(base::printable(facts.unheard)));
+}
+
 bool waits_for_switch(const ClaimedApplication& application, const BuildReport& build) {
     const Rules& rules = application.rules;
     return build.is_told && !build.versions.has(application.active_version()) &&

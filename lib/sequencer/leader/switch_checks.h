@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/history.h"
 #include "fulmar/result.h"
 #include "sequencer/order/attend.h"
 #include "sequencer/order/claims.h"
@@ -22,6 +23,7 @@ struct SwitchFacts {
     std::vector<const Attendance*> waiting{};  ///< those that stay empty until a hand-over
     std::string unheard{};                     ///< a writer that reports but does not attend, if there is one
     std::int64_t log_begin = 0;
+    cluster::Level level = cluster::kNewestLevel;
 };
 
 /// Replicas have reported this exception to this leader.
@@ -33,6 +35,8 @@ struct ThrowFacts {
     [[nodiscard]] bool is_skippable() const { return outputs_before != kUnskippable; }
 };
 
+/// Checks that the cluster and all replicas know the rules of Level::kRepair.
+[[nodiscard]] Status check_repairable(const SwitchFacts& facts);
 /// Whether a replica of this build has no part in the application until a hand-over.
 [[nodiscard]] bool waits_for_switch(const ClaimedApplication& application, const BuildReport& build);
 /// Returns ChangeKind::kInPlace or ChangeKind::kBegun. `to` is not the active version.

@@ -77,7 +77,8 @@ Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const s
         return told;
     }
     const BuildReport& build = attendance.build;
-    if (!build.is_told && application->rules.binds()) {
+    if ((!build.is_told && application->rules.binds()) ||
+        (!build.knows_repairs && application->rules.has_repairs())) {
         return fail(ErrorCode::kGeneric, why_outdated_replica(attendance.replica));
     }
     const std::uint32_t active = application->active_version();
@@ -133,7 +134,8 @@ void SwitchDesk::remember(const ClaimedApplication& application, const Attendanc
 SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
     SwitchFacts facts{.application = application,
         .source = leader_.applied().find(application.name),
-        .log_begin = std::max(member_.log.begin_position(), retention_.claims().released().position)};
+        .log_begin = std::max(member_.log.begin_position(), retention_.claims().released().position),
+        .level = member_.state.history().level};
     const auto writers = facts.source == nullptr ? std::span<const Writer>() : facts.source->writers;
     for (const Attendee& replica : replicas_.of(application.id)) {
         const Attendance& said = replica.said;

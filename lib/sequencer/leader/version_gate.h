@@ -63,7 +63,7 @@ class VersionGate {
 
 [[nodiscard]] inline std::string why_outdated_replica(const std::string& replica) {
     return "replica '" + replica +
-           "' knows neither switches nor skips: link its program against the cluster's version of Fulmar";
+           "' is too old for its application's switches, skips or repairs: link its program against the cluster's version of Fulmar";
 }
 
 }  // namespace fulmar::sequencer

@@ -35,15 +35,35 @@ void append_trace(const Attendance& attendance, std::vector<std::byte>& message)
     message.insert(message.end(), tail.begin(), tail.end());
 }
 
+void append_repairs(const BuildReport& build, std::vector<std::byte>& message) {
+    const Place parked = build.parked.value_or(Place{.position = -1});
+    const auto tail = encoded<AttendRepairs>(0, [&](sbe::Encoder<AttendRepairs>& to) {
+        to.set<"parkedPosition">(parked.position)
+            .set<"parkedIndex">(parked.index)
+            .set<"parkedTime">(parked.time_ns)
+            .set<"checksSnapshots">(build.checks_snapshots ? 1 : 0);
+    });
+    message.insert(message.end(), tail.begin(), tail.end());
+}
+
+void take_repairs(std::span<const std::byte> tail, BuildReport& build) {
+    const auto from = sbe::Decoder<AttendRepairs>::decode(tail);
+    if (!from) {
+        return;
+    }
+    build.knows_repairs = true;
+    build.checks_snapshots = from->get<"checksSnapshots">() != 0;
+    if (from->get<"parkedPosition">() >= 0) {
+        build.parked = Place{.position = from->get<"parkedPosition">(),
+            .index = from->get<"parkedIndex">(),
+            .time_ns = from->get<"parkedTime">()};
+    }
+}
+
 void take_tail(std::span<const std::byte> tail, Attendance& attendance) {
     const auto from = sbe::Decoder<AttendBuild>::decode(tail);
     if (!from) {
         return;
-    }
-    if (const auto trace = sbe::Decoder<AttendTrace>::decode(tail.subspan(from->encoded_length()))) {
-        attendance.history_high = trace->get<"historyHigh">();
-        attendance.history_low = trace->get<"historyLow">();
-        attendance.read_until = trace->get<"position">();
     }
     attendance.build = {.is_told = true,
         .versions = {from->get<"oldest">(), from->get<"newest">()},
@@ -54,6 +74,13 @@ void take_tail(std::span<const std::byte> tail, Attendance& attendance) {
         .outputs_before = from->get<"outputsBefore">(),
         .failed_hand_over = from->get<"failedHandOver">(),
         .failure = std::string(from->data<"failure">().substr(0, kSnapshotReasonMax))};
+    tail = tail.subspan(from->encoded_length());
+    if (const auto trace = sbe::Decoder<AttendTrace>::decode(tail)) {
+        attendance.history_high = trace->get<"historyHigh">();
+        attendance.history_low = trace->get<"historyLow">();
+        attendance.read_until = trace->get<"position">();
+        take_repairs(tail.subspan(trace->encoded_length()), attendance.build);
+    }
 }
 
 void append_rules(std::uint32_t active, const Rules& rules, std::vector<std::byte>& message) {
@@ -97,6 +124,9 @@ std::vector<std::byte> encode_attendance(const Attendance& attendance) {
     if (attendance.build.is_told) {
         append_build(attendance.build, message);
         append_trace(attendance, message);
+    }
+    if (attendance.build.knows_repairs) {
+        append_repairs(attendance.build, message);
     }
     return message;
 }

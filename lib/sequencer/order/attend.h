@@ -33,6 +33,10 @@ struct BuildReport {
     std::uint64_t outputs_before = 0;   ///< how many outputs have an earlier cause, or kUnskippable
     std::int64_t failed_hand_over = 0;  ///< the position of a hand-over in which it has failed, or 0
     std::string failure{};              ///< why it has; cut to kSnapshotReasonMax
+    bool knows_repairs = false;  ///< It follows the rules of Level::kRepair. Only then is the rest told.
+    bool checks_snapshots = false;
+    /// It waits alive at this place, because the log's next entry holds an event that has ended its build.
+    std::optional<Place> parked{};
 
     bool operator==(const BuildReport&) const = default;
 };

@@ -57,6 +57,12 @@ struct AttendTrace
     : sbe::Message<AttendSchema, "AttendTrace", 6, sbe::Field<"historyHigh", 1, std::uint64_t>,
           sbe::Field<"historyLow", 2, std::uint64_t>, sbe::Field<"position", 3, std::int64_t>> {};
 
+/// It follows an AttendTrace if the replica knows Level::kRepair. parkedPosition is -1 unless it is parked.
+struct AttendRepairs
+    : sbe::Message<AttendSchema, "AttendRepairs", 7, sbe::Field<"parkedPosition", 1, std::int64_t>,
+          sbe::Field<"parkedIndex", 2, std::uint64_t>, sbe::Field<"parkedTime", 3, std::int64_t>,
+          sbe::Field<"checksSnapshots", 4, std::uint8_t>> {};
+
 template <class... Fields>
 using AttendChangesWith = sbe::Group<"changes", 6, Fields...>;
 /// It follows an AttendResponse from Level::kFast on, and has the active version.

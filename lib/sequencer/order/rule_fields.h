@@ -13,7 +13,9 @@ struct ChangeKindType
           sbe::Value<"IN_PLACE", ChangeKind::kInPlace>, sbe::Value<"BEGUN", ChangeKind::kBegun>,
           sbe::Value<"DONE", ChangeKind::kDone>, sbe::Value<"CANCELLED", ChangeKind::kCancelled>,
           sbe::Value<"SKIPPED", ChangeKind::kSkipped>, sbe::Value<"OPTIONAL", ChangeKind::kOptional>,
-          sbe::Value<"REQUIRED", ChangeKind::kRequired>> {};
+          sbe::Value<"REQUIRED", ChangeKind::kRequired>,
+          sbe::Value<"TIMER_SKIPPED", ChangeKind::kTimerSkipped>,
+          sbe::Value<"ACCEPTED", ChangeKind::kAccepted>, sbe::Value<"ABANDONED", ChangeKind::kAbandoned>> {};
 
 template <template <class...> class Holder>
 using WithRuleFields =

@@ -16,6 +16,10 @@ std::string RuleChange::text() const {
         case ChangeKind::kSkipped: return "skips index " + std::to_string(index);
         case ChangeKind::kOptional: return "is optional";
         case ChangeKind::kRequired: return "is required";
+        case ChangeKind::kTimerSkipped:
+            return "skips timer " + std::to_string(number()) + " at index " + std::to_string(index);
+        case ChangeKind::kAccepted: return "keeps its answers up to index " + std::to_string(index);
+        case ChangeKind::kAbandoned: return "goes back " + versions;
     }
     return "changes in an unknown way";
 }
@@ -87,6 +91,11 @@ std::vector<std::uint64_t> Rules::skipped() const {
     }
     std::ranges::sort(indexes);
     return indexes;
+}
+
+bool Rules::has_repairs() const {
+    return std::ranges::any_of(
+        changes_, [](const RuleChange& each) { return each.kind > ChangeKind::kRequired; });
 }
 
 bool Rules::admits(std::uint32_t version, const Place& place) const {

@@ -31,6 +31,10 @@ enum class ChangeKind : std::uint8_t {
     kSkipped = 5,
     kOptional = 6,
     kRequired = 7,
+    // The following ones exist from Level::kRepair on.
+    kTimerSkipped = 8,  ///< The timer `number()` does not fire at `index`.
+    kAccepted = 9,      ///< The log's answers stand, up to `number()` outputs of the cause `index`.
+    kAbandoned = 10,    ///< Version `from` has written nothing, and its switch is undone.
 };
 
 /// A replica reports this as its number of outputs if it has thrown anywhere but in on_message.
@@ -44,6 +48,12 @@ struct RuleChange {
     std::int64_t position = 0;   ///< A state beyond this position is one of version `to`.
     std::int64_t logged_at = 0;  ///< the log's end before this entry
 
+    /// A change that names no version keeps a number in `from` and `to`.
+    [[nodiscard]] std::uint64_t number() const { return std::uint64_t{from} << 32 | to; }
+    void set_number(std::uint64_t number) {
+        from = static_cast<std::uint32_t>(number >> 32);
+        to = static_cast<std::uint32_t>(number);
+    }
     [[nodiscard]] bool is_switch() const { return kind == ChangeKind::kInPlace || kind == ChangeKind::kDone; }
     /// Whether this is the place of a hand-over's two snapshots.
     [[nodiscard]] bool hands_over_at(const Place& place) const {
@@ -78,8 +88,11 @@ class Rules {
     [[nodiscard]] std::vector<std::uint64_t> skipped() const;
     /// Whether a replica that knows nothing of rules would compute something else.
     [[nodiscard]] bool binds() const {
-        return last_switch() != nullptr || last(ChangeKind::kSkipped) != nullptr;
+        return last_switch() != nullptr || last(ChangeKind::kSkipped) != nullptr || has_repairs();
     }
+
+    /// The same for a replica that knows only the rules of level 3.
+    [[nodiscard]] bool has_repairs() const;
 
     /// Whether a state of this version at this place has followed the rules.
     [[nodiscard]] bool admits(std::uint32_t version, const Place& place) const;
