@@ -23,7 +23,7 @@ subdir('fuzz')
 subdir('dpdk')
 subdir('lab')
 subdir('system')
-foreach topic : ['cluster', 'endings', 'history', 'monitoring', 'operators', 'readers', 'settings', 'writers']
+foreach topic : ['cluster', 'endings', 'history', 'monitoring', 'operators', 'own_bugs', 'readers', 'settings', 'writers']
     subdir('system' / topic)
 endforeach
 subdir('release')

@@ -9,7 +9,7 @@ sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', '
 from cluster import Cluster  # noqa: E402
 from network import Loopback  # noqa: E402
 
-PEER = os.environ['SEQUENCER_PEER']
+PEER = os.environ.get('SEQUENCER_PEER', 'build/tests/system/sequencer_peer')
 
 
 class SequencerTest(SystemTest):
