@@ -75,7 +75,7 @@ def move_for_good(run, cluster, load, old):
     cluster.start(follower)
     cluster.await_caught_up(follower)
     load.await_answers(MORE_ANSWERS)
-    run.say('the cluster is at level 3, and a member of the release ends at its log')
+    run.say('the cluster is at the newest level, and a member of the release ends at its log')
 
 
 def longest_silence(history):
@@ -105,8 +105,7 @@ def play(run):
         assert asked.returncode == 0, f'the tool of the release cannot read the status: {asked.output()}'
         await_that(lambda: all(member.status()['snapshot'] > 0 for member in cluster.members), 'snapshots', 60)
         replace_all(run, cluster, load, states, old, old['fulmar-node'])
-        if options.commit != 'f94f2fc1':  # That release knows the newest level.
-            move_for_good(run, cluster, load, old['fulmar-node'])
+        move_for_good(run, cluster, load, old['fulmar-node'])
         judged = load.result()
         states.await_equal()
         snapshots = [member.status()['snapshot'] for member in cluster.members]
@@ -120,7 +119,7 @@ def play(run):
     elif not result['pass']:
         result['why'] = f'no client was answered for {silence:.0f} ms, and {SILENCE_MAX_MS:.0f} ms are allowed'
     elif 'exchange_engine' in old:
-        result['sequencer'] = play_sequencer(run.say, old)
+        result['sequencer'] = play_sequencer(run.say, old, knows_rules=options.commit == 'f94f2fc1')
         if any(result['sequencer'].values()):
             result.update({'pass': False, 'why': f'a gateway of the release has counted {result["sequencer"]}'})
     return result

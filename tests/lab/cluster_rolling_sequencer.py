@@ -12,6 +12,7 @@ from network import Loopback
 ENGINE = os.environ.get('EXCHANGE_PROGRAMS', 'build/apps/examples/exchange') + '/exchange_engine_both'
 SETTINGS = {'services': [], 'sequencer': {'enabled': True}, 'log-term-length': '256k', 'segment-length': '256k',
             'snapshot-interval': '256k'}
+RETENTION = {'enabled': True, 'retention': '1s', 'log-max': '8m'}
 
 
 class OldPrograms:
@@ -61,7 +62,7 @@ def raise_level(cluster: Cluster) -> None:
     await_that(lambda: not cluster.leader().status()['upgrade_waits_for'], 'all members have reported', 30)
     raised = run([FULMAR, 'cluster', 'upgrade', '--dir', cluster.members[0].driver_dir])
     assert raised.returncode == 0, raised.output()
-    await_that(lambda: all(member.status()['level'] == 3 for member in cluster.members), 'level 3', 30)
+    await_that(lambda: all(member.status()['level'] == 4 for member in cluster.members), 'level 4', 30)
 
 
 def order(cluster: Cluster, *words: object) -> Process:
@@ -112,7 +113,16 @@ def check_logins(cluster: Cluster, old: OldPrograms) -> None:
     roll(cluster, NODE)
 
 
-def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms) -> dict[str, int]:
+def check_tool(old: OldPrograms) -> None:
+    """The tool of a release with levels shows the status, and exports a log that has entries of a higher one."""
+    old.start_engine('a')
+    for verb in ('status', 'log'):
+        done = run([old.programs['fulmar'], 'sequencer', verb, '--dir', f'{old.directory}/driver',
+                    '--members', old.cluster.ingress()], 60)
+        assert done.returncode == 0 and 'engine' in done.stdout, done.output()
+
+
+def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms, knows_rules: bool) -> dict[str, int]:
     engines = [old.start_engine(name) for name in 'ab']
     filling = old.start('exchange_load', '--name', 'filling', '--rate', 5000, '--count', 10**9)
     await_that(lambda: all(member.status()['log_begin'] > 0 for member in cluster.members), 'a purge by the release', 90, filling)
@@ -129,28 +139,32 @@ def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms
     engines[1] = old.start_engine('b')
     assert engines[0].stop(30) == 0, engines[0].output()
     old.check_orders()
-    say("the release's engines and gateways work at level 3")
+    say("the release's engines and gateways work at level 4")
     change_members(cluster, old)
     say('they work while a member comes and goes')
     assert steady.poll() is None, f'a gateway of the release has ended: {steady.output()}'
     steady.stop(60)
     assert engines[1].stop(30) == 0, engines[1].output()
-    check_logins(cluster, old)
-    check_switch(cluster, old)
-    say("the release's gateways work across a switch, and its engines are refused")
+    if knows_rules:
+        check_tool(old)
+    else:
+        check_logins(cluster, old)
+        check_switch(cluster, old)
+        say("the release's gateways work across a switch, and its engines are refused")
     result = json.loads(steady.stdout[steady.stdout.index('{'):])
     return {key: result[key] for key in ('duplicated', 'contradictions')}
 
 
-def play_sequencer(say, programs: dict[str, str]) -> dict[str, int]:
+def play_sequencer(say, programs: dict[str, str], knows_rules: bool) -> dict[str, int]:
     """Returns the faults that a gateway has counted which ran all the while."""
-    with tempfile.TemporaryDirectory(prefix='fulmar-rolling-') as directory, Cluster(Loopback(), settings=SETTINGS) as cluster:
+    settings = {**SETTINGS, 'sequencer': RETENTION} if knows_rules else SETTINGS
+    with tempfile.TemporaryDirectory(prefix='fulmar-rolling-') as directory, Cluster(Loopback(), settings=settings) as cluster:
         for member in cluster.members:
             member.program = programs['fulmar-node']
         cluster.start_all()
         cluster.leader()
         old = OldPrograms(programs, cluster, directory)
         try:
-            return play_steps(say, programs, cluster, old)
+            return play_steps(say, programs, cluster, old, knows_rules)
         finally:
             old.close()
