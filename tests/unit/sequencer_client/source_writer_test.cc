@@ -153,12 +153,11 @@ TEST_CASE("source writer: a gateway that waits for the cluster outlasts a long o
     for (const bool waits : {false, true}) {
         Writing at;
         at.options.waits_for_cluster = waits;
-        at.options.sequencer.connect_timeout = seconds(10);
         at.begin();
         at.open();
         std::ranges::fill(at.stage.cluster.is_dead, true);
         at.add(10);
-        at.run(seconds(200));
+        at.run(seconds(7));
         CHECK(at.writer->end_reason() == (waits ? EndReason::kNone : EndReason::kTimedOut));
         std::ranges::fill(at.stage.cluster.is_dead, false);
         CHECK(at.is_sequenced() == waits);
@@ -173,7 +172,7 @@ TEST_CASE("source writer: progress that was lost is asked for") {
     at.run(milliseconds(10));
     CHECK(at.outbox.size() == 10);
     at.sequencer.is_mute = false;
-    CHECK(at.run_until([&] { return at.outbox.size() == 0; }, milliseconds(200)));
+    CHECK(at.run_until([&] { return at.outbox.size() == 0; }, milliseconds(7)));
     CHECK(at.sequencer.texts() == at.expected);
 }
 
@@ -275,7 +274,7 @@ TEST_CASE("source writer: a newer gateway of the name fences it") {
 TEST_CASE("source writer: says what it waited for where the cluster is no sequencer") {
     Writing at;
     at.sequencer.is_deaf = true;
-    at.run(milliseconds(200));
+    at.run(milliseconds(7));
     CHECK(at.writer->step().find("is the cluster a sequencer?") != std::string_view::npos);
 }
 
