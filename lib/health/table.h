@@ -55,6 +55,7 @@ enum class Kind : std::uint8_t {
     kHeld,
     kDiverged,
     kAnswerLoop,
+    kUnlisted,
     kCanaryDiffers,
     kNeedsSnapshot,
     kCannotLoad,
@@ -70,6 +71,8 @@ enum class Kind : std::uint8_t {
     // A process or a device, which only its driver's counters show
     kSilent,
     kWriterStuck,
+    kGatewayHeld,
+    kGatewayRefused,
     kReaderBehind,
     kReaderStopped,
     kReplicaSnapshotFailing,
