@@ -9,17 +9,18 @@
 
 namespace fulmar::cluster {
 
-struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 1,
+struct SettingsSchema : sbe::Schema<"fulmar.cluster.settings", 7141, 2,
                             sbe::Description<"The settings that a cluster's members share.">> {
     static constexpr ProtocolVersion kProtocol = ProtocolVersion::kSettings;
 };
 
 /// durability: a raft::Durability. ingress: where the sender serves clients. It is empty if that is its
 /// address in [members], and * if it has several. isOutside: 1 if the sender leads, and its committed
-/// membership lacks the recipient.
-struct OwnSettings : sbe::Message<SettingsSchema, "OwnSettings", 1, ClusterIdField, FromField, ToField,
-                         sbe::Field<"logTermLength", 4, std::int32_t>, sbe::Field<"logMtu", 5, std::int32_t>,
-                         sbe::Field<"durability", 6, std::uint8_t>, sbe::Field<"isOutside", 7, std::uint8_t>,
-                         sbe::Data<"ingress", 8, sbe::VarUtf8>> {};
+/// membership lacks the recipient. writers: LayerOptions::writers_digest.
+struct OwnSettings
+    : sbe::Message<SettingsSchema, "OwnSettings", 1, ClusterIdField, FromField, ToField,
+          sbe::Field<"logTermLength", 4, std::int32_t>, sbe::Field<"logMtu", 5, std::int32_t>,
+          sbe::Field<"durability", 6, std::uint8_t>, sbe::Field<"isOutside", 7, std::uint8_t>,
+          sbe::Field<"writers", 9, std::uint64_t, sbe::Since<2>>, sbe::Data<"ingress", 8, sbe::VarUtf8>> {};
 
 }  // namespace fulmar::cluster

@@ -57,6 +57,8 @@ struct LayerOptions {
     bool reads_log = false;
     /// The member keeps at most this much log for the layer's sake.
     std::int64_t log_max = 0;
+    /// Members compare this digest of the names that may write. It is 0 if all may.
+    std::uint64_t writers_digest = 0;
 };
 
 struct MemberOptions {

@@ -27,6 +27,10 @@ std::string differing_setting(const sbe::Decoder<OwnSettings>& theirs, const Mem
     if (const auto here = static_cast<std::uint8_t>(own.durability); theirs.get<"durability">() != here) {
         return line("durability", mode(theirs.get<"durability">()), mode(here));
     }
+    if (theirs.get<"writers">().value_or(0) != own.layer.writers_digest) {
+        return "member " + std::to_string(theirs.get<"from">()) +
+               " has other sequencer.applications than member " + std::to_string(own.id);
+    }
     return {};
 }
 
@@ -42,6 +46,7 @@ void PeerSettings::tell(raft::MemberId to) {
         message.set<"logTermLength">(options_.log_term_length)
             .set<"logMtu">(options_.log_mtu)
             .set<"durability">(static_cast<std::uint8_t>(options_.durability))
+            .set<"writers">(options_.layer.writers_digest)
             .set<"isOutside">(is_outside ? 1 : 0);
         message.data<"ingress">(options_.further_own.empty()
                                     ? std::string_view(own.ingress).substr(0, is_usual ? 0 : kComparedTextMax)
