@@ -287,6 +287,11 @@ void add_sequencer(SettingTable& table, NodeOptions& o) {
     table.add({"sequencer.enabled"}, o.is_sequencer, config::Switch{},
         "Run as a sequencer: gateways and applications write one order of messages, and read it four "
         "ports after each member's port; must be the same on all members, and must stay on once it is used");
+    table
+        .add_list({"sequencer.applications"}, o.sequencer.applications,
+            "The applications that may write. Another one is refused, unless it writes already and is not "
+            "halted. Must be the same on all members")
+        .defaults_to("all may");
     table.add({"sequencer.log-max"}, o.sequencer.log_max, LogAmount(),
         "The most log that is kept for applications, backups and the retention; gateways wait when a writing "
         "application has no snapshot within so much");
@@ -355,6 +360,13 @@ Status check(const config::SettingsLoader& loader, const NodeOptions& options) {
     }
     if (member.segment_length < member.log_term_length) {
         return refuse(loader, "segment-length", "segment-length is less than log-term-length");
+    }
+    for (const std::string& name : options.sequencer.applications) {
+        if (name.empty() || name != config::trimmed(name) || name.find_first_of(",;") != std::string::npos) {
+            return refuse(loader, "sequencer.applications",
+                "sequencer.applications has " + config::quoted(name) +
+                    R"(, which is not one name: write ["a", "b"], or repeat the option)");
+        }
     }
     if (!member.admins.empty() && options.credentials_file.empty()) {
         return refuse(

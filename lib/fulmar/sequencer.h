@@ -60,6 +60,9 @@ struct GatewayOptions {
     /// If true, connect_timeout limits only open(). The open gateway then keeps its messages for as long as
     /// the cluster is away, and reports that to on_error.
     bool waits_for_cluster = false;
+    /// If set, only this application gets the gateway's messages. They are then held or refused only because
+    /// of it, or of a full log. open() fails with EndReason::kRefused if the cluster has no such application.
+    std::string application{};
 };
 
 class Gateway {

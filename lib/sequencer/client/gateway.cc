@@ -23,7 +23,8 @@ Gateway::Core::Core(Client& client, GatewayOptions options)
               .name = options_.name,
               .replica = "",
               .waits_for_cluster = options_.waits_for_cluster,
-              .needs_confirmation = true},
+              .needs_confirmation = true,
+              .application = options_.application},
           outbox_),
       visitor_(client, {.members = options_.sequencer.members,
                            .channel = options_.sequencer.channel,
@@ -82,7 +83,7 @@ SendResult Gateway::Core::send(std::span<const std::byte> message) {
     if (outbox_.size() >= kOpenMessagesMax || outbox_.bytes() >= kOpenBytesMax) {
         return SendResult::back_pressured();
     }
-    const std::uint64_t number = outbox_.add(message, kEverybody, 0);
+    const std::uint64_t number = outbox_.add(message, writer_.recipient(), 0);
     unsent_bytes_ += sequencer::length_in_batch(message.size());
     if (unsent_bytes_ >= kUnsentMax) {
         unsent_bytes_ = 0;
@@ -110,7 +111,22 @@ int Gateway::Core::poll(Instant now, const Handler& handler) {
     FULMAR_SIM_ASSERT(outbox_.size() <= kOpenMessagesMax, "send() bounds the outbox");
     outbox_.release(std::max(feed_->inbox().sequenced(), writer_.sequenced()));
     counters_->set_waiting(outbox_.size());
+    if (now >= show_at_) [[unlikely]] {
+        show(now);
+    }
     return work + flush();
+}
+
+void Gateway::Core::show(Instant now) {
+    show_at_ = now + kShowInterval;
+    const sequencer::Inbox& inbox = feed_->inbox();
+    const bool is_idle = open_messages() == 0;
+    signs_.update(
+        now, {inbox.sequenced(), inbox.refused(), inbox.why_refused(), is_idle ? 0 : outbox_.first()});
+    if (is_idle && writer_.recipient() != kEverybody) {
+        (void)writer_.send_control<sequencer::Recipient>(
+            [this](auto& message) { message.template set<"application">(writer_.recipient()); });
+    }
 }
 
 Instant Gateway::Core::next_due(Instant now) const {

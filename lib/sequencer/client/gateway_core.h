@@ -11,6 +11,7 @@
 #include "fulmar/sequencer.h"
 #include "sequencer/application/ending.h"
 #include "sequencer/client/gateway_feed.h"
+#include "sequencer/client/gateway_signs.h"
 #include "sequencer/client/gateway_start.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/client/source_writer.h"
@@ -49,6 +50,10 @@ class Gateway::Core {
     /// About one frame. Checking for a full batch after every message would cost more than writing the
     /// message.
     static constexpr std::size_t kUnsentMax = 1'300;
+    static constexpr Duration kShowInterval = milliseconds(250);
+
+    /// Tells the driver what becomes of the messages, and the leader whom they are for.
+    [[gnu::noinline]] void show(Instant now);
 
     Client& client_;
     const GatewayOptions options_;
@@ -62,6 +67,8 @@ class Gateway::Core {
     std::optional<sequencer::ProcessCounters> counters_;
     Instant read_at_{};  ///< when the feed last had a message
     Previous previous_;
+    sequencer::GatewaySigns signs_{client_, options_.name};
+    Instant show_at_{};
 };
 
 }  // namespace fulmar

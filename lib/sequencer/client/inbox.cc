@@ -100,9 +100,17 @@ int Inbox::on(
 
 int Inbox::on(
     const sbe::Decoder<Refused>& event, std::span<const std::byte>, const Gateway::Handler& handler) {
-    return event.get<"source">() == owner_.id
-               ? refuse(event, 0, explain(event.get<"reason">(), event.data<"awaited">()), handler)
-               : 0;
+    if (event.get<"source">() != owner_.id) {
+        return 0;
+    }
+    const RefusalReason reason = event.get<"reason">();
+    const std::string why = explain(reason, event.data<"awaited">());
+    if (event.get<"epoch">() == owner_.epoch &&
+        (reason == RefusalReason::kAway || reason == RefusalReason::kLogFull)) {
+        refused_ = event.get<"sequence">() + event.get<"count">() - 1;
+        why_refused_ = why;
+    }
+    return refuse(event, 0, why, handler);
 }
 
 template <class M>

@@ -50,6 +50,9 @@ class Inbox {
     [[nodiscard]] std::uint64_t handled() const { return handled_; }
     /// The order has the owner's messages up to this number.
     [[nodiscard]] std::uint64_t sequenced() const { return sequenced_; }
+    /// The owner's last message that was refused because of an application, and why.
+    [[nodiscard]] std::uint64_t refused() const { return refused_; }
+    [[nodiscard]] const std::string& why_refused() const { return why_refused_; }
     /// The last index that was processed.
     [[nodiscard]] std::uint64_t index() const { return index_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
@@ -86,6 +89,8 @@ class Inbox {
     std::uint64_t sequenced_ = 0;
     std::uint64_t index_ = 0;
     std::optional<Ending> error_;
+    std::uint64_t refused_ = 0;
+    std::string why_refused_;
 };
 
 }  // namespace fulmar::sequencer

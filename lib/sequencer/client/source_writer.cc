@@ -46,6 +46,11 @@ struct SourceWriter::Receiver {
             writer->answer_term_ = history.get<"term">();
         }
     }
+    void operator()(const sbe::Decoder<Recipient>& recipient) const {
+        if (recipient.get<"clusterSessionId">() == writer->session_->id() && !writer->opening_) {
+            writer->recipient_ = recipient.get<"application">();
+        }
+    }
     void operator()(const sbe::Decoder<OpenRefusal>& refusal) const {
         if (refusal.get<"clusterSessionId">() == writer->session_->id() &&
             refusal.get<"openId">() == writer->open_id_) {
@@ -111,7 +116,8 @@ ClusterClientOptions SourceWriter::session_options() const {
 
 int SourceWriter::connect() {
     if (connector_ == nullptr) {
-        if (options_.name.empty() || options_.name.size() > kNameMax || options_.replica.size() > kNameMax) {
+        if (options_.name.empty() || std::max({options_.name.size(), options_.replica.size(),
+                                         options_.application.size()}) > kNameMax) {
             end({options_.name.empty() ? EndReason::kInvalidOptions : EndReason::kTooLong,
                 "a source's name must have 1 to 255 characters, and a replica's name at most 255"});
             return 0;
@@ -193,8 +199,12 @@ void SourceWriter::send_open() {
     opening.set<"clusterSessionId">(session_->id()).set<"openId">(open_id_).set<"kind">(options_.kind);
     opening.data<"name">(options_.name);
     opening.data<"replica">(replica_or_step());
-    const std::span<const std::byte> bytes = *opening.finish();
-    if (session_->offer_as_is({&bytes, 1}).is_ok()) {
+    std::array<std::byte, sbe::encoded_length<OpenFor> + kNameMax> tail;
+    sbe::Encoder<OpenFor> wish(tail);
+    wish.data<"application">(options_.application);
+    const std::array<std::span<const std::byte>, 2> pieces{*opening.finish(), *wish.finish()};
+    const bool asks_for_recipient = !opening_ && !options_.application.empty();
+    if (session_->offer_as_is(std::span(pieces).first(asks_for_recipient ? 2 : 1)).is_ok()) {
         resend_at_ = now_ + kOpenResendInterval;
         unanswered_ += sender_ ? 0 : 1;
     }
@@ -212,7 +222,7 @@ void SourceWriter::on_session_end() {
 
 void SourceWriter::on_message(std::span<const std::byte> message) {
     // Unknown messages are ignored. They may come from a later version.
-    (void)sbe::dispatch<sbe::Messages<OpenAnswer, Progress, OpenRefusal, Denial, OpenHistory>>(
+    (void)sbe::dispatch<sbe::Messages<OpenAnswer, Progress, OpenRefusal, Denial, OpenHistory, Recipient>>(
         message, Receiver{this});
 }
 
@@ -241,6 +251,11 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
         return end({EndReason::kOtherHistory,
             "the order no longer has the opening of '" + options_.name +
                 "': the cluster was recovered, restored or replaced; start this process again"});
+    }
+    if (recipient_ == kEverybody && !options_.application.empty()) {
+        return end({EndReason::kRefused,
+            "'" + options_.name + "' cannot write to '" + options_.application +
+                "' alone, because the leader is of an older version: upgrade the members, or name no application"});
     }
     const std::uint32_t epoch = answer.get<"epoch">();
     if (opening_ && options_.kind == SourceKind::kGateway && opening_->epoch != epoch) {

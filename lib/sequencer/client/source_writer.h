@@ -38,6 +38,7 @@ class SourceWriter final : private cluster_client::Companion {
         bool waits_for_cluster = false;
         /// A gateway's opening stays on trial until confirm(), as schema.h describes.
         bool needs_confirmation = false;
+        std::string application{};  ///< the only recipient of a gateway's messages, if there is one
     };
     /// The leader's answer to the first open request.
     struct Opening {
@@ -79,6 +80,8 @@ class SourceWriter final : private cluster_client::Companion {
     /// Empty until the source has been opened.
     [[nodiscard]] const std::optional<Opening>& opening() const { return opening_; }
     [[nodiscard]] std::uint64_t open_id() const { return open_id_; }
+    /// The id of Options::application, once the source has been opened.
+    [[nodiscard]] SourceId recipient() const { return recipient_; }
     /// The id of the cluster session. Valid only while is_open().
     [[nodiscard]] std::int64_t session_id() const { return session_->id(); }
     /// The term of the leader that it writes to. Valid only while is_open().
@@ -139,6 +142,7 @@ class SourceWriter final : private cluster_client::Companion {
     std::unique_ptr<cluster_client::Session> session_;
     std::shared_ptr<cluster_client::KnownMembers> known_;
     std::uint64_t open_id_ = 0;
+    SourceId recipient_ = kEverybody;
     Instant resend_at_{};
     /// The open requests that this leader has not answered, without confirmations. They are counted because
     /// all answers look alike.

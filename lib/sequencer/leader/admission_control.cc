@@ -17,7 +17,9 @@ constexpr Duration kAdmissionInterval = milliseconds(1);
 void AdmissionControl::on_elected(Instant now) {
     elected_at_ = taken_at_ = now;
     last_present_.clear();
-    verdict_ = Verdict::kTake;
+    gates_.clear();
+    verdict_due_ = now;
+    verdict_ = by_pressure_ = Verdict::kTake;
     pressure_ = cause_ = LogPressure::kNone;
     awaited_.clear();
 }
@@ -37,6 +39,9 @@ ApplicationState AdmissionControl::state_of(
     if (holds(application)) {
         return ApplicationState::kHeld;
     }
+    if (stops_.contains(application.name)) {
+        return ApplicationState::kAway;
+    }
     std::uint64_t fastest = 0;
     bool is_any_starting = false;
     for (const Writer& replica : application.writers) {
@@ -54,14 +59,14 @@ ApplicationState AdmissionControl::state_of(
 
 AdmissionControl::Verdict AdmissionControl::evaluate(const SourceState& application, Instant now) {
     const ApplicationState state = state_of(application, reports_);
-    FULMAR_ASSERT(state != ApplicationState::kHalted, "no gateway waits for a halted application");
     Instant& present_at = last_present(application.id);
     FULMAR_SIM_ASSERT(present_at <= now, "the member's time does not go back");
     if (versions_.rules_of(application).hand_over() != nullptr) {
         present_at = now;
         return Verdict::kHold;
     }
-    if (state == ApplicationState::kHeld || state == ApplicationState::kAway) {
+    if (state == ApplicationState::kHeld || state == ApplicationState::kAway ||
+        state == ApplicationState::kHalted) {
         return now - present_at < options_.away_max ? Verdict::kHold : Verdict::kRefuse;
     }
     // An application that is connected but slow never causes a refusal.
@@ -78,24 +83,28 @@ void AdmissionControl::change_pressure(LogPressure pressure, const std::string& 
 void AdmissionControl::update_verdict(Instant now) {
     verdict_due_ = now + kAdmissionInterval;
     verdict_ = Verdict::kTake;
+    const bool refuses = pressure_ == LogPressure::kFull && now - pressure_since_ >= options_.away_max;
+    const Verdict before_refusal = pressure_ == LogPressure::kNone ? Verdict::kTake : Verdict::kHold;
+    by_pressure_ = refuses ? Verdict::kRefuse : before_refusal;
+    gates_.resize(applied_.sources().size() + 1);
     const SourceState* awaited = nullptr;
     for (const SourceState& source : applied_.sources()) {
-        if (!is_required(source)) {
+        if (source.kind != SourceKind::kGroup) {
             continue;
         }
-        if (const Verdict verdict = evaluate(source, now); verdict > verdict_) {
+        const Verdict verdict = evaluate(source, now);
+        update_gate(source, verdict);
+        if (verdict > verdict_ && is_required(source)) {
             verdict_ = verdict;
             awaited = &source;
         }
     }
     std::string_view name = awaited == nullptr ? std::string_view() : awaited->name;
-    const bool refuses = pressure_ == LogPressure::kFull && now - pressure_since_ >= options_.away_max;
-    const Verdict by_pressure = refuses ? Verdict::kRefuse : Verdict::kHold;
     const bool is_decisive =
-        pressure_ == LogPressure::kReserve || (pressure_ == LogPressure::kFull && by_pressure >= verdict_);
+        pressure_ == LogPressure::kReserve || (pressure_ == LogPressure::kFull && by_pressure_ >= verdict_);
     cause_ = is_decisive ? pressure_ : LogPressure::kNone;
     if (is_decisive) {
-        verdict_ = by_pressure;
+        verdict_ = by_pressure_;
         name = pressure_ == LogPressure::kFull ? filled_by_ : std::string_view();
     }
     taken_at_ = verdict_ == Verdict::kTake ? now : taken_at_;
@@ -104,6 +113,36 @@ void AdmissionControl::update_verdict(Instant now) {
     }
     FULMAR_SIM_ASSERT(awaited_.empty() == (verdict_ == Verdict::kTake || cause_ == LogPressure::kReserve),
         "a hold or a refusal names its cause");
+}
+
+// ---- gateways for one application
+
+void AdmissionControl::update_gate(const SourceState& application, Verdict own) {
+    Gate& gate = gates_[application.id];
+    gate.is_application = true;
+    gate.verdict = pressure_ == LogPressure::kReserve ? Verdict::kHold : std::max(own, by_pressure_);
+    for (const Writer& replica : application.writers) {
+        const ReplicaReport* report = reports_.find(replica.session);
+        gate.handled = std::max(gate.handled, report != nullptr ? report->applied : 0);
+    }
+}
+
+void AdmissionControl::set_recipient(const SourceState& gateway, SourceId to) {
+    if (gateway.id >= addresses_.size()) [[unlikely]] {
+        addresses_.resize(gateway.id + std::size_t{1});
+    }
+    addresses_[gateway.id] = {gateway.epoch, to};
+}
+
+SourceId AdmissionControl::recipient_of(const SourceState& gateway) const {
+    const Address address = gateway.id < addresses_.size() ? addresses_[gateway.id] : Address{};
+    return address.epoch == gateway.epoch && !gateway.is_gone ? address.to : kEverybody;
+}
+
+bool AdmissionControl::has_own_gateway(SourceId application) const {
+    return !addresses_.empty() && std::ranges::any_of(applied_.sources(), [&](const SourceState& each) {
+        return recipient_of(each) == application;
+    });
 }
 
 // ---- the gateways' shares
@@ -147,6 +186,10 @@ void AdmissionControl::update_progress(Instant now) {
 
 void AdmissionControl::advance(SourceId application, std::uint64_t handled) {
     FULMAR_SIM_ASSERT(!progress_.empty(), "there are shares only while an application answers");
+    if (has_gate(application)) {
+        gates_[application].handled =
+            std::max(gates_[application].handled, std::min(handled, applied_.index()));
+    }
     const auto found = std::ranges::find(progress_, application, &ApplicationProgress::id);
     if (found != progress_.end()) {
         found->handled = std::max(found->handled, std::min(handled, applied_.index()));

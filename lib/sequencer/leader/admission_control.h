@@ -12,11 +12,15 @@
 /// 4. All gateways wait while a required application fills the log's limit, and are refused after `away_max`.
 ///    When only the disks' reserve is left they wait without end, because a refusal would need room too.
 ///
+/// A gateway for one application addresses its messages to it. Rules 1 and 3 then look at that one alone,
+/// even if it is optional or has never written. It also counts as away while it is halted.
+///
 /// Rules 1 and 4 are evaluated once a millisecond, so a batch only reads the result.
 /// threads: the member's. Nothing is allocated per batch.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -57,20 +61,40 @@ class AdmissionControl {
     /// Rule 3. Ask this first, and ask again for a batch that had to wait, because it starts the gateway's
     /// next round when that is due. It is true whenever another rule stops the gateways, so that judge()
     /// decides. last_taken: the source's last message in the log, committed or not.
-    [[nodiscard]] bool is_within_share(const SourceState& source, std::uint64_t last_taken, Instant now) {
-        return !has_shares_ || source.kind != SourceKind::kGateway || verdict_ != Verdict::kTake ||
-               shares_.has_room(now, source, last_taken, handled_by_all_);
+    /// to: the recipient of the batch's first message.
+    [[nodiscard]] bool is_within_share(
+        const SourceState& source, SourceId to, std::uint64_t last_taken, Instant now) {
+        if (!has_shares_ || source.kind != SourceKind::kGateway) {
+            return true;
+        }
+        return verdict_for(to) != Verdict::kTake ||
+               shares_.has_room(now, source, last_taken, has_gate(to) ? gates_[to].handled : handled_by_all_);
     }
     /// Rules 1, 2 and 4.
-    [[nodiscard]] Verdict judge(const SourceState& source) const {
+    [[nodiscard]] Verdict judge(const SourceState& source, SourceId to) {
         if (source.kind == SourceKind::kGateway) {
-            return verdict_;
+            if (to != kEverybody) {
+                set_recipient(source, to);
+            }
+            return verdict_for(to);
         }
         return holds(source) ? Verdict::kHold : Verdict::kTake;
     }
 
+    /// Why a batch with the verdict kRefuse is refused.
+    [[nodiscard]] RefusalReason refusal_reason() const {
+        return by_pressure_ == Verdict::kRefuse ? RefusalReason::kLogFull : RefusalReason::kAway;
+    }
+    /// The application that causes RefusalReason::kAway, and the one that causes kLogFull.
+    [[nodiscard]] const SourceState& awaited_by(SourceId to) const {
+        return *(has_gate(to) ? applied_.find(to) : applied_.find(awaited_));
+    }
+    [[nodiscard]] std::string_view filled_by() const { return filled_by_; }
+
     // ---- what the leader observes
 
+    /// This gateway writes to one application. That is only shown.
+    void set_recipient(const SourceState& gateway, SourceId to);
     /// The gateways' shares last for one term.
     void set_term(raft::Term term) {
         if (term != term_) [[unlikely]] {
@@ -80,7 +104,21 @@ class AdmissionControl {
     /// This member has become the leader. Every application gets the full `away_max` to show up.
     void on_elected(Instant now);
     /// A replica of this application has connected, and gets time to catch up.
-    void on_opened(SourceId application, Instant now) { last_present(application) = now; }
+    void on_opened(SourceId application, Instant now) {
+        if (stops_.empty() || !stops_.contains(applied_.find(application)->name)) {
+            last_present(application) = now;
+        }
+    }
+    /// The application counts as away for this reason (FaultVerdict::stop), although replicas may be
+    /// connected.
+    void set_stop(const std::string& application, const std::string& why) {
+        why.empty() ? void(stops_.erase(application)) : void(stops_[application] = why);
+    }
+    void clear_stops() { stops_.clear(); }
+    [[nodiscard]] std::string_view stop_of(const std::string& application) const {
+        const auto found = stops_.find(application);
+        return found == stops_.end() ? std::string_view() : found->second;
+    }
     /// An application's batch was appended. It answers the order up to the index `answered`, so the
     /// application has handled that much.
     void on_output(SourceId application, std::uint64_t answered) {
@@ -109,8 +147,14 @@ class AdmissionControl {
 
     // ---- for status, counters and warnings
 
-    /// The result of rules 1 and 4, which is the same for all gateways.
+    /// The result of rules 1 and 4, for the gateways that write to everybody.
     [[nodiscard]] Verdict verdict() const { return verdict_; }
+    [[nodiscard]] Verdict verdict_for(SourceId to) const {
+        return has_gate(to) ? gates_[to].verdict : verdict_;
+    }
+    /// The application that an open gateway writes to, or kEverybody.
+    [[nodiscard]] SourceId recipient_of(const SourceState& gateway) const;
+    [[nodiscard]] bool has_own_gateway(SourceId application) const;
     /// It is kNone unless the verdict comes from rule 4.
     [[nodiscard]] LogPressure cause() const { return cause_; }
     /// When the verdict was last kTake.
@@ -134,6 +178,21 @@ class AdmissionControl {
         std::uint64_t handled = 0;  ///< an index
     };
 
+    /// The rules' results for the gateways of one application.
+    struct Gate {
+        bool is_application = false;
+        Verdict verdict = Verdict::kTake;
+        std::uint64_t handled = 0;
+    };
+    struct Address {
+        std::uint32_t epoch = 0;
+        SourceId to = kEverybody;
+    };
+
+    [[nodiscard]] bool has_gate(SourceId to) const {
+        return to != kEverybody && to < gates_.size() && gates_[to].is_application;
+    }
+    void update_gate(const SourceState& application, Verdict own);
     void change_pressure(LogPressure pressure, const std::string& filled_by, Instant now);
     void update_verdict(Instant now);
     /// The verdict that this one application calls for.
@@ -155,10 +214,15 @@ class AdmissionControl {
     std::string awaited_;
     Instant verdict_due_;
     Instant elected_at_;
+    std::map<std::string, std::string> stops_;
     Instant taken_at_;
     std::vector<Instant> last_present_;  ///< by source: when it was last neither away nor held
 
+    std::vector<Gate> gates_;         ///< by source
+    std::vector<Address> addresses_;  ///< by source
+
     // Rule 4
+    Verdict by_pressure_ = Verdict::kTake;
     LogPressure pressure_ = LogPressure::kNone;
     LogPressure cause_ = LogPressure::kNone;
     std::string filled_by_;

@@ -30,6 +30,7 @@ cluster::SessionId sender_of(std::span<const std::byte> message) {
         case BatchRequest::kId: at = kBlockAt + sbe::offset_of<BatchRequest, "clusterSessionId">; break;
         case Report::kId:
         case ActsAs::kId:
+        case Recipient::kId:
         case SnapshotFailed::kId:
         case ReplicaVersion::kId: at = kBlockAt; break;
         case Standby::kId: return -1;
@@ -91,6 +92,7 @@ ControlledAction Leader::dispatch(std::span<const std::byte> message, Instant no
         case ReplicaVersion::kId: return on_version(message);
         case SnapshotFailed::kId: return on_failed_snapshot(message);
         case ActsAs::kId: return on_acts_as(message);
+        case Recipient::kId: return on_recipient(message);
         case Standby::kId: return on_standby(message, now);
         default: return refuse();
     }
@@ -146,6 +148,11 @@ ControlledAction Leader::on_opening(std::span<const std::byte> message) {
     }
     if (const auto denial = source ? openings_.judge(*opening, *source, session->principal) : std::nullopt) {
         deny(session->id, opening->get<"openId">(), *denial);
+        return refuse();
+    }
+    if (const Status admitted = admit_application(*opening, message.subspan(opening->encoded_length()));
+        !admitted) {
+        refuse_opening(session->id, opening->get<"openId">(), admitted.error().message);
         return refuse();
     }
     std::array<std::byte, kStampEnd> head;
@@ -272,6 +279,8 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     if (now >= removal_due_) {
         removal_due_ = now + kRemovalInterval;
         remove_disconnected();
+        loops_.check(now);
+        absences_.clear();
     }
     admission_.poll(now);
     if (now >= warnings_due_) {
@@ -318,6 +327,7 @@ void Leader::begin_leading(Instant now) {
     }
     dispute_warnings_.on_elected();
     stalls_.on_elected();
+    loops_.clear();
     // Writers resend from the point that the applied order has reached.
     for (const SourceState& source : applied_.sources()) {
         broadcast_progress(source);

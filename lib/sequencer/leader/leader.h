@@ -8,8 +8,10 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -20,6 +22,7 @@
 #include "fulmar/controlled_action.h"
 #include "sequencer/leader/admission_control.h"
 #include "sequencer/leader/dispute_warnings.h"
+#include "sequencer/leader/loop_watch.h"
 #include "sequencer/leader/openings.h"
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/replica_instructions.h"
@@ -45,7 +48,8 @@ class Leader {
     /// All four outlive it. applied: the order as far as this member has applied the log.
     Leader(const LeaderOptions& options, cluster::ClientSessions& sessions, cluster::LogAppender& log,
         const OrderState& applied)
-        : sessions_(sessions),
+        : options_(options),
+          sessions_(sessions),
           log_(log),
           applied_(applied),
           admission_(options, applied, reports_),
@@ -80,8 +84,15 @@ class Leader {
     /// The applications' rules decide whose outputs are taken.
     void set_claims(const Claims& claims) { claims_ = &claims; }
     [[nodiscard]] VersionGate& versions() { return admission_.versions(); }
+    void set_stop(const std::string& application, const std::string& why) {
+        admission_.set_stop(application, why);
+    }
+    void clear_stops() { admission_.clear_stops(); }
     /// The last index in the log, committed or not.
     [[nodiscard]] std::uint64_t last_index() const { return order_ ? order_->index() : applied_.index(); }
+
+    /// Fails if `sequencer.applications` keeps this application out.
+    [[nodiscard]] Status check_listed(std::string_view application) const;
 
     // ---- retention
 
@@ -113,6 +124,11 @@ class Leader {
     [[nodiscard]] const ReplicaRoster& roster() const { return roster_; }
     [[nodiscard]] const AdmissionControl& admission() const { return admission_; }
     [[nodiscard]] const StallWatch& stalls() const { return stalls_; }
+    [[nodiscard]] const LoopWatch& loops() const { return loops_; }
+    /// Whether this application writes only because it was there before the list.
+    [[nodiscard]] bool is_unlisted(const SourceState& source) const;
+    /// Returns the loops and the unlisted applications, while this member leads.
+    [[nodiscard]] health::Troubles troubles() const;
     /// The source's last message in the log, committed or not. A follower knows only what it has applied.
     [[nodiscard]] std::uint64_t last_taken(const SourceState& source) const {
         return order_ ? order_->next(source.id) - 1 : source.sequence;
@@ -164,7 +180,7 @@ class Leader {
     /// Appends an event that the leader itself creates.
     template <class M, class Fill>
     [[nodiscard]] bool append_own(Fill&& fill) {
-        std::array<std::byte, sbe::encoded_length<M> + 2 * kNameMax> buffer;
+        std::array<std::byte, sbe::encoded_length<M> + 3 * kNameMax> buffer;
         sbe::Encoder<M> event(buffer);
         fill(event);
         return append(*event.finish(), {}, 1);
@@ -188,7 +204,18 @@ class Leader {
     [[nodiscard]] ControlledAction refuse_non_writer(const Request& batch, const SourceState* source);
     /// Appends a Refused event in place of the batch's new messages.
     [[nodiscard]] ControlledAction refuse_in_log(
-        const Request& batch, const SourceState& source, RefusalReason reason);
+        const Request& batch, const SourceState& source, RefusalReason reason, SourceId to = kEverybody);
+
+    // ---- leader_applications.cc
+
+    /// Checks a replica's application, or the one that a gateway names in `tail`. The gateway is told its id.
+    [[nodiscard]] Status admit_application(
+        const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail);
+    [[nodiscard]] ControlledAction on_recipient(std::span<const std::byte> message);
+    [[nodiscard]] bool is_retired(const SourceState& source) const;
+    [[nodiscard]] std::string why_away(const SourceState& application) const;
+    /// Returns the `awaited` of a Refused event.
+    [[nodiscard]] std::string_view awaited_text(SourceId to, RefusalReason reason);
 
     // ---- leader_versions.cc
     [[nodiscard]] ControlledAction on_acts_as(std::span<const std::byte> message);
@@ -202,6 +229,8 @@ class Leader {
     void answer_opening(
         cluster::SessionId session, std::uint64_t open_id, const SourceState& source, std::int64_t position);
     void deny(cluster::SessionId session, std::uint64_t open_id, const WriterDenial& denial);
+    /// The writer ends with EndReason::kRefused, unless a Denial has preceded this.
+    void refuse_opening(cluster::SessionId session, std::uint64_t open_id, std::string_view reason);
     /// The source's writers get a Progress at each interval, until all its messages are applied.
     void schedule_progress(SourceId source);
     void send_scheduled_progress();
@@ -209,6 +238,7 @@ class Leader {
     void broadcast_progress(const SourceState& source);
     void send_progress(cluster::SessionId session, const SourceState& source);
 
+    const LeaderOptions& options_;
     cluster::ClientSessions& sessions_;
     cluster::LogAppender& log_;
     const OrderState& applied_;
@@ -225,6 +255,8 @@ class Leader {
     AdmissionControl admission_;
     DisputeWarnings dispute_warnings_;
     StallWatch stalls_;
+    LoopWatch loops_{applied_, reports_};
+    std::map<SourceId, std::string> absences_;  ///< what awaited_text() has returned in the last milliseconds
     Openings openings_;
     ReplicaInstructions instructions_;
     Instant now_;  ///< of the last poll

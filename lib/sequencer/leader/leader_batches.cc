@@ -34,8 +34,8 @@ std::uint32_t skip_known(
 ControlledAction Leader::on_batch(std::span<const std::byte> message, bool is_suspended, Instant now) {
     const auto batch = Request::decode(message);
     const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
-    if (is_suspended ||
-        (source != nullptr && !admission_.is_within_share(*source, last_taken(*source), now))) {
+    if (is_suspended || (source != nullptr && !admission_.is_within_share(*source, first_recipient(message),
+                                                  last_taken(*source), now))) {
         return leave(message, now);
     }
     if (!order_) {
@@ -70,13 +70,13 @@ inline ControlledAction Leader::check_batch(
         counts_.repeated += judged.verdict == Numbers::kKnown ? 1 : 0;
         return ask_to_resend(source->id);
     }
-    const Admission admission = admission_.judge(*source);
+    const SourceId to = first_recipient(message);
+    const Admission admission = admission_.judge(*source, to);
     if (admission != Admission::kTake && !(FULMAR_PLANTED(kHeldWrites) && source->kind == SourceKind::kGroup))
         [[unlikely]] {
-        const RefusalReason reason =
-            admission_.cause() == LogPressure::kFull ? RefusalReason::kLogFull : RefusalReason::kAway;
-        return admission == Admission::kRefuse ? refuse_in_log(batch, *source, reason)
-                                               : ControlledAction::kAbort;
+        return admission == Admission::kRefuse
+                   ? refuse_in_log(batch, *source, admission_.refusal_reason(), to)
+                   : ControlledAction::kAbort;
     }
     return append_batch(batch, message, *source, FULMAR_PLANTED(kOverlapNotCut) ? 0 : judged.known);
 }
@@ -135,6 +135,11 @@ inline ControlledAction Leader::append_batch(const Request& batch, std::span<con
     if (is_replica) {
         order_->copies(source.id).take(sums, known_sum, sequence + count - 1);
         admission_.on_output(source.id, answered);
+        if (loops_.follows(batch.get<"cause">())) [[unlikely]] {
+            loops_.on_output({source.id, batch.get<"clusterSessionId">(), order_->index() - taken + 1,
+                                 order_->time_ns(), batch.get<"cause">(), reader.rest()},
+                now_);
+        }
     }
     schedule_progress(source.id);
     ++counts_.batches;
@@ -178,7 +183,7 @@ ControlledAction Leader::refuse_non_writer(const Request& batch, const SourceSta
 }
 
 ControlledAction Leader::refuse_in_log(
-    const Request& batch, const SourceState& source, RefusalReason reason) {
+    const Request& batch, const SourceState& source, RefusalReason reason, SourceId to) {
     const std::uint64_t first = order_->next(source.id);
     const auto count = static_cast<std::uint16_t>(batch.get<"sequence">() + batch.get<"count">() - first);
     FULMAR_ASSERT(count > 0 && count <= batch.get<"count">(), "the batch contains the source's next number");
@@ -188,9 +193,7 @@ ControlledAction Leader::refuse_in_log(
             .template set<"count">(count)
             .template set<"epoch">(batch.get<"epoch">())
             .template set<"reason">(reason);
-        const bool awaits = reason == RefusalReason::kAway || reason == RefusalReason::kLogFull;
-        refused.template data<"awaited">(
-            awaits ? std::string_view(admission_.awaited()) : std::string_view());
+        refused.template data<"awaited">(awaited_text(to, reason));
     });
     if (!is_appended) {
         return ControlledAction::kAbort;

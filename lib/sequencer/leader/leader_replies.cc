@@ -38,9 +38,13 @@ void Leader::deny(cluster::SessionId session, std::uint64_t open_id, const Write
             .template set<"openId">(open_id)
             .template set<"cause">(denial.cause);
     });
+    refuse_opening(session, open_id, denial.reason);
+}
+
+void Leader::refuse_opening(cluster::SessionId session, std::uint64_t open_id, std::string_view reason) {
     sessions_.post<OpenRefusal>(session, [&](auto& refusal) {
         refusal.template set<"clusterSessionId">(session).template set<"openId">(open_id);
-        refusal.template data<"reason">(denial.reason);
+        refusal.template data<"reason">(reason);
     });
 }
 

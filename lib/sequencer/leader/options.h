@@ -2,8 +2,12 @@
 /// threads: values.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "cluster_member/options.h"
 #include "fulmar/time.h"
@@ -28,6 +32,12 @@ struct LeaderOptions {
     /// How long the log is kept beyond claims, where there is room. If it is not set, that is 24 hours, and
     /// no alarm says that less is kept.
     std::optional<Duration> retention{};
+    /// Only these applications may begin to write. Empty: all may.
+    std::vector<std::string> applications{};
+
+    [[nodiscard]] bool lists(std::string_view name) const {
+        return applications.empty() || std::ranges::find(applications, name) != applications.end();
+    }
 };
 
 /// Makes the member part of a sequencer.

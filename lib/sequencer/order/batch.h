@@ -57,6 +57,13 @@ static_assert(sbe::offset_of<BatchRequest, "epoch"> == sbe::offset_of<Batch, "ep
                : 0;
 }
 
+/// Returns the `to` of a batch's first message, or 0 if it has none.
+[[nodiscard]] inline std::uint16_t first_recipient(std::span<const std::byte> batch) {
+    return batch.size() < kBatchHeader + kMessageHeader
+               ? std::uint16_t{0}
+               : base::load_le<std::uint16_t>(batch.data(), kBatchHeader + sizeof(std::uint32_t));
+}
+
 struct BatchMessage {
     std::span<const std::byte> bytes;
     std::uint16_t to = 0;

@@ -8,6 +8,12 @@
 
 namespace fulmar::sequencer {
 
+/// Returns the `awaited` of RefusalReason::kAway. Every release appends " is away" to that field, so all
+/// of them show the same reason. `why` is empty, or a predicate such as "is halted".
+[[nodiscard]] inline std::string awaited_with_reason(const std::string& name, const std::string& why) {
+    return why.empty() ? name : name + ", which " + why + ",";
+}
+
 /// `awaited` names the application that is away, or that needs a snapshot.
 [[nodiscard]] inline std::string explain(RefusalReason reason, std::string_view awaited = {}) {
     switch (reason) {

@@ -88,7 +88,8 @@ struct RefusalReasonType
           sbe::Value<"LOG_FULL", RefusalReason::kLogFull>> {};
 
 /// The leader has refused messages of a writer. They are not in the order, but their numbers are used up.
-/// awaited: the application that is away or needs a snapshot, if that is the reason.
+/// awaited: the application that is away or needs a snapshot, if that is the reason. It may say why
+/// (refusal.h).
 struct Refused
     : sbe::Message<SequencerSchema, "Refused", 4, TermField, IndexField, TimeField,
           sbe::Field<"sequence", 7, std::uint64_t>, SourceField, sbe::Field<"count", 8, std::uint16_t>,
@@ -225,6 +226,14 @@ inline constexpr std::size_t kSnapshotReasonMax = 240;
 /// each leader before its first batch, from Level::kFast on.
 struct ActsAs : sbe::Message<SequencerSchema, "ActsAs", 27, SessionField, SourceField,
                     sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>> {};
+
+/// It follows the first Opened of a gateway for one application, in the same message. No leader logs it.
+struct OpenFor : sbe::Message<SequencerSchema, "OpenFor", 28, sbe::Data<"application", 1, sbe::VarAscii>> {};
+
+/// The source id to which a gateway addresses its messages. The leader answers an OpenFor with it, before the
+/// OpenAnswer and without a source. An idle gateway repeats it to the leader, only for display.
+struct Recipient : sbe::Message<SequencerSchema, "Recipient", 29, SessionField, SourceField,
+                       sbe::Field<"application", 7, std::uint16_t>> {};
 
 // ---- from the leader to a writer
 

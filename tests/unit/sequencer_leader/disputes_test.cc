@@ -103,7 +103,8 @@ TEST_CASE("disputes: an application is held of which most replicas differ, until
     CHECK(at.write(at.replicas[0], 3, {"third"}) == ControlledAction::kContinue);
     CHECK(at.write(at.gateway, 2, {"taken"}) == ControlledAction::kContinue);
     at.run(milliseconds(5));
-    CHECK(at.texts() == Texts{"engine: first", "engine: second", "gate refused 1: engine is away",
+    CHECK(at.texts() == Texts{"engine: first", "engine: second",
+                            "gate refused 1: engine, which is held because its replicas disagree, is away",
                             "engine: third", "gate: taken"});
 }
 

@@ -1,0 +1,93 @@
+// How a sequencer's leader keeps applications apart: their own gateways, their list, and their loops.
+#include "base/printable.h"
+#include "sequencer/leader/leader.h"
+#include "sequencer/order/refusal.h"
+
+namespace fulmar::sequencer {
+
+bool Leader::is_retired(const SourceState& source) const {
+    return source.is_halted && claims_ != nullptr && claims_->is_retired(source.name);
+}
+
+Status Leader::check_listed(std::string_view application) const {
+    // A wrong list on one member must not end a running service at the next election.
+    const SourceState* source = applied_.find(application);
+    if (options_.lists(application) || (source != nullptr && !source->is_halted)) {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        "member " + std::to_string(sessions_.options().id) + " does not have '" + base::printable(application) +
+            "' in `sequencer.applications`: add it on all members, or try a build with --canary under a listed name");
+}
+
+bool Leader::is_unlisted(const SourceState& source) const {
+    return source.kind == SourceKind::kGroup && !source.is_halted && !options_.lists(source.name);
+}
+
+Status Leader::admit_application(const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail) {
+    if (opening.get<"kind">() == SourceKind::kGroup) {
+        return check_listed(opening.data<"name">());
+    }
+    const auto wish = sbe::Decoder<OpenFor>::decode(tail);
+    if (!wish) {
+        return Done{};
+    }
+    const std::string_view name = wish->data<"application">();
+    const SourceState* application = applied_.find(name);
+    if (application == nullptr || application->kind != SourceKind::kGroup || is_retired(*application)) {
+        return fail(ErrorCode::kGeneric,
+            "the cluster has no application '" + base::printable(name.substr(0, kNameMax)) +
+                "': start a replica of it first, or take a name from `fulmar sequencer status`");
+    }
+    const cluster::SessionId session = opening.get<"clusterSessionId">();
+    sessions_.post<Recipient>(session, [&](auto& message) {
+        message.template set<"clusterSessionId">(session).template set<"application">(application->id);
+    });
+    return Done{};
+}
+
+ControlledAction Leader::on_recipient(std::span<const std::byte> message) {
+    const auto said = sbe::Decoder<Recipient>::decode(message);
+    if (!said || !is_from_writer(*said)) {
+        return refuse();
+    }
+    admission_.set_recipient(*applied_.find(said->get<"source">()), said->get<"application">());
+    return ControlledAction::kContinue;
+}
+
+std::string Leader::why_away(const SourceState& application) const {
+    if (application.is_halted) {
+        return is_retired(application) ? "is retired" : "is halted";
+    }
+    if (admission_.holds(application)) {
+        return "is held because its replicas disagree";
+    }
+    return std::string(admission_.stop_of(application.name).substr(0, kNameMax));
+}
+
+std::string_view Leader::awaited_text(SourceId to, RefusalReason reason) {
+    if (reason != RefusalReason::kAway) {
+        return reason == RefusalReason::kLogFull ? admission_.filled_by() : std::string_view();
+    }
+    const SourceState& application = admission_.awaited_by(to);
+    const auto [known, is_new] = absences_.try_emplace(application.id);
+    if (is_new) {
+        known->second = awaited_with_reason(application.name, why_away(application));
+    }
+    return known->second;
+}
+
+health::Troubles Leader::troubles() const {
+    health::Troubles found;
+    for (const SourceState& source : is_leading() ? applied_.sources() : std::span<const SourceState>()) {
+        if (const SourceState* partner = applied_.find(loops_.loop_of(source.id).partner)) {
+            found.push_back(health::Trouble{health::Kind::kAnswerLoop, source.name}.with("other", partner->name));
+        }
+        if (is_unlisted(source)) {
+            found.push_back({health::Kind::kUnlisted, source.name});
+        }
+    }
+    return found;
+}
+
+}  // namespace fulmar::sequencer
