@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <functional>
 
+#include "layout/stream_counters.h"
 #include "metrics/counter_fields.h"
 #include "metrics/trail.h"
+#include "sequencer/client/gateway_signs.h"
 #include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics {
@@ -20,6 +22,15 @@ std::vector<ApplicationRow> ApplicationWatch::rows(const Look& look) {
             case sequencer::counter_type::kLag: row().lag = nanoseconds(counter.value); break;
             case sequencer::counter_type::kServiceTime:
                 row().service_time = nanoseconds(counter.value);
+                break;
+            case sequencer::counter_type::kGatewayHeld:
+                add_trouble(row(), {health::Kind::kGatewayHeld}, look);
+                break;
+            case sequencer::counter_type::kGatewayRefused:
+                add_trouble(row(),
+                    health::Trouble{health::Kind::kGatewayRefused}.with(
+                        "reason", layout::channel_in_key(counter.key, 0)),
+                    look);
                 break;
             case sequencer::counter_type::kWaiting: row().waiting = counter.value; break;
             case sequencer::counter_type::kFailedSnapshots: row().failed_snapshots = counter.value; break;

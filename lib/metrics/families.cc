@@ -9,6 +9,7 @@
 #include "layout/counters.h"
 #include "layout/path_counters.h"
 #include "layout/port_counters.h"
+#include "sequencer/client/gateway_signs.h"
 #include "sequencer/client/process_counters.h"
 
 namespace fulmar::metrics {
@@ -218,6 +219,10 @@ constexpr std::array kTyped{
     Typed{sequencer::counter_type::kServiceTime,
         gauge("fulmar_sequencer_service_seconds", "Time that a process takes for a message.", By::kProcess,
             kNanoseconds)},
+    Typed{sequencer::counter_type::kGatewayHeld,
+        gauge("fulmar_sequencer_gateway_held", "1 while a gateway's messages are held.", By::kProcess)},
+    Typed{sequencer::counter_type::kGatewayRefused,
+        gauge("fulmar_sequencer_gateway_refused", "1 while a gateway's messages are refused.", By::kProcess)},
     Typed{sequencer::counter_type::kWaiting,
         gauge("fulmar_sequencer_waiting_messages",
             "Messages of a process that are not known to be in the order yet.", By::kProcess)},

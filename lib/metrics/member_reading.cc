@@ -24,6 +24,10 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
         const std::string name(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
         return (type == sequencer::counter_type::kGatewayState ? member.gateways : member.applications)[name];
     }
+    if (type == sequencer::counter_type::kAnswerLoop || type == sequencer::counter_type::kIsUnlisted) {
+        return member
+            .applications[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
+    }
     if (type >= sequencer::counter_type::kClaimBytes && type <= sequencer::counter_type::kSnapshotBytes) {
         return member.holders[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
     }

@@ -181,6 +181,12 @@ constexpr std::array kServiceFamilies{
         source_gauge("fulmar_sequencer_skipped_messages", "Messages that an application skips.")},
     Typed{of_sequencer::kIsOptional,
         source_gauge("fulmar_sequencer_application_optional", "1 if no gateway waits for an application.")},
+    Typed{of_sequencer::kAnswerLoop,
+        source_gauge("fulmar_sequencer_answer_loop",
+            "Applications that answer each other without end have the same number here, which is above 0.")},
+    Typed{of_sequencer::kIsUnlisted,
+        source_gauge("fulmar_sequencer_application_unlisted",
+            "1 if an application writes although sequencer.applications lacks it.")},
     Typed{of_sequencer::kCanaries,
         source_gauge("fulmar_sequencer_canaries", "Canaries that run beside an application.")},
     Typed{

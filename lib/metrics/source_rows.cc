@@ -12,6 +12,16 @@ namespace {
 
 namespace of_source = sequencer::counter_type;
 
+health::Trouble loop_trouble(
+    const MemberReading& member, const std::string& name, const CounterValues& values) {
+    const auto other = std::ranges::find_if(member.applications, [&](const auto& each) {
+        return each.first != name &&
+               each.second.find(of_source::kAnswerLoop) == values.find(of_source::kAnswerLoop);
+    });
+    return health::Trouble{health::Kind::kAnswerLoop, name}.with(
+        "other", other == member.applications.end() ? "" : other->first);
+}
+
 SourceRow application_row(
     const MemberReading& member, const std::string& name, const CounterValues& values, const Look& look) {
     SourceRow row{.cluster = member.cluster,
@@ -48,6 +58,12 @@ SourceRow application_row(
         if (trouble.kind != health::Kind::kNeedsSnapshot || !member.own.find(of_source::kOldestIndex)) {
             add_trouble(row, trouble, look);
         }
+    }
+    if (values.is_set(of_source::kAnswerLoop)) {
+        add_trouble(row, loop_trouble(member, name, values), look);
+    }
+    if (values.is_set(of_source::kIsUnlisted)) {
+        add_trouble(row, {health::Kind::kUnlisted, name}, look);
     }
     return row;
 }

@@ -51,6 +51,12 @@ std::string_view inputs_word(InputVerdict inputs, const cluster::MemberHealth& m
     return inputs == InputVerdict::kTaken ? "taken" : inputs == InputVerdict::kHeld ? "held" : "refused";
 }
 
+/// Returns the name of a gateway's application. The status does not list a retired one.
+std::string recipient_name(const SourceStatus& gateway, const OrderStatus& status) {
+    const auto found = std::ranges::find(status.sources, gateway.recipient, &SourceStatus::id);
+    return found == status.sources.end() ? "(retired)" : found->name;
+}
+
 sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStatus& status) {
     const VersionStatus versions = source.versions.value_or(VersionStatus{});
     const sequencer::RuleChange* hand_over = open_hand_over(versions);
@@ -63,8 +69,9 @@ sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStat
         .state = source.is_halted ? ApplicationState::kHalted
                  : source.is_held ? ApplicationState::kHeld
                                   : counts.state,
-        // Gateways wait only for an application that has written.
-        .is_awaited = source.sequence > 0 && !versions.is_optional,
+        // Gateways wait only for an application that has written, or that is their own.
+        .is_awaited = (source.sequence > 0 && !versions.is_optional) ||
+                      std::ranges::count(status.sources, source.id, &SourceStatus::recipient) > 0,
         .has_standby = counts.standbys > 0,
         .has_diverged = counts.diverged > 0,
         // At level 2 the retention has troubles of its own.
@@ -198,6 +205,10 @@ nlohmann::ordered_json json_of(const OrderStatus& status, const MemberStatus& me
     nlohmann::ordered_json sources = nlohmann::ordered_json::array();
     for (const SourceStatus& source : status.sources) {
         sources.push_back(source_json(source, status));
+        if (source.recipient != 0) {
+            sources.back()["application"] = recipient_name(source, status);
+            sources.back()["inputs"] = inputs_word(source.inputs, health_in(member));
+        }
     }
     nlohmann::ordered_json object{{"member", status.member}, {"leader", status.leader},
         {"serving", status.is_serving}, {"index", status.index}, {"time_ns", status.time_ns},
@@ -285,6 +296,11 @@ void print_order(const OrderStatus& status, const MemberStatus& member, const he
                           : fmt::format("leader is member {}", status.leader));
     for (const SourceStatus& source : status.sources) {
         print_source(source, status);
+        if (source.recipient != 0) {
+            fmt::print("    only for {}; its messages are {}\n",
+                base::printable(recipient_name(source, status)),
+                status.is_suspended ? "held" : inputs_word(source.inputs, health_in(member)));
+        }
     }
     print_history(member, reader);
     if (status.retention.is_active) {

@@ -53,7 +53,9 @@ void take_sources(const sbe::Decoder<SequencerAnswer>& answer, OrderStatus& stat
             .sequence = entry.get<"sequence">(),
             .taken = entry.get<"taken">(),
             .index = entry.get<"index">(),
-            .is_held = entry.get<"isHeld">().value_or(0) != 0};
+            .is_held = entry.get<"isHeld">().value_or(0) != 0,
+            .recipient = entry.get<"recipient">().value_or(0),
+            .inputs = static_cast<sequencer::InputVerdict>(entry.get<"inputs">().value_or(0))};
         if (source.is_group) {
             take_application(entry, answer.get<"isServing">() != 0 && !status.is_older, source);
         }

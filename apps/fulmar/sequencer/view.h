@@ -61,6 +61,8 @@ struct SourceStatus {
     std::optional<Duration> snapshot_age{};
     std::optional<std::int64_t> kept_from{};  ///< Members keep the log from here on for it.
     sequencer::LogClaim log_claim = sequencer::LogClaim::kNone;
+    std::uint16_t recipient = 0;  ///< the only application that a gateway writes to, or 0
+    sequencer::InputVerdict inputs = sequencer::InputVerdict::kTaken;  ///< of such a gateway
 };
 
 struct OrderStatus {

@@ -50,10 +50,11 @@ ApplicationHealth health_of(
         health.snapshot_age = std::min(health.snapshot_age.value_or(age), age);
     }
     health.state = leader.admission().state_of(application, leader.reports());
-    health.is_awaited =
-        (leader.admission().is_required(application) && health.state != ApplicationState::kRunning) ||
-        (leader.admission().cause() == LogPressure::kFull &&
-            leader.admission().awaited() == application.name);
+    const bool is_needed =
+        leader.admission().is_required(application) || leader.admission().has_own_gateway(application.id);
+    health.is_awaited = (is_needed && health.state != ApplicationState::kRunning) ||
+                        (leader.admission().cause() == LogPressure::kFull &&
+                            leader.admission().awaited() == application.name);
     const bool is_live =
         health.state == ApplicationState::kRunning || health.state == ApplicationState::kBehind;
     if (is_live && leader.stalls().is_stalled(application.id)) {

@@ -65,6 +65,10 @@ inline constexpr std::int32_t kStoppedAt = 7412;    ///< the message at which it
 inline constexpr std::int32_t kMessagesSkipped = 7413;
 inline constexpr std::int32_t kIsOptional = 7414;
 
+// The leader has these counters for an application from the first time that they are not 0.
+inline constexpr std::int32_t kAnswerLoop = 7495;  ///< a number that all applications of one loop share, or 0
+inline constexpr std::int32_t kIsUnlisted = 7496;  ///< 1 if `sequencer.applications` lacks it
+
 // Every member has these counters at level 2.
 inline constexpr std::int32_t kOldestIndex = 7300;  ///< the first index that this member can find
 inline constexpr std::int32_t kTimeKeptMs = 7301;   ///< from that index to the last one

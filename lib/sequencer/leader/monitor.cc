@@ -223,6 +223,13 @@ void Monitor::update_application(Subject& subject, const SourceState& applicatio
         set(subject, type_id, label, static_cast<std::int64_t>(value));
     };
     set_state(subject, static_cast<std::int64_t>(health.state), health.is_awaited ? 1 : 0);
+    const auto show_if_ever_set = [&](std::int32_t type_id, std::string_view label, std::int64_t value) {
+        if (value != 0 || subject.counters.contains(type_id)) {
+            show(type_id, label, value);
+        }
+    };
+    show_if_ever_set(counter_type::kAnswerLoop, "answer loop", leader_.loops().loop_of(application.id).id);
+    show_if_ever_set(counter_type::kIsUnlisted, "unlisted", leader_.is_unlisted(application) ? 1 : 0);
     show(counter_type::kReplicasLive, "replicas live", health.live);
     show(counter_type::kReplicasDiverged, "replicas diverged", health.diverged);
     show(counter_type::kStandbys, "standbys", health.standbys);

@@ -29,6 +29,7 @@ using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::u
 /// logClaim: a LogClaim.
 /// snapshotAge: in nanoseconds, or -1 without a snapshot.
 /// keptFrom: the position from which the members keep the log for it.
+/// recipient, inputs (an InputVerdict): only the leader knows these, of a gateway for one application.
 using SourceGroup =
     sbe::Group<"sources", 9, sbe::Field<"id", 10, std::uint16_t>, sbe::Field<"kind", 11, SourceKindType>,
         sbe::Field<"isGone", 12, std::uint8_t>, sbe::Field<"epoch", 13, std::uint32_t>,
@@ -41,7 +42,9 @@ using SourceGroup =
         sbe::Field<"diverged", 32, std::uint32_t, sbe::Since<5>>,
         sbe::Field<"standbys", 33, std::uint32_t, sbe::Since<5>>,
         sbe::Field<"snapshotAge", 34, std::int64_t, sbe::Since<5>>,
-        sbe::Field<"keptFrom", 35, std::int64_t, sbe::Since<5>>, ReplicaGroup,
+        sbe::Field<"keptFrom", 35, std::int64_t, sbe::Since<5>>,
+        sbe::Field<"recipient", 50, std::uint16_t, sbe::Since<8>>,
+        sbe::Field<"inputs", 51, std::uint8_t, sbe::Since<8>>, ReplicaGroup,
         sbe::Data<"name", 20, sbe::VarAscii>>;
 
 /// Whether the leader takes, holds or refuses gateways' messages.

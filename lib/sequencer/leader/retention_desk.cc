@@ -90,6 +90,12 @@ bool RetentionDesk::answer(Waiting& request) {
         refer_to_leader(std::move(request.reply));
         return true;
     }
+    if (request.attendance.application == 0 && request.attendance.role != ReplicaRole::kObserver) {
+        if (const Status listed = leader_.check_listed(request.attendance.name); !listed) {
+            request.reply.refuse(cluster::VisitFault::kRefused, listed.error().message);
+            return true;
+        }
+    }
     const Result<AttendAnswer> answer = switches_.attend(request.attendance, request.principal);
     if (answer) {
         request.reply.answer(encode_attend_answer(*answer));

@@ -1,9 +1,11 @@
 // Puts the sequencer on top of a cluster's member. Every member publishes the committed log as a feed, and
 // replays it to readers. The member that leads takes writers' messages and operators' commands.
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/plant.h"
 #include "cluster_member/health/health_watch.h"
 #include "cluster_member/operators/operator_handler.h"
@@ -125,6 +127,7 @@ class SequencerLayer final : public OrderLayer {
         if (const auto old = monitor_.old_snapshot_trouble()) {
             all.push_back(*old);
         }
+        std::ranges::move(leader_.troubles(), std::back_inserter(all));
         return all;
     }
 
@@ -217,6 +220,10 @@ void install(cluster::MemberOptions& member, const LeaderOptions& options) {
         return std::make_unique<SequencerLayer>(options, ports);
     };
     member.layer = {.make = make, .reads_log = true, .log_max = options.log_max};
+    for (const std::string& name : std::set(options.applications.begin(), options.applications.end())) {
+        member.layer.writers_digest =
+            base::digest(std::as_bytes(std::span(name)), member.layer.writers_digest);
+    }
     member.ingress_turn_max = kBatchesInTurnMax;
 }
 

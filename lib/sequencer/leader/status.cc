@@ -85,6 +85,10 @@ void add_sources(
             .set<"isHalted">(source.is_halted ? 1 : 0);
         if (source.kind == SourceKind::kGroup) {
             describe_application(entry, source, view);
+        } else if (view.leads) {
+            const SourceId to = leader.admission().recipient_of(source);
+            entry.set<"recipient">(to).set<"inputs">(
+                static_cast<std::uint8_t>(leader.admission().verdict_for(to)));
         }
         auto replicas = entry.group<"replicas">();
         for (std::size_t i = 0; i < replicas_named(source); ++i) {

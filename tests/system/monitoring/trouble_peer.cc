@@ -16,6 +16,7 @@
 #include "health/trouble_list.h"
 #include "layout/path_counters.h"
 #include "layout/port_counters.h"
+#include "sequencer/client/gateway_signs.h"
 #include "sequencer/client/process_counters.h"
 #include "sequencer/leader/counters.h"
 
@@ -68,6 +69,8 @@ Values symptoms_of(Kind kind) {
         case Kind::kAway: return {{order::kApplicationState, 3}};
         case Kind::kHeld: return {{order::kApplicationState, 4}};
         case Kind::kDiverged: return {{order::kReplicasDiverged, 1}};
+        case Kind::kAnswerLoop: return {{order::kAnswerLoop, 1}};
+        case Kind::kUnlisted: return {{order::kIsUnlisted, 1}};
         case Kind::kCanaryDiffers: return {{order::kCanaries, 1}, {order::kCanaryDifferences, 1}};
         case Kind::kNeedsSnapshot: return {{order::kApplicationLog, 1}, {order::kLogNeeded, 1}};
         case Kind::kCannotRestart: return {{order::kApplicationLog, 2}};
@@ -80,6 +83,8 @@ Values symptoms_of(Kind kind) {
         case Kind::kSnapshotsDisputed: return {{order::kSnapshotsState, 3}};
         case Kind::kSnapshotsLacking: return {{order::kSnapshotsLacking, 1}};
         case Kind::kWriterStuck: return {{order::kWaiting, 1}};
+        case Kind::kGatewayHeld: return {{order::kGatewayHeld, 1}};
+        case Kind::kGatewayRefused: return {{order::kGatewayRefused, 1}};
         case Kind::kReaderBehind: return {{order::kLag, seconds(5).ns}};
         case Kind::kReaderStopped: return {{order::kLastIndex, 1}};
         case Kind::kReplicaSnapshotFailing: return {{order::kFailedSnapshots, 1}};

@@ -236,6 +236,7 @@ int run_gateway(int argc, char** argv) {
     command.add("--dir", dir, "The driver's directory");
     command.require("--members", options.sequencer.members, "0=host:port,1=host:port,...");
     command.add("--name", options.name, "The gateway's name");
+    command.add("--application", options.application, "The only application that gets the requests");
     command.parse(argc, argv);
     stop_on_signal();
     auto client = connect(dir, "book gateway");
