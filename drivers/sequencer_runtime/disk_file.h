@@ -28,6 +28,7 @@ class DiskFile final : public sequencer::SnapshotFile {
     [[nodiscard]] Status append(std::span<const std::byte> bytes) override;
     [[nodiscard]] Result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) const override;
     [[nodiscard]] std::uint64_t length() const override { return length_; }
+    [[nodiscard]] int descriptor() const { return fd_; }
 
     /// Syncs a file of create(), and renames it. The caller syncs the folder.
     [[nodiscard]] Status publish(const std::string& path);

@@ -86,6 +86,11 @@ std::string difference_json(const Findings::Difference& difference, const Decode
     if (difference.kind == Findings::Kind::kRefusal) {
         return head + R"("refusal"})";
     }
+    if (difference.kind == Findings::Kind::kSnapshot) {
+        std::string json = head + R"("snapshot","failure":)";
+        append_json_string(difference.failure, json);
+        return json + "}";
+    }
     if (difference.kind == Findings::Kind::kState) {
         return head + R"("state","logged_hash":)" + hash_json(difference.logged_hash) + R"(,"own_hash":)" +
                hash_json(difference.own_hash) + "}";
@@ -125,9 +130,18 @@ std::vector<std::string> differences_json(
     return objects;
 }
 
+std::string caveat_of(const Findings& findings) {
+    const std::string states = findings.states == 0 ? "no state was compared with the log's" : "";
+    return findings.snapshots > 0 ? states
+                                  : states + (states.empty() ? "" : ", and ") + "no snapshot was checked";
+}
+
 std::string counts_json(const Findings& findings) {
+    const std::string caveat = caveat_of(findings);
     return R"(,"outputs":)" + std::to_string(findings.outputs) + R"(,"states":)" +
-           std::to_string(findings.states) + R"(,"differences":)" + std::to_string(findings.differences);
+           std::to_string(findings.states) + R"(,"differences":)" + std::to_string(findings.differences) +
+           R"(,"snapshots":)" + std::to_string(findings.snapshots) +
+           (caveat.empty() ? "" : R"(,"caveat":")" + caveat + '"');
 }
 
 std::string outcome_json(const ReplayOutcome& outcome, const Decoding& decoding) {

@@ -22,6 +22,8 @@ struct Decoding {
 /// Returns an object for each difference. Messages that cannot be decoded still have their bytes.
 [[nodiscard]] std::vector<std::string> differences_json(
     std::span<const Findings::Difference> differences, const Decoding& decoding);
+/// Says what a rehearsal has not looked at. It is empty if it has compared a state and checked a snapshot.
+[[nodiscard]] std::string caveat_of(const Findings& findings);
 /// Returns the counts as keys of an object, each after a comma.
 [[nodiscard]] std::string counts_json(const Findings& findings);
 [[nodiscard]] std::string outcome_json(const ReplayOutcome& outcome, const Decoding& decoding);

@@ -11,6 +11,7 @@
 #include "drivers/flags/flags.h"
 #include "drivers/output/output.h"
 #include "drivers/secret_file/credentials.h"
+#include "drivers/sequencer_runtime/process_checker.h"
 #include "drivers/sequencer_runtime/rehearsal_flags.h"
 #include "drivers/sequencer_runtime/start.h"
 #include "drivers/sequencer_runtime/status_lines.h"
@@ -52,9 +53,33 @@ int exit_status(EndReason reason, int halt_status) {
     return reason == EndReason::kHalted || reason == EndReason::kRetired ? halt_status : 1;
 }
 
-}  // namespace
+struct CheckFlags {
+    bool is_on = false;
+    bool is_off = false;
+    std::int64_t timeout_s = 30;
 
-int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv) {
+    void add_to(drivers::Flags& command) {
+        command.add_flag("--check-snapshots", is_on,
+            std::string(
+                "Run this program again for each snapshot, to load it and compare the state before it counts") +
+                (is_on ? " (default)" : ""));
+        command.add_flag("--no-check-snapshots", is_off, "Do not, which saves the memory of a second state")
+            ->excludes({"--check-snapshots"});
+        command
+            .add_time("--check-timeout", timeout_s, "Seconds without progress after which such a check fails")
+            ->capture_default_str()
+            ->in_range(1, 86'400);
+    }
+    [[nodiscard]] std::unique_ptr<sequencer::SnapshotChecker> checker() const {
+        return is_on && !is_off ? std::make_unique<drivers::ProcessChecker>(seconds(timeout_s)) : nullptr;
+    }
+};
+
+int run_program(std::string_view group, std::uint32_t version, Application& application, int argc,
+    char** argv, CheckFlags checks) {
+    if (is_snapshot_check()) {
+        drivers::serve_check(group, version, application);
+    }
     ClientOptions driver;
     driver.name = group;
     driver.on_error = [](const Error& error) { (void)print_error(error); };
@@ -100,6 +125,7 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
             "Time between two snapshots in the folder, such as 30s or 5m; a number alone counts seconds")
         ->capture_default_str()
         ->positive();
+    checks.add_to(command);
     int halt_status = 1;
     command
         .add_option("--halt-status", halt_status,
@@ -131,7 +157,7 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
             "warning: --halt-status 75 also means \"start me again\", so a supervisor cannot tell a halt from that: choose another, such as 3");
     }
     if (rehearsal.is_replay()) {
-        return rehearsal.run_replay(group, version, application);
+        return rehearsal.run_replay(group, version, application, checks.checker().get());
     }
     if (!credentials_file.empty()) {
         auto credentials = drivers::read_credentials(credentials_file);
@@ -167,7 +193,8 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
                                "no media driver, or no route to the members, within --connect-timeout"})
                          : 0;
     }
-    auto follower = Follower::join(**client, std::move(options));
+    EndReason refusal = EndReason::kNone;
+    auto follower = drivers::join_checked(**client, std::move(options), refusal, checks.checker());
     if (!follower) {
         return print_error(follower.error());
     }
@@ -192,6 +219,20 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     lines.finish();
     (*follower)->close();
     return 0;
+}
+
+}  // namespace
+
+int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv) {
+    return run_program(group, version, application, argc, argv, {});
+}
+
+int follow(std::string_view group, std::uint32_t version, std::unique_ptr<Application> application, int argc,
+    char** argv) {
+    if (application == nullptr) {
+        return print_error({ErrorCode::kGeneric, "follow() has got a null pointer: give it an application"});
+    }
+    return run_program(group, version, *application, argc, argv, {.is_on = true});
 }
 
 }  // namespace fulmar

@@ -1,5 +1,6 @@
 // The functions of fulmar/sequencer.h that need files or this machine's addresses.
 #include "drivers/client_runtime/route_search.h"
+#include "drivers/sequencer_runtime/process_checker.h"
 #include "drivers/sequencer_runtime/snapshot_folder.h"
 #include "fulmar/route.h"
 #include "sequencer/client/follower_core.h"
@@ -43,6 +44,11 @@ Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions
 }
 
 Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions options, EndReason& reason) {
+    return drivers::join_checked(client, std::move(options), reason, nullptr);
+}
+
+Result<std::unique_ptr<Follower>> drivers::join_checked(Client& client, FollowerOptions options,
+    EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker) {
     reason = EndReason::kInvalidOptions;
     if (options.canary && !options.snapshots.empty()) {
         return fail(ErrorCode::kGeneric,
@@ -65,8 +71,9 @@ Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions
     }
     reason = EndReason::kNone;
     choose_channel(client, options.sequencer);
-    return std::make_unique<Follower>(
-        std::make_unique<Core>(client, std::move(options), std::move(snapshots)));
+    auto core = std::make_unique<Follower::Core>(client, std::move(options), std::move(snapshots));
+    core->check_snapshots_with(std::move(checker));
+    return std::make_unique<Follower>(std::move(core));
 }
 
 }  // namespace fulmar

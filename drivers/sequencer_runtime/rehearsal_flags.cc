@@ -48,10 +48,10 @@ RehearsalFlags::RehearsalFlags(Flags& command) {
     });
 }
 
-int RehearsalFlags::run_replay(
-    std::string_view group, std::uint32_t version, Application& application) const {
+int RehearsalFlags::run_replay(std::string_view group, std::uint32_t version, Application& application,
+    sequencer::SnapshotChecker* checker) const {
     const Status can_decode = decoding().check();
-    const ReplayOutcome outcome = can_decode ? replay(group, version, application, replay_)
+    const ReplayOutcome outcome = can_decode ? replay_checked(group, version, application, replay_, checker)
                                              : ReplayOutcome{.error = can_decode.error()};
     if (outcome.error) {
         print_error_line(outcome.error->message);

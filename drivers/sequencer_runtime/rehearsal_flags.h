@@ -8,6 +8,7 @@
 
 #include "drivers/flags/flags.h"
 #include "drivers/sequencer_runtime/findings_json.h"
+#include "drivers/sequencer_runtime/process_checker.h"
 
 namespace fulmar::drivers {
 
@@ -22,8 +23,8 @@ class RehearsalFlags {
     [[nodiscard]] bool is_canary() const { return is_canary_; }
     [[nodiscard]] Decoding decoding() const { return {replay_.tool, schema_}; }
     /// Replays, prints the outcome, and returns the exit status.
-    [[nodiscard]] int run_replay(
-        std::string_view group, std::uint32_t version, Application& application) const;
+    [[nodiscard]] int run_replay(std::string_view group, std::uint32_t version, Application& application,
+        sequencer::SnapshotChecker* checker) const;
 
   private:
     ReplayOptions replay_;

@@ -4,8 +4,11 @@
 #include <string>
 #include <unistd.h>
 
+#include "drivers/sequencer_runtime/process_checker.h"
+#include "drivers/sequencer_runtime/snapshot_folder.h"
 #include "drivers/sequencer_runtime/tool_process.h"
 #include "fulmar/rehearsal.h"
+#include "sequencer/application/host_snapshot.h"
 #include "sequencer/application/tape_player.h"
 
 namespace fulmar {
@@ -18,11 +21,48 @@ void stop_for_debugger(std::uint64_t index) {
     (void)std::raise(SIGSTOP);
 }
 
+/// Takes a snapshot of the state at the replay's end, and has it checked.
+void rehearse_snapshot(sequencer::TapePlayer& player, sequencer::SnapshotChecker& checker) {
+    const auto file = drivers::SnapshotFolder::temporary()->create();
+    if (!file) {
+        return player.abort(file.error());
+    }
+    sequencer::Replica& replica = player.rehearsal().replica();
+    sequencer::Comparison& comparison = player.rehearsal().comparison();
+    const std::uint64_t index = player.outcome().to;
+    sequencer::HostSnapshot snapshot(player.host(), replica, {.may_be_stub = true});
+    Status written = Done{};
+    Result<bool> is_done = false;
+    while (is_done && !*is_done) {
+        is_done =
+            snapshot.step([&](std::span<const std::byte> bytes) { return written = (*file)->append(bytes); });
+    }
+    if (!written) {
+        player.abort(written.error());
+    } else if (is_done) {
+        const auto check = checker.begin({*file, replica.group(), replica.version()});
+        check->wait();
+        const Status result = *check->result();
+        comparison.on_snapshot(
+            index, result ? "" : sequencer::failed_check(replica.group(), index, result.error()).message);
+    } else if (!snapshot.seems_empty()) {
+        comparison.on_snapshot(index, is_done.error().message);
+    }
+}
+
 }  // namespace
 
 ReplayOutcome replay(
     std::string_view group, std::uint32_t version, Application& application, const ReplayOptions& options) {
+    return drivers::replay_checked(group, version, application, options, nullptr);
+}
+
+ReplayOutcome drivers::replay_checked(std::string_view group, std::uint32_t version, Application& application,
+    const ReplayOptions& options, sequencer::SnapshotChecker* checker) {
     sequencer::TapePlayer player(group, version, application, options);
+    if (checker != nullptr) {
+        player.expect_snapshot();
+    }
     if (options.break_at != 0) {
         player.rehearsal().break_at(options.break_at, stop_for_debugger);
     }
@@ -41,6 +81,9 @@ ReplayOutcome replay(
                     " has ended before the log's end: check that it knows `fulmar sequencer tape`, "
                     "and was not killed"});
         }
+    }
+    if (checker != nullptr && !player.outcome().error) {
+        rehearse_snapshot(player, *checker);
     }
     return player.outcome();
 }

@@ -29,6 +29,9 @@ void StatusLines::finish() {
     if (is_json_ && (findings_ != nullptr || follower_.error())) {
         print();
     } else if (findings_ != nullptr) {
+        if (const std::string caveat = caveat_of(*findings_); !caveat.empty()) {
+            print_line(caveat);
+        }
         print_line("outputs compared: " + std::to_string(findings_->outputs) +
                    ", state hashes compared: " + std::to_string(findings_->states) +
                    ", differences: " + std::to_string(findings_->differences));

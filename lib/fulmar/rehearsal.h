@@ -26,9 +26,10 @@ struct Findings {
         std::vector<std::byte> bytes{};
     };
     enum class Kind : std::uint8_t {
-        kOutputs,  ///< The outputs that `index` has caused differ.
-        kState,    ///< The state hashes after `index` differ.
-        kRefusal,  ///< The log refuses an output at `index`, and this build has none that is too long.
+        kOutputs,   ///< The outputs that `index` has caused differ.
+        kState,     ///< The state hashes after `index` differ.
+        kRefusal,   ///< The log refuses an output at `index`, and this build has none that is too long.
+        kSnapshot,  ///< The build's snapshot after `index` cannot be taken, or fails its check.
     };
     struct Difference {
         Kind kind = Kind::kOutputs;
@@ -40,12 +41,14 @@ struct Findings {
         std::vector<Message> own{};
         std::uint64_t logged_hash = 0;
         std::uint64_t own_hash = 0;
+        std::string failure{};  ///< of a snapshot
     };
 
     std::uint64_t outputs = 0;  ///< the log's outputs that were compared
     std::uint64_t states = 0;  ///< the state hashes that were compared; only those of the build's version are
     std::uint64_t differences = 0;
     std::vector<Difference> first{};  ///< up to kDifferencesKept
+    std::uint64_t snapshots = 0;  ///< the build's own snapshots that were checked; only follow() does that
 };
 
 struct ReplayOptions {

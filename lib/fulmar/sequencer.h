@@ -15,6 +15,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "fulmar/application.h"
 #include "fulmar/bookmark.h"
@@ -227,7 +228,22 @@ inline constexpr int kRestartStatus = 75;
 /// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. After an operator has
 /// halted or retired the application it returns the value of `--halt-status`, which is 1 by default. It
 /// returns kRestartStatus if the application's state must be discarded. With `--replay` it returns the
-/// verdict of replay() (fulmar/rehearsal.h).
+/// verdict of replay() (fulmar/rehearsal.h). This form checks snapshots only with `--check-snapshots`.
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
+
+/// The same, and it checks each snapshot unless `--no-check-snapshots` is given. A check runs the program
+/// again in a child process, where follow() loads the snapshot, compares state_hash(), and ends the process.
+int follow(std::string_view group, std::uint32_t version, std::unique_ptr<Application> application, int argc,
+    char** argv);
+
+/// The same, for an `App` that it constructs from `arguments`.
+template <class App, class... Arguments>
+int follow(std::string_view group, std::uint32_t version, int argc, char** argv, Arguments&&... arguments) {
+    return follow(group, version, std::make_unique<App>(std::forward<Arguments>(arguments)...), argc, argv);
+}
+
+/// Whether this process only checks a snapshot. If so, main() and the application's constructor must leave
+/// out what may not happen twice, such as binding a port or pinning a thread.
+[[nodiscard]] bool is_snapshot_check();
 
 }  // namespace fulmar

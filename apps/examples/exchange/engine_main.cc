@@ -3,6 +3,5 @@
 #include "fulmar/sequencer.h"
 
 int main(int argc, char** argv) {
-    exchange::Engine engine;
-    return fulmar::follow("engine", 1, engine, argc, argv);
+    return fulmar::follow<exchange::Engine>("engine", 1, argc, argv);
 }

@@ -3,6 +3,6 @@
 #include "fulmar/sequencer.h"
 
 int main(int argc, char** argv) {
-    exchange::EngineV2 engine(2);
-    return fulmar::follow("engine", exchange::EngineV2::kVersion, engine, argc, argv);
+    return fulmar::follow<exchange::EngineV2>(
+        "engine", exchange::EngineV2::kVersion, argc, argv, /*oldest=*/2U);
 }

@@ -84,6 +84,13 @@ void Comparison::on_state(std::uint64_t index, std::uint64_t own_hash, std::uint
     }
 }
 
+void Comparison::on_snapshot(std::uint64_t index, const std::string& failure) {
+    ++findings_.snapshots;
+    if (!failure.empty()) {
+        count({.kind = Findings::Kind::kSnapshot, .index = index, .failure = failure});
+    }
+}
+
 std::uint64_t Comparison::own_count() const {
     std::uint64_t end = own_.first();
     while (end < own_.next() && own_.at(end).cause == cause_) {

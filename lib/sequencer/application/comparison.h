@@ -34,6 +34,8 @@ class Comparison {
     /// refused too, if there is one.
     [[nodiscard]] std::optional<Outbox::Message> on_refused(std::uint64_t index, std::size_t max_length);
     void on_state(std::uint64_t index, std::uint64_t own_hash, std::uint64_t logged_hash);
+    /// `failure` is empty if the build's own snapshot has passed its check.
+    void on_snapshot(std::uint64_t index, const std::string& failure);
 
     [[nodiscard]] const Findings& findings() const { return findings_; }
     /// Whether the log has shown all outputs of the causes up to `to`.

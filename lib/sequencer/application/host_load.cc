@@ -190,6 +190,7 @@ Status HostLoad::end_group() {
         return unfit(replica_->group_, "cannot check the snapshot: " + hashed.error().message);
     }
     if (hash != hash_) {
+        has_other_state_ = true;
         return unfit(replica_->group_,
             "has a different state after loading than when the snapshot was taken: "
             "what it writes in take_snapshot, or reads in load_snapshot, is not all of its state");

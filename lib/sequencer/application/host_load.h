@@ -29,6 +29,8 @@ class HostLoad {
     [[nodiscard]] Status take(std::span<const std::byte> bytes);
     /// Call it at the end of the file. It fails if the snapshot is incomplete.
     [[nodiscard]] Status end() const { return frames_.end(); }
+    /// Whether the load has failed because the state's hash is not the stored one.
+    [[nodiscard]] bool has_other_state() const { return has_other_state_; }
 
   private:
     [[nodiscard]] Status take_record(std::uint16_t kind, std::span<const std::byte> record);
@@ -59,6 +61,7 @@ class HostLoad {
     Replica* replica_ = nullptr;   // the current group's; null if the group is skipped
     std::uint32_t version_ = 0;    // the application version that wrote the current group
     std::uint64_t hash_ = 0;
+    bool has_other_state_ = false;
     std::vector<std::byte> output_;  // a message that spans several records, as far as it is read
 };
 

@@ -143,8 +143,17 @@ Result<bool> HostSnapshot::prepare() {
         is_stub_ = may_be_stub();
         return failure(hashed.error().message);
     }
-    hashes_.push_back(hash);
+    const auto first = rehearsed_first();
+    hashes_.push_back(first ? replica().hash_with(replica().hash_watch_.last, *first) : hash);
     return true;
+}
+
+std::optional<std::uint64_t> HostSnapshot::rehearsed_first() const {
+    if (replica().comparison() == nullptr) {
+        return std::nullopt;
+    }
+    const SourceState* source = host_.order_.find(replica().group());
+    return (source == nullptr ? 0 : source->sequence) + 1;
 }
 
 Result<bool> HostSnapshot::write_application() {
@@ -201,7 +210,7 @@ Status HostSnapshot::end_application() {
             "show that they are gone; write at least one record, even of an empty state");
     }
     if (calls_to_write_ == 0 && may_be_stub() && !watch.has_changed) {
-        is_stub_ = true;
+        is_stub_ = seems_empty_ = true;
         return failure(
             "take_snapshot wrote no record and state_hash has never changed, so they seem to be stubs; "
             "write at least one record, even of an empty state");
@@ -264,12 +273,12 @@ void HostSnapshot::write_group() {
     const Replica& replica = *replicas_[group_];
     FULMAR_ASSERT(!replica.has_unfinished_snapshot_, "the application starts at the beginning of its state");
     const SourceState* source = host_.order_.find(replica.source_);
-    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kDivergedKept) ||
+    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kDivergedKept) || rehearsed_first() ||
                           replica.outbox_.first() == (source == nullptr ? 0 : source->sequence) + 1,
         "the outbox begins where the order ends, or the snapshot could not be loaded");
     write<SnapshotGroup>([&](auto& to) {
         to.template set<"version">(replica.version_)
-            .template set<"first">(replica.outbox_.first())
+            .template set<"first">(rehearsed_first().value_or(replica.outbox_.first()))
             .template set<"hash">(hashes_[group_])
             .template data<"name">(replica.group_);
     });
@@ -278,7 +287,8 @@ void HostSnapshot::write_group() {
             to.template set<"timer">(id).template set<"deadline">(deadline);
         });
     }
-    const std::uint64_t next = FULMAR_PLANTED(kQueueNotInSnapshot) ? 0 : replica.outbox_.next();
+    const std::uint64_t next =
+        FULMAR_PLANTED(kQueueNotInSnapshot) || rehearsed_first() ? 0 : replica.outbox_.next();
     for (std::uint64_t number = replica.outbox_.first(); number < next; ++number) {
         write_output(replica.outbox_.at(number));
     }

@@ -62,6 +62,10 @@ class HostSnapshot {
     [[nodiscard]] const KeptSnapshot& described() const { return described_; }
     /// After a failure, it says whether the application seems to have no real take_snapshot.
     [[nodiscard]] bool is_stub() const { return is_stub_; }
+    /// Whether it has failed only because nothing shows that the application has a state.
+    [[nodiscard]] bool seems_empty() const { return seems_empty_; }
+    /// The older version for which the application writes, if it hands over to one.
+    [[nodiscard]] std::optional<std::uint32_t> older_reader() const;
 
   private:
     class ApplicationWriter;
@@ -79,8 +83,8 @@ class HostSnapshot {
     void write_output(const Outbox::Message& message);
     [[nodiscard]] Result<bool> write_application();
     [[nodiscard]] Status end_application();
-    /// The older version for which the application writes, if it hands over to one.
-    [[nodiscard]] std::optional<std::uint32_t> older_reader() const;
+    /// A rehearsal numbers its outputs by itself. Its snapshot has none, and continues the order's numbers.
+    [[nodiscard]] std::optional<std::uint64_t> rehearsed_first() const;
     [[nodiscard]] bool may_be_stub() const { return may_be_stub_ && !replica().has_real_snapshots_; }
     [[nodiscard]] Replica& replica() const { return *replicas_[group_]; }
     [[nodiscard]] Unexpected<Error> failure(const std::string& why) const;
@@ -103,6 +107,7 @@ class HostSnapshot {
     /// snapshot starts at the beginning of its state.
     std::optional<std::string> problem_;
     bool is_stub_ = false;
+    bool seems_empty_ = false;
     std::uint64_t calls_to_write_ = 0;  // by the current application
     std::size_t empty_calls_ = 0;       // consecutive calls of take_snapshot that wrote nothing
     std::uint64_t records_ = 0;

@@ -271,8 +271,8 @@ void Replica::note_empty_state() {
         !try_call("state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
 }
 
-std::uint64_t Replica::hash_with(std::uint64_t of_application) const {
-    std::uint64_t hash = base::digest(outbox_.next(), of_application);
+std::uint64_t Replica::hash_with(std::uint64_t of_application, std::uint64_t next_output) const {
+    std::uint64_t hash = base::digest(next_output, of_application);
     for (const auto& [deadline_ns, timer] : timers_.all()) {
         hash = base::digest(timer, base::digest(static_cast<std::uint64_t>(deadline_ns), hash));
     }

@@ -49,11 +49,13 @@ class Replica final : private Turn {
     /// The handler receives the failures that the application survives.
     void report_to(std::function<void(const Error&)> on_error) { on_error_ = std::move(on_error); }
     /// From now on the comparison gets the group's outputs and state hashes, and empties the outbox. The
-    /// replica never diverges, and its owner neither sends its output nor takes its snapshots.
+    /// replica never diverges, and its owner neither sends its output nor keeps its snapshots.
     void rehearse(Comparison& comparison) {
         comparison_ = &comparison;
         confirms_ = false;
     }
+    /// It is null unless the replica rehearses.
+    [[nodiscard]] Comparison* comparison() const { return comparison_; }
     /// The index of the event that the application handles, or has handled last.
     [[nodiscard]] std::uint64_t cause() const { return cause_; }
 
@@ -193,7 +195,10 @@ class Replica final : private Turn {
 
     /// Returns state_hash(), and records the application's part in hash_watch_.
     [[nodiscard]] std::uint64_t sample_state();
-    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application) const;
+    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application) const {
+        return hash_with(of_application, outbox_.next());
+    }
+    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application, std::uint64_t next_output) const;
     void deliver(Sequenced& message);
     /// Delivers a message that may be skipped, or nothing if the replica has ended.
     [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);

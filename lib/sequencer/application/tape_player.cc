@@ -77,7 +77,7 @@ Status TapePlayer::apply(std::span<const std::byte> entry) {
     FULMAR_TRY_VOID(finish_load());
     const Replica& replica = rehearsal_.replica();
     const std::uint64_t handled = replica.cause();
-    // A rehearsal takes no snapshot, so its positions only have to grow.
+    // Nobody starts from a rehearsal's snapshot, so its positions only have to grow.
     FULMAR_TRY_VOID(host_.apply(entry, host_.position() + 1));
     if (replica.cause() != handled) {
         acted_as_.insert(replica.version());
@@ -154,6 +154,9 @@ Status TapePlayer::finish_load() {
     FULMAR_TRY_VOID(load_->end());
     is_loaded_ = true;
     if (begin_.is_empty != 0) {
+        if (expects_snapshot_) {
+            rehearsal_.replica().note_empty_state();
+        }
         host_.begin_empty(
             rehearsal_.replica(), {.index = begin_.index, .time_ns = begin_.time_ns}, order_only_.order(), 0);
     }

@@ -23,6 +23,9 @@ class TapePlayer {
         const ReplayOptions& options, const ApplicationHost::Options& of_host = {});
 
     [[nodiscard]] Rehearsal& rehearsal() { return rehearsal_; }
+    [[nodiscard]] ApplicationHost& host() { return host_; }
+    /// Call it before take() if a snapshot of the host is to follow.
+    void expect_snapshot() { expects_snapshot_ = true; }
 
     /// Plays the next bytes of the tape, in pieces of any length.
     void take(std::span<const std::byte> bytes);
@@ -56,6 +59,7 @@ class TapePlayer {
     Rules rules_;
     ApplicationHost order_only_;  // loads the snapshot if the application begins empty
     std::optional<HostLoad> load_;
+    bool expects_snapshot_ = false;
     bool is_loaded_ = false;
     std::vector<std::byte> unread_;
     bool has_ended_ = false;

@@ -23,6 +23,10 @@ class Follower::Core {
     [[nodiscard]] Client& client() const { return shared_.client; }
 
     void add(std::string_view group, std::uint32_t version, Application& application);
+    /// Call it before the first poll.
+    void check_snapshots_with(std::unique_ptr<sequencer::SnapshotChecker> checker) {
+        shared_.checker = std::move(checker);
+    }
     int poll(Instant now);
     [[nodiscard]] Instant next_due(Instant now) const;
     /// Stores a snapshot in the folder, for the next run to start from.

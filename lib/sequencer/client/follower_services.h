@@ -11,6 +11,7 @@
 #include "fulmar/sequencer.h"
 #include "sequencer/application/application_host.h"
 #include "sequencer/client/registration.h"
+#include "sequencer/client/snapshot_checker.h"
 #include "sequencer/client/snapshot_store.h"
 
 namespace fulmar::sequencer {
@@ -22,6 +23,7 @@ struct FollowerServices {
     std::optional<cluster_client::Visitor> visitor{};  ///< Both exist from the first poll on.
     std::optional<cluster_client::Visitor> bulk_visitor{};
     ApplicationHost host{};
+    std::unique_ptr<SnapshotChecker> checker{};  ///< null: snapshots count without a check
     std::uint64_t seed = 0;
     std::size_t max_length = 0;  ///< 0 until the feed has arrived
     std::optional<Error> error{};

@@ -24,9 +24,15 @@ void ReplicaSnapshots::describe(Attendance& to) const {
     to.finished_ask = asks_.finished;
     to.failure = asks_.failure;
     to.is_stub = asks_.is_stub;
+    to.build.checks_snapshots = shared_.checker != nullptr;
 }
 
 ReplicaSnapshots::Due ReplicaSnapshots::due() const {
+    if (shared_.options.canary) {
+        const bool is_able = shared_.checker && shared_.host.is_live() && shared_.host.may_snapshot(replica_);
+        const bool is_due = !taken_after_ || (is_store_due_ && taken_after_ != replica_.cause());
+        return is_able && is_due ? Due::kForRehearsal : Due::kNone;
+    }
     if (is_forbidden_ || replica_.hand_over() || !shared_.host.may_snapshot(replica_)) {
         return Due::kNone;
     }
@@ -40,6 +46,7 @@ ReplicaSnapshots::Due ReplicaSnapshots::due() const {
 
 void ReplicaSnapshots::on_begun(bool is_asked) {
     is_store_due_ = false;
+    taken_after_ = replica_.cause();
     asks_.is_begun = asks_.is_begun || is_asked;
 }
 
@@ -97,6 +104,17 @@ ReplicaSnapshots::Sent ReplicaSnapshots::poll_upload(Instant now) {
     }
     return {work, fail(ErrorCode::kGeneric, "the members do not keep the snapshot of '" + replica_.group() +
                                                 "' at index " + std::to_string(place.index) + ": " + why)};
+}
+
+void ReplicaSnapshots::drop_upload() {
+    upload_.reset();
+    asks_.is_begun = false;
+}
+
+void ReplicaSnapshots::suspect(const Error& why) {
+    asks_.failure = why.message;
+    asks_.is_stub = false;
+    on_news_();
 }
 
 void ReplicaSnapshots::finish_ask(const std::string& failure, bool is_stub) {

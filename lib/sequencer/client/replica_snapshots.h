@@ -14,7 +14,7 @@ namespace fulmar::sequencer {
 
 class ReplicaSnapshots {
   public:
-    enum class Due : std::uint8_t { kNone, kForFolder, kAsked };
+    enum class Due : std::uint8_t { kNone, kForFolder, kAsked, kForRehearsal };
     struct Sent {
         int work = 0;
         std::optional<Status> result{};  ///< of an upload that has just ended
@@ -44,6 +44,10 @@ class ReplicaSnapshots {
     void upload(std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described);
     [[nodiscard]] bool is_uploading() const { return upload_.has_value(); }
     [[nodiscard]] Sent poll_upload(Instant now);
+    /// The snapshot that was asked for is not sent. It is due again, unless finish_ask() follows.
+    void drop_upload();
+    /// A snapshot that nobody has asked for has failed its check. The leader hears it, and asks for one.
+    void suspect(const Error& why);
     /// `failure` is empty if the members keep the snapshot.
     void finish_ask(const std::string& failure, bool is_stub);
     /// Whether it is a standby whose output is compared with a writer's.
@@ -68,6 +72,7 @@ class ReplicaSnapshots {
     bool is_store_due_ = false;
     bool is_forbidden_ = false;  ///< its replicas differ, so it takes no snapshot
     bool is_doubted_ = false;
+    std::optional<std::uint64_t> taken_after_;  ///< the last event before its last snapshot
     Asks asks_;
     std::optional<SnapshotUpload> upload_;
     std::uint64_t unconfirmed_ = 0;  ///< The upload waits until the order has the output before this number,

@@ -27,6 +27,9 @@ class ReplicaSwitches {
     void on_begun();
     void upload(std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described, bool stands_by_writer);
     [[nodiscard]] bool is_uploading() const { return upload_.has_value(); }
+    /// See SnapshotUpload::hold().
+    void hold_upload(bool is_held) { upload_->hold(is_held); }
+    void drop_upload() { upload_.reset(); }
     int poll_upload(Instant now);
     /// The replica could not take, send or load the snapshot of its open hand-over.
     void on_failed(const Error& why);

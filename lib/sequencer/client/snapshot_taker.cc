@@ -4,6 +4,8 @@
 #include <charconv>
 
 #include "base/digest.h"
+#include "base/plant.h"
+#include "sequencer/application/comparison.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -38,7 +40,8 @@ int SnapshotTaker::poll(Instant now, const Trace& trace) {
             begin_hand_over(subject, trace);
         }
     }
-    if (!taking_ && !storing_) {
+    poll_checks();
+    if (!taking_ && !storing_ && checking_.empty()) {
         begin_due(trace);
     }
     if (taking_ || now >= due_at_) {
@@ -55,12 +58,12 @@ bool SnapshotTaker::owes_hand_over() const {
 }
 
 bool SnapshotTaker::is_uploading() const {
-    return std::ranges::any_of(subjects_,
-        [](const Subject& each) { return each.snapshots.is_uploading() || each.switches.is_uploading(); });
+    return std::ranges::any_of(
+        subjects_, [this](const Subject& each) { return sends_asked(each) || each.switches.is_uploading(); });
 }
 
 int SnapshotTaker::poll_uploads(const Subject& subject, Instant now) {
-    if (!subject.snapshots.is_uploading()) {
+    if (!sends_asked(subject)) {
         return subject.switches.poll_upload(now);
     }
     const auto [work, result] = subject.snapshots.poll_upload(now);
@@ -74,6 +77,8 @@ int SnapshotTaker::poll_uploads(const Subject& subject, Instant now) {
 
 void SnapshotTaker::begin_hand_over(const Subject& subject, const Trace& trace) {
     subject.switches.on_begun();
+    drop_checks();  // Two checks would need the state's memory twice.
+    poll_checks();  // An earlier hand-over's check must not release this one's upload.
     if (const Status woken = shared_.host.wake(); !woken) {
         return shared_.end({EndReason::kOtherHistory, woken.error()});
     }
@@ -85,6 +90,10 @@ void SnapshotTaker::begin_due(const Trace& trace) {
         const ReplicaSnapshots::Due due = subject.snapshots.due();
         if (due == ReplicaSnapshots::Due::kNone) {
             continue;
+        }
+        if (due == ReplicaSnapshots::Due::kForRehearsal) {
+            subject.snapshots.on_begun(false);
+            return begin({{&subject, 1}, Purpose::kRehearsal, snapshot_of(subject, trace)});
         }
         if (subject.registration.application != 0 || trace.history.is_set()) {
             const bool is_asked = due == ReplicaSnapshots::Due::kAsked;
@@ -123,22 +132,99 @@ void SnapshotTaker::step() {
     if (is_done && !*is_done) {
         return;
     }
-    const KeptSnapshot& described = taking.snapshot.described();
-    const Subject& subject = taking.of.front();
-    if (!is_done) {
-        abandon(taking, is_done.error());
-    } else if (taking.purpose == Purpose::kHandOver) {
-        subject.switches.upload(taking.file, described, subject.snapshots.stands_by_writer());
-    } else if (shared_.has_folder()) {
-        store(taking.of, taking.file, described.place);
-    }
-    if (is_done && taking.purpose == Purpose::kAsk) {
-        subject.snapshots.upload(taking.file, described);
-    }
+    is_done ? on_taken(taking) : abandon(taking, is_done.error());
     taking_.reset();
 }
 
+void SnapshotTaker::on_taken(const Taking& taken) {
+    const KeptSnapshot& described = taken.snapshot.described();
+    const Subject& subject = taken.of.front();
+    const bool is_hand_over = taken.purpose == Purpose::kHandOver;
+    if (is_hand_over) {
+        subject.switches.upload(taken.file, described, subject.snapshots.stands_by_writer());
+        subject.switches.hold_upload(true);
+    } else if (taken.purpose == Purpose::kAsk) {
+        subject.snapshots.upload(taken.file, described);
+    }
+    Checking checking{taken.of, taken.purpose, described.place, taken.file};
+    // An older layout may have no place for all that the hash covers.
+    if (!shared_.checker || taken.snapshot.older_reader() || FULMAR_PLANTED(kUncheckedOffered)) {
+        return on_passed(checking);
+    }
+    checking.check = shared_.checker->begin(
+        {taken.file, subject.replica.group(), subject.replica.version(), is_hand_over});
+    checking_.push_back(std::move(checking));
+}
+
+void SnapshotTaker::poll_checks() {
+    for (Checking& each : checking_) {
+        const Subject& subject = each.of.front();
+        if (each.purpose == Purpose::kHandOver && !subject.switches.is_uploading()) {
+            each.check.reset();  // The hand-over has ended, or has another replica's snapshot.
+        } else if (const std::optional<Status> result = each.check->result()) {
+            each.check.reset();
+            *result
+                ? on_passed(each)
+                : on_rejected(each, failed_check(subject.replica.group(), each.place.index, result->error()));
+        }
+    }
+    std::erase_if(checking_, [](const Checking& each) { return each.check == nullptr; });
+}
+
+void SnapshotTaker::on_passed(const Checking& checked) {
+    const Subject& subject = checked.of.front();
+    if (checked.purpose == Purpose::kRehearsal) {
+        subject.replica.comparison()->on_snapshot(checked.place.index, "");
+    } else if (checked.purpose == Purpose::kHandOver) {
+        subject.switches.hold_upload(false);
+    } else if (shared_.has_folder()) {
+        store(checked.of, checked.file, checked.place);
+    }
+}
+
+void SnapshotTaker::on_rejected(const Checking& checked, const Error& why) {
+    const Subject& subject = checked.of.front();
+    switch (checked.purpose) {
+        case Purpose::kRehearsal:
+            return subject.replica.comparison()->on_snapshot(checked.place.index, why.message);
+        case Purpose::kHandOver:
+            subject.switches.drop_upload();
+            if (subject.replica.hand_over()) {
+                subject.switches.on_failed(why);
+            }
+            subject.snapshots.suspect(why);
+            return shared_.report(why);
+        case Purpose::kAsk:
+            subject.snapshots.drop_upload();
+            subject.snapshots.finish_ask(why.message, false);
+            break;
+        case Purpose::kFolder: subject.snapshots.suspect(why); break;
+    }
+    on_failed(checked.of, checked.place.position, why);
+}
+
+void SnapshotTaker::drop_checks() {
+    for (const Checking& each : checking_) {
+        if (each.purpose == Purpose::kAsk) {
+            each.of.front().snapshots.drop_upload();
+        }
+    }
+    std::erase_if(checking_, [](const Checking& each) { return each.purpose != Purpose::kHandOver; });
+}
+
+bool SnapshotTaker::sends_asked(const Subject& subject) const {
+    return subject.snapshots.is_uploading() && std::ranges::none_of(checking_, [&](const Checking& each) {
+        return each.purpose == Purpose::kAsk && each.of.data() == &subject;
+    });
+}
+
 void SnapshotTaker::abandon(const Taking& taking, const Error& why) {
+    if (taking.purpose == Purpose::kRehearsal) {
+        if (!taking.snapshot.seems_empty()) {
+            taking.of.front().replica.comparison()->on_snapshot(shared_.host.index(), why.message);
+        }
+        return;
+    }
     if (taking.purpose == Purpose::kHandOver) {
         shared_.report(why);
         return taking.of.front().switches.on_failed(why);
@@ -191,10 +277,14 @@ void SnapshotTaker::finish(const Trace& trace) {
         subject.snapshots.request_for_folder();
         subject.snapshots.forget_ask();  // Nobody would wait for the upload.
     }
+    drop_checks();
     do {
         while (taking_) {
             step();
         }
+        std::erase_if(checking_, [](const Checking& each) { return each.purpose == Purpose::kHandOver; });
+        std::ranges::for_each(checking_, [](const Checking& each) { each.check->wait(); });
+        poll_checks();
         if (storing_) {
             shared_.store->wait();
             poll_store();

@@ -1,7 +1,8 @@
 /// Takes the snapshots of a follower's replicas, one at a time, and stores them in its folder.
 ///
 /// A hand-over's snapshot goes first, and only to the members. The members also get those that the leader has
-/// asked for. The folder gets these too, and one at each interval.
+/// asked for. The folder gets these too, and one at each interval. If the follower has a checker, neither
+/// gets a snapshot that has not passed its check. A canary's snapshots are only checked.
 /// threads: the follower's.  errors: a failed snapshot is reported and counted, and the replica continues.
 #pragma once
 
@@ -47,13 +48,20 @@ class SnapshotTaker {
     [[nodiscard]] bool is_uploading() const;
 
   private:
-    enum class Purpose : std::uint8_t { kFolder, kAsk, kHandOver };
+    enum class Purpose : std::uint8_t { kFolder, kAsk, kHandOver, kRehearsal };
     using Subjects = std::span<const Subject>;  ///< one application, or all in format version 1
     struct Taking {
         Subjects of;
         Purpose purpose;
         HostSnapshot snapshot;
         std::shared_ptr<SnapshotFile> file{};
+    };
+    struct Checking {
+        Subjects of;
+        Purpose purpose;
+        Place place;
+        std::shared_ptr<SnapshotFile> file;
+        std::unique_ptr<SnapshotChecker::Check> check{};
     };
     struct Storing {
         Subjects of;
@@ -66,6 +74,14 @@ class SnapshotTaker {
     [[nodiscard]] HostSnapshot snapshot_of(const Subject& subject, const Trace& trace);
     void begin(Taking taking);
     void step();
+    void on_taken(const Taking& taken);
+    void poll_checks();
+    void on_passed(const Checking& checked);
+    void on_rejected(const Checking& checked, const Error& why);
+    /// Abandons the checks for which no gateway waits.
+    void drop_checks();
+    /// Whether a snapshot that was asked of it has passed its check, and is on its way.
+    [[nodiscard]] bool sends_asked(const Subject& subject) const;
     void abandon(const Taking& taking, const Error& why);
     void store(Subjects of, std::shared_ptr<SnapshotFile> file, const Place& place);
     void on_failed(Subjects of, std::int64_t position, const Error& why);
@@ -74,6 +90,7 @@ class SnapshotTaker {
     ProcessCounters& counters_;
     std::vector<Subject> subjects_;
     std::optional<Taking> taking_;
+    std::vector<Checking> checking_;  ///< one, or one for each open hand-over
     std::optional<Storing> storing_;
     Instant due_at_{};
     std::int64_t failures_ = 0;  ///< since the last snapshot has succeeded

@@ -30,6 +30,11 @@ int SnapshotUpload::poll(Instant now) {
     if (progress_at_ == Instant{}) {
         progress_at_ = now;
     }
+    if (is_held_ && open_.empty() && received_ + 1 == snapshot_.length && now >= remind_at_) {
+        is_offered_ = false;  // Another offer keeps the leader from dropping a silent upload.
+        remind_at_ = now + kUploadPause;
+        progress_at_ = now;
+    }
     int work = now >= ask_at_ ? ask() : 0;
     work += visitor_.poll(now);
     while (!open_.empty() && !result_) {
@@ -66,11 +71,12 @@ int SnapshotUpload::ask() {
         send(cluster::encode_visit<SnapshotFinish>(fill, kUploadRequestRoom), 0);
         return 1;
     }
+    const std::uint64_t until = snapshot_.length - (is_held_ ? 1 : 0);
     int parts = 0;
-    for (; is_offered_ && parts < kPartsPerPoll && next_ < snapshot_.length &&
-           open_.size() < cluster_client::kVisitWindow;
+    for (;
+         is_offered_ && parts < kPartsPerPoll && next_ < until && open_.size() < cluster_client::kVisitWindow;
          ++parts) {
-        part_.resize(std::min<std::uint64_t>(kUploadPartMax, snapshot_.length - next_));
+        part_.resize(std::min<std::uint64_t>(kUploadPartMax, until - next_));
         if (const auto count = file_->read(next_, part_); !count || *count != part_.size()) {
             give_up(count ? "its file has become shorter" : count.error().message);
             break;

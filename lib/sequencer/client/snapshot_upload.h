@@ -27,6 +27,8 @@ class SnapshotUpload {
     SnapshotUpload(const SnapshotUpload&) = delete;
     SnapshotUpload& operator=(const SnapshotUpload&) = delete;
 
+    /// While it is held, the last byte stays here, so the members cannot keep the snapshot.
+    void hold(bool is_held) { is_held_ = is_held; }
     /// Polls the visitor too. Returns the work done.
     int poll(Instant now);
     /// It is empty until the members keep the snapshot, or the upload has failed.
@@ -59,6 +61,8 @@ class SnapshotUpload {
     std::deque<Open> open_;
     std::vector<std::byte> part_;
     bool is_offered_ = false;  // the leader knows the upload
+    bool is_held_ = false;
+    Instant remind_at_{};
     std::uint64_t next_ = 0;
     std::uint64_t received_ = 0;
     int setbacks_ = 0;

@@ -1,0 +1,179 @@
+#include "drivers/sequencer_runtime/process_checker.h"
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <future>
+#include <pthread.h>
+#include <sched.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <thread>
+#include <unistd.h>
+
+#include "base/units.h"
+#include "config/text.h"
+#include "drivers/sequencer_runtime/disk_file.h"
+
+namespace fulmar::drivers {
+namespace {
+
+/// Marks the copy, and has the version as which it acts.
+constexpr const char* kCheckVariable = "FULMAR_SNAPSHOT_CHECK";
+/// The copy reports a mark for each piece of the file, and then one line, which is empty after success.
+constexpr char kProgressMark = '\t';
+/// The copy gets a quarter of a core that it shares with a busy process. The lowest priority would starve it.
+constexpr int kCheckNicer = 5;
+constexpr Duration kCheckLook = milliseconds(50);
+
+const char* checked_version() {
+    // secure_getenv() would hide it from a program with capabilities, whose copy would then be a replica.
+    return std::getenv(kCheckVariable);  // NOLINT(concurrency-mt-unsafe)
+}
+
+struct CheckJob {
+    sequencer::SnapshotChecker::Request request;
+    Invocation invocation;
+    Duration timeout;
+    std::promise<void> placed{};
+    std::promise<Status> result{};
+    std::shared_ptr<std::atomic<bool>> is_abandoned = std::make_shared<std::atomic<bool>>(false);
+};
+
+Status check_not_begun(const std::string& why) {
+    return fail(ErrorCode::kGeneric, why + "; see to the program's limits, or give --no-check-snapshots");
+}
+
+std::string describe_death(int status, const std::string& words, bool has_begun) {
+    if ((WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) || words.ends_with("bad_alloc")) {
+        return "was killed, probably for lack of memory; make room for the state once more, or give "
+               "--no-check-snapshots";
+    }
+    const std::string how = (WIFSIGNALED(status) ? "died of signal " + std::to_string(WTERMSIG(status))
+                                                 : "ended with status " + std::to_string(WEXITSTATUS(status))) +
+                            (has_begun ? " in the load" : " before follow()");
+    return how + (words.empty() ? "" : " (" + sequencer::brief_cause(words) + ")") + "; start a corrected build" +
+           (has_begun ? "" : " that asks is_snapshot_check(), or give --no-check-snapshots");
+}
+
+Status watch_check(ProgramCopy& copy, const CheckJob& job) {
+    std::string line;
+    bool has_begun = false;
+    Duration silent{};
+    Duration starved_before{};
+    auto looked = std::chrono::steady_clock::now();
+    while (!job.is_abandoned->load(std::memory_order_relaxed) &&
+           silent - (copy.starved() - starved_before) < job.timeout) {
+        line += copy.read(kCheckLook);
+        const auto before = std::exchange(looked, std::chrono::steady_clock::now());
+        // A longer pause means that this process was stopped, and probably the copy too.
+        silent = silent + std::min(nanoseconds(std::chrono::nanoseconds(looked - before).count()), seconds(1));
+        if (std::erase(line, kProgressMark) > 0) {
+            has_begun = true;
+            silent = {};
+            starved_before = copy.starved();
+        }
+        if (line.ends_with('\n')) {
+            line.pop_back();
+            return line.empty() ? Status(Done{}) : fail(ErrorCode::kGeneric, line);
+        }
+        if (const auto& status = copy.end()) {
+            return fail(ErrorCode::kGeneric,
+                "the checking process " + describe_death(*status, copy.last_words(), has_begun));
+        }
+    }
+    return fail(ErrorCode::kGeneric, "the checking process hung for " + base::duration_text(job.timeout) +
+                                         (has_begun ? " in load_snapshot or state_hash" : " before follow()") +
+                                         "; start a corrected build, or give a longer --check-timeout");
+}
+
+Status run_check(CheckJob& job) {
+    job.invocation.environment.push_back(kCheckVariable + ("=" + std::to_string(job.request.acts_as)));
+    ProgramCopy copy;
+    const Status started = copy.start(std::move(job.invocation),
+        std::static_pointer_cast<const DiskFile>(job.request.file)->descriptor(),
+        job.request.is_urgent ? 0 : kCheckNicer);
+    job.request.file.reset();  // The follower alone decides when an unfinished file goes.
+    return started ? watch_check(copy, job) : check_not_begun(started.error().message);
+}
+
+/// Takes the caller's core and its real-time policy from a thread, and so from the process that it starts.
+void place_apart(pthread_t thread) {
+    const sched_param ordinary{};
+    (void)::pthread_setschedparam(thread, SCHED_OTHER, &ordinary);
+    // If the caller has only one core, the first process has those that are not set aside for pinned work.
+    for (const pid_t model : {0, 1}) {
+        cpu_set_t cores{};
+        (void)::sched_getaffinity(model, sizeof cores, &cores);
+        CPU_CLR(static_cast<std::size_t>(::sched_getcpu()), &cores);
+        if (::pthread_setaffinity_np(thread, sizeof cores, &cores) == 0) {
+            return;
+        }
+    }
+}
+
+class ProcessCheck final : public sequencer::SnapshotChecker::Check {
+  public:
+    explicit ProcessCheck(const std::shared_ptr<CheckJob>& job)
+        : is_abandoned_(job->is_abandoned), result_(job->result.get_future()) {
+        try {
+            std::thread watcher([job, placed = job->placed.get_future()] {
+                placed.wait();
+                job->result.set_value(run_check(*job));
+            });
+            place_apart(watcher.native_handle());
+            watcher.detach();  // A large process takes a while to die, and the replica must not wait for that.
+            job->placed.set_value();
+        } catch (const std::system_error& error) {
+            job->result.set_value(check_not_begun(std::string("cannot start a thread: ") + error.what()));
+        }
+    }
+    ~ProcessCheck() override { is_abandoned_->store(true, std::memory_order_relaxed); }
+    ProcessCheck(const ProcessCheck&) = delete;
+    ProcessCheck& operator=(const ProcessCheck&) = delete;
+
+    [[nodiscard]] std::optional<Status> result() override {
+        const bool is_ready = result_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+        return is_ready ? std::optional<Status>(result_.get()) : std::nullopt;
+    }
+    void wait() override { result_.wait(); }
+
+  private:
+    const std::shared_ptr<std::atomic<bool>> is_abandoned_;
+    const std::shared_future<Status> result_;
+};
+
+void tell_replica(const std::string& text) {
+    if (::write(ProgramCopy::kReport, text.data(), text.size()) < 0 && errno != EINTR) {
+        (void)std::fprintf(stderr, "no replica awaits this check: unset %s\n", kCheckVariable);
+        ::_exit(1);
+    }
+}
+
+}  // namespace
+
+std::unique_ptr<sequencer::SnapshotChecker::Check> ProcessChecker::begin(Request request) {
+    return std::make_unique<ProcessCheck>(
+        std::make_shared<CheckJob>(CheckJob{std::move(request), invocation_, timeout_}));
+}
+
+void serve_check(std::string_view group, std::uint32_t version, Application& fresh) {
+    (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);  // A binary with capabilities has lost it.
+    (void)::prctl(PR_SET_NAME, "fulmar-check");
+    const sequencer::SnapshotChecker::Request request{
+        .file = std::make_shared<DiskFile>(ProgramCopy::kFile, "the snapshot", 0, false),
+        .group = std::string(group),
+        .acts_as = static_cast<std::uint32_t>(config::parse_int64(checked_version()).value_or(version))};
+    const Status loaded =
+        sequencer::load_and_compare(request, version, fresh, [] { tell_replica({kProgressMark}); });
+    tell_replica((loaded ? "" : loaded.error().message) + "\n");
+    ::_exit(0);
+}
+
+}  // namespace fulmar::drivers
+
+bool fulmar::is_snapshot_check() {
+    return drivers::checked_version() != nullptr;
+}

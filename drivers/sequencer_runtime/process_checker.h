@@ -1,0 +1,32 @@
+/// Checks snapshots in a copy of this program, whose follow() only loads the file (lib/decisions/0088).
+/// threads: the follower's. Each check has a thread that starts, watches and ends its process.
+#pragma once
+
+#include "drivers/sequencer_runtime/program_copy.h"
+#include "fulmar/sequencer.h"
+#include "sequencer/client/snapshot_checker.h"
+
+namespace fulmar::drivers {
+
+class ProcessChecker final : public sequencer::SnapshotChecker {
+  public:
+    /// A check fails if it makes no progress for `timeout`. Waiting for a processor does not count.
+    explicit ProcessChecker(Duration timeout) : timeout_(timeout) {}
+    /// The request's file is a DiskFile.
+    [[nodiscard]] std::unique_ptr<Check> begin(Request request) override;
+
+  private:
+    const Duration timeout_;
+    const Invocation invocation_ = Invocation::of_this_process();
+};
+
+/// Is the copy's side. It ends the process, so that the rest of main() and the destructors do not run.
+[[noreturn]] void serve_check(std::string_view group, std::uint32_t version, Application& fresh);
+
+/// These are Follower::join() and replay() with a checker, which may be null.
+[[nodiscard]] Result<std::unique_ptr<Follower>> join_checked(Client& client, FollowerOptions options,
+    EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker);
+[[nodiscard]] ReplayOutcome replay_checked(std::string_view group, std::uint32_t version,
+    Application& application, const ReplayOptions& options, sequencer::SnapshotChecker* checker);
+
+}  // namespace fulmar::drivers

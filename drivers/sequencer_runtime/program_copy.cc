@@ -1,0 +1,172 @@
+#include "drivers/sequencer_runtime/program_copy.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <fcntl.h>
+#include <fstream>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <system_error>
+#include <unistd.h>
+
+namespace fulmar::drivers {
+namespace {
+
+constexpr const char* kRunningBinary = "/proc/self/exe";
+constexpr int kNotExecuted = 127;
+constexpr std::size_t kPipeCapacity = std::size_t{64} * 1024;
+
+struct Launch {
+    std::vector<char*> arguments;
+    std::vector<char*> environment;
+    std::array<int, ProgramCopy::kReport + 1> descriptors;
+    int nice = 0;
+    pid_t parent = ::getpid();
+};
+
+std::vector<char*> pointers_to(std::vector<std::string>& words) {
+    std::vector<char*> pointers(words.size() + 1);
+    std::ranges::transform(words, pointers.begin(), [](std::string& word) { return word.data(); });
+    return pointers;
+}
+
+/// It runs in the parent's memory, so it makes only system calls.
+void become_copy(const Launch& launch) {
+    (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    (void)::setpriority(PRIO_PROCESS, 0, launch.nice);
+    const rlimit none{};
+    (void)::setrlimit(RLIMIT_CORE, &none);
+    int next = 0;
+    for (const int descriptor : launch.descriptors) {
+        (void)::dup2(descriptor, next++);
+    }
+    if (::syscall(SYS_close_range, next, ~0U, 0) != 0) {  // Linux has it from 5.9 on.
+        for (const int limit = ::getdtablesize(); next < limit; ++next) {
+            (void)::close(next);
+        }
+    }
+    if (::getppid() == launch.parent) {
+        (void)::execve(kRunningBinary, launch.arguments.data(), launch.environment.data());
+    }
+}
+
+/// fork() would stop all threads while it copies a large state's page tables. posix_spawn() cannot tie the
+/// child's life to the parent's.
+[[gnu::noinline]] pid_t launch_copy(const Launch& launch) {
+    const pid_t process = ::vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
+    if (process == 0) {
+        become_copy(launch);  // NOLINT(clang-analyzer-unix.Vfork)
+        ::_exit(kNotExecuted);
+    }
+    return process;
+}
+
+/// A terminal or a supervisor sends these to all processes of a service. The parent decides what follows.
+void block_group_signals() {
+    sigset_t signals;
+    (void)::sigemptyset(&signals);
+    for (const int each : {SIGINT, SIGTERM, SIGHUP}) {
+        (void)::sigaddset(&signals, each);
+    }
+    (void)::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+}
+
+std::string drain_pipe(int descriptor) {
+    std::string bytes(kPipeCapacity, '\0');
+    bytes.resize(static_cast<std::size_t>(std::max<ssize_t>(::read(descriptor, bytes.data(), bytes.size()), 0)));
+    return bytes;
+}
+
+}  // namespace
+
+Invocation Invocation::of_this_process() {
+    Invocation invocation;
+    // main() may have kept some arguments from follow().
+    std::ifstream line("/proc/self/cmdline");
+    for (std::string word; std::getline(line, word, '\0');) {
+        invocation.arguments.push_back(word);
+    }
+    for (char** each = environ; each != nullptr && *each != nullptr; ++each) {
+        invocation.environment.emplace_back(*each);
+    }
+    return invocation;
+}
+
+ProgramCopy::~ProgramCopy() {
+    if (process_ > 0 && !end_ && ::waitpid(process_, nullptr, WNOHANG) == 0) {
+        (void)::kill(process_, SIGKILL);
+        while (::waitpid(process_, nullptr, 0) < 0 && errno == EINTR) {
+        }
+    }
+    std::ranges::for_each(owned_, ::close);
+}
+
+int ProgramCopy::own(int descriptor) {
+    if (descriptor < 0) {
+        return -1;
+    }
+    const int moved = ::fcntl(descriptor, F_DUPFD_CLOEXEC, kReport + 1);
+    (void)::close(descriptor);
+    return moved < 0 ? -1 : owned_.emplace_back(moved);
+}
+
+std::array<int, 2> ProgramCopy::make_pipe() {
+    std::array ends{-1, -1};
+    if (::pipe2(ends.data(), O_CLOEXEC) == 0) {
+        (void)::fcntl(ends[0], F_SETFL, O_NONBLOCK);
+    }
+    return {own(ends[0]), own(ends[1])};
+}
+
+Status ProgramCopy::start(Invocation invocation, int file, int nicer) {
+    const int null = own(::open("/dev/null", O_RDWR | O_CLOEXEC));
+    const auto errors = make_pipe();
+    const auto report = make_pipe();
+    errors_ = errors[0];
+    report_ = report[0];
+    const Launch launch{.arguments = pointers_to(invocation.arguments),
+        .environment = pointers_to(invocation.environment),
+        .descriptors = {null, null, errors[1], own(::fcntl(file, F_DUPFD_CLOEXEC, 0)), report[1]},
+        .nice = std::max(::getpriority(PRIO_PROCESS, 0), 0) + nicer};
+    if (std::min({std::ranges::min(launch.descriptors), errors_, report_}) >= 0 &&
+        ::access(kRunningBinary, X_OK) == 0) {
+        block_group_signals();
+        process_ = launch_copy(launch);
+    }
+    if (process_ < 0) {
+        const std::string why = std::system_category().message(errno);
+        return fail(ErrorCode::kGeneric, std::string("cannot run ") + kRunningBinary + ": " + why);
+    }
+    // If memory runs out, the kernel is to end the copy and not this process.
+    std::ofstream("/proc/" + std::to_string(process_) + "/oom_score_adj") << "1000";
+    return Done{};
+}
+
+std::string ProgramCopy::read(Duration timeout) {
+    std::array<pollfd, 2> pipes{{{report_, POLLIN, 0}, {errors_, POLLIN, 0}}};
+    (void)::poll(pipes.data(), pipes.size(), static_cast<int>(timeout.ns / milliseconds(1).ns));
+    if (int status = 0; !end_ && ::waitpid(process_, &status, WNOHANG) != 0) {
+        end_ = status;
+    }
+    said_ += drain_pipe(errors_);
+    said_.erase(0, said_.size() - std::min(said_.size(), kPipeCapacity));
+    return drain_pipe(report_);
+}
+
+std::string ProgramCopy::last_words() const {
+    const std::string lines = said_.substr(0, said_.find_last_not_of('\n') + 1);
+    return lines.substr(lines.rfind('\n') + 1);
+}
+
+Duration ProgramCopy::starved() const {
+    std::int64_t running_ns = 0;
+    std::int64_t waiting_ns = 0;
+    std::ifstream("/proc/" + std::to_string(process_) + "/schedstat") >> running_ns >> waiting_ns;
+    return nanoseconds(waiting_ns);
+}
+
+}  // namespace fulmar::drivers
