@@ -51,10 +51,12 @@ std::string describe_death(int status, const std::string& words, bool has_begun)
         return "was killed, probably for lack of memory; make room for the state once more, or give "
                "--no-check-snapshots";
     }
-    const std::string how = (WIFSIGNALED(status) ? "died of signal " + std::to_string(WTERMSIG(status))
-                                                 : "ended with status " + std::to_string(WEXITSTATUS(status))) +
-                            (has_begun ? " in the load" : " before follow()");
-    return how + (words.empty() ? "" : " (" + sequencer::brief_cause(words) + ")") + "; start a corrected build" +
+    const std::string how =
+        (WIFSIGNALED(status) ? "died of signal " + std::to_string(WTERMSIG(status))
+                             : "ended with status " + std::to_string(WEXITSTATUS(status))) +
+        (has_begun ? " in the load" : " before follow()");
+    return how + (words.empty() ? "" : " (" + sequencer::brief_cause(words) + ")") +
+           "; start a corrected build" +
            (has_begun ? "" : " that asks is_snapshot_check(), or give --no-check-snapshots");
 }
 
@@ -69,7 +71,8 @@ Status watch_check(ProgramCopy& copy, const CheckJob& job) {
         line += copy.read(kCheckLook);
         const auto before = std::exchange(looked, std::chrono::steady_clock::now());
         // A longer pause means that this process was stopped, and probably the copy too.
-        silent = silent + std::min(nanoseconds(std::chrono::nanoseconds(looked - before).count()), seconds(1));
+        silent =
+            silent + std::min(nanoseconds(std::chrono::nanoseconds(looked - before).count()), seconds(1));
         if (std::erase(line, kProgressMark) > 0) {
             has_begun = true;
             silent = {};
@@ -84,9 +87,10 @@ Status watch_check(ProgramCopy& copy, const CheckJob& job) {
                 "the checking process " + describe_death(*status, copy.last_words(), has_begun));
         }
     }
-    return fail(ErrorCode::kGeneric, "the checking process hung for " + base::duration_text(job.timeout) +
-                                         (has_begun ? " in load_snapshot or state_hash" : " before follow()") +
-                                         "; start a corrected build, or give a longer --check-timeout");
+    return fail(
+        ErrorCode::kGeneric, "the checking process hung for " + base::duration_text(job.timeout) +
+                                 (has_begun ? " in load_snapshot or state_hash" : " before follow()") +
+                                 "; start a corrected build, or give a longer --check-timeout");
 }
 
 Status run_check(CheckJob& job) {
@@ -124,7 +128,8 @@ class ProcessCheck final : public sequencer::SnapshotChecker::Check {
                 job->result.set_value(run_check(*job));
             });
             place_apart(watcher.native_handle());
-            watcher.detach();  // A large process takes a while to die, and the replica must not wait for that.
+            watcher
+                .detach();  // A large process takes a while to die, and the replica must not wait for that.
             job->placed.set_value();
         } catch (const std::system_error& error) {
             job->result.set_value(check_not_begun(std::string("cannot start a thread: ") + error.what()));

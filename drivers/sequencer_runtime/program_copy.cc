@@ -77,7 +77,8 @@ void block_group_signals() {
 
 std::string drain_pipe(int descriptor) {
     std::string bytes(kPipeCapacity, '\0');
-    bytes.resize(static_cast<std::size_t>(std::max<ssize_t>(::read(descriptor, bytes.data(), bytes.size()), 0)));
+    bytes.resize(
+        static_cast<std::size_t>(std::max<ssize_t>(::read(descriptor, bytes.data(), bytes.size()), 0)));
     return bytes;
 }
 

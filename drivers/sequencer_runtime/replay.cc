@@ -1,4 +1,5 @@
 // Replays a stored log. The `fulmar` tool reads the files, so a program links none of their readers.
+#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <string>
@@ -60,6 +61,9 @@ ReplayOutcome replay(
 ReplayOutcome drivers::replay_checked(std::string_view group, std::uint32_t version, Application& application,
     const ReplayOptions& options, sequencer::SnapshotChecker* checker) {
     sequencer::TapePlayer player(group, version, application, options);
+    player.rehearsal().replica().compare_by_time([] {
+        return Instant{std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count()};
+    });
     if (checker != nullptr) {
         player.expect_snapshot();
     }

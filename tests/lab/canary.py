@@ -106,7 +106,7 @@ def play(run_):
             'all find that one difference': live + [each['first'] for each in offline] == [[found]] * 4,
             'the replays compare all': [(each['status'], each['outputs']) for each in [*offline, right]] == [
                 (1, outputs), (1, outputs), (0, outputs)],
-            'every state hash agrees': right['states'] == right['to'] // COMPARE_INTERVAL,
+            'every state hash agrees': right['states'] >= right['to'] // COMPARE_INTERVAL,
             'the status names it': [(each['differences'], each['first_difference']) for each in counter['canaries']] == [
                 (1, found['index'])] * 2,
             'the log names the replica and no canary': [

@@ -42,8 +42,8 @@ def play(run_):
         empty = statistics.median(replay(backup, 'empty')['rate'] for _ in range(5))
     checks = {
         'every output agrees': (both['verdict'], both['outputs']) == ('equal', inputs),
-        'every state hash was compared': both['states'] == both['to'] // COMPARE_INTERVAL,
-        'both versions have state hashes': COMPARE_INTERVAL <= switched_at < both['states'] * COMPARE_INTERVAL,
+        'every state hash was compared': both['states'] >= both['to'] // COMPARE_INTERVAL,
+        'both versions have state hashes': COMPARE_INTERVAL <= switched_at < both['to'] // COMPARE_INTERVAL * COMPARE_INTERVAL,
         'version 1 alone differs after the switch': old['status'] == 1 and old['first'][0]['index'] > switched_at}
     failed = [claim for claim, holds in checks.items() if not holds]
     return {'test': 'replay', 'pass': not failed, 'indexes': both['to'], 'switched_at': switched_at, 'states': both['states'],

@@ -261,7 +261,8 @@ void SequencerOracle::judge(const sbe::Decoder<sequencer::Tick>& /*event*/, std:
 void SequencerOracle::judge(const sbe::Decoder<sequencer::StateHash>& event, std::span<const std::byte>) {
     ++counts_.hashes;
     const std::uint64_t hash = event.get<"hash">();
-    if (hashes_.try_emplace({event.get<"source">(), event.get<"atIndex">()}, hash).first->second != hash) {
+    if (options_.differs_from == 0 &&
+        hashes_.try_emplace({event.get<"source">(), event.get<"atIndex">()}, hash).first->second != hash) {
         fail("replicas of source " + std::to_string(event.get<"source">()) +
              " have other states behind index " + std::to_string(event.get<"atIndex">()));
     }

@@ -96,6 +96,9 @@ Status ApplicationHost::apply(std::span<const std::byte> message, std::int64_t p
     if (applied) {
         FULMAR_SIM_ASSERT(position > position_, "each message of the log is applied once, in order");
         position_ = position;
+        if (order_.time_ns() >= period_end_ns_) [[unlikely]] {
+            begin_period();
+        }
     }
     return applied;
 }

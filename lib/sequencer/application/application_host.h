@@ -125,6 +125,8 @@ class ApplicationHost {
     template <class M>
     [[gnu::noinline]] void notify_refused(const sbe::Decoder<M>& event, const std::string& why);
     void notify_source(const SourceState& source, SourceEvent event);
+    /// The last entry was the first in its period (timed_states.cc).
+    [[gnu::cold, gnu::noinline]] void begin_period();
     void record_state(std::uint64_t index) {
         if ((index & compare_mask_) == 0) [[unlikely]] {
             for (Replica* replica : running_) {
@@ -134,6 +136,7 @@ class ApplicationHost {
     }
 
     const std::uint64_t compare_mask_;
+    std::int64_t period_end_ns_ = 0;
     OrderState order_;
     std::int64_t position_ = 0;
     bool is_live_ = false;

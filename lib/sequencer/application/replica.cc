@@ -251,6 +251,7 @@ void Replica::on_live(std::uint64_t index) {
             "a recovery or a restore has undone the skip of index " + std::to_string(unread_skips_.front()) +
                 ", with which this replica has begun; start it again");
     }
+    timed_.periods_live = 0;
     invoke(index, kEverybody, [&] { application_.on_live(index); });
 }
 
@@ -259,7 +260,10 @@ std::uint64_t Replica::state_hash() const {
 }
 
 std::uint64_t Replica::sample_state() {
+    const auto now = [this] { return timed_.clock ? timed_.clock() : Instant{}; };
+    const Instant begun = now();
     hash_watch_.last = application_.state_hash();
+    timed_.note_cost(now() - begun);
     hash_watch_.has_changed =
         hash_watch_.has_changed || hash_watch_.last != hash_watch_.of_empty.value_or(hash_watch_.last);
     return hash_with(hash_watch_.last);
@@ -290,7 +294,7 @@ void Replica::record_state(std::uint64_t index) {
                       hashed.error().message);
     }
     newest_state_ = (newest_state_ + 1) % kStatesKept;
-    states_[newest_state_] = state;
+    told_state_ = states_[newest_state_] = state;
 }
 
 void Replica::on_state_hash(const StateAt& state) {

@@ -21,6 +21,7 @@
 #include "fulmar/result.h"
 #include "sequencer/application/divergence.h"
 #include "sequencer/application/ending.h"
+#include "sequencer/application/timed_states.h"
 #include "sequencer/application/timers.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/outbox.h"
@@ -77,7 +78,7 @@ class Replica final : private Turn {
         return timers_.deadline() == Timers::kNever ? 0 : timers_.deadline();
     }
     /// The newest state hash that replicas compare, for StateHash. Its index is 0 if there is none yet.
-    [[nodiscard]] const StateAt& compared_state() const { return states_[newest_state_]; }
+    [[nodiscard]] const StateAt& compared_state() const { return told_state_; }
     /// The first divergence from the group. Once set, it stays.
     [[nodiscard]] const std::optional<Divergence>& divergence() const { return divergence_; }
     /// Why the replica has ended: the application threw, was halted, or has a gateway's name.
@@ -164,6 +165,9 @@ class Replica final : private Turn {
     }
     /// Records the state hash after an index at which all replicas record theirs.
     [[gnu::noinline]] void record_state(std::uint64_t index);
+    /// From now on it takes part in comparisons by time. The clock measures what a hash costs.
+    void compare_by_time(std::function<Instant()> clock) { timed_.clock = std::move(clock); }
+    void on_period(std::uint64_t period, std::uint64_t index);
 
   private:
     friend class BenchGroup;
@@ -251,6 +255,8 @@ class Replica final : private Turn {
     bool has_unfinished_snapshot_ = false;  // take_snapshot has not returned true since it began
     bool has_real_snapshots_ = false;       // the application has loaded or written a snapshot
     HashWatch hash_watch_;
+    StateAt told_state_;
+    TimedStates timed_;
     Comparison* comparison_ = nullptr;
     std::function<void(const Error&)> on_error_;
 

@@ -12,6 +12,7 @@ HostedReplica::HostedReplica(
                                        : nullptr),
       replica_(rehearsal_ ? rehearsal_->replica() : shared.host.add(group, version, application)) {
     replica_.report_to(shared.options.sequencer.on_error);
+    replica_.compare_by_time([&client = shared.client] { return client.now(); });
 }
 
 void HostedReplica::transit(std::initializer_list<State> from, State to) {

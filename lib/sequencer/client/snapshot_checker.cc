@@ -57,8 +57,8 @@ std::string brief_cause(std::string_view words) {
 }
 
 Error failed_check(const std::string& group, std::uint64_t index, const Error& why) {
-    return {why.code,
-        "the snapshot of '" + group + "' at index " + std::to_string(index) + " fails its check: " + why.message};
+    return {why.code, "the snapshot of '" + group + "' at index " + std::to_string(index) +
+                          " fails its check: " + why.message};
 }
 
 }  // namespace fulmar::sequencer
