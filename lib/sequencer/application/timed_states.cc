@@ -33,7 +33,8 @@ void Replica::on_period(std::uint64_t period, std::uint64_t index) {
     timed_.hashed = mark;
     newest_state_ = (newest_state_ + 1) % kStatesKept;
     states_[newest_state_] = {index, hash_with(hash_watch_.last), version_};
-    if (timed_.periods_live >= TimedStates::kPeriodsBeforeTelling && std::exchange(timed_.told, mark) != mark) {
+    if (timed_.periods_live >= TimedStates::kPeriodsBeforeTelling &&
+        std::exchange(timed_.told, mark) != mark) {
         told_state_ = states_[newest_state_];
     }
 }

@@ -1,5 +1,6 @@
 /// Replicas compare their states by time too: after the first log entry in each period of the order's time
-/// (lib/decisions/0088). A replica may leave out any period, because it ignores a hash that it has not recorded.
+/// (lib/decisions/0088). A replica may leave out any period, because it ignores a hash that it has not
+/// recorded.
 /// threads: the replica's.
 #pragma once
 
@@ -31,7 +32,7 @@ struct TimedStates {
     };
 
     std::function<Instant()> clock{};  ///< empty: nothing is compared by time
-    Duration cost{};                   ///< the lower of the last two, since the thread may have been preempted
+    Duration cost{};  ///< the lower of the last two, since the thread may have been preempted
     std::optional<Duration> last_cost{};
     std::optional<Mark> hashed{};
     std::optional<Mark> told{};
@@ -43,7 +44,8 @@ struct TimedStates {
     }
     /// The strides are powers of two, so that replicas of different speeds still meet.
     [[nodiscard]] bool can_afford(std::uint64_t period) const {
-        return cost < kCostMax && period % std::bit_ceil(static_cast<std::uint64_t>(cost.ns / kCheap.ns) + 1) == 0;
+        return cost < kCostMax &&
+               period % std::bit_ceil(static_cast<std::uint64_t>(cost.ns / kCheap.ns) + 1) == 0;
     }
 };
 

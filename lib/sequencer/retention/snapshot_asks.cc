@@ -80,6 +80,13 @@ bool is_snapshot_due(const Situation& at, const ClaimedApplication& application,
            (at.end - *replica.stub_at >= interval || has_last_chance(at, application, replica));
 }
 
+/// A replica that checks is asked after a failure, which ends the alarm if its build is corrected. It is also
+/// asked if it tells of a failure that this leader has not seen, such as one of its folder's snapshots.
+bool is_retry_due(const Situation& at, const Attendee& replica, bool has_last_failed) {
+    return replica.said.build.checks_snapshots && at.now >= replica.spared_until &&
+           (has_last_failed || (!replica.said.failure.empty() && replica.failures == 0));
+}
+
 }  // namespace
 
 bool has_last_chance(const Situation& at, const ClaimedApplication& application, const Attendee& replica) {
@@ -173,7 +180,9 @@ Attendee* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& ap
         const bool is_able = is_current(application, replica) && at.now - replica.heard <= kFreshMax &&
                              !replica.said.from_start && !replica.said.is_taking &&
                              !has_diverged(at, application, replica.said.replica);
-        const bool is_due = replica.said.is_live && is_snapshot_due(at, application, replica);
+        const bool is_due =
+            replica.said.is_live && (is_snapshot_due(at, application, replica) ||
+                                        is_retry_due(at, replica, !failure_of(application.id).empty()));
         if (is_able && (replica.is_wanted || is_due) && (best == nullptr || rank(replica) < rank(*best))) {
             best = &replica;
         }
