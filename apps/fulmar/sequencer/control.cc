@@ -199,6 +199,7 @@ std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
             return "the hand-over of " + name + " is cancelled: its active version goes on";
         case ControlVerb::kSwitch: return name + " has switched to version " + options.replica;
         case ControlVerb::kPlanSwitch: return name + " would switch to version " + options.replica;
+        case ControlVerb::kPlanChecks:
         case ControlVerb::kSnapshot: break;
     }
     if (!options.replica.empty()) {
@@ -235,6 +236,19 @@ CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const
     return verb.add_option(what, name, help)->check(check_name);
 }
 
+/// Says what a hand-over would not check, and returns that for JSON. An older leader cannot tell.
+nlohmann::ordered_json warn_of_unchecked(const ControlOptions& options) {
+    const Status checked = give_command(options, ControlVerb::kPlanChecks);
+    if (checked || !checked.error().message.starts_with(sequencer::switch_way::kUnchecked)) {
+        return nullptr;
+    }
+    if (!options.common.json) {
+        fmt::print("{}\n", checked.error().message);
+        (void)std::fflush(stdout);
+    }
+    return checked.error().message;
+}
+
 /// Asks for the way first, so that the operator knows whether gateways are about to wait.
 Status switch_version(const ControlOptions& options, bool is_dry_run) {
     namespace ways = sequencer::switch_way;
@@ -243,6 +257,7 @@ Status switch_version(const ControlOptions& options, bool is_dry_run) {
     if (way != ways::kInPlace && way != ways::kByHandOver && way != ways::kNone) {
         return plan;
     }
+    const auto unchecked = way == ways::kByHandOver ? warn_of_unchecked(options) : nullptr;
     const bool switches = !is_dry_run && way != ways::kNone;
     if (switches && way == ways::kByHandOver && !options.common.json) {
         fmt::print(stderr,
@@ -257,7 +272,8 @@ Status switch_version(const ControlOptions& options, bool is_dry_run) {
             ? fmt::format("version {} of '{}' is {}", options.replica, options.name, way)
             : outcome_text(options, switches ? ControlVerb::kSwitch : ControlVerb::kPlanSwitch) + " " + way;
     if (options.common.json) {
-        print_json({{"pass", true}, {"finished", true}, {"outcome", text}, {"way", way}});
+        print_json(
+            {{"pass", true}, {"finished", true}, {"outcome", text}, {"way", way}, {"unchecked", unchecked}});
     } else {
         print_outcome(options.common, text);
     }

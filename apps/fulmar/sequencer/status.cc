@@ -270,11 +270,12 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
         print_versions(*source.versions);
     }
     for (const sequencer::CanaryReport& canary : source.canaries) {
-        fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}{}\n", "canary",
+        fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}{}{}\n", "canary",
             base::printable(canary.replica), canary.applied, status.behind(canary.applied), canary.version,
             base::count_text(canary.differences, "difference"), base::count_text(canary.outputs, "output"),
             canary.differences > 0 ? fmt::format(", first at index {}", canary.first_difference) : "",
-            canary.threw_at != 0 ? fmt::format("; it threw at index {} and has ended", canary.threw_at) : "");
+            canary.threw_at != 0 ? fmt::format("; it threw at index {} and has ended", canary.threw_at) : "",
+            canary.states == 0 ? "; no state was compared" : "");
     }
 }
 

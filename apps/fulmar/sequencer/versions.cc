@@ -33,13 +33,22 @@ nlohmann::ordered_json versions_json(const VersionStatus& versions) {
     return {{"active_version", versions.active}, {"optional", versions.is_optional},
         {"handing_over_to", open == nullptr ? ordered_json() : ordered_json(open->to)},
         {"stopped_at", index_json(versions.stopped_at)}, {"waiting", list(versions.waiting)},
-        {"inactive", list(versions.inactive)}, {"changes", std::move(changes)}};
+        {"inactive", list(versions.inactive)}, {"changes", std::move(changes)},
+        {"unchecked", list(versions.unchecked)}};
 }
 
 void print_versions(const VersionStatus& versions) {
     for (const ReplicaStatus& replica : versions.waiting) {
         fmt::print("    {:<10} {:<24} for a switch to version {}\n", "waiting", base::printable(replica.name),
             replica.version.value_or(0));
+    }
+    std::string unchecked;
+    for (const ReplicaStatus& replica : versions.unchecked) {
+        unchecked += (unchecked.empty() ? "" : ", ") + base::printable(replica.name);
+    }
+    if (!unchecked.empty()) {
+        fmt::print("    snapshots are not checked by {}; follow<App>() and --check-snapshots check them\n",
+            unchecked);
     }
     if (!versions.changes.empty() || !versions.waiting.empty()) {
         fmt::print(

@@ -91,6 +91,23 @@ Status take_canaries(MemberLine& line, OrderStatus& status) {
     return Done{};
 }
 
+Status take_unchecked(MemberLine& line, OrderStatus& status) {
+    FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kUncheckedInstead));
+    const auto answer = sbe::Decoder<sequencer::UncheckedAnswer>::decode(bytes);
+    if (!answer) {
+        return Done{};
+    }
+    for (const auto entry : answer->group<"replicas">()) {
+        const auto source =
+            std::ranges::find(status.sources, entry.data<"application">(), &SourceStatus::name);
+        if (source != status.sources.end() && source->versions) {
+            source->versions->unchecked.push_back(
+                {.name = std::string(entry.data<"name">()), .version = entry.get<"version">()});
+        }
+    }
+    return Done{};
+}
+
 Status take_versions(MemberLine& line, OrderStatus& status) {
     FULMAR_TRY(bytes, line.ask(cluster::OperatorVerb::kStandbys, sequencer::kVersionsInstead));
     if (sbe::Decoder<sequencer::StandbysAnswer>::decode(bytes)) {
@@ -115,7 +132,7 @@ Status take_versions(MemberLine& line, OrderStatus& status) {
         }
         application->versions = std::move(versions);
     }
-    return Done{};
+    return take_unchecked(line, status);
 }
 
 /// Asks the member for its sources from number `first` on. One answer may hold a part of them.

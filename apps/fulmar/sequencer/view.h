@@ -39,7 +39,8 @@ struct VersionStatus {
     bool is_skippable = false;
     std::vector<sequencer::RuleChange> changes{};
     std::vector<ReplicaStatus> waiting{};
-    std::vector<ReplicaStatus> inactive{};  ///< They run beside the active version.
+    std::vector<ReplicaStatus> inactive{};   ///< They run beside the active version.
+    std::vector<ReplicaStatus> unchecked{};  ///< They check no snapshots. Only the leader knows them.
 };
 
 struct SourceStatus {

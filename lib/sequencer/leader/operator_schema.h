@@ -146,4 +146,16 @@ struct RetentionAnswer
               sbe::Data<"detail", 22, sbe::VarAscii>>,
           KeptApplicationGroup, sbe::Since<6>> {};
 
+/// With this in place of a member's id, OperatorVerb::kStandbys asks for an UncheckedAnswer. A member that is
+/// older, does not lead or is below Level::kFast still sends a StandbysAnswer.
+inline constexpr std::int32_t kUncheckedInstead = -8;
+
+/// Lists as many replicas that check no snapshots as fit.
+struct UncheckedAnswer
+    : sbe::Message<cluster::OperatorSchema, "UncheckedAnswer", 38,
+          sbe::Field<"correlationId", 1, std::int64_t>,
+          sbe::Group<"replicas", 2, sbe::Field<"version", 3, std::uint32_t>,
+              sbe::Data<"application", 4, sbe::VarAscii>, sbe::Data<"name", 5, sbe::VarAscii>>,
+          sbe::Since<7>> {};
+
 }  // namespace fulmar::sequencer

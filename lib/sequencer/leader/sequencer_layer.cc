@@ -22,6 +22,7 @@
 #include "sequencer/leader/retention_status.h"
 #include "sequencer/leader/status.h"
 #include "sequencer/leader/switch_status.h"
+#include "sequencer/leader/unchecked.h"
 #include "sequencer/order/place_schema.h"
 #include "sequencer/order/transfer_schema.h"
 
@@ -143,6 +144,10 @@ class SequencerLayer final : public OrderLayer {
         if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kVersionsInstead &&
             has_rules()) {
             return encode_versions(claims(), desk_.switches(), question, buffer);
+        }
+        if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kUncheckedInstead &&
+            has_rules() && leader_.is_leading()) {
+            return encode_unchecked(claims(), desk_.switches(), question, buffer);
         }
         const StatusView view{.applied = applied(),
             .leader = leader_,

@@ -4,6 +4,7 @@
 #include "cluster/state_machine.h"
 #include "sequencer/leader/leader.h"
 #include "sequencer/leader/switch_desk.h"
+#include "sequencer/leader/unchecked.h"
 #include "sequencer/retention/retention.h"
 #include "sequencer/retention/wording.h"
 
@@ -31,6 +32,9 @@ std::optional<Status> SwitchDesk::advance(Command& command) {
         return fail(ErrorCode::kGeneric,
             "no application is registered as " + quote(command.application) +
                 ": see `fulmar sequencer status` for the names, and link an older program again");
+    }
+    if (command.verb == ControlVerb::kPlanChecks) {
+        return plan_checks(facts_of(*application), static_cast<std::uint32_t>(command.number));
     }
     if (command.verb == ControlVerb::kCancelSwitch) {
         return advance_cancel(*application, command);

@@ -128,8 +128,10 @@ enum class ControlVerb : std::uint8_t {
     kPlanSwitch = 7,  ///< Changes nothing. If kSwitch is possible, the refusal is one of `switch_way`.
     kCancelSwitch = 8,  ///< Ends an open hand-over.
     kSkip = 9,          ///< Skips a message. The request has its index in place of a replica.
+    kPlanChecks = 10,   ///< Changes nothing. A refusal that begins with kUnchecked warns of a hand-over.
 };
 namespace switch_way {
+inline constexpr std::string_view kUnchecked = "a loss of state would go unnoticed: ";
 inline constexpr std::string_view kInPlace = "in place";
 inline constexpr std::string_view kByHandOver = "by hand-over";
 inline constexpr std::string_view kNone = "already active";
@@ -145,7 +147,8 @@ struct ControlVerbType
           sbe::Value<"CONTINUE", ControlVerb::kContinue>, sbe::Value<"RETIRE", ControlVerb::kRetire>,
           sbe::Value<"DROP_SNAPSHOT", ControlVerb::kDropSnapshot>, sbe::Value<"SWITCH", ControlVerb::kSwitch>,
           sbe::Value<"PLAN_SWITCH", ControlVerb::kPlanSwitch>,
-          sbe::Value<"CANCEL_SWITCH", ControlVerb::kCancelSwitch>, sbe::Value<"SKIP", ControlVerb::kSkip>> {};
+          sbe::Value<"CANCEL_SWITCH", ControlVerb::kCancelSwitch>, sbe::Value<"SKIP", ControlVerb::kSkip>,
+          sbe::Value<"PLAN_CHECKS", ControlVerb::kPlanChecks>> {};
 
 /// An operator promotes a standby, orders a snapshot, or releases an application. A replica obeys only if it
 /// reads this at the end of the log.
