@@ -1,8 +1,8 @@
 /// A pipeline joins several stages into one application. What a stage passes on reaches the next stage in the
 /// same turn, so it costs no trip through the log.
 ///
-///     fulmar::Pipeline pipeline({std::make_shared<RiskCheck>()}, std::make_shared<Engine>());
-///     return fulmar::follow("engine", 2, pipeline, argc, argv);
+///     const fulmar::Pipeline::Stages stages{std::make_shared<RiskCheck>()};
+///     return fulmar::follow<fulmar::Pipeline>("engine", 2, argc, argv, stages, std::make_shared<Engine>());
 ///
 /// The first stage receives the order's messages. Every stage, from the first to the last, receives
 /// on_source(), on_live(), and the refusals of what any stage has written. Each stage has its own timers, and

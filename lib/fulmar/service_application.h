@@ -1,7 +1,6 @@
 /// Runs a cluster's service as an application of a sequencer, unchanged:
 ///
-///     fulmar::ServiceApplication orders(std::make_unique<OrderService>());
-///     return fulmar::follow("orders", 1, orders, argc, argv);
+///     return fulmar::follow<fulmar::ServiceApplication>("shop", 1, argc, argv, std::make_unique<Shop>());
 ///
 /// Each source appears as a session whose id is the source's id. A message's position is its index.
 /// These features of a cluster have no counterpart in a sequencer:

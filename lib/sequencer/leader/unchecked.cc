@@ -39,7 +39,8 @@ Result<std::span<const std::byte>> encode_unchecked(const Claims& claims, const 
     auto replicas = answer.group<"replicas">();
     for (const ClaimedApplication& application : claims.applications()) {
         for (const UncheckedReplica& each : unchecked_in(desk.facts_of(application), std::nullopt)) {
-            length += sbe::element_length<UncheckedAnswer, "replicas"> + application.name.size() + each.name.size();
+            length +=
+                sbe::element_length<UncheckedAnswer, "replicas"> + application.name.size() + each.name.size();
             if (length <= buffer.size()) {
                 auto entry = replicas.add();
                 entry.set<"version">(each.version);
@@ -63,7 +64,8 @@ Status plan_checks(const SwitchFacts& facts, std::uint32_t to) {
                (found.size() > 1 ? " and " + std::to_string(found.size() - 1) + " more check" : " checks") +
                " no snapshots; follow<App>() and --check-snapshots do";
     }
-    return why.empty() ? Status(Done{}) : fail(ErrorCode::kGeneric, std::string(switch_way::kUnchecked) + why);
+    return why.empty() ? Status(Done{})
+                       : fail(ErrorCode::kGeneric, std::string(switch_way::kUnchecked) + why);
 }
 
 }  // namespace fulmar::sequencer
