@@ -63,7 +63,9 @@ struct CheckFlags {
             std::string(
                 "Run this program again for each snapshot, to load it and compare the state before it counts") +
                 (is_on ? " (default)" : ""));
-        command.add_flag("--no-check-snapshots", is_off, "Do not, which saves the memory of a second state")
+        command
+            .add_flag("--no-check-snapshots", is_off,
+                "Check no snapshots, which saves the memory of a second state")
             ->excludes({"--check-snapshots"});
         command
             .add_time("--check-timeout", timeout_s, "Seconds without progress after which such a check fails")

@@ -1,0 +1,154 @@
+"""A snapshot counts only after a fresh instance of its build has loaded it."""
+import json
+import os
+import pathlib
+import shutil
+import signal
+
+from book_rig import BOOK, BookTest
+from harness import FULMAR, await_that, main, run
+
+FORGETS = 'forgets a part of the state; start a corrected build'
+UNCHECKED = '--no-check-snapshots'
+
+
+def stat_of(pid):
+    try:
+        return pathlib.Path(f'/proc/{pid}/stat').read_text()
+    except OSError:
+        return ''
+
+
+def checker_of(replica):
+    def find():
+        return next((int(pid) for pid in os.listdir('/proc') if f'(fulmar-check) S {replica.pid} ' in stat_of(pid)), None)
+    return await_that(find, 'a checking process', 30, replica)
+
+
+def await_end(pid):
+    await_that(lambda: '(fulmar-check)' not in stat_of(pid) or ') Z ' in stat_of(pid), 'the end of the checking process')
+
+
+class CheckedSnapshots(BookTest):
+    def short(self, *args, **build):
+        """Returns a replica whose position is -40."""
+        self.members()
+        replica = self.live('old', *args, **build)
+        self.desk = self.gateway()
+        self.assertEqual(self.desk.ask(-40), 'position -40')
+        return replica
+
+    def refused(self, text, *words):
+        done = self.tool(*words, '--timeout', 60)
+        self.assertNotEqual(done.returncode, 0, done.output())
+        self.assertIn(text, done.stderr)
+        self.assertEqual(self.desk.ask(0), 'position -40')
+
+    def test_a_forgetful_snapshot_fails_until_a_corrected_build_runs(self):
+        old = self.short(bug='forgets')
+        self.refused(FORGETS, 'snapshot', 'book')
+        self.assertIn(FORGETS, str(self.await_trouble('snapshots_failing')))
+        old.stop()
+        self.live('new')
+        await_that(lambda: 'snapshots_failing' not in self.troubles(), 'the end of the trouble')
+        self.live('third').await_line('began with the snapshot')
+        self.assertEqual(self.desk.ask(0), 'position -40')
+
+    def test_only_checked_snapshots_enter_the_folder(self):
+        folder = ['--snapshots', f'{self.scratch}/folder']
+        old = self.short(*folder, bug='forgets')
+        old.stop()
+        self.assertIn(FORGETS, old.stderr)
+        old = self.live('old', *folder, '--snapshot-interval', 1, bug='forgets')
+        self.assertIn(FORGETS, str(self.await_trouble('snapshots_failing')))
+        old.stop()
+        self.assertEqual(os.listdir(folder[1]), [])
+        self.live('new', *folder).stop()
+        self.live('new', *folder).await_line('in its folder')
+        self.assertEqual(self.desk.ask(0), 'position -40')
+
+    def test_an_unchecked_one_is_refused_at_the_restart(self):
+        flags = ['--snapshots', f'{self.scratch}/folder', UNCHECKED]
+        self.short(*flags, bug='forgets').stop()
+        self.await_error(self.begin('old', *flags), 'has a different state after loading')
+
+    def test_a_forgetful_version_cannot_hand_over(self):
+        self.short(bug='forgets')
+        self.waiting('new', version=2)
+        self.refused(FORGETS, 'switch', 'book', '--to', 2)
+
+    def test_a_forgetful_version_cannot_take_over(self):
+        self.short()
+        self.waiting('wrong', version=2, bug='forgets')
+        self.refused(FORGETS, 'switch', 'book', '--to', 2)
+
+    def test_the_tools_say_what_is_not_checked(self):
+        def switch(version):
+            return json.loads(self.do('switch', 'book', '--to', version, '--json', '--timeout', 60))['unchecked']
+        self.short()
+        self.waiting('new', version=2)
+        self.assertNotIn('not checked', self.do('status'))
+        self.assertIsNone(switch(2))
+        self.waiting('back', UNCHECKED)
+        self.assertIn("older layout is not compared, and replica 'back' checks no snapshots", switch(1))
+        self.assertEqual(self.desk.ask(0), 'position -40')
+        self.assertIn('snapshots are not checked by back', self.do('status'))
+        await_that(lambda: not self.troubles(), 'no trouble')
+
+    def test_each_end_of_a_check_has_its_line(self):
+        self.short()
+        for bug, text, timeout in (('aborts', 'died of signal 6 in the load', 60), ('throws', 'threw: bad request', 60),
+                                   ('exhausts', 'memory', 60), ('hangs', 'hung for 1', 1)):
+            replica = self.live(bug, '--from-start', '--snapshots', f'{self.scratch}/{bug}', '--check-timeout', timeout,
+                                bug=f'{bug}-load')
+            replica.stop()
+            self.assertEqual([text in line for line in replica.stderr.splitlines() if 'snapshot' in line], [True], replica.stderr)
+
+    def test_the_child_keeps_out_of_the_way(self):
+        replica = self.short('--check-timeout', 600, bug='hangs-load')
+        core = min(os.sched_getaffinity(0))
+        os.sched_setaffinity(replica.pid, {core})
+        self.waiting('new', version=2)
+        self.assertIn('not ready in time', self.tool('switch', 'book', '--to', 2, '--timeout', 1).stderr)
+        self.tool('snapshot', 'book', '--timeout', 2)
+        child = checker_of(replica)
+        self.assertEqual(self.desk.ask(0), 'position -40')
+        self.assertNotIn(self.clients.dir, pathlib.Path(f'/proc/{child}/maps').read_text())
+        self.assertEqual(len(os.listdir(f'/proc/{child}/fd')), 5)
+        self.assertEqual(os.getpriority(os.PRIO_PROCESS, child), min(max(os.nice(0), 0) + 5, 19))
+        if os.sched_getaffinity(1) & os.sched_getaffinity(0) - {core}:
+            self.assertNotIn(core, os.sched_getaffinity(child))
+        os.kill(child, signal.SIGKILL)
+        self.await_error(replica, 'lack of memory')
+        child = checker_of(replica)
+        replica.kill()
+        await_end(child)
+
+    def test_the_running_build_checks_as_the_active_version(self):
+        program = shutil.copy(BOOK, f'{os.path.dirname(BOOK)}/book-{os.getpid()}')
+        try:
+            self.short(program=program, version=2, oldest=1)
+        finally:
+            os.unlink(program)
+        self.do('snapshot', 'book', '--timeout', 60)
+
+    def test_a_rehearsal_checks_a_snapshot(self):
+        def replay(bug, *args):
+            done = run([BOOK, '--replay', self.cluster.leader().dir, '--tool', FULMAR, *args], env={'BUG': bug})
+            return json.loads(done.stdout)
+        self.short()
+        self.desk.ask('odd')
+        self.desk.ask(0)
+        self.live('forgetful', '--canary', bug='forgets').await_line(FORGETS)
+        self.begin('sound', '--canary', '--json').await_line('"differences":0,"snapshots":1')
+        self.assertIn(FORGETS, replay('forgets')['first'][0]['failure'])
+        self.assertIn('take_snapshot threw', replay('throws-take')['first'][0]['failure'])
+        self.assertNotIn('snapshot', [each['kind'] for each in replay('twice')['first']])
+        sound = replay('')
+        self.assertEqual((sound['verdict'], sound['snapshots']), ('equal', 1))
+        self.assertEqual('no state was compared' in sound.get('caveat', ''), sound['states'] == 0)
+        self.assertIn('no snapshot was checked', replay('forgets', UNCHECKED)['caveat'])
+
+
+if __name__ == '__main__':
+    main()
