@@ -21,6 +21,7 @@
 #include "fulmar/result.h"
 #include "sequencer/application/divergence.h"
 #include "sequencer/application/ending.h"
+#include "sequencer/application/timed_states.h"
 #include "sequencer/application/timers.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/outbox.h"
@@ -49,11 +50,13 @@ class Replica final : private Turn {
     /// The handler receives the failures that the application survives.
     void report_to(std::function<void(const Error&)> on_error) { on_error_ = std::move(on_error); }
     /// From now on the comparison gets the group's outputs and state hashes, and empties the outbox. The
-    /// replica never diverges, and its owner neither sends its output nor takes its snapshots.
+    /// replica never diverges, and its owner neither sends its output nor keeps its snapshots.
     void rehearse(Comparison& comparison) {
         comparison_ = &comparison;
         confirms_ = false;
     }
+    /// It is null unless the replica rehearses.
+    [[nodiscard]] Comparison* comparison() const { return comparison_; }
     /// The index of the event that the application handles, or has handled last.
     [[nodiscard]] std::uint64_t cause() const { return cause_; }
 
@@ -75,7 +78,7 @@ class Replica final : private Turn {
         return timers_.deadline() == Timers::kNever ? 0 : timers_.deadline();
     }
     /// The newest state hash that replicas compare, for StateHash. Its index is 0 if there is none yet.
-    [[nodiscard]] const StateAt& compared_state() const { return states_[newest_state_]; }
+    [[nodiscard]] const StateAt& compared_state() const { return told_state_; }
     /// The first divergence from the group. Once set, it stays.
     [[nodiscard]] const std::optional<Divergence>& divergence() const { return divergence_; }
     /// Why the replica has ended: the application threw, was halted, or has a gateway's name.
@@ -162,6 +165,9 @@ class Replica final : private Turn {
     }
     /// Records the state hash after an index at which all replicas record theirs.
     [[gnu::noinline]] void record_state(std::uint64_t index);
+    /// From now on it takes part in comparisons by time. The clock measures what a hash costs.
+    void compare_by_time(std::function<Instant()> clock) { timed_.clock = std::move(clock); }
+    void on_period(std::uint64_t period, std::uint64_t index);
 
   private:
     friend class BenchGroup;
@@ -193,7 +199,10 @@ class Replica final : private Turn {
 
     /// Returns state_hash(), and records the application's part in hash_watch_.
     [[nodiscard]] std::uint64_t sample_state();
-    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application) const;
+    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application) const {
+        return hash_with(of_application, outbox_.next());
+    }
+    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application, std::uint64_t next_output) const;
     void deliver(Sequenced& message);
     /// Delivers a message that may be skipped, or nothing if the replica has ended.
     [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);
@@ -246,6 +255,8 @@ class Replica final : private Turn {
     bool has_unfinished_snapshot_ = false;  // take_snapshot has not returned true since it began
     bool has_real_snapshots_ = false;       // the application has loaded or written a snapshot
     HashWatch hash_watch_;
+    StateAt told_state_;
+    TimedStates timed_;
     Comparison* comparison_ = nullptr;
     std::function<void(const Error&)> on_error_;
 
