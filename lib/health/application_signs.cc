@@ -27,7 +27,10 @@ health::Troubles troubles_of(const ApplicationSigns& of) {
         case ApplicationState::kStalled: add(Kind::kStalled); break;
         case ApplicationState::kHeld: add(Kind::kHeld); break;
         case ApplicationState::kAway:
-            add(Kind::kAway).when("standby", of.has_standby).when("mild", !of.is_awaited);
+            add(Kind::kAway)
+                .when("diverged", of.has_diverged)
+                .when("standby", of.has_standby)
+                .when("mild", !of.is_awaited);
             break;
         case ApplicationState::kHalted:
             add(Kind::kHalted).when("standby", of.has_standby).when("idle", of.can_be_retired);

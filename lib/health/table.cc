@@ -175,7 +175,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "see whether its replicas hang or have died, and start another one"},
     {Kind::kAway, "away", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationAway", "{it} has no live replica",
-        "[[{?standby}let a standby write with <sequencer promote {subject}>|start one]]"
+        "[[{?diverged}<sequencer continue {subject}> accepts the order and lets the diverged ones write|"
+        "{?standby}let a standby write with <sequencer promote {subject}>|start one]]"
         "[[{?mild}; no gateway waits for it|, or do without its answers by <sequencer halt {subject}>]]"},
     {Kind::kHeld, "held", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationHeld", "{it} is held because its replicas disagree",
@@ -186,7 +187,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[replica '{replica}' of {it} differs from the active version at index {index}|"
         "{it} has a replica that has diverged, and writes nothing until it is restarted]]",
         "[[if that is meant, start it with --await-switch and run <sequencer switch {subject} --to "
-        "{version}>|<sequencer status> names it]]"},
+        "{version}>|start a corrected build in its place; <sequencer status> names it]]"},
     {Kind::kAnswerLoop, "answer_loop", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} and another application answer each other without end",
         "end one with <sequencer halt {subject}>"},

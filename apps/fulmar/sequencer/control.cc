@@ -272,6 +272,10 @@ Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std:
             options->replica = std::to_string(options->drop);
         }
         const Status done = give_command(*options, verb);
+        if (!done && done.error().message.starts_with(sequencer::kExplained)) {
+            print_outcome(options->common, done.error().message.substr(sequencer::kExplained.size()));
+            return kExitPass;
+        }
         if (!done) {
             return report(name, done.error());
         }
@@ -291,7 +295,9 @@ Run add_sequencer_continue(CLI::App& sequencer) {
         "An application is held when more of its replicas differ from the order than agree with it; `fulmar\n"
         "sequencer status` names them. From this command on the order stands as it is: the replicas that agree\n"
         "with it write again, and those that differ write nothing. `fulmar sequencer halt` ends all of them instead.\n"
-        "If as many differ as agree, the application runs on but takes no snapshots until this command.");
+        "If as many differ as agree, the application runs on but takes no snapshots until this command.\n"
+        "If none agrees, those that differ write again. A corrected build passes the accepted answers at each start.");
+    options->replica = sequencer::kExplain;
     return run_control(std::move(options), ControlVerb::kContinue, "continue");
 }
 

@@ -120,7 +120,8 @@ void ApplicationHost::on_unindexed(std::span<const std::byte> entry) {
 }
 
 bool ApplicationHost::may_snapshot(const Replica& replica) const {
-    return (FULMAR_PLANTED(kDivergedKept) ? !replica.error() : replica.may_write()) && is_running(replica);
+    return (FULMAR_PLANTED(kDivergedKept) ? !replica.error() : replica.may_write()) && is_running(replica) &&
+           replica.skew() == 0;
 }
 
 void ApplicationHost::on_live() {

@@ -26,6 +26,10 @@ class Comparison {
     Comparison(Outbox& own, std::uint64_t to) : own_(own), to_(to) {}
     /// No index before this one is compared.
     void begin_at(std::uint64_t index) { from_ = std::max(from_, index); }
+    /// The number of the build's first output that the log has neither matched nor passed.
+    [[nodiscard]] std::uint64_t first_unmatched() const {
+        return own_.first() + std::min(seen_, own_count());
+    }
 
     /// The build receives this message.
     void on_input(const Sequenced& message);

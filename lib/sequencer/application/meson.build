@@ -1,4 +1,5 @@
 sequencer_application_sources = files(
+    'replica_acceptance.cc',
     'application_host.cc', 'comparison.cc', 'divergence.cc', 'host_load.cc', 'host_snapshot.cc', 'pipeline.cc', 'pipeline_state.cc',
     'replica.cc', 'replica_rules.cc', 'service_application.cc', 'snapshot_reader.cc', 'tape_player.cc', 'timers.cc')
 sequencer_application_deps = [sequencer_order_dep]

@@ -104,7 +104,7 @@ void Replica::on_throw() {
         while (last >= outbox_.first() && outbox_.at(last).cause >= cause_) {
             --last;
         }
-        thrown_ = {cause_, last};
+        thrown_ = {cause_, last + skew()};
     }
     stop(EndReason::kApplicationFailed, cause_, "it " + describe_exception());
 }
@@ -128,7 +128,7 @@ void Replica::send(SourceId to, std::span<const std::byte> bytes) {
         report_length(bytes.size());
         bytes = bytes.first(std::min(bytes.size(), kMessageLengthMax));
     }
-    if (!divergence_) {
+    if (!divergence_ || is_yielding()) {
         outbox_.add(bytes, to, cause_);
     }
 }
@@ -157,7 +157,10 @@ void Replica::compare(const Sequenced& logged) {
 }
 
 void Replica::show_to_comparison(const Sequenced& logged) {
-    if (comparison_ != nullptr && !error_) {
+    if (is_yielding()) {
+        yield_to(logged);
+    } else if (comparison_ != nullptr && !error_) {
+        yielding_.last_logged = logged.sequence;
         comparison_->on_logged({logged.bytes, logged.to, logged.cause});
     }
 }
@@ -187,16 +190,17 @@ void Replica::on_mismatch(const Sequenced& logged) {
         divergence.own = copy_of(own.bytes, own.to, own.cause);
     }
     diverge(std::move(divergence));
+    yield_to(logged);
 }
 
 void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::string_view why) {
-    if (first.from != source_ || !may_write()) {
+    if (first.from != source_ || error_) {
         return;
     }
     Sequenced refused = first;
     refused.is_refused = true;
     refused.bytes = std::as_bytes(std::span(why));
-    for (std::uint16_t i = 0; i < count && !divergence_; ++i, ++refused.sequence) {
+    for (std::uint16_t i = 0; i < count && (!divergence_ || is_yielding()); ++i, ++refused.sequence) {
         if (const auto own = take_refused(refused)) {
             refused.to = own->to;
             refused.cause = own->cause;
@@ -206,13 +210,17 @@ void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::strin
 }
 
 std::optional<Outbox::Message> Replica::take_refused(const Sequenced& refused) {
+    if (is_yielding()) {
+        return yield_to_refusal(refused);
+    }
     if (comparison_ != nullptr) {
+        yielding_.last_logged = refused.sequence;
         return comparison_->on_refused(refused.index, max_length_);
     }
     FULMAR_SIM_ASSERT(refused.sequence == outbox_.first(), "the outbox begins where the order ends");
     if (refused.sequence >= outbox_.next()) {
         diverge({.index = refused.index, .sequence = refused.sequence});
-        return std::nullopt;
+        return yield_to_refusal(refused);
     }
     const Outbox::Message own = outbox_.at(refused.sequence);
     outbox_.release(refused.sequence);
@@ -251,6 +259,10 @@ void Replica::on_live(std::uint64_t index) {
             "a recovery or a restore has undone the skip of index " + std::to_string(unread_skips_.front()) +
                 ", with which this replica has begun; start it again");
     }
+    if (yielding_.until) {
+        return stop(EndReason::kMustRestart, index,
+            "a recovery or a restore has undone the `continue` with which this replica has begun; start it again");
+    }
     invoke(index, kEverybody, [&] { application_.on_live(index); });
 }
 
@@ -272,7 +284,7 @@ void Replica::note_empty_state() {
 }
 
 std::uint64_t Replica::hash_with(std::uint64_t of_application) const {
-    std::uint64_t hash = base::digest(outbox_.next(), of_application);
+    std::uint64_t hash = base::digest(outbox_.next() + yielding_.rehearsed_skew, of_application);
     for (const auto& [deadline_ns, timer] : timers_.all()) {
         hash = base::digest(timer, base::digest(static_cast<std::uint64_t>(deadline_ns), hash));
     }
@@ -297,7 +309,7 @@ void Replica::on_state_hash(const StateAt& state) {
     // The first hash in the log for an index counts as the group's, like the first copy of a message.
     const auto own = std::ranges::find(states_, state.index, &StateAt::index);
     if (state.index <= last_compared_ || own == states_.end() || own->version != state.version ||
-        divergence_) {
+        divergence_ || is_yielding()) {
         return;
     }
     last_compared_ = state.index;
@@ -319,7 +331,11 @@ void Replica::diverge(Divergence divergence) {
     }
     confirms_ = false;
     divergence_ = std::move(divergence);
-    outbox_.restart(outbox_.next() - 1);
+    if (application_id_ != 0) {
+        set_yielding(true);  // An operator may revive it, and it then owes the outputs that the log lacks.
+    } else {
+        outbox_.restart(outbox_.next() - 1);
+    }
 }
 
 }  // namespace fulmar::sequencer

@@ -3,7 +3,7 @@
 ///
 /// All replicas of a group compute the same messages, and the order takes the first copy of each. A replica
 /// compares that copy with its own, and then drops its own. If they differ, the replica has diverged: it
-/// still receives everything, but writes nothing more.
+/// still receives everything, but writes nothing more unless an operator revives it.
 /// threads: one owner. Nothing is allocated per message after a warm-up.
 /// errors: once error() is set, it stays, and the application is not called again.
 #pragma once
@@ -76,7 +76,7 @@ class Replica final : private Turn {
     }
     /// The newest state hash that replicas compare, for StateHash. Its index is 0 if there is none yet.
     [[nodiscard]] const StateAt& compared_state() const { return states_[newest_state_]; }
-    /// The first divergence from the group. Once set, it stays.
+    /// The first divergence from the group. It stays until an acceptance revives the replica.
     [[nodiscard]] const std::optional<Divergence>& divergence() const { return divergence_; }
     /// Why the replica has ended: the application threw, was halted, or has a gateway's name.
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
@@ -121,6 +121,18 @@ class Replica final : private Turn {
     [[nodiscard]] bool is_taking_over() const { return hand_over_ && hand_over_->to == version_; }
     /// Its index is 0 unless the application has thrown.
     [[nodiscard]] const Throw& thrown() const { return thrown_; }
+
+    // ---- accepted divergences (replica_acceptance.cc)
+
+    /// Whether the log's outputs replace its own without a comparison. It sends nothing meanwhile.
+    [[nodiscard]] bool is_yielding() const { return yielding_.is_on; }
+    /// The log's number for the oldest message of the outbox, minus its own. It is 0 unless it yields.
+    [[nodiscard]] std::uint64_t skew() const {
+        return yielding_.is_on && yielding_.last_logged != 0 ? yielding_.last_logged + 1 - outbox_.first()
+                                                             : 0;
+    }
+    /// It changes whenever the replica begins or ceases to yield.
+    [[nodiscard]] std::uint32_t numbering() const { return yielding_.changes; }
 
     // ---- events of the log, from the ApplicationHost. Time advances once for each index, before its event.
 
@@ -171,6 +183,14 @@ class Replica final : private Turn {
     /// A hash is compared when it appears in the log, some time after its index. So several are kept.
     static constexpr std::size_t kStatesKept = 4;
 
+    struct Yielding {
+        bool is_on = false;
+        std::uint32_t changes = 0;
+        std::uint64_t last_logged = 0;     ///< the last number of the log that it has yielded to or rehearsed
+        std::uint64_t rehearsed_skew = 0;  ///< A rehearsal keeps its numbers, and adds this in its hash.
+        std::optional<RuleChange> until;   ///< It has begun with this acceptance, and has yet to read it.
+    };
+
     /// What Application::state_hash() has returned.
     struct HashWatch {
         std::optional<std::uint64_t> of_empty;
@@ -203,12 +223,19 @@ class Replica final : private Turn {
         thrown_ = reports_throws() ? Throw{index, kUnskippable} : thrown_;
     }
     /// The throw of a replica that has diverged says nothing about its application.
-    [[nodiscard]] bool reports_throws() const { return confirms_ || comparison_ != nullptr; }
+    [[nodiscard]] bool reports_throws() const {
+        return confirms_ || comparison_ != nullptr || (is_yielding() && may_write());
+    }
     void guard_next_skip(std::uint64_t from);
     void act_as(std::uint32_t version, std::uint64_t index);
     /// Returns false if the change makes this replica's state useless.
     [[nodiscard]] bool follow(const RuleChange& change);
     void compare(const Sequenced& logged);
+    void begin_accepted(const Rules& rules, std::int64_t position);
+    void on_accepted(const RuleChange& change);
+    void set_yielding(bool is_on);
+    void yield_to(const Sequenced& logged);
+    [[nodiscard]] std::optional<Outbox::Message> yield_to_refusal(const Sequenced& refused);
     [[gnu::noinline]] void show_to_comparison(const Sequenced& logged);
     /// Returns this replica's output that the refusal is about, if it has one.
     [[nodiscard]] std::optional<Outbox::Message> take_refused(const Sequenced& refused);
@@ -247,6 +274,7 @@ class Replica final : private Turn {
     bool has_real_snapshots_ = false;       // the application has loaded or written a snapshot
     HashWatch hash_watch_;
     Comparison* comparison_ = nullptr;
+    Yielding yielding_;
     std::function<void(const Error&)> on_error_;
 
     std::uint64_t guarded_from_ = UINT64_MAX;  // the next skipped index; 0 once the replica has ended

@@ -17,6 +17,7 @@ Replica::Replica(std::string_view group, std::uint32_t version, Application& app
 
 void Replica::begin_under(const Rules& rules, std::uint32_t version, std::int64_t position) {
     rules_read_ = position;
+    begin_accepted(rules, position);
     skipped_ = rules.skipped();
     guard_next_skip(0);
     act_as(versions_.has(version) ? version : versions_.newest, 0);
@@ -52,6 +53,9 @@ void Replica::act_as(std::uint32_t version, std::uint64_t index) {
 void Replica::on_change(ApplicationId application, const RuleChange& change, std::uint64_t index) {
     if (application != application_id_ || change.logged_at < rules_read_ || error_) {
         return;
+    }
+    if (change.kind == ChangeKind::kAccepted) {
+        on_accepted(change);
     }
     if (comparison_ != nullptr) {
         if (rehearses_switches_ && change.is_switch() && change.to != version_ && versions_.has(change.to)) {

@@ -99,6 +99,10 @@ void HostedReplica::finish_load(SnapshotTaker& taker) {
         // The outputs that wait in the snapshot are not this build's.
         rehearsal_->comparison().begin_at(begun_.snapshot.index + 1);
     }
+    if (const RuleChange* accepted = registration_.rules.last(ChangeKind::kAccepted);
+        rehearsal_ && accepted != nullptr) {
+        rehearsal_->comparison().begin_at(accepted->index + 1);
+    }
     if (auto fetched = std::exchange(begun_.fetched, nullptr); !fetched) {
         snapshots_.on_stored(begun_.snapshot);
     } else if (shared_.has_folder() && !replica_.hand_over()) {
@@ -164,6 +168,7 @@ void HostedReplica::on_max_length() {
 }
 
 void HostedReplica::on_rules_changed() {
+    has_reported_stop_ = has_reported_stop_ && !replica_.may_write();
     if (state_ == State::kWriting) {
         writer_->on_rules();
     }

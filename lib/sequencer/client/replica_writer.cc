@@ -8,6 +8,10 @@
 namespace fulmar::sequencer {
 
 int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, bool is_live) {
+    if (numbering_ != replica_.numbering()) [[unlikely]] {
+        numbering_ = replica_.numbering();
+        writer_.rewind(now);
+    }
     const int work = writer_.poll(now);
     has_been_live_ = has_been_live_ || is_live;
     if (!has_been_live_ || !writer_.is_open() ||
@@ -31,7 +35,7 @@ int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, b
     }
     // Output is also sent while the replica is catching up again. Otherwise replies would wait for the whole
     // backlog.
-    return work + (replica_.may_write() ? writer_.send(true) : 0);
+    return work + (replica_.may_write() && !replica_.is_yielding() ? writer_.send(true) : 0);
 }
 
 void ReplicaWriter::report_progress(Instant now, std::uint64_t applied) {

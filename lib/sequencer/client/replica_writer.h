@@ -93,6 +93,7 @@ class ReplicaWriter {
     SourceWriter writer_;
     bool has_been_live_ = false;
     bool declares_ = false;
+    std::uint32_t numbering_ = 0;      ///< the replica's, when the writer last began with its outbox
     std::int64_t declared_term_ = -1;  ///< of the leader that has heard ActsAs on this session
     Instant declare_at_{};
     Instant report_at_{};

@@ -66,6 +66,12 @@ class SourceWriter final : private cluster_client::Companion {
     }
     /// Sends all full batches. With is_last_call it also sends a partial one. Returns the number sent.
     int send(bool is_last_call);
+    /// Forgets what it has sent, because the outbox's numbers have changed their meaning.
+    void rewind(Instant now) {
+        if (sender_) {
+            sender_->on_new_leader(now);
+        }
+    }
     /// Sends a short message of type M about this source. Returns false if it cannot be sent now.
     template <class M, class Fill>
     bool send_control(Fill&& fill);

@@ -1,4 +1,5 @@
 sequencer_leader_sources = files(
+    'acceptances.cc',
     'admission_control.cc', 'application_health.cc', 'application_listing.cc', 'control_requests.cc', 'dispute_warnings.cc',
     'feed_publisher.cc', 'feed_replays.cc', 'gateway_shares.cc', 'leader.cc', 'leader_batches.cc', 'leader_replies.cc',
     'monitor.cc', 'monitor_retention.cc', 'openings.cc', 'operator_commands.cc', 'order_layer.cc', 'replica_instructions.cc',

@@ -78,6 +78,10 @@ struct SequencerCommand
 
 /// With ControlVerb::kRetire, a command has this in place of a replica if an application's state may go.
 inline constexpr std::string_view kGiveUp = "give-up";
+/// With ControlVerb::kContinue, a command may have this in place of a replica. The refusal of a command that
+/// has succeeded may then be kExplained, followed by a sentence for the operator.
+inline constexpr std::string_view kExplain = "explain";
+inline constexpr std::string_view kExplained = "done: ";
 
 /// Lists as many standbys as fit.
 /// source: the id of the standby's application.

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/printable.h"
 #include "sequencer/leader/control_requests.h"
+#include "sequencer/leader/operator_schema.h"
 #include "sequencer/retention/retention.h"
 #include "sequencer/retention/starts.h"
 
@@ -119,7 +120,7 @@ void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duratio
     // A new leader must first hear which replicas attend.
     const Retention* retention = active_retention();
     const bool is_early =
-        wanted.verb == ControlVerb::kSnapshot && retention != nullptr && !retention->knows_replicas();
+        wanted.verb != ControlVerb::kPromote && retention != nullptr && !retention->knows_replicas();
     auto steps = is_early ? std::vector{wanted} : plan(wanted);
     if (!steps) {
         return requester.answer(steps.error().message);
@@ -127,7 +128,8 @@ void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duratio
     Command command{.requester = std::move(requester),
         .deadline = now + std::clamp(timeout, Duration{}, kTimeoutMax),
         .steps = *std::move(steps),
-        .is_planned = !is_early};
+        .is_planned = !is_early,
+        .patient_until = now + std::clamp(nanoseconds(timeout.ns / 2), Duration{}, kReplicaSilenceMax)};
     if (const SourceState* source = applied_.find(wanted.application)) {
         for (const Writer& writer : source->writers) {
             command.writers.push_back(writer.open_id);
@@ -157,7 +159,8 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
                       "' is not held but halted: start a replica again, or promote a standby");
     }
     if (wanted.verb == ControlVerb::kContinue) {
-        return named != nullptr && is_undecided(*named)
+        return named != nullptr && (is_undecided(*named) ||
+                                       (acceptances_ != nullptr && acceptances_->is_stranded(*named)))
                    ? Result<std::vector<Step>>(std::vector{wanted})
                    : refuse("'" + wanted.application +
                             "' is not held: `fulmar sequencer status` shows its state");
@@ -302,9 +305,31 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
         if (!refusal.empty() && !command.successes.empty()) {
             refusal += "; " + command.successes;
         }
-        command.requester.answer(std::string_view(refusal).substr(0, kRefusalMax));
+        command.requester.answer(
+            std::string_view(refusal.empty() ? command.explanation : refusal).substr(0, kRefusalMax));
         return true;
     });
+}
+
+bool ReplicaInstructions::accept(Command& command, Instant now) const {
+    Step& step = command.steps.back();
+    const SourceState& source = *applied_.find(step.application);
+    const std::optional<Acceptances::Outcome> outcome =
+        acceptances_ == nullptr ? Acceptances::Outcome{}
+                                : acceptances_->accept(source, now < command.patient_until);
+    if (!outcome) {
+        return false;
+    }
+    command.accepted_after = applied_.index();
+    command.explanation =
+        step.replica == kExplain ? std::string(kExplained) + outcome->text(source.name) : "";
+    step.replica = outcome->revives ? kRevivedReplicas : "";
+    if (!outcome->obstacle.empty() && !is_undecided(source)) {
+        command.failures =
+            "the diverged replicas of '" + source.name + "' cannot write again, since " + outcome->obstacle;
+        command.end_step({});
+    }
+    return true;
 }
 
 bool ReplicaInstructions::advance(Command& command, Instant now, const Append& append) const {
@@ -333,6 +358,9 @@ bool ReplicaInstructions::advance(Command& command, Instant now, const Append& a
         if (!is_due || !log_.is_open()) {
             return false;
         }
+        if (next.verb == ControlVerb::kContinue && !command.accepted_after) {
+            return accept(command, now) && advance(command, now, append);
+        }
         const std::int64_t end = log_.position();
         if (!append(next)) {
             return false;
@@ -351,7 +379,7 @@ bool ReplicaInstructions::is_done(const Command& command) const {
         return false;
     }
     if (wanted.verb == ControlVerb::kContinue) {
-        return !is_undecided(*source);
+        return source->dispute.settled() > command.accepted_after;
     }
     if (wanted.verb == ControlVerb::kSnapshot) {
         const ReplicaSnapshot* snapshot = newest_snapshot(*source, wanted.replica);

@@ -21,6 +21,7 @@
 #include "cluster_member/log_appender.h"
 #include "fulmar/result.h"
 #include "fulmar/time.h"
+#include "sequencer/leader/acceptances.h"
 #include "sequencer/leader/admission_control.h"
 #include "sequencer/order/kept_snapshot.h"
 #include "sequencer/order/order_state.h"
@@ -51,7 +52,8 @@ class ReplicaInstructions {
         const OrderState& applied, const AdmissionControl& admission)
         : sessions_(sessions), log_(log), applied_(applied), admission_(admission) {}
 
-    /// It outlives this object's use.
+    /// Both outlive this object's use.
+    void set_acceptances(Acceptances& acceptances) { acceptances_ = &acceptances; }
     void set_retention(Retention& retention) { retention_ = &retention; }
 
     /// A request that cannot be carried out is answered at once, and any other by a later poll.
@@ -84,6 +86,9 @@ class ReplicaInstructions {
         bool is_planned = true;  ///< If not, `steps` holds only what the operator has asked for.
         std::string failures;    ///< a clause for each replica that has taken no snapshot
         std::string successes;   ///< a clause for each replica that has stored one
+        Instant patient_until;   ///< `continue` waits so long for writers that have not attended.
+        std::optional<std::uint64_t> accepted_after;  ///< the applied index when `continue` decided
+        std::string explanation;                      ///< the answer to a `continue` that succeeds
 
         /// Ends the current step. `failure` is empty if it has succeeded.
         void end_step(std::string_view failure);
@@ -104,6 +109,8 @@ class ReplicaInstructions {
     [[nodiscard]] const Attendee* attendee(std::string_view application, std::string_view replica) const;
     /// Whether `continue` has something to decide.
     [[nodiscard]] bool is_undecided(const SourceState& application) const;
+    /// Prepares the Instruction of `continue`, or ends its step. Returns false if it must try again.
+    [[nodiscard]] bool accept(Command& command, Instant now) const;
     /// Returns true when all steps are done.
     [[nodiscard]] bool advance(Command& command, Instant now, const Append& append) const;
     [[nodiscard]] bool is_done(const Command& command) const;
@@ -116,6 +123,7 @@ class ReplicaInstructions {
     const OrderState& applied_;
     const AdmissionControl& admission_;
     Retention* retention_ = nullptr;
+    Acceptances* acceptances_ = nullptr;
     std::vector<Command> pending_;
 };
 

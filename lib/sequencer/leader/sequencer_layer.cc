@@ -42,9 +42,11 @@ class SequencerLayer final : public OrderLayer {
           places_(member_, applied(), claims()),
           desk_(options_, member_, state(), leader_, places_),
           commands_(member_, leader_, desk_.retention(), desk_.switches()),
+          acceptances_(member_, leader_, desk_.retention(), desk_.switches()),
           monitor_(member.options, member.client, applied(), leader_) {
         leader_.set_history(member.state.history());
         leader_.set_claims(claims());
+        leader_.instructions().set_acceptances(acceptances_);
         leader_.instructions().set_retention(desk_.retention());
     }
 
@@ -207,6 +209,7 @@ class SequencerLayer final : public OrderLayer {
     Places places_;
     RetentionDesk desk_;
     OperatorCommands commands_;
+    Acceptances acceptances_;
     Monitor monitor_;
 };
 

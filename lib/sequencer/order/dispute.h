@@ -6,12 +6,16 @@
 
 #include <cstdint>
 #include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 namespace fulmar::sequencer {
 
 struct Writer;
+
+/// An Instruction to continue has this in place of a replica if the diverged replicas write again.
+inline constexpr std::string_view kRevivedReplicas = "*";
 
 /// A replica whose result differs from what the order has for its group.
 struct Witness {
@@ -42,6 +46,8 @@ class Dispute {
         settled_ = index;
         verdict_ = Verdict::kNone;
     }
+    /// The diverged replicas write again.
+    void forget_witnesses() { witnesses_.clear(); }
     /// An operator has halted all replicas.
     void on_halt() {
         witnesses_.clear();

@@ -225,7 +225,11 @@ Status OrderState::apply(const sbe::Decoder<Instruction>& event) {
     FULMAR_TRY_VOID(advance_index(event.get<"index">(), event.get<"time">(), 1));
     const SourceState* source = find(event.data<"application">());
     if (source != nullptr && event.get<"verb">() == ControlVerb::kContinue) {
-        sources_[source->id - 1U].dispute.settle(index_);
+        Dispute& dispute = sources_[source->id - 1U].dispute;
+        dispute.settle(index_);
+        if (event.data<"replica">() == kRevivedReplicas) {
+            dispute.forget_witnesses();
+        }
     }
     return Done{};
 }

@@ -104,6 +104,16 @@ void Outbox::restart(std::uint64_t last) {
     released_ = added_;
 }
 
+void Outbox::renumber(std::uint64_t last) {
+    // The checksums depend on the numbers.
+    const Outbox before = *this;
+    restart(last);
+    for (std::uint64_t number = before.first_; number < before.next_; ++number) {
+        const Message message = before.at(number);
+        add(message.bytes, message.to, message.cause);
+    }
+}
+
 void Outbox::grow_entries() {
     FULMAR_ASSERT(size() == entries_.size(), "the entries grow exactly when they are full");
     std::vector<Entry> larger(entries_.size() * 2);

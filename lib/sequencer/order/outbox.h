@@ -76,6 +76,8 @@ class Outbox {
     }
     /// Drops all messages. The next one gets the sequence number `last` + 1.
     void restart(std::uint64_t last);
+    /// Keeps all messages. The oldest one gets the sequence number `last` + 1.
+    void renumber(std::uint64_t last);
 
   private:
     /// The bit offset of the recipient in a message's header (batch.h).

@@ -128,7 +128,7 @@ bool Rules::can_replay(VersionRange build, std::int64_t position) const {
 
 bool Rules::lets_write(std::uint32_t version, std::int64_t position) const {
     const auto is_unread_break = [position](const RuleChange& each) {
-        return (each.kind == ChangeKind::kDone || each.kind == ChangeKind::kSkipped) &&
+        return (each.kind == ChangeKind::kDone || each.kind == ChangeKind::kSkipped || each.revives()) &&
                position <= each.logged_at;
     };
     return version_at(position).value_or(version) == version &&

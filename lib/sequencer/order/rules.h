@@ -33,7 +33,7 @@ enum class ChangeKind : std::uint8_t {
     kRequired = 7,
     // The following ones exist from Level::kRepair on.
     kTimerSkipped = 8,  ///< The timer `number()` does not fire at `index`.
-    kAccepted = 9,      ///< The log's answers stand, up to `number()` outputs of the cause `index`.
+    kAccepted = 9,      ///< The outputs and state hashes up to `index` stand. See revives().
     kAbandoned = 10,    ///< Version `from` has written nothing, and its switch is undone.
 };
 
@@ -54,6 +54,9 @@ struct RuleChange {
         from = static_cast<std::uint32_t>(number >> 32);
         to = static_cast<std::uint32_t>(number);
     }
+    /// An acceptance has the number 1 if no replica agreed with the order. The diverged ones then write
+    /// again. Its `position` is a start from before the divergence.
+    [[nodiscard]] bool revives() const { return kind == ChangeKind::kAccepted && number() != 0; }
     [[nodiscard]] bool is_switch() const { return kind == ChangeKind::kInPlace || kind == ChangeKind::kDone; }
     /// Whether this is the place of a hand-over's two snapshots.
     [[nodiscard]] bool hands_over_at(const Place& place) const {

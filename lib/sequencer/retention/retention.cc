@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/plant.h"
+#include "sequencer/retention/accepted_starts.h"
 #include "sequencer/retention/starts.h"
 #include "sequencer/retention/thinning.h"
 #include "sequencer/retention/wording.h"
@@ -106,6 +107,7 @@ void Retention::plan() {
     const std::int64_t since_ns = order_.time_ns() - std::min(at.retention.ns, order_.time_ns());
     const std::optional<Place> recent = host_.place_before_time(since_ns);
     plan_ = plan_release(claims, at.end, recent ? recent->position : 0, limits_);
+    plan_.release = std::min(plan_.release, oldest_accepted_start(at));
     for (const Claim& claim : claims) {
         FULMAR_ASSERT(plan_.release <= claim.firm.value_or(at.end), "a required application keeps its log");
     }

@@ -6,6 +6,7 @@
 #include "base/backoff.h"
 #include "base/plant.h"
 #include "base/printable.h"
+#include "sequencer/retention/accepted_starts.h"
 #include "sequencer/retention/starts.h"
 
 namespace fulmar::sequencer {
@@ -42,7 +43,8 @@ std::int64_t backlog_of(const Situation& at, const ClaimedApplication& applicati
     const bool has_lost_newer = std::ranges::any_of(application.snapshots, [&](const KeptSnapshot& each) {
         return each.version == version && each.place.position > start && at.is_lost(each);
     });
-    return start < at.safe_from() || has_lost_newer ? INT64_MAX : at.end - start;
+    return start < at.safe_from() || has_lost_newer || is_disputed_twice(application, start) ? INT64_MAX
+                                                                                             : at.end - start;
 }
 
 /// A replica that a switch or a throw has ended still seems present for a while.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "sequencer/retention/accepted_starts.h"
 #include "sequencer/retention/starts.h"
 
 namespace fulmar::sequencer {
@@ -32,7 +33,8 @@ const KeptSnapshot* next_to_drop(const Situation& at, const ClaimedApplication& 
         const auto is_successor = [&](const KeptSnapshot& each) {
             return each.version == all[i].version && is_held(each);
         };
-        if (std::ranges::count_if(later, is_successor) >= 2 && may_go(all[i])) {
+        if (std::ranges::count_if(later, is_successor) >= 2 && may_go(all[i]) &&
+            (at.limits.at_reserve || !is_accepted_start(at, application, all[i]))) {
             older.push_back(i);
         }
     }

@@ -2,6 +2,7 @@
 book_exe = executable('book', 'book.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 system_env.set('BOOK', book_exe.full_path())
 foreach name : [
+    'accepted',
 ]
     test('system own bugs ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, book_exe],

@@ -1,0 +1,43 @@
+/// Logs that an application's outputs stand, so that no replica compares them again (lib/decisions/0089).
+/// threads: the member's.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "cluster_member/layer.h"
+#include "sequencer/order/order_state.h"
+
+namespace fulmar::sequencer {
+
+class Leader;
+class Retention;
+class SwitchDesk;
+
+class Acceptances {
+  public:
+    struct Outcome {
+        bool revives = false;
+        std::string obstacle{};  ///< why nothing was logged, or empty
+
+        /// A sentence for the operator.
+        [[nodiscard]] std::string text(const std::string& application) const;
+    };
+
+    /// All four outlive it.
+    Acceptances(const cluster::LayerPorts& member, Leader& leader, Retention& retention, const SwitchDesk& switches)
+        : member_(member), leader_(leader), retention_(retention), switches_(switches) {}
+
+    /// Whether a writer has diverged, and no live one agrees with the order.
+    [[nodiscard]] bool is_stranded(const SourceState& source) const;
+    /// Returns nothing if the caller must try again. If it may wait, all writers must have attended first.
+    [[nodiscard]] std::optional<Outcome> accept(const SourceState& source, bool may_wait);
+
+  private:
+    const cluster::LayerPorts& member_;
+    Leader& leader_;
+    Retention& retention_;
+    const SwitchDesk& switches_;
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,61 @@
+/// Keeps a start from before an accepted divergence, from which a corrected build can rebuild its state.
+/// Such a start is history and no claim, so it never fills the log (lib/decisions/0089).
+/// threads: pure functions.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "sequencer/order/rebuild.h"
+#include "sequencer/retention/situation.h"
+
+namespace fulmar::sequencer {
+
+/// Returns the position of the last start but one before an index. States differ before anybody sees it.
+[[nodiscard]] inline std::int64_t start_before(const ClaimedApplication& application, std::int64_t log_begin, std::uint64_t index) {
+    std::int64_t newest = -1;
+    std::int64_t older = -1;
+    for (const RebuildStart& start : find_starts(application, {.log_begin = log_begin})) {
+        if (start.place.index < index) {
+            older = std::exchange(newest, start.place.position);
+        }
+    }
+    return older >= 0 ? older : newest;
+}
+
+[[nodiscard]] inline bool keeps_start(const Situation& at, const RuleChange& change) {
+    return change.kind == ChangeKind::kAccepted && change.position >= std::max(at.safe_from(), at.end - at.limits.history);
+}
+
+/// Returns the position from which acceptances keep the log, or INT64_MAX.
+[[nodiscard]] inline std::int64_t oldest_accepted_start(const Situation& at) {
+    std::int64_t oldest = INT64_MAX;
+    for (const ClaimedApplication& application : at.claims.applications()) {
+        for (const RuleChange& change : application.rules.changes()) {
+            oldest = keeps_start(at, change) ? std::min(oldest, change.position) : oldest;
+        }
+    }
+    return oldest;
+}
+
+/// An acceptance keeps the start that it names, and the next one.
+[[nodiscard]] inline bool is_accepted_start(const Situation& at, const ClaimedApplication& application, const KeptSnapshot& snapshot) {
+    return std::ranges::any_of(application.rules.changes(), [&](const RuleChange& change) {
+        const std::int64_t position = snapshot.place.position;
+        const auto is_between = [&](const KeptSnapshot& each) {
+            return each.place.position > change.position && each.place.position < position;
+        };
+        return keeps_start(at, change) && position >= change.position && position <= change.logged_at &&
+               std::ranges::none_of(application.snapshots, is_between);
+    });
+}
+
+/// Whether replicas have differed twice since this start. Only a newer snapshot can then unite them.
+[[nodiscard]] inline bool is_disputed_twice(const ClaimedApplication& application, std::int64_t start) {
+    return std::ranges::count_if(application.rules.changes(), [start](const RuleChange& change) {
+        return change.kind == ChangeKind::kAccepted && change.logged_at >= start;
+    }) > 1;
+}
+
+}  // namespace fulmar::sequencer
