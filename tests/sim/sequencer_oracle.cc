@@ -72,6 +72,9 @@ void SequencerOracle::judge(std::span<const std::byte> message) {
     }
     if (const auto changed = sbe::Decoder<sequencer::RuleChanged>::decode(message)) {
         note("the engine " + sequencer::change_of(*changed).text());
+        if (sequencer::change_of(*changed).kind == sequencer::ChangeKind::kAccepted) {
+            answer_length_ = 0;  // Either build may write from here on.
+        }
         const std::string wrong = versions_.on_change(sequencer::change_of(*changed), index_);
         return wrong.empty() ? void() : fail(wrong);
     }
@@ -284,6 +287,9 @@ void SequencerOracle::judge(const sbe::Decoder<sequencer::Snapshot>& event, std:
 void SequencerOracle::judge(const sbe::Decoder<sequencer::Instruction>& event, std::span<const std::byte>) {
     if (event.get<"verb">() == sequencer::ControlVerb::kContinue) {
         votes_.on_continue(index_);
+        if (event.data<"replica">() == "*") {
+            votes_.on_revived();
+        }
     }
 }
 

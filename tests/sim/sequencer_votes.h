@@ -19,6 +19,11 @@ class SequencerVotes {
     /// At this index of the log a replica says that it differs, and has done so from `at` on.
     void on_diverged(std::uint64_t index, std::int64_t session, std::uint64_t at);
     void on_continue(std::uint64_t index);
+    void on_revived() {
+        for (auto& each : sessions_) {
+            each.second.differs_at = 0;
+        }
+    }
 
     /// The index by which it is held; 0: it is not.
     [[nodiscard]] std::uint64_t held_at() const { return held_at_; }
