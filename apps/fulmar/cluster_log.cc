@@ -13,7 +13,9 @@
 #include "apps/fulmar/stored/member_log.h"
 #include "apps/fulmar/stored/order_notes.h"
 #include "archive/segment.h"
+#include "backup/utc_text.h"
 #include "base/printable.h"
+#include "cluster/command_record.h"
 #include "cluster/command_schema.h"
 #include "cluster/history_entries.h"
 #include "cluster/membership_message.h"
@@ -59,7 +61,7 @@ class LogText {
         if (sbe::dispatch<cluster::HistoryMessages>(bytes, [&](const auto& entry) {
                 goes_on = on_history(position, entry);
             }).fault == sbe::Fault::kNone) {
-            return goes_on;
+            return goes_on && say_record(position, bytes);
         }
         if (const std::string note = note_of_entry(bytes); !note.empty()) {
             return say(position, "note", note);
@@ -127,6 +129,16 @@ class LogText {
     }
     bool on_history(std::int64_t position, const sbe::Decoder<cluster::LevelRises>& rise) {
         return say(position, "level", fmt::format("rises to {}", rise.get<"level">()));
+    }
+
+    static bool on_history(std::int64_t /*position*/, const sbe::Decoder<cluster::CommandGiven>& /*given*/) {
+        return true;
+    }
+    bool say_record(std::int64_t position, std::span<const std::byte> entry) {
+        const auto record = cluster::record_in(entry);
+        return !record || say(position, "operator",
+                              fmt::format("{} {} {} {}", backup::utc_text(record->time_ns), record->author,
+                                  to_string(record->stage), record->command));
     }
 
     /// `fulmar sequencer log` shows what these events hold.

@@ -35,7 +35,15 @@ struct BackupRetired : sbe::Message<HistorySchema, "BackupRetired", 3, Leadershi
 struct LevelRises : sbe::Message<HistorySchema, "LevelRises", 4, LeadershipTermId,
                         sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"level", 3, std::uint16_t>> {};
 
+/// Records an operator's command, from Level::kRepair on (lib/decisions/0090). It changes no state. That of
+/// an upgrade follows the LevelRises or HistoryBegins in the same entry. stage: a CommandStage.  subject: the
+/// name that the command is about, or empty.
+struct CommandGiven : sbe::Message<HistorySchema, "CommandGiven", 5, LeadershipTermId,
+                          sbe::Field<"timestamp", 2, ClusterTime>, sbe::Field<"stage", 3, std::uint8_t>,
+                          sbe::Data<"author", 4, sbe::VarUtf8>, sbe::Data<"command", 5, sbe::VarUtf8>,
+                          sbe::Data<"subject", 6, sbe::VarUtf8>> {};
+
 /// In the order of their template ids.
-using HistoryMessages = sbe::Messages<HistoryBegins, BackupReached, BackupRetired, LevelRises>;
+using HistoryMessages = sbe::Messages<HistoryBegins, BackupReached, BackupRetired, LevelRises, CommandGiven>;
 
 }  // namespace fulmar::cluster

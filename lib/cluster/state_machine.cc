@@ -169,6 +169,7 @@ Status StateMachine::apply_any(std::span<const std::byte> message) {
         case kKindOf<HistoryBegins>: return apply_history(message);
         case kKindOf<BackupReached>: return apply_as<BackupReached>(message);
         case kKindOf<BackupRetired>: return apply_as<BackupRetired>(message);
+        case kKindOf<CommandGiven>: return Done{};
         case kKindOf<LevelRises>: return apply_as<LevelRises>(message);
         default: break;
     }

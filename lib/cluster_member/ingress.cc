@@ -162,7 +162,8 @@ bool Ingress::on_admin_request(const sbe::Decoder<AdminRequest>& request) {
     } else if (wanted != AdminAction::kSnapshot) {
         code = AdminResponseCode::kError;
         message = "Unknown request type";
-    } else if (!log_.append_action(ClusterAction::kSnapshot)) {
+    } else if (!log_.act_once({login_author(session->principal), "cluster snapshot"},
+                   [this] { return log_.append_action(ClusterAction::kSnapshot); })) {
         code = AdminResponseCode::kError;
         message = "The log takes nothing now: try again";
     }

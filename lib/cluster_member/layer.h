@@ -128,7 +128,9 @@ class Layer : public StateLayer {
         const OperatorQuestion& question, Instant now, std::span<std::byte> buffer) = 0;
     using CommandDone = std::function<void(const CommandOutcome&)>;
     /// Carries out a command that the member does not know. The member leads. `done` is called at most once.
-    virtual void obey(std::span<const std::byte> command, Instant now, CommandDone done) = 0;
+    /// from: the member whose directory the operator uses.
+    virtual void obey(
+        std::span<const std::byte> command, raft::MemberId from, Instant now, CommandDone done) = 0;
 };
 
 }  // namespace fulmar::cluster

@@ -85,7 +85,7 @@ bool LogAppender::append_action(ClusterAction action) {
 }
 
 bool LogAppender::append_history(Level level, const HistoryId& id, BranchCause cause) {
-    return takes() && offer(encode_history_entry(term_,
+    return takes() && offer_with_record(encode_history_entry(term_,
                           {level, {.id = id, .cause = cause, .position = position(), .time_ns = time_ns_}}));
 }
 
@@ -94,7 +94,7 @@ bool LogAppender::append_level(Level level) {
     entry.set<"leadershipTermId">(term_).set<"timestamp">(time_ns_).set<"level">(
         static_cast<std::uint16_t>(level));
     const auto bytes = entry.finish();
-    return bytes && offer(*bytes);
+    return bytes && offer_with_record(*bytes);
 }
 
 bool LogAppender::append_backup_reached(

@@ -11,8 +11,10 @@
 #include <span>
 #include <string_view>
 #include <type_traits>
+#include <vector>
 
 #include "cluster/backup_claims.h"
+#include "cluster/command_record.h"
 #include "cluster/command_schema.h"
 #include "cluster/history.h"
 #include "cluster/messages.h"
@@ -31,6 +33,8 @@ class LogAppender {
         time_ns_ = 0;
         end_ = 0;
         backups_retired_until_ = 0;
+        owed_.clear();
+        records_first_ = false;
     }
     void close() { publication_ = nullptr; }
     [[nodiscard]] bool is_open() const { return publication_ != nullptr; }
@@ -92,13 +96,55 @@ class LogAppender {
         return bytes && offer(*bytes);
     }
 
+    // ---- the record of operators' commands (log_appender_records.cc). Below Level::kRepair there is none.
+
+    /// The history outlives this object.
+    void set_history(const History& history) { history_ = &history; }
+    /// Returns `step()`. If that tries to append the command's first entry, the log takes the record instead,
+    /// and `step` is called again. So a command that is refused or changes nothing leaves no record.
+    template <class Step>
+    [[nodiscard]] auto act(CommandRecord& record, Step&& step) {
+        if (!record.has_begun()) {
+            set_acting(&record);
+            auto result = step();
+            set_acting(nullptr);
+            if (!record.has_begun()) {
+                return result;
+            }
+        }
+        return step();
+    }
+    /// The same for a command that ends with its only step.
+    template <class Step>
+    [[nodiscard]] auto act_once(CommandRecord record, Step&& step) {
+        auto result = act(record, step);
+        finish(record, static_cast<bool>(result));
+        return result;
+    }
+    /// Records a command that others will append for. The log takes nothing else before that record.
+    void begin(CommandRecord& record);
+    /// Records the end of a command that has begun in this term.
+    void finish(CommandRecord& record, bool is_done);
+    /// Appends the records for which the log had no room.
+    void append_owed();
+    /// How many records this member has appended.
+    [[nodiscard]] std::uint64_t records() const { return records_; }
+
   private:
     template <class M, class... Known>
     static consteval bool is_one_of(sbe::Messages<Known...> /*list*/) {
         return (std::is_same_v<M, Known> || ...);
     }
 
-    [[nodiscard]] bool takes() const { return publication_ != nullptr && !is_held_; }
+    [[nodiscard]] bool takes() {
+        return publication_ != nullptr && !is_held_ && (!records_first_ || pass_records());
+    }
+    /// Returns false if a record comes first. The caller's entry may name the log's end, which then has
+    /// moved.
+    [[nodiscard, gnu::cold]] bool pass_records();
+    void set_acting(CommandRecord* record);
+    /// Appends an entry that raises the level, with the record of its command.
+    [[nodiscard]] bool offer_with_record(std::span<const std::byte> entry);
     [[nodiscard]] bool offer(std::span<const std::byte> message);
     /// Every offer's result passes through here.
     [[nodiscard]] bool is_taken(OfferResult result) {
@@ -113,10 +159,15 @@ class LogAppender {
 
     ExclusivePublication* publication_ = nullptr;
     bool is_held_ = false;
+    bool records_first_ = false;  // a command acts, or a record is owed
     raft::Term term_ = 0;
     std::int64_t time_ns_ = 0;
     std::int64_t end_ = 0;
     std::int64_t backups_retired_until_ = 0;
+    const History* history_ = nullptr;
+    CommandRecord* acting_ = nullptr;
+    std::vector<std::vector<std::byte>> owed_;
+    std::uint64_t records_ = 0;
     std::array<std::byte, kEventMax> buffer_{};
 };
 

@@ -112,7 +112,7 @@ Member::Member(Init init, const Ports& ports, MemberOpening& opening)
                        health_, clients_.leadership(), clients_.sessions(), appender_, links_,
                        requests_.server().tickets(), seed_of(derive(init.draw, "layer"))})
                  : nullptr),
-      desk_(client_, {options_, links_, clients_.leadership(), layer_.get()}),
+      desk_(client_, {options_, links_, clients_.leadership(), appender_, layer_.get()}),
       counters_(options_, client_) {
     health_.facts().ran_in_memory = opening.log().ran_in_memory();
     const auto notice = [this] { return membership_.notice(is_serving() || health().has_leader, now_); };

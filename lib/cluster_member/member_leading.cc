@@ -28,6 +28,7 @@ void Member::begin_term() {
         return;
     }
     if (!appender_.is_open()) {
+        appender_.set_history(state_.history());
         appender_.open(*publication, streams_.order().term);
         // Streams to many clients take the driver a while, so they are asked for after the followers' stream.
         clients_.sessions().prepare(state_.sessions(), now_);
@@ -74,6 +75,7 @@ int Member::attend_leadership() {
         if (state_.history().level >= Level::kFast) {
             node_.allow_follower_commit();
         }
+        appender_.append_owed();
         renew_stream();
         membership_.steps.poll(layer_.get());
         ask_for_snapshot();

@@ -1,6 +1,7 @@
 cluster_member_sources = files(
     'busy_images.cc', 'catchup_server.cc', 'channels.cc', 'client_connects.cc', 'client_service.cc', 'client_sessions.cc',
     'consensus_links.cc', 'egress.cc', 'file_fetch.cc', 'file_server.cc', 'ingress.cc', 'leader_transfer.cc', 'log_appender.cc',
+    'log_appender_records.cc',
     'log_follower.cc', 'log_publisher.cc', 'log_replay.cc', 'log_streams.cc', 'member.cc', 'member_counters.cc',
     'member_leading.cc', 'member_opening.cc', 'member_operators.cc', 'member_rest.cc', 'member_snapshots.cc',
     'membership_steps.cc', 'operator_desk.cc', 'pending_reads.cc', 'snapshot_fetch.cc', 'snapshot_keeper.cc',

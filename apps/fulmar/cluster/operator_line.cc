@@ -1,6 +1,8 @@
 #include "apps/fulmar/cluster/operator_line.h"
 
 #include <algorithm>
+#include <array>
+#include <climits>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -12,6 +14,7 @@
 #include "apps/fulmar/cluster/tool_client.h"
 #include "apps/fulmar/stream_options.h"
 #include "apps/watch/driver_view.h"
+#include "cluster/command_record.h"
 #include "cluster_member/member_counters.h"
 #include "fulmar/sbe/encoder.h"
 #include "sequencer/leader/operator_schema.h"
@@ -98,6 +101,18 @@ bool has_trusted_owner(const std::filesystem::path& dir) {
     struct stat facts {};
     return ::lstat(dir.c_str(), &facts) == 0 && (facts.st_uid == 0 || facts.st_uid == ::geteuid() ||
                                                     (service != nullptr && facts.st_uid == service->pw_uid));
+}
+
+/// Appends this process's user and host to a command. The environment has no say in them.
+std::vector<std::byte> with_author(std::span<const std::byte> command) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread of the tool looks users up
+    const passwd* user = ::getpwuid(::getuid());
+    std::array<char, HOST_NAME_MAX + 2> host{};
+    (void)::gethostname(host.data(), host.size() - 1);
+    std::vector<std::byte> bytes = cluster::encode_claimed_author(
+        user != nullptr ? user->pw_name : std::to_string(::getuid()), host.data());
+    bytes.insert(bytes.begin(), command.begin(), command.end());
+    return bytes;
 }
 
 }  // namespace
@@ -199,7 +214,7 @@ Status OperatorLine::command(
     const Instant end = now() + timeout_;
     for (;;) {
         FULMAR_TRY(before, verb == cluster::OperatorVerb::kShutdown ? status() : await_leader(*this, end));
-        FULMAR_TRY(bytes, ask_with(verb, member, rest));
+        FULMAR_TRY(bytes, ask_with(verb, member, with_author(rest)));
         FULMAR_TRY(outcome, Outcome::read(std::move(bytes)));
         Status done = status_of(*outcome, dir());
         // An older member only takes commands while it serves, and does not say whether to try again.
@@ -238,7 +253,7 @@ Status OperatorLine::command(sequencer::ControlVerb verb, std::string_view name,
             .set<"verb">(verb);
         request.data<"name">(name);
         request.data<"replica">(replica);
-        FULMAR_TRY_VOID(send(correlation_id, *request.finish()));
+        FULMAR_TRY_VOID(send(correlation_id, with_author(*request.finish())));
         FULMAR_TRY(outcome, await_outcome(correlation_id, before->get<"term">(), end + kOutcomePatience));
         const bool is_over = now() > end || stop_requested();
         if (outcome && (is_over || !is_worth_repeating(**outcome))) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/fulmar/stored/order_notes.h"
+#include "backup/utc_text.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/refusal.h"
@@ -52,6 +53,7 @@ class OrderEvents::Describer {
         event_.time_ns = time_ns;
         event_.kind = kind;
         event_.source.clear();
+        event_.subjects.clear();
         event_.cause = 0;
         event_.details.clear();
         event_.bytes.reset();
@@ -77,6 +79,7 @@ class OrderEvents::Describer {
     void end() {
         if (!events_.note_.empty()) {
             add("note", std::exchange(events_.note_, {}));
+            event_.subjects = std::exchange(events_.subjects_, {});
         }
         taker_(event_);
     }
@@ -110,7 +113,18 @@ class OrderEvents::Describer {
         add("reason", sequencer::explain(event.get<"reason">(), event.data<"awaited">()));
         return "refused";
     }
-    static std::string_view fill(const sbe::Decoder<sequencer::Tick>& /*event*/) { return "tick"; }
+    std::string_view fill(const sbe::Decoder<sequencer::Tick>& /*event*/) {
+        if (events_.note_.empty() && !events_.records_.empty()) {
+            const cluster::CommandRecord& record = events_.records_.front();
+            add("by", record.author);
+            add("stage", to_string(record.stage));
+            add("recorded", backup::utc_text(record.time_ns));
+            add("command", record.command);
+            event_.subjects.push_back(record.subject);
+            events_.records_.pop_front();
+        }
+        return "tick";
+    }
     std::string_view fill(const sbe::Decoder<sequencer::StateHash>& event) {
         add_replica(event);
         add("hash", fmt::format("{:016x}", event.get<"hash">()));
@@ -152,6 +166,10 @@ Status OrderEvents::take(std::span<const std::byte> message, const Taker& taker)
     if (!header) {
         if (const std::string note = note_of_entry(message); !note.empty()) {
             note_ += (note_.empty() ? "" : "; ") + note;
+            subjects_.push_back(subject_of_entry(message));
+        }
+        if (auto record = cluster::record_in(message)) {
+            records_.push_back(*std::move(record));
         }
         return Done{};
     }

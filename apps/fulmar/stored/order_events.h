@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <span>
@@ -12,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/command_record.h"
 #include "fulmar/application.h"
 #include "fulmar/result.h"
 
@@ -31,6 +33,7 @@ struct OrderEvent {
     std::uint64_t cause = 0;
     std::vector<Detail> details;
     std::optional<std::span<const std::byte>> bytes;  ///< Only a message has them.
+    std::vector<std::string> subjects{};              ///< the names that its note or its command is about
 };
 
 class OrderEvents {
@@ -47,6 +50,7 @@ class OrderEvents {
 
     /// Calls `taker` for each index in a message of the log. An entry without an index, such as a
     /// registration, becomes the detail `note` of the next event.
+    /// The record of a command goes to the next tick that has no note. The leader appends one for each.
     /// errors: the message is a sequencer's event that this program cannot read.
     [[nodiscard]] Status take(std::span<const std::byte> message, const Taker& taker);
 
@@ -58,6 +62,8 @@ class OrderEvents {
     std::vector<std::string> names_;
     bool is_naming_ = true;
     std::string note_;
+    std::vector<std::string> subjects_;           // of the note
+    std::deque<cluster::CommandRecord> records_;  // They wait for their ticks.
     OrderEvent event_;
 };
 

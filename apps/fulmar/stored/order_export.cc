@@ -61,7 +61,8 @@ bool OrderExport::ends_before(std::uint64_t index, std::int64_t time_ns) const {
 bool OrderExport::matches(const OrderEvent& event) const {
     const std::vector<std::string>& sources = selection_.sources;
     return (selection_.cause == 0 || event.cause == selection_.cause) &&
-           (sources.empty() || std::ranges::find(sources, event.source) != sources.end());
+           (sources.empty() || std::ranges::find(sources, event.source) != sources.end() ||
+               std::ranges::find_first_of(sources, event.subjects) != sources.end());
 }
 
 void OrderExport::on_event(const OrderEvent& event) {

@@ -52,6 +52,14 @@ std::string note_of(const sbe::Decoder<sequencer::Released>& entry) {
 
 }  // namespace
 
+std::string subject_of_entry(std::span<const std::byte> message) {
+    if (const auto changed = sbe::Decoder<sequencer::RuleChanged>::decode(message)) {
+        return std::string(changed->data<"name">());
+    }
+    const auto retired = sbe::Decoder<sequencer::Retired>::decode(message);
+    return retired ? std::string(retired->data<"name">()) : "";
+}
+
 std::string note_of_entry(std::span<const std::byte> message) {
     if (cluster::is_history_entry(message)) {
         const auto entry = cluster::decode_history_entry(message);

@@ -10,5 +10,7 @@ namespace fulmar::cli {
 /// Returns a few words about a new history, a registration, a kept snapshot and the like. It returns nothing
 /// for entries that do not concern the order, such as those of sessions.
 [[nodiscard]] std::string note_of_entry(std::span<const std::byte> message);
+/// Returns the name that a change of rules or a retirement is about. It is empty for any other entry.
+[[nodiscard]] std::string subject_of_entry(std::span<const std::byte> message);
 
 }  // namespace fulmar::cli

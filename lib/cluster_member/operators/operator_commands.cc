@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "cluster/relay_schema.h"
 #include "cluster/seat_schema.h"
+#include "cluster_member/log_appender.h"
 
 namespace fulmar::cluster {
 namespace {
@@ -20,6 +21,22 @@ std::optional<std::int64_t> correlation_id_of(std::span<const std::byte> command
         return std::nullopt;
     }
     return base::load_le<std::int64_t>(command.data(), kAt);
+}
+
+std::string command_words(OperatorVerb verb, std::int32_t member) {
+    const std::string id = std::to_string(member);
+    switch (verb) {
+        case OperatorVerb::kSnapshot: return "cluster snapshot";
+        case OperatorVerb::kSuspend: return "cluster suspend";
+        case OperatorVerb::kResume: return "cluster resume";
+        case OperatorVerb::kUpgrade: return "cluster upgrade";
+        case OperatorVerb::kReplace: return "cluster replace " + id;
+        case OperatorVerb::kRemove: return "cluster remove " + id;
+        case OperatorVerb::kAdd: return "cluster add " + id;
+        case OperatorVerb::kPromote: return "cluster promote " + id;
+        case OperatorVerb::kDemote: return "cluster demote " + id;
+        default: return "";  // The others append nothing.
+    }
 }
 
 }  // namespace
@@ -66,7 +83,7 @@ void OperatorCommands::take(
             answer(asker, kUnknownCommand);
         } else if (parts_.leadership.is_ours) {
             parts_.layer->obey(
-                command, now, [this, asker](const CommandOutcome& outcome) { answer(asker, outcome); });
+                command, from, now, [this, asker](const CommandOutcome& outcome) { answer(asker, outcome); });
         } else {
             pass_on(
                 asker, command, "upgrade it, or log in as an admin with --members and --credentials-file");
@@ -83,9 +100,17 @@ void OperatorCommands::obey(const Asker& asker, const sbe::Decoder<OperatorReque
     }
     const std::int32_t member = request.get<"memberId">();
     const auto wanted = sbe::Decoder<SeatWanted>::decode(rest);
-    const Status done = verb == OperatorVerb::kAdd && wanted
-                            ? handler.on_add(member, wanted->data<"address">(), wanted->data<"ingress">())
-                            : handler.on_verb(verb, member);
+    CommandRecord record{claimed_author(rest.subspan(wanted ? wanted->encoded_length() : 0), asker.member),
+        command_words(verb, member)};
+    const Status done = parts_.log.act(record, [&] {
+        return verb == OperatorVerb::kAdd && wanted
+                   ? handler.on_add(member, wanted->data<"address">(), wanted->data<"ingress">())
+                   : handler.on_verb(verb, member);
+    });
+    if (done && verb == OperatorVerb::kReplace) {
+        parts_.log.begin(record);  // The leader appends the membership later.
+    }
+    parts_.log.finish(record, done.has_value());
     answer(asker, done ? CommandOutcome{}
                        : CommandOutcome{done.error().message,
                              done.error().code == ErrorCode::kResourceTemporarilyUnavailable});

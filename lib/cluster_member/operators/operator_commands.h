@@ -26,6 +26,7 @@ class OperatorCommands {
         const MemberOptions& options;
         ConsensusLinks& links;
         const Leadership& leadership;
+        LogAppender& log;
         Layer* layer;  ///< or null
     };
     /// Answers an operator of this member.

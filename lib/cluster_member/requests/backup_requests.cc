@@ -83,8 +83,11 @@ bool BackupRequests::take(Visit& visit, const sbe::Decoder<RetireBackup>& reques
         return false;
     }
     const std::string_view name = request.data<"name">();
-    if (find(name) != nullptr) {
-        (void)parts_.appender.append_backup_retired(name);  // The visitor repeats its request.
+    if (find(name) != nullptr && parts_.state.position() >= parts_.appender.backups_retired_until()) {
+        // The visitor repeats its request.
+        (void)parts_.appender.act_once(
+            {login_author(visit.principal()), "backup retire " + record_word(name)},
+            [&] { return parts_.appender.append_backup_retired(name); });
     }
     return true;
 }

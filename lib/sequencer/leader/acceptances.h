@@ -25,7 +25,8 @@ class Acceptances {
     };
 
     /// All four outlive it.
-    Acceptances(const cluster::LayerPorts& member, Leader& leader, Retention& retention, const SwitchDesk& switches)
+    Acceptances(
+        const cluster::LayerPorts& member, Leader& leader, Retention& retention, const SwitchDesk& switches)
         : member_(member), leader_(leader), retention_(retention), switches_(switches) {}
 
     /// Whether a writer has diverged, and no live one agrees with the order.

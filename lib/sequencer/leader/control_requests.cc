@@ -38,11 +38,18 @@ void pass_on(const sbe::Decoder<ControlRequest>& request, const ControlContext& 
         return done(cluster::kUnknownCommand);
     }
     context.commands->log(
-        {request.get<"verb">(), std::string(request.data<"name">()), std::string(request.data<"replica">())},
-        nanoseconds(request.get<"timeout">()), context.now, done);
+        step_of(request, context.sessions), nanoseconds(request.get<"timeout">()), context.now, done);
 }
 
 }  // namespace
+
+ReplicaInstructions::Step step_of(
+    const sbe::Decoder<ControlRequest>& request, cluster::ClientSessions& sessions) {
+    return {.verb = request.get<"verb">(),
+        .application = std::string(request.data<"name">()),
+        .replica = std::string(request.data<"replica">()),
+        .author = cluster::login_author(sessions.find(request.get<"clusterSessionId">())->principal)};
+}
 
 void answer_operator(cluster::ClientSessions& sessions, cluster::SessionId session,
     std::int64_t correlation_id, std::string_view refusal) {
@@ -67,7 +74,7 @@ ControlledAction obey(std::span<const std::byte> message, const ControlContext& 
         answer_operator(context.sessions, id, correlation_id, fault);
     } else if (is_instruction(request->get<"verb">())) {
         context.sequencer.instruct(*request, context.now);
-    } else if (request->get<"verb">() != ControlVerb::kHalt) {
+    } else if (request->get<"verb">() != ControlVerb::kHalt || context.commands != nullptr) {
         pass_on(*request, context);
     } else {
         const auto done = context.sequencer.halt(request->data<"name">());

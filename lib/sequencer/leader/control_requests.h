@@ -25,6 +25,9 @@ struct ControlContext {
     OperatorCommands* commands = nullptr;  ///< It retires names and withdraws snapshots.
 };
 
+/// Returns what the request asks for, with its session's login as the author. That session is open.
+[[nodiscard]] ReplicaInstructions::Step step_of(
+    const sbe::Decoder<ControlRequest>& request, cluster::ClientSessions& sessions);
 /// Carries out a ControlRequest and answers it. kAbort means that it must be tried again later.
 [[nodiscard]] ControlledAction obey(std::span<const std::byte> message, const ControlContext& context);
 /// refusal: why the command failed. It is empty if the command succeeded.

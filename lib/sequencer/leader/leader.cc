@@ -390,6 +390,10 @@ void Leader::tick() {
     if (order_->index() == 0 || clock <= last) {
         return;
     }
+    if (ticked_records_ != log_.records() && !is_superseded_) [[unlikely]] {
+        ticked_records_ += append_own<Tick>([](auto&) {}) ? 1 : 0;
+        return;
+    }
     if ((clock - last >= kIdleTickNs || reports_.is_timer_due(last, clock)) && !is_superseded_) {
         (void)append_own<Tick>([](auto&) {});
     }

@@ -217,6 +217,7 @@ class Leader {
     bool is_superseded_ = false;
     bool owes_tick_ = false;                  ///< An entry without an index waits for its Tick.
     bool has_left_ = false;                   ///< A message has stayed in its stream since the last poll.
+    std::uint64_t ticked_records_ = 0;        ///< So many records of commands have their Tick.
     std::optional<LeaderOrder> order_;        ///< only while this member leads
     std::vector<SourceId> scheduled_;         ///< the sources whose writers are owed a Progress
     std::vector<std::uint8_t> is_scheduled_;  ///< by source

@@ -27,13 +27,15 @@ std::optional<std::uint64_t> decimal_in(const std::string& text) {
 }  // namespace
 
 void OperatorCommands::obey(
-    std::span<const std::byte> command, Instant now, cluster::Layer::CommandDone done) {
+    std::span<const std::byte> command, raft::MemberId from, Instant now, cluster::Layer::CommandDone done) {
     const auto decoded = sbe::Decoder<SequencerCommand>::decode(command);
     if (!decoded || !sbe::known<ControlVerbType>(decoded->get<"verb">())) {
         return done(cluster::kUnknownCommand);
     }
-    const ReplicaInstructions::Step wanted{decoded->get<"verb">(), std::string(decoded->data<"name">()),
-        std::string(decoded->data<"replica">())};
+    const ReplicaInstructions::Step wanted{.verb = decoded->get<"verb">(),
+        .application = std::string(decoded->data<"name">()),
+        .replica = std::string(decoded->data<"replica">()),
+        .author = cluster::claimed_author(command.subspan(decoded->encoded_length()), from)};
     const Duration timeout = nanoseconds(decoded->get<"timeout">());
     if (std::max(wanted.application.size(), wanted.replica.size()) > Leader::kNameMax) {
         done({"names have at most 255 characters"});
@@ -71,9 +73,7 @@ bool OperatorCommands::advance(Pending& command, Instant now) {
         command.done({"the leader has changed: run the command again", true});
         return true;
     }
-    if (const auto logged = command.logged_until || !leader_.is_leading() ? std::nullopt
-                            : command.change                              ? switches_.advance(*command.change)
-                                                                          : append(command.wanted)) {
+    if (const auto logged = command.logged_until || !leader_.is_leading() ? std::nullopt : act(command)) {
         if (!*logged) {
             command.done({logged->error().message});
             return true;
@@ -84,8 +84,24 @@ bool OperatorCommands::advance(Pending& command, Instant now) {
     if (!is_done && now < command.deadline) {
         return false;
     }
+    if (!command.logged_until) {
+        member_.appender.finish(command.record, false);
+    }
     command.done({is_done ? "" : "the command did not reach the log in time: run it again"});
     return true;
+}
+
+std::optional<Status> OperatorCommands::act(Pending& command) {
+    cluster::LogAppender& appender = member_.appender;
+    std::optional<Status> result = appender.act(command.record,
+        [&] { return command.change ? switches_.advance(*command.change) : append(command.wanted); });
+    if (command.change && command.change->hand_over != 0) {
+        appender.begin(command.record);  // The switch desk logs a cancellation later.
+    }
+    if (result) {
+        appender.finish(command.record, result->has_value());
+    }
+    return result;
 }
 
 std::optional<Status> OperatorCommands::append(const ReplicaInstructions::Step& wanted) {

@@ -28,7 +28,8 @@ class OperatorCommands {
         : member_(member), leader_(leader), retention_(retention), switches_(switches) {}
 
     /// Only on the leader. `done` is called when the log shows the result, or with a refusal.
-    void obey(std::span<const std::byte> command, Instant now, cluster::Layer::CommandDone done);
+    void obey(std::span<const std::byte> command, raft::MemberId from, Instant now,
+        cluster::Layer::CommandDone done);
     /// Does the same for a command that is no instruction to a replica.
     void log(const ReplicaInstructions::Step& wanted, Duration timeout, Instant now,
         cluster::Layer::CommandDone done);
@@ -46,10 +47,13 @@ class OperatorCommands {
         Instant deadline;
         std::optional<std::int64_t> logged_until{};  ///< The command is complete when this much is applied.
         std::optional<SwitchDesk::Command> change{};
+        cluster::CommandRecord record = wanted.record();
     };
 
     /// Returns whether the operator has been answered.
     [[nodiscard]] bool advance(Pending& command, Instant now);
+    /// Takes the command's next step, after its record. Returns nothing if the caller must try again later.
+    [[nodiscard]] std::optional<Status> act(Pending& command);
     // These three append a command's entries. They return nothing if the caller must try again later.
     [[nodiscard]] std::optional<Status> append(const ReplicaInstructions::Step& wanted);
     [[nodiscard]] std::optional<Status> retire(const std::string& name, bool gives_up);

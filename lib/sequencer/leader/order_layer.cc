@@ -103,7 +103,8 @@ Result<std::span<const std::byte>> OrderLayer::answer(
     return fail(ErrorCode::kNotSupported, why_no_sequencer(*this));
 }
 
-void OrderLayer::obey(std::span<const std::byte> /*command*/, Instant /*now*/, CommandDone done) {
+void OrderLayer::obey(
+    std::span<const std::byte> /*command*/, raft::MemberId /*from*/, Instant /*now*/, CommandDone done) {
     done({why_no_sequencer(*this)});
 }
 

@@ -70,7 +70,32 @@ std::string name_waiting(const std::vector<ReplicaInstructions::Step>& steps) {
     return names;
 }
 
+std::string words_of_step(const ReplicaInstructions::Step& step) {
+    const auto word = [](const std::string& text) {
+        return text.empty() ? "" : " " + cluster::record_word(text);
+    };
+    const std::string name = word(step.application);
+    const std::string rest = word(step.replica);
+    switch (step.verb) {
+        case ControlVerb::kHalt: return "halt" + name;
+        case ControlVerb::kPromote: return "promote" + name + rest;
+        case ControlVerb::kSnapshot: return "snapshot" + name + rest;
+        case ControlVerb::kContinue: return "continue" + name;
+        case ControlVerb::kRetire: return "retire" + name + (step.replica == kGiveUp ? " --give-up" : "");
+        case ControlVerb::kDropSnapshot: return "snapshot" + name + " --drop" + rest;
+        case ControlVerb::kSwitch:
+        case ControlVerb::kPlanSwitch: return "switch" + name + " --to" + rest;
+        case ControlVerb::kCancelSwitch: return "switch" + name + " --cancel";
+        case ControlVerb::kSkip: return "skip" + name + rest;
+    }
+    return "";
+}
+
 }  // namespace
+
+cluster::CommandRecord ReplicaInstructions::Step::record() const {
+    return {author, "sequencer " + words_of_step(*this), application};
+}
 
 void ReplicaInstructions::Command::end_step(std::string_view failure) {
     if (const Step& step = steps.back(); step.verb == ControlVerb::kSnapshot) {
@@ -106,8 +131,7 @@ void ReplicaInstructions::on_failed_snapshot(const sbe::Decoder<SnapshotFailed>&
 
 void ReplicaInstructions::take(const sbe::Decoder<ControlRequest>& request, Instant now) {
     const cluster::SessionId session = request.get<"clusterSessionId">();
-    const Step wanted{
-        request.get<"verb">(), std::string(request.data<"name">()), std::string(request.data<"replica">())};
+    const Step wanted = step_of(request, sessions_);
     const auto answer = [this, session, id = request.get<"correlationId">()](
                             std::string_view refusal) { answer_operator(sessions_, session, id, refusal); };
     begin(wanted, {answer, session}, nanoseconds(request.get<"timeout">()), now);
@@ -126,6 +150,7 @@ void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duratio
         return requester.answer(steps.error().message);
     }
     Command command{.requester = std::move(requester),
+        .record = wanted.record(),
         .deadline = now + std::clamp(timeout, Duration{}, kTimeoutMax),
         .steps = *std::move(steps),
         .is_planned = !is_early,
@@ -293,7 +318,11 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
             command.steps = *std::move(steps);
             command.is_planned = true;
         }
-        const bool is_done = command.is_planned && advance(command, now, append);
+        if (command.is_planned && !command.steps.empty() && command.steps.back().instance != 0) {
+            log_.begin(command.record);  // The retention logs the snapshot.
+        }
+        const bool is_done =
+            command.is_planned && log_.act(command.record, [&] { return advance(command, now, append); });
         if (!is_done && now < command.deadline) {
             return false;
         }
@@ -302,6 +331,7 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
             refusal += (refusal.empty() ? "" : "; ") + explain_delay(command.steps.back()) +
                        name_waiting(command.steps);
         }
+        log_.finish(command.record, refusal.empty());
         if (!refusal.empty() && !command.successes.empty()) {
             refusal += "; " + command.successes;
         }

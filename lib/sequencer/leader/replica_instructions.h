@@ -42,13 +42,16 @@ class ReplicaInstructions {
         /// These two name a replica that attends. `registered` is 0 for any other.
         ApplicationId registered = 0;
         std::uint64_t instance = 0;
+        std::string author{};  ///< Only the step that an operator asks for has one.
+
+        [[nodiscard]] cluster::CommandRecord record() const;
     };
     /// Appends an instruction. Returns false if the log cannot take it now.
     using Append = std::function<bool(const Step&)>;
     /// Tells the operator why the command was not carried out. An empty text means that it was.
     using Answer = std::function<void(std::string_view refusal)>;
 
-    ReplicaInstructions(cluster::ClientSessions& sessions, const cluster::LogAppender& log,
+    ReplicaInstructions(cluster::ClientSessions& sessions, cluster::LogAppender& log,
         const OrderState& applied, const AdmissionControl& admission)
         : sessions_(sessions), log_(log), applied_(applied), admission_(admission) {}
 
@@ -77,6 +80,7 @@ class ReplicaInstructions {
     };
     struct Command {
         Requester requester;
+        cluster::CommandRecord record;
         Instant deadline;
         std::vector<Step> steps;             ///< in reverse order: the last one is the current step
         std::optional<std::int64_t> logged;  ///< the log's end before the current step was appended
@@ -119,7 +123,7 @@ class ReplicaInstructions {
     [[nodiscard]] std::string explain_delay(const Step& wanted) const;
 
     cluster::ClientSessions& sessions_;
-    const cluster::LogAppender& log_;
+    cluster::LogAppender& log_;
     const OrderState& applied_;
     const AdmissionControl& admission_;
     Retention* retention_ = nullptr;

@@ -162,8 +162,9 @@ class SequencerLayer final : public OrderLayer {
                                                                  : encode_status(view, question, buffer);
     }
 
-    void obey(std::span<const std::byte> command, Instant now, CommandDone done) override {
-        commands_.obey(command, now, std::move(done));
+    void obey(
+        std::span<const std::byte> command, raft::MemberId from, Instant now, CommandDone done) override {
+        commands_.obey(command, from, now, std::move(done));
     }
 
   private:

@@ -13,7 +13,8 @@
 namespace fulmar::sequencer {
 
 /// Returns the position of the last start but one before an index. States differ before anybody sees it.
-[[nodiscard]] inline std::int64_t start_before(const ClaimedApplication& application, std::int64_t log_begin, std::uint64_t index) {
+[[nodiscard]] inline std::int64_t start_before(
+    const ClaimedApplication& application, std::int64_t log_begin, std::uint64_t index) {
     std::int64_t newest = -1;
     std::int64_t older = -1;
     for (const RebuildStart& start : find_starts(application, {.log_begin = log_begin})) {
@@ -25,7 +26,8 @@ namespace fulmar::sequencer {
 }
 
 [[nodiscard]] inline bool keeps_start(const Situation& at, const RuleChange& change) {
-    return change.kind == ChangeKind::kAccepted && change.position >= std::max(at.safe_from(), at.end - at.limits.history);
+    return change.kind == ChangeKind::kAccepted &&
+           change.position >= std::max(at.safe_from(), at.end - at.limits.history);
 }
 
 /// Returns the position from which acceptances keep the log, or INT64_MAX.
@@ -40,7 +42,8 @@ namespace fulmar::sequencer {
 }
 
 /// An acceptance keeps the start that it names, and the next one.
-[[nodiscard]] inline bool is_accepted_start(const Situation& at, const ClaimedApplication& application, const KeptSnapshot& snapshot) {
+[[nodiscard]] inline bool is_accepted_start(
+    const Situation& at, const ClaimedApplication& application, const KeptSnapshot& snapshot) {
     return std::ranges::any_of(application.rules.changes(), [&](const RuleChange& change) {
         const std::int64_t position = snapshot.place.position;
         const auto is_between = [&](const KeptSnapshot& each) {

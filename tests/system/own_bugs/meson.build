@@ -3,6 +3,7 @@ book_exe = executable('book', 'book.cc', dependencies: [example_deps, sequencer_
 system_env.set('BOOK', book_exe.full_path())
 foreach name : [
     'accepted',
+    'authors',
 ]
     test('system own bugs ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, book_exe],

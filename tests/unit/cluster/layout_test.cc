@@ -49,6 +49,7 @@ static_assert(laid<MarkFileHeader>(200, 128,
         {"headerLength", 64}, {"errorBufferLength", 68}, {"clusterId", 72}}));
 
 // What is stored from level 2 on, and is not in tests/golden/history.
+static_assert(laid<CommandGiven>(5, 17, {{"leadershipTermId", 0}, {"timestamp", 8}, {"stage", 16}}));
 static_assert(laid<LevelRises>(4, 18, {{"leadershipTermId", 0}, {"timestamp", 8}, {"level", 16}}));
 static_assert(laid<sequencer::SnapshotsUnusable>(
     4, 24, {{"leadershipTerm", 0}, {"time", 8}, {"application", 16}, {"version", 20}}));
