@@ -27,9 +27,12 @@ std::string_view to_string(CommandStage stage) {
 }
 
 std::vector<std::byte> encode_record(const CommandRecord& record) {
-    std::vector<std::byte> bytes(sbe::encoded_length<CommandGiven> + record.author.size() + record.command.size() + record.subject.size());
+    std::vector<std::byte> bytes(sbe::encoded_length<CommandGiven> + record.author.size() +
+                                 record.command.size() + record.subject.size());
     sbe::Encoder<CommandGiven> to(bytes);
-    to.set<"leadershipTermId">(record.term).set<"timestamp">(record.time_ns).set<"stage">(static_cast<std::uint8_t>(record.stage));
+    to.set<"leadershipTermId">(record.term)
+        .set<"timestamp">(record.time_ns)
+        .set<"stage">(static_cast<std::uint8_t>(record.stage));
     to.data<"author">(record.author).data<"command">(record.command).data<"subject">(record.subject);
     bytes.resize(to.finish()->size());
     return bytes;
@@ -56,7 +59,8 @@ std::string record_word(std::string_view text) {
     std::string word;
     for (const char character : text.substr(0, kRecordWordMax)) {
         const std::size_t byte = static_cast<unsigned char>(character);
-        word += kPlain.find(character) != std::string_view::npos ? std::string{character}
+        word += kPlain.find(character) != std::string_view::npos
+                    ? std::string{character}
                     : std::string{'%', kPlain[byte / kBase], kPlain[byte % kBase]};
     }
     return word;

@@ -39,7 +39,9 @@ void LogAppender::finish(CommandRecord& record, bool is_done) {
 }
 
 void LogAppender::append_owed() {
-    const auto offer_oldest = [this] { return publication_->offer(std::span<const std::byte>(owed_.front())); };
+    const auto offer_oldest = [this] {
+        return publication_->offer(std::span<const std::byte>(owed_.front()));
+    };
     while (!owed_.empty() && is_open() && !is_held_ && is_taken(client::offer_again(offer_oldest))) {
         owed_.erase(owed_.begin());
         ++records_;
@@ -52,7 +54,8 @@ bool LogAppender::offer_with_record(std::span<const std::byte> entry) {
     if (acting_ == nullptr) {
         return offer(entry);
     }
-    const std::vector<std::byte> record = encode_record({acting_->author, acting_->command, "", CommandStage::kDone, term_, time_ns_});
+    const std::vector<std::byte> record =
+        encode_record({acting_->author, acting_->command, "", CommandStage::kDone, term_, time_ns_});
     const std::array<std::span<const std::byte>, 2> pieces{entry, record};
     const bool is_appended = append_event(pieces);
     records_ += is_appended ? 1 : 0;

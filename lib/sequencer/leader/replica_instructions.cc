@@ -184,8 +184,7 @@ Result<std::vector<ReplicaInstructions::Step>> ReplicaInstructions::plan(const S
                       "' is not held but halted: start a replica again, or promote a standby");
     }
     if (wanted.verb == ControlVerb::kContinue) {
-        return named != nullptr && (is_undecided(*named) ||
-                                       (acceptances_ != nullptr && acceptances_->is_stranded(*named)))
+        return named != nullptr && is_undecided(*named)
                    ? Result<std::vector<Step>>(std::vector{wanted})
                    : refuse("'" + wanted.application +
                             "' is not held: `fulmar sequencer status` shows its state");
@@ -209,6 +208,7 @@ const Attendee* ReplicaInstructions::attendee(std::string_view application, std:
 /// An even dispute does not hold the application, but it stops the snapshots that the members keep.
 bool ReplicaInstructions::is_undecided(const SourceState& application) const {
     return admission_.holds(application) ||
+           (acceptances_ != nullptr && acceptances_->is_stranded(application)) ||
            (active_retention() != nullptr && application.dispute.verdict() != Dispute::Verdict::kNone);
 }
 
@@ -354,7 +354,7 @@ bool ReplicaInstructions::accept(Command& command, Instant now) const {
     command.explanation =
         step.replica == kExplain ? std::string(kExplained) + outcome->text(source.name) : "";
     step.replica = outcome->revives ? kRevivedReplicas : "";
-    if (!outcome->obstacle.empty() && !is_undecided(source)) {
+    if (!outcome->obstacle.empty() && source.dispute.verdict() == Dispute::Verdict::kNone) {
         command.failures =
             "the diverged replicas of '" + source.name + "' cannot write again, since " + outcome->obstacle;
         command.end_step({});
