@@ -16,7 +16,8 @@ Status Leader::check_listed(std::string_view application) const {
         return Done{};
     }
     return fail(ErrorCode::kGeneric,
-        "member " + std::to_string(sessions_.options().id) + " does not have '" + base::printable(application) +
+        "member " + std::to_string(sessions_.options().id) + " does not have '" +
+            base::printable(application) +
             "' in `sequencer.applications`: add it on all members, or try a build with --canary under a listed name");
 }
 
@@ -81,7 +82,8 @@ health::Troubles Leader::troubles() const {
     health::Troubles found;
     for (const SourceState& source : is_leading() ? applied_.sources() : std::span<const SourceState>()) {
         if (const SourceState* partner = applied_.find(loops_.loop_of(source.id).partner)) {
-            found.push_back(health::Trouble{health::Kind::kAnswerLoop, source.name}.with("other", partner->name));
+            found.push_back(
+                health::Trouble{health::Kind::kAnswerLoop, source.name}.with("other", partner->name));
         }
         if (is_unlisted(source)) {
             found.push_back({health::Kind::kUnlisted, source.name});

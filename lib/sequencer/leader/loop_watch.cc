@@ -56,8 +56,8 @@ const LoopWatch::Run* LoopWatch::find(std::uint64_t index) const {
 
 void LoopWatch::on_output(const Output& output, Instant now) {
     const ReplicaReport* report = reports_.find(output.session);
-    const bool may_be_timer =
-        report != nullptr && report->deadline_ns != 0 && report->deadline_ns <= output.time_ns + kTimerNear.ns;
+    const bool may_be_timer = report != nullptr && report->deadline_ns != 0 &&
+                              report->deadline_ns <= output.time_ns + kTimerNear.ns;
     BatchReader reader(output.messages);
     for (std::uint64_t index = output.index; const auto message = reader.next(); ++index) {
         const Run* cause = find(output.cause + message->cause);

@@ -34,7 +34,8 @@ class LoopWatch {
     };
 
     /// Both outlive it.
-    LoopWatch(const OrderState& applied, const ReplicaReports& reports) : applied_(applied), reports_(reports) {}
+    LoopWatch(const OrderState& applied, const ReplicaReports& reports)
+        : applied_(applied), reports_(reports) {}
 
     /// Whether on_output() needs a batch with this cause.
     [[nodiscard]] bool follows(std::uint64_t cause) const { return cause <= followed_until_ && cause != 0; }

@@ -4,6 +4,8 @@ system_env.set('BOOK', book_exe.full_path())
 foreach name : [
     'apart',
     'checked_snapshots',
+    'accepted',
+    'authors',
 ]
     test('system own bugs ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, book_exe],

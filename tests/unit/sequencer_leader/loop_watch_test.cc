@@ -1,7 +1,8 @@
 #include "sequencer/leader/loop_watch.h"
 
-#include <doctest/doctest.h>
 #include <string>
+
+#include <doctest/doctest.h>
 
 #include "sequencer/order/batch.h"
 
