@@ -169,6 +169,9 @@ struct FollowerOptions {
     /// If true, gateways neither wait for the application nor are refused because of it. The log records this
     /// when all its running replicas say the same.
     bool is_optional = false;
+    /// Tells this build from others. A replica parks before an event that has ended the same build, and
+    /// another build tries that event once. If it is empty, it is taken from the program's binary and libraries.
+    std::string build{};
 };
 
 /// Runs one or more applications on the thread that polls. They are called in the order in which they were

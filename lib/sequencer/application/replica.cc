@@ -32,17 +32,17 @@ std::string describe_exception() {
 static_assert(Turn::kDefaultMaxLength == max_length_in_log(16 << 20));
 
 template <class Call>
-void Replica::invoke(std::uint64_t index, SourceId sender, Call&& call) {
+void Replica::invoke(Callback callback, std::uint64_t index, SourceId sender, Call&& call) {
     if (error_) [[unlikely]] {
         return;
     }
     cause_ = index;
     sender_ = sender;
+    const EventMark::Scope scope = marked(callback, index);
     try {
         call();
     } catch (...) {
-        note_unskippable(index);
-        stop(EndReason::kApplicationFailed, index, "it " + describe_exception());
+        on_throw();
     }
 }
 
@@ -53,6 +53,17 @@ Status Replica::try_call(std::string_view name, const std::function<void()>& cal
         return fail(ErrorCode::kGeneric, std::string(name) + " " + describe_exception());
     }
     return Done{};
+}
+
+Status Replica::try_marked(
+    Callback callback, std::uint64_t index, std::string_view name, const std::function<void()>& call) {
+    StateCalls& calls = state_calls(callback);
+    if (calls.is_barred) {
+        return fail(ErrorCode::kGeneric, std::string(name) + " is not called, because two processes have died in it");
+    }
+    const EventMark::Scope scope = marked(callback, index);
+    calls.returned_at = index;
+    return try_call(name, call);
 }
 
 void Replica::report(const std::string& what) const {
@@ -77,6 +88,7 @@ void Replica::deliver(Sequenced& message) {
     }
     cause_ = message.index;
     sender_ = message.from;
+    mark_->set(message_tag_ + message.index);
     try {
         application_.on_message(message, *this);
     } catch (...) {
@@ -95,18 +107,28 @@ void Replica::deliver_guarded(Sequenced& message) {
     if (!std::ranges::binary_search(skipped_, message.index)) {
         return deliver(message);
     }
-    invoke(message.index, message.from, [&] { application_.on_skipped(message, *this); });
+    invoke(Callback::kSkipped, message.index, message.from, [&] { application_.on_skipped(message, *this); });
 }
 
 void Replica::on_throw() {
-    if (reports_throws()) {
-        std::uint64_t last = outbox_.next() - 1;
-        while (last >= outbox_.first() && outbox_.at(last).cause >= cause_) {
-            --last;
-        }
-        thrown_ = {cause_, last};
+    const std::string what = describe_exception();
+    note_throw(what);
+    stop(EndReason::kApplicationFailed, cause_, "it " + what);
+}
+
+void Replica::note_throw(const std::string& what) {
+    if (!reports_throws()) {
+        return;
     }
-    stop(EndReason::kApplicationFailed, cause_, "it " + describe_exception());
+    Fault fault = mark_->call();
+    std::uint64_t last = outbox_.next() - 1;
+    while (last >= outbox_.first() && outbox_.at(last).cause >= fault.index) {
+        --last;
+    }
+    fault.outputs_before = last;
+    const std::size_t colon = what.find(": ");
+    fault.text = colon == std::string::npos ? "no std::exception" : what.substr(colon + 2);
+    thrown_ = {fault.index, fault.callback == Callback::kMessage ? last : kUnskippable, fault};
 }
 
 void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
@@ -117,7 +139,11 @@ void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
         FULMAR_SIM_ASSERT(
             std::max(deadline_ns, last_ns) >= time_ns_, "an application's time never goes back");
         time_ns_ = std::max(deadline_ns, last_ns);
-        invoke(index, kEverybody, [&] { application_.on_timer(timer, *this); });
+        if (!skips_.changes().empty() && skips({.callback = Callback::kTimer, .index = index, .timer = timer})) {
+            return;
+        }
+        mark_->set_timer(timer);
+        invoke(Callback::kTimer, index, kEverybody, [&] { application_.on_timer(timer, *this); });
     });
 }
 
@@ -200,7 +226,7 @@ void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::strin
         if (const auto own = take_refused(refused)) {
             refused.to = own->to;
             refused.cause = own->cause;
-            invoke(refused.index, kEverybody, [&] { application_.on_message(refused, *this); });
+            invoke(Callback::kRefused, refused.index, kEverybody, [&] { application_.on_message(refused, *this); });
         }
     }
 }
@@ -227,7 +253,7 @@ void Replica::on_source(const SourceState& source, SourceEvent event, std::uint6
             stop(EndReason::kNameTaken, index, "a gateway has the same name; rename one of them");
         }
     }
-    invoke(index, source.id, [&] { application_.on_source({source.id, source.name}, event, *this); });
+    invoke(Callback::kSource, index, source.id, [&] { application_.on_source({source.id, source.name}, event, *this); });
 }
 
 void Replica::begin_empty(const OrderState& order) {
@@ -248,10 +274,10 @@ void Replica::begin_empty(const OrderState& order) {
 void Replica::on_live(std::uint64_t index) {
     if (!unread_skips_.empty() && !error_) {
         return stop(EndReason::kMustRestart, index,
-            "a recovery or a restore has undone the skip of index " + std::to_string(unread_skips_.front()) +
+            "a recovery or a restore has undone the skip of index " + std::to_string(unread_skips_.front().index) +
                 ", with which this replica has begun; start it again");
     }
-    invoke(index, kEverybody, [&] { application_.on_live(index); });
+    invoke(Callback::kLive, index, kEverybody, [&] { application_.on_live(index); });
 }
 
 std::uint64_t Replica::state_hash() const {
@@ -268,7 +294,7 @@ std::uint64_t Replica::sample_state() {
 void Replica::note_empty_state() {
     // A throw is reported when a snapshot or a comparison needs the hash.
     has_unfinished_snapshot_ =
-        !try_call("state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
+        !try_marked(Callback::kStateHash, 0, "state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
 }
 
 std::uint64_t Replica::hash_with(std::uint64_t of_application) const {
@@ -285,7 +311,7 @@ void Replica::record_state(std::uint64_t index) {
     }
     FULMAR_SIM_ASSERT(index > compared_state().index, "the state is recorded once for an index");
     StateAt state{.index = index, .version = version_};
-    if (const Status hashed = try_call("state_hash", [&] { state.hash = sample_state(); }); !hashed) {
+    if (const Status hashed = try_marked(Callback::kStateHash, index, "state_hash", [&] { state.hash = sample_state(); }); !hashed) {
         return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
                       hashed.error().message);
     }

@@ -21,6 +21,7 @@
 #include "fulmar/result.h"
 #include "sequencer/application/divergence.h"
 #include "sequencer/application/ending.h"
+#include "sequencer/application/event_mark.h"
 #include "sequencer/application/timers.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/outbox.h"
@@ -103,6 +104,7 @@ class Replica final : private Turn {
     struct Throw {
         std::uint64_t index = 0;
         std::uint64_t outputs_before = 0;
+        Fault fault{};
     };
 
     [[nodiscard]] VersionRange versions() const { return versions_; }
@@ -121,6 +123,32 @@ class Replica final : private Turn {
     [[nodiscard]] bool is_taking_over() const { return hand_over_ && hand_over_->to == version_; }
     /// Its index is 0 unless the application has thrown.
     [[nodiscard]] const Throw& thrown() const { return thrown_; }
+
+    /// Takes the skips that lie after the last index that it has handled, before it reads their entries.
+    void adopt_skips(const Rules& rules, std::uint64_t index);
+    [[nodiscard]] bool skips(const Fault& call) const { return call.is_skipped_by(skips_); }
+
+    // ---- calls that end the process (lib/decisions/0086)
+
+    /// From now on `mark` names each call into the application. A message stays marked until the next call,
+    /// so the owner clears the mark when it stops applying. number: the replica's place in its host.
+    void mark_in(EventMark& mark, std::size_t number) {
+        mark_ = &mark;
+        number_ = number;
+        message_tag_ = EventMark::tag(number, Callback::kMessage);
+    }
+    [[nodiscard]] std::size_t number() const { return number_; }
+    [[nodiscard]] EventMark::Scope marked(Callback callback, std::uint64_t index) {
+        return {*mark_, EventMark::tag(number_, callback) + index};
+    }
+    /// While Callback::kTakeSnapshot or kStateHash is barred, it fails without being called.
+    void bar(Callback callback, bool is_barred) { state_calls(callback).is_barred = is_barred; }
+    /// Whether one of those two has since come to its end, at this call's index or later.
+    [[nodiscard]] bool has_completed(const Fault& call) const {
+        return call.callback == Callback::kStateHash
+                   ? hash_calls_.returned_at >= call.index
+                   : snapshot_calls_.returned_at >= call.index && !has_unfinished_snapshot_;
+    }
 
     // ---- events of the log, from the ApplicationHost. Time advances once for each index, before its event.
 
@@ -179,6 +207,11 @@ class Replica final : private Turn {
         bool has_loaded_records = false;
     };
 
+    struct StateCalls {
+        bool is_barred = false;
+        std::optional<std::uint64_t> returned_at;  ///< the index of the last call
+    };
+
     [[nodiscard]] std::int64_t time_ns() const override { return time_ns_; }
     void reply(std::span<const std::byte> bytes) override {
         if (sender_ != kEverybody) {
@@ -199,9 +232,8 @@ class Replica final : private Turn {
     [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);
     /// Call it only in a catch block.
     [[gnu::cold, gnu::noinline]] void on_throw();
-    void note_unskippable(std::uint64_t index) {
-        thrown_ = reports_throws() ? Throw{index, kUnskippable} : thrown_;
-    }
+    /// The marked call has thrown.
+    void note_throw(const std::string& what);
     /// The throw of a replica that has diverged says nothing about its application.
     [[nodiscard]] bool reports_throws() const { return confirms_ || comparison_ != nullptr; }
     void guard_next_skip(std::uint64_t from);
@@ -218,9 +250,15 @@ class Replica final : private Turn {
     void diverge(Divergence divergence);
     /// Calls the application for the event at `index`, which `sender` wrote. An exception ends the replica.
     template <class Call>
-    void invoke(std::uint64_t index, SourceId sender, Call&& call);
+    void invoke(Callback callback, std::uint64_t index, SourceId sender, Call&& call);
     /// Makes a call whose failure does not end the replica. The error says what it threw.
     [[nodiscard]] static Status try_call(std::string_view name, const std::function<void()>& call);
+    /// The same for Callback::kTakeSnapshot and kStateHash, which it marks.
+    [[nodiscard]] Status try_marked(
+        Callback callback, std::uint64_t index, std::string_view name, const std::function<void()>& call);
+    [[nodiscard]] StateCalls& state_calls(Callback callback) {
+        return callback == Callback::kStateHash ? hash_calls_ : snapshot_calls_;
+    }
     void report(const std::string& what) const;
     /// Ends the replica. The application is not called again.
     [[gnu::cold, gnu::noinline]] void stop(EndReason reason, std::uint64_t index, const std::string& why);
@@ -254,11 +292,19 @@ class Replica final : private Turn {
     VersionRange versions_;
     ApplicationId application_id_ = 0;
     std::int64_t rules_read_ = 0;
-    std::vector<std::uint64_t> unread_skips_;  // It has begun with them, and has yet to read their entries.
+    std::vector<RuleChange> unread_skips_;  // It has begun with them, and has yet to read their entries.
     std::optional<RuleChange> hand_over_;
     bool rehearses_switches_ = false;
     std::optional<std::uint32_t> late_version_;  // only for a planted bug
     Throw thrown_;
+    Rules skips_;  // It obeys the skips among these.
+
+    EventMark unread_mark_;
+    EventMark* mark_ = &unread_mark_;
+    std::size_t number_ = 0;
+    std::uint64_t message_tag_ = EventMark::tag(0, Callback::kMessage);
+    StateCalls hash_calls_;
+    StateCalls snapshot_calls_;
 };
 
 }  // namespace fulmar::sequencer

@@ -26,10 +26,24 @@ void Replica::begin_under(const Rules& rules, std::uint32_t version, std::int64_
         if (is_open && position > each.position && comparison_ == nullptr) {
             hand_over_ = each;
         }
-        if (each.kind == ChangeKind::kSkipped && position <= each.logged_at && comparison_ == nullptr) {
-            unread_skips_.push_back(each.index);
+        if (each.is_skip()) {
+            skips_.apply(each);
+        }
+        if (each.is_skip() && position <= each.logged_at && comparison_ == nullptr) {
+            unread_skips_.push_back(each);
         }
     }
+}
+
+void Replica::adopt_skips(const Rules& rules, std::uint64_t index) {
+    for (const RuleChange& each : rules.changes()) {
+        if (each.is_skip() && each.index > index && std::ranges::count(skips_.changes(), each) == 0) {
+            skips_.apply(each);
+            unread_skips_.push_back(each);
+        }
+    }
+    skipped_ = skips_.skipped();
+    guard_next_skip(index + 1);
 }
 
 void Replica::guard_next_skip(std::uint64_t from) {
@@ -42,9 +56,10 @@ void Replica::act_as(std::uint32_t version, std::uint64_t index) {
     if (versions_.oldest == versions_.newest || error_) {
         return;
     }
+    const std::uint64_t first_of_version = index == 0 ? 0 : index + 1;
+    const EventMark::Scope scope = marked(Callback::kVersion, first_of_version);
     if (const Status told = try_call("on_version", [&] { application_.on_version(version); }); !told) {
-        const std::uint64_t first_of_version = index == 0 ? 0 : index + 1;
-        note_unskippable(first_of_version);
+        note_throw(told.error().message);
         stop(EndReason::kApplicationFailed, first_of_version, told.error().message);
     }
 }
@@ -92,8 +107,9 @@ bool Replica::follow(const RuleChange& change) {
             return was_taking_over == (change.kind == ChangeKind::kDone);
         }
         case ChangeKind::kSkipped:
-            std::erase(unread_skips_, change.index);
-            return std::ranges::binary_search(skipped_, change.index);
+        case ChangeKind::kTimerSkipped:
+            std::erase(unread_skips_, change);
+            return std::ranges::count(skips_.changes(), change) > 0;
         default: return true;
     }
 }

@@ -64,7 +64,7 @@ int Follower::Core::poll(Instant now) {
 
 Instant Follower::Core::next_due(Instant now) const {
     const bool is_quiet =
-        feed_ && feed_->is_live() && is_current_ && chores_at_ != Instant{} && !taker_->is_storing();
+        feed_ && (shared_.parked || (feed_->is_live() && is_current_)) && chores_at_ != Instant{} && !taker_->is_storing();
     Instant due = base::next_look(now, is_quiet);
     for (const Hosted& hosted : hosted_) {
         if (hosted.writer() != nullptr) {
@@ -104,6 +104,7 @@ void Follower::Core::prepare(Instant now) {
         .channel = shared_.options.sequencer.channel,
         .credentials = shared_.options.sequencer.credentials};
     shared_.visitor.emplace(shared_.client, visits);
+    attach_memory(visits);
     visits.is_bulk = true;
     visits.known = shared_.visitor->known();
     shared_.bulk_visitor.emplace(shared_.client, visits);
@@ -117,6 +118,53 @@ void Follower::Core::prepare(Instant now) {
         hosted.prepare(*taker_);
     }
     loading_ = hosted_.begin();
+}
+
+void Follower::Core::attach_memory(const cluster_client::Visitor::Options& visits) {
+    sequencer::HangWatch::Subject subject{{}, shared_.replica_name(), shared_.seed, visits};
+    std::uint64_t key = base::digest(std::as_bytes(std::span(shared_.options.build)));
+    bool is_attending = false;
+    for (const auto& replica : shared_.host.replicas()) {
+        subject.applications.push_back(replica->group());
+        key = base::digest(std::as_bytes(std::span(replica->group())), base::digest(replica->versions().newest, key));
+        is_attending = is_attending || sequencer::attends(shared_.options, replica->group());
+    }
+    if (shared_.memory && is_attending && !shared_.options.canary) {
+        if (const auto page = shared_.memory->attach(key, std::move(subject))) {
+            shared_.page = *page;
+            shared_.page->recover();
+        } else {
+            shared_.report(page.error());
+        }
+    }
+    for (std::size_t number = 0; const auto& replica : shared_.host.replicas()) {
+        replica->mark_in(shared_.page->mark(), number++);
+    }
+}
+
+bool Follower::Core::parks_before(std::optional<std::span<const std::byte>> entry) {
+    const auto stops = [&entry](Hosted& each) {
+        return entry ? each.parking().stops_before(*entry) : each.parking().stops_before_live();
+    };
+    if (!shared_.parked && std::ranges::any_of(hosted_, stops)) {
+        shared_.parked = {shared_.host.position(), shared_.host.index(), shared_.host.order().time_ns()};
+        is_current_ = is_at_end_ = false;
+        end_check_.reset();
+    }
+    return shared_.parked.has_value();
+}
+
+void Follower::Core::review_parking() {
+    const auto waits = [](Hosted& each) { return each.parking().obstacle() && !each.replica().error(); };
+    is_wary_ = std::ranges::any_of(hosted_, [](Hosted& each) { return each.parking().is_wary(); });
+    if (!shared_.parked) {
+        return;
+    }
+    wait_.reset();
+    if (std::ranges::none_of(hosted_, waits)) {
+        shared_.parked.reset();
+        ask_for_end();  // It must read a skip's entry before it is live.
+    }
 }
 
 int Follower::Core::load_next(Instant now) {
@@ -174,6 +222,7 @@ int Follower::Core::do_chores(Instant now) {
             hosted.promote();
         }
     }
+    review_parking();
     int work = taker_->poll(now, feed_->trace());
     work += shared_.bulk_visitor->poll(now);
     chores_at_ = taker_->is_taking() || taker_->is_uploading() ? Instant{} : now + kChoresInterval;
@@ -189,6 +238,9 @@ int Follower::Core::read(Instant now) {
             if (!is_prepared_ && !prepare_message()) [[unlikely]] {
                 return false;
             }
+            if (is_wary_ && parks_before(message)) [[unlikely]] {
+                return false;
+            }
             applied = shared_.host.apply(message, position);
             if (const auto header = sbe::read_header<sequencer::SequencerSchema>(message); !header)
                 [[unlikely]] {
@@ -199,6 +251,7 @@ int Follower::Core::read(Instant now) {
             return static_cast<bool>(applied);
         },
         kMessagesPerPoll);
+    shared_.page->mark().clear();
     if (wait_.is_long() && has_connected_) [[unlikely]] {
         is_current_ = false;
         if (work > 0) {
@@ -223,7 +276,7 @@ int Follower::Core::read(Instant now) {
     } else {
         watch_cluster();
     }
-    if (is_at_end_ && is_prepared_ && !shared_.error) {
+    if (is_at_end_ && is_prepared_ && !shared_.error && !(is_wary_ && parks_before(std::nullopt))) {
         shared_.host.on_live();
     }
     return work;
@@ -412,6 +465,8 @@ void Follower::Core::close() {
     shared_.bulk_visitor.reset();
     shared_.visitor.reset();
     shared_.store.reset();
+    shared_.page = &shared_.own_page;
+    shared_.memory.reset();
 }
 
 Follower::Follower(std::unique_ptr<Core> core) : core_(std::move(core)) {}

@@ -22,6 +22,8 @@ class Follower::Core {
     }
     [[nodiscard]] Client& client() const { return shared_.client; }
 
+    /// Call it before the first poll.
+    void remember_in(std::unique_ptr<sequencer::EventMemory> memory) { shared_.memory = std::move(memory); }
     void add(std::string_view group, std::uint32_t version, Application& application);
     int poll(Instant now);
     [[nodiscard]] Instant next_due(Instant now) const;
@@ -56,6 +58,12 @@ class Follower::Core {
     int load_next(Instant now);
     void open_feed(Instant now);
 
+    void attach_memory(const cluster_client::Visitor::Options& visits);
+    /// Returns whether the follower is parked before this entry, or before on_live if there is none.
+    [[gnu::cold, gnu::noinline]] bool parks_before(std::optional<std::span<const std::byte>> entry);
+    /// Ends the parking when no application has an obstacle left.
+    void review_parking();
+
     int read(Instant now);
     /// Asks the leader where the order ends now.
     [[gnu::cold]] void ask_for_end();
@@ -88,6 +96,7 @@ class Follower::Core {
     bool has_connected_ = false;  ///< the feed has arrived, and all writers have opened once
     sequencer::ClusterWait wait_;
     bool is_prepared_ = false;  ///< see prepare_message()
+    bool is_wary_ = false;      ///< An application may have to park.
     bool is_at_end_ = false;    ///< the last poll read everything that the feed had
     Instant chores_at_{};
 

@@ -10,10 +10,22 @@
 #include "cluster_client/visitor.h"
 #include "fulmar/sequencer.h"
 #include "sequencer/application/application_host.h"
+#include "sequencer/client/event_page.h"
+#include "sequencer/client/hang_watch.h"
 #include "sequencer/client/registration.h"
 #include "sequencer/client/snapshot_store.h"
 
 namespace fulmar::sequencer {
+
+/// Memory that outlives a follower's process, and somebody who watches it meanwhile.
+class EventMemory {
+  public:
+    virtual ~EventMemory() = default;
+    /// Is called once. Returns the page that an ended process has left under this key, or a new one. The page
+    /// lives as long as this object, which also runs a HangWatch on it.
+    /// key: a digest of the build, its applications and their versions.
+    [[nodiscard]] virtual Result<EventPage*> attach(std::uint64_t key, HangWatch::Subject subject) = 0;
+};
 
 struct FollowerServices {
     Client& client;
@@ -26,6 +38,11 @@ struct FollowerServices {
     std::size_t max_length = 0;  ///< 0 until the feed has arrived
     std::optional<Error> error{};
     EndReason end_reason = EndReason::kNone;
+    std::unique_ptr<EventMemory> memory{};  ///< Without it the follower never parks.
+    EventPage own_page{};
+    EventPage* page = &own_page;
+    /// While it is set, the host stands at this place and applies nothing.
+    std::optional<Place> parked{};
 
     /// Ends the follower. Only the first reason is kept.
     void end(const Ending& ending);

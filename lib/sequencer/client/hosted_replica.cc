@@ -47,12 +47,23 @@ int HostedReplica::load(Instant now, SnapshotTaker& taker, ClusterWait& wait) {
     if (state_ == State::kQueued) {
         begin_load();
     }
+    if (parking_.stops_start(start_->loading())) {
+        wait.reset();
+        if (replica_.is_taking_over()) {
+            fail_load({EndReason::kApplicationFailed,
+                "'" + replica_.group() + "' " + parking_.obstacle().sentence() + "; start a corrected build"});
+        }
+        return 0;
+    }
     const std::uint64_t before = start_->bytes_done();
     const int work = start_->poll(now);
     if (start_->bytes_done() != before) {
         wait.reset();
     }
     if (start_->error()) {
+        if (const auto snapshot = start_->loading()) {
+            parking_.on_load_failed(*snapshot, start_->rejection());
+        }
         fail_load(*start_->error());
     } else if (start_->is_waiting()) {
         wait.reset();
@@ -184,6 +195,7 @@ void HostedReplica::report_stop() {
     if (std::exchange(has_reported_stop_, true)) {
         return;
     }
+    parking_.on_stopped();
     if (replica_.error()) {
         // The failure of a single application is reported by error().
         return shared_.host.replicas().size() > 1 ? shared_.report(ending()) : void();
@@ -208,8 +220,8 @@ void HostedReplica::report_stop() {
 Ending HostedReplica::ending() const {
     Ending ending = *replica_.error();
     if (ending.reason == EndReason::kApplicationFailed && registration_.active && !shared_.options.canary) {
-        const auto [index, outputs_before] = replica_.thrown();
-        ending.message += index == 0 || outputs_before == kUnskippable
+        const std::uint64_t index = replica_.thrown().index;
+        ending.message += !replica_.thrown().fault.is_skippable()
                               ? "; this cannot be skipped, and needs a corrected build"
                               : "; if all replicas do that, correct the build, or run " +
                                     advise({"sequencer skip", {replica_.group(), std::to_string(index)}},
@@ -238,6 +250,7 @@ void HostedReplica::attend(Instant now, const Progress& progress) {
         attendant_->hurry();
     }
     if (attendant_->is_due(now)) {
+        had_opened_ = writer_ && writer_->has_opened();
         attendant_->send(now, request(progress), attend_interval());
     }
     if (auto answer = attendant_->poll(now)) {
@@ -255,7 +268,7 @@ Duration HostedReplica::attend_interval() const {
     if (registration_.rules.hand_over() != nullptr) {
         return kHandOverAttendInterval;
     }
-    return has_feed() ? kAttendInterval : kWaitingAttendInterval;
+    return has_feed() && !shared_.parked ? kAttendInterval : kWaitingAttendInterval;
 }
 
 Attendance HostedReplica::attendance(const Progress& progress) const {
@@ -287,6 +300,7 @@ Attendance HostedReplica::attendance(const Progress& progress) const {
         .read_until = progress.read.position};
     snapshots_.describe(told);
     switches_.describe(told.build);
+    parking_.describe(told.build);
     return told;
 }
 
@@ -338,11 +352,32 @@ void HostedReplica::on_answer(AttendAnswer answer) {
     if (answer.active && !known.active && state_ == State::kWriting) {
         writer_->on_rules();
     }
+    review_obstacle(answer);
     known = {answer.application, answer.first, std::move(answer.snapshots), answer.withdrawn_at,
         answer.active, std::move(answer.rules)};
     replica_.set_application(known.application);
     switches_.check_rules(has_feed(), begun_.unseen);
     snapshots_.on_answer(answer);
+    parking_.on_answer(answer);
+}
+
+void HostedReplica::review_obstacle(const AttendAnswer& answer) {
+    if (shared_.parked && state_ == State::kWriting && had_opened_ && answer.parking && answer.parking->is_halted) {
+        replica_.on_halt({.id = replica_.source()}, shared_.host.index());
+        return halt();
+    }
+    const Fault& obstacle = parking_.obstacle();
+    const auto is_beyond = [&](const KeptSnapshot& each) {
+        return each.place.index >= obstacle.index && each.place.position > offered_until_;
+    };
+    const bool has_later = (obstacle.is_in_entry() || obstacle.callback == Callback::kLoadSnapshot) &&
+                           shared_.uses_members(registration_) && std::ranges::any_of(answer.snapshots, is_beyond);
+    const bool has_other_start = obstacle.callback == Callback::kLoadSnapshot &&
+        (answer.withdrawn_at != registration_.withdrawn_at || answer.rules != registration_.rules);
+    if (has_later || has_other_start) {
+        shared_.end({EndReason::kMustRestart, "this parked replica of '" + replica_.group() +
+            "' can now begin elsewhere than at index " + std::to_string(obstacle.index) + "; start it again"});
+    }
 }
 
 void HostedReplica::on_refusal(const Ending& refusal) {
@@ -375,7 +410,7 @@ void HostedReplica::on_refusal(const Ending& refusal) {
 
 bool HostedReplica::has_last_words() const {
     const bool has_failed_hand_over = state_ == State::kFailed && replica_.is_taking_over();
-    return attendant_ && registration_.active && (replica_.thrown().index != 0 || has_failed_hand_over);
+    return attendant_ && registration_.active && (parking_.has_failed() || has_failed_hand_over);
 }
 
 void HostedReplica::say_last_words(Instant now, const Progress& progress) {

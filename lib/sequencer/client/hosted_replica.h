@@ -14,7 +14,7 @@
 ///     Halted       has lost its session to an operator's halt
 ///
 /// An application that throws or diverges stays in its state, because its writer or its beacon still reports
-/// to the members. Its Replica says why it has stopped.
+/// to the members. Its Replica says why it has stopped. A parked replica also stays in its state.
 /// threads: the follower's.  errors: FollowerServices::end() and report().
 #pragma once
 
@@ -23,6 +23,7 @@
 #include "sequencer/application/rehearsal.h"
 #include "sequencer/client/attendant.h"
 #include "sequencer/client/cluster_wait.h"
+#include "sequencer/client/replica_parking.h"
 #include "sequencer/client/replica_start.h"
 #include "sequencer/client/snapshot_taker.h"
 #include "sequencer/client/standby_beacon.h"
@@ -76,6 +77,7 @@ class HostedReplica {
     [[nodiscard]] State state() const { return state_; }
     [[nodiscard]] const Replica& replica() const { return replica_; }
     [[nodiscard]] const Registration& registration() const { return registration_; }
+    [[nodiscard]] ReplicaParking& parking() { return parking_; }
     /// It is null unless the replica is Writing.
     [[nodiscard]] const ReplicaWriter* writer() const { return writer_.get(); }
     [[nodiscard]] const ReplicaStart::Begun& begun() const { return begun_; }
@@ -117,6 +119,8 @@ class HostedReplica {
     [[nodiscard]] Attendance attendance(const Progress& progress) const;
     [[nodiscard]] std::vector<std::byte> request(const Progress& progress) const;
     void on_answer(AttendAnswer answer);
+    /// Ends a parked replica if it is halted, or if another start would get further.
+    void review_obstacle(const AttendAnswer& answer);
     void on_refusal(const Ending& refusal);
     void say_last_words(Instant now, const Progress& progress);
 
@@ -131,11 +135,13 @@ class HostedReplica {
     std::optional<Attendant> attendant_;  ///< empty if the replica does not attend, or no longer does
     Registration registration_;
     bool was_live_ = false;  ///< at its last attendance
+    bool had_opened_ = false;  ///< when it sent that attendance
     bool has_reported_refusal_ = false;
     std::optional<Instant> last_words_until_;
 
     ReplicaSnapshots snapshots_{shared_, replica_, registration_, [this] { hurry(); }};
     ReplicaSwitches switches_{shared_, replica_, registration_, [this] { hurry(); }};
+    ReplicaParking parking_{shared_, replica_, registration_, [this] { hurry(); }};
 
     std::optional<ReplicaStart> start_;  ///< from Loading until Loaded
     std::string awaited_;                ///< what it has last said that it waits for

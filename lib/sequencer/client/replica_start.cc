@@ -273,6 +273,7 @@ void ReplicaStart::check() {
 /// The application has seen a part of the snapshot by now, so no other one can be tried.
 void ReplicaStart::load() {
     const auto piece = read_piece();
+    const EventMark::Scope scope = parts_.replica.marked(Callback::kLoadSnapshot, begun_.snapshot.index);
     const Status loaded = !piece           ? Status(Unexpected{piece.error()})
                           : piece->empty() ? load_->end()
                                            : load_->take(*piece);
@@ -280,6 +281,7 @@ void ReplicaStart::load() {
         stage_ = piece->empty() ? Stage::kDone : Stage::kLoad;
         return;
     }
+    rejection_ = loaded.error().message;
     const std::string advice =
         parts_.options.canary ? "correct the program, or run the canary with --from-start"
         : takes_over()        ? "correct its load_snapshot"

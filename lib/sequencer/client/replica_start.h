@@ -57,6 +57,12 @@ class ReplicaStart {
     int poll(Instant now);
 
     [[nodiscard]] bool is_done() const { return stage_ == Stage::kDone; }
+    /// The index of the snapshot that the next poll gives to the application, or that it has rejected.
+    [[nodiscard]] std::optional<std::uint64_t> loading() const {
+        return stage_ == Stage::kLoad ? std::optional(begun_.snapshot.index) : std::nullopt;
+    }
+    /// Says why the application has rejected it.
+    [[nodiscard]] const std::string& rejection() const { return rejection_; }
     /// Its version is not active, or has no snapshot yet. The application is still empty.
     [[nodiscard]] bool is_waiting() const { return !awaited_.empty(); }
     /// Says what it waits for then.
@@ -144,6 +150,7 @@ class ReplicaStart {
     std::uint64_t offset_ = 0;
     std::vector<std::byte> piece_;
     Begun begun_;
+    std::string rejection_;
     std::optional<Ending> error_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/printable.h"
 #include "fulmar/sbe/decoder.h"
 #include "sequencer/order/encoded.h"
 
@@ -46,12 +47,64 @@ void append_repairs(const BuildReport& build, std::vector<std::byte>& message) {
     message.insert(message.end(), tail.begin(), tail.end());
 }
 
+void append_fault(const BuildReport& build, std::vector<std::byte>& message) {
+    const Fault& fault = build.fault;
+    if (!fault) {
+        return;
+    }
+    const auto text = std::string_view(fault.text).substr(0, kSnapshotReasonMax);
+    const auto tail = encoded<AttendFault>(text.size(), [&](sbe::Encoder<AttendFault>& to) {
+        to.set<"index">(fault.index)
+            .set<"timer">(fault.timer)
+            .set<"outputsBefore">(fault.outputs_before)
+            .set<"process">(fault.process)
+            .set<"callback">(static_cast<std::uint8_t>(fault.callback))
+            .set<"hasDied">(fault.failure == Failure::kDies ? 1 : 0)
+            .set<"wasRetried">(fault.was_retried ? 1 : 0)
+            .set<"canRetry">(build.can_retry ? 1 : 0)
+            .data<"text">(text);
+    });
+    message.insert(message.end(), tail.begin(), tail.end());
+}
+
+void take_fault(std::span<const std::byte> tail, BuildReport& build) {
+    const auto from = sbe::Decoder<AttendFault>::decode(tail);
+    if (!from || name_of(static_cast<Callback>(from->get<"callback">())).empty()) {
+        return;
+    }
+    build.can_retry = from->get<"canRetry">() != 0;
+    build.fault = {.callback = static_cast<Callback>(from->get<"callback">()),
+        .failure = from->get<"hasDied">() != 0 ? Failure::kDies : Failure::kThrows,
+        .index = from->get<"index">(),
+        .timer = from->get<"timer">(),
+        .was_retried = from->get<"wasRetried">() != 0,
+        .outputs_before = from->get<"outputsBefore">(),
+        .process = from->get<"process">(),
+        .text = base::printable(from->data<"text">().substr(0, kSnapshotReasonMax))};
+    // An exception may quote a gateway's message, which must not pass for a command in a remedy.
+    std::ranges::replace(build.fault.text, '`', '\'');
+}
+
+std::optional<Attendance> decode_hang(std::span<const std::byte> message) {
+    const auto from = sbe::Decoder<HangReport>::decode(message);
+    if (!from) {
+        return std::nullopt;
+    }
+    Attendance attendance{.name = std::string(from->data<"name">()),
+        .replica = std::string(from->data<"replica">()),
+        .instance = from->get<"instance">()};
+    take_fault(message.subspan(from->encoded_length()), attendance.build);
+    attendance.build.fault.failure = Failure::kHangs;
+    return attendance.build.fault ? std::optional(attendance) : std::nullopt;
+}
+
 void take_repairs(std::span<const std::byte> tail, BuildReport& build) {
     const auto from = sbe::Decoder<AttendRepairs>::decode(tail);
     if (!from) {
         return;
     }
     build.knows_repairs = true;
+    take_fault(tail.subspan(from->encoded_length()), build);
     build.checks_snapshots = from->get<"checksSnapshots">() != 0;
     if (from->get<"parkedPosition">() >= 0) {
         build.parked = Place{.position = from->get<"parkedPosition">(),
@@ -102,6 +155,13 @@ std::vector<std::byte> encode_attendance(const Attendance& attendance) {
     const auto replica = std::string_view(attendance.replica).substr(0, kAttendNameMax + 1);
     const auto failure = std::string_view(attendance.failure).substr(0, kSnapshotReasonMax);
     const std::size_t length = name.size() + replica.size() + failure.size();
+    if (attendance.build.fault.failure == Failure::kHangs) {
+        auto report = encoded<HangReport>(name.size() + replica.size(), [&](sbe::Encoder<HangReport>& to) {
+            to.set<"instance">(attendance.instance).data<"name">(name).data<"replica">(replica);
+        });
+        append_fault(attendance.build, report);
+        return report;
+    }
     auto message = encoded<AttendRequest>(length, [&](sbe::Encoder<AttendRequest>& to) {
         to.set<"instance">(attendance.instance)
             .set<"applied">(attendance.applied)
@@ -127,6 +187,7 @@ std::vector<std::byte> encode_attendance(const Attendance& attendance) {
     }
     if (attendance.build.knows_repairs) {
         append_repairs(attendance.build, message);
+        append_fault(attendance.build, message);
     }
     return message;
 }
@@ -134,7 +195,7 @@ std::vector<std::byte> encode_attendance(const Attendance& attendance) {
 std::optional<Attendance> decode_attendance(std::span<const std::byte> message) {
     const auto from = sbe::Decoder<AttendRequest>::decode(message);
     if (!from || !sbe::known<ReplicaRoleType>(from->get<"role">())) {
-        return std::nullopt;
+        return decode_hang(message);
     }
     Attendance attendance{.name = std::string(from->data<"name">()),
         .replica = std::string(from->data<"replica">()),
@@ -182,6 +243,12 @@ std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
     if (answer.active) {
         append_rules(*answer.active, answer.rules, message);
     }
+    if (answer.active && answer.parking) {
+        const auto tail = encoded<AttendParking>(0, [orders = *answer.parking](sbe::Encoder<AttendParking>& to) {
+            to.set<"triesAgain">(orders.tries_again ? 1 : 0).set<"isHalted">(orders.is_halted ? 1 : 0);
+        });
+        message.insert(message.end(), tail.begin(), tail.end());
+    }
     return message;
 }
 
@@ -207,6 +274,10 @@ std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> mess
         answer.active = tail->get<"version">();
         for (const auto change : tail->group<"changes">()) {
             answer.rules.apply(change_of(change));
+        }
+        const auto rest = message.subspan(from->encoded_length() + tail->encoded_length());
+        if (const auto orders = sbe::Decoder<AttendParking>::decode(rest)) {
+            answer.parking = {orders->get<"triesAgain">() != 0, orders->get<"isHalted">() != 0};
         }
     }
     return answer;

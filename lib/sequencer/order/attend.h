@@ -15,6 +15,7 @@
 
 #include "fulmar/time.h"
 #include "sequencer/order/attend_schema.h"
+#include "sequencer/order/fault.h"
 
 namespace fulmar::sequencer {
 
@@ -37,6 +38,10 @@ struct BuildReport {
     bool checks_snapshots = false;
     /// It waits alive at this place, because the log's next entry holds an event that has ended its build.
     std::optional<Place> parked{};
+    /// It is empty if the replica is parked only for another application of its process. With
+    /// Failure::kHangs, the attendance has nothing else but its names and its instance.
+    Fault fault{};
+    bool can_retry = false;  ///< It lives, and avoids the fault's call until an operator's `continue`.
 
     bool operator==(const BuildReport&) const = default;
 };
@@ -76,6 +81,14 @@ struct Attendance {
     bool operator==(const Attendance&) const = default;
 };
 
+/// What a replica cannot read in the log while it is parked.
+struct ParkingOrders {
+    bool tries_again = false;
+    bool is_halted = false;
+
+    bool operator==(const ParkingOrders&) const = default;
+};
+
 struct AttendAnswer {
     /// An answer lists no more snapshots than this.
     static constexpr std::size_t kSnapshotsMax = 64;
@@ -97,6 +110,7 @@ struct AttendAnswer {
     bool is_forbidden = false;  ///< The application's replicas differ, so none may take a snapshot.
     std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
     Rules rules{};
+    std::optional<ParkingOrders> parking{};  ///< It is empty below Level::kFast, and from an older leader.
 
     bool operator==(const AttendAnswer&) const = default;
 };

@@ -1,0 +1,43 @@
+/// The calls into a sequencer's application that troubles name.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace fulmar::sequencer {
+
+/// Replicas store and send these numbers. An entry of the log causes those up to kVersion.
+enum class Callback : std::uint8_t {
+    kNone = 0,
+    kMessage = 1,
+    kTimer = 2,
+    kSkipped = 3,
+    kRefused = 4,
+    kSource = 5,
+    kVersion = 6,
+    kLive = 7,
+    kLoadSnapshot = 8,
+    kTakeSnapshot = 9,
+    kStateHash = 10,
+};
+
+/// Returns an empty text for kNone and for an unknown number.
+[[nodiscard]] constexpr std::string_view name_of(Callback callback) {
+    switch (callback) {
+        case Callback::kNone: break;
+        case Callback::kMessage: return "on_message";
+        case Callback::kTimer: return "on_timer";
+        case Callback::kSkipped: return "on_skipped";
+        case Callback::kRefused: return "on_message for a refusal";
+        case Callback::kSource: return "on_source";
+        case Callback::kVersion: return "on_version";
+        case Callback::kLive: return "on_live";
+        case Callback::kLoadSnapshot: return "load_snapshot";
+        case Callback::kTakeSnapshot: return "take_snapshot";
+        case Callback::kStateHash: return "state_hash";
+    }
+    return {};
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,60 @@
+/// What a follower leaves to the next process of its build: the call under way, and the calls that have
+/// failed (lib/decisions/0086). It is plain bytes, and may hold anything before recover().
+/// threads: the follower's.  bounds: kRecordsMax failed calls; a further one displaces the oldest.
+#pragma once
+
+#include <array>
+#include <functional>
+#include <vector>
+
+#include "sequencer/application/event_mark.h"
+
+namespace fulmar::sequencer {
+
+class EventPage {
+  public:
+    /// Call it first. It drops what is damaged, and counts a death if the last process has ended in a call.
+    void recover();
+    [[nodiscard]] EventMark& mark() { return mark_; }
+    /// Whether the next process would learn nothing from it.
+    [[nodiscard]] bool is_blank() const;
+
+    /// Forgets an application's failures if they are of another history or registration.
+    void identify(std::size_t application, std::uint64_t identity);
+    void note_throw(std::size_t application, const Fault& fault);
+    /// Returns the calls that have thrown once or died twice. The lowest index comes first.
+    [[nodiscard]] std::vector<Fault> witnessed(std::size_t application) const;
+    /// The witnessed calls get one more try.
+    void retry(std::size_t application);
+    void forget_if(std::size_t application, const std::function<bool(const Fault&)>& is_over);
+
+  private:
+    static constexpr std::uint64_t kFormat = 0x3130'746e'6576'6566;
+    static constexpr std::size_t kRecordsMax = 8;
+    static constexpr std::size_t kTextMax = 208;
+
+    struct Record {
+        EventMark at;
+        std::uint32_t deaths = 0;
+        std::uint16_t has_thrown = 0;
+        std::uint16_t was_retried = 0;
+        std::array<char, kTextMax> text{};
+        std::uint64_t checksum = 0;
+
+        [[nodiscard]] std::uint64_t sum() const;
+        [[nodiscard]] bool is_used() const { return at != EventMark{}; }
+        [[nodiscard]] bool is_of(std::size_t application) const {
+            return is_used() && at.application() == application;
+        }
+        [[nodiscard]] bool is_witness() const;
+    };
+
+    [[nodiscard]] Record& record_for(const EventMark& at);
+
+    std::uint64_t format_ = kFormat;
+    EventMark mark_;
+    std::array<std::uint64_t, EventMark::kApplicationsMax> identities_{};
+    std::array<Record, kRecordsMax> records_{};  // the newest comes first
+};
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,70 @@
+/// Where and how an application's own code has failed (lib/decisions/0086).
+/// threads: values.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "health/callback.h"
+#include "sequencer/order/rules.h"
+
+namespace fulmar::sequencer {
+
+enum class Failure : std::uint8_t {
+    kThrows = 0,  ///< or returns an error
+    kDies = 1,    ///< Two processes have ended in the call.
+    kHangs = 2,
+};
+
+struct Fault {
+    Callback callback = Callback::kNone;
+    Failure failure = Failure::kThrows;
+    std::uint64_t index = 0;  ///< of the event or the snapshot; 0 before the application's first event
+    std::uint64_t timer = 0;
+    bool was_retried = false;  ///< It has failed again after an operator's `continue`.
+    /// The log has at most this many outputs unless a replica has passed the event.
+    std::uint64_t outputs_before = 0;
+    std::uint32_t process = 0;  ///< the id of the process that hangs
+    std::string text{};         ///< what it has thrown, or the host on which it hangs
+
+    explicit operator bool() const { return callback != Callback::kNone; }
+    /// The replica runs on without these calls.
+    [[nodiscard]] bool is_survived() const {
+        return callback == Callback::kTakeSnapshot || callback == Callback::kStateHash;
+    }
+    /// Whether one entry of the log causes the call.
+    [[nodiscard]] bool is_in_entry() const { return *this && callback <= Callback::kVersion && index != 0; }
+    [[nodiscard]] bool is_at_start() const {
+        return callback == Callback::kLoadSnapshot || (*this && callback <= Callback::kVersion && index == 0);
+    }
+    [[nodiscard]] bool is_skippable() const {
+        return callback == Callback::kMessage || callback == Callback::kTimer;
+    }
+    [[nodiscard]] bool is_skipped_by(const Rules& rules) const {
+        return is_skippable() && std::ranges::any_of(rules.changes(), [this](const RuleChange& each) {
+            return each.index == index &&
+                   (callback == Callback::kTimer
+                           ? each.kind == ChangeKind::kTimerSkipped && each.number() == timer
+                           : each.kind == ChangeKind::kSkipped);
+        });
+    }
+    /// Calls that no entry causes come at another index in each process.
+    [[nodiscard]] bool is_same_call(const Fault& other) const {
+        return callback == other.callback && timer == other.timer &&
+               (index == other.index || is_survived() || callback == Callback::kLive);
+    }
+    /// A sentence without its subject, such as `throws at index 7 in on_message (no price)`.
+    [[nodiscard]] std::string sentence() const {
+        const std::string verb = failure == Failure::kThrows ? "throws"
+                                 : failure == Failure::kDies ? "dies"
+                                                             : "hangs";
+        return verb + (index == 0 ? " at its start" : " at index " + std::to_string(index)) + " in " +
+               std::string(name_of(callback)) +
+               (callback == Callback::kTimer ? " for timer " + std::to_string(timer) : "") +
+               (failure == Failure::kThrows && !text.empty() ? " (" + text + ")" : "");
+    }
+    bool operator==(const Fault&) const = default;
+};
+
+}  // namespace fulmar::sequencer
