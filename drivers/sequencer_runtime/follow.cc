@@ -112,6 +112,8 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
         "While another version is active, stay empty until `fulmar sequencer switch` hands over to this one");
     command.add_flag("--optional", options.is_optional,
         "Gateways neither wait for this application nor are refused because of it; give it to all replicas");
+    command.add_option("--build", options.build,
+        "Names this build; another one tries an event again at which this one has ended (default: taken from the binary)");
     std::string idle_word = "wake";
     const std::map<std::string, config::IdleStrategy> strategies{{"wake", config::IdleStrategy::kWake},
         {"backoff", config::IdleStrategy::kBackoff}, {"yield", config::IdleStrategy::kYield},

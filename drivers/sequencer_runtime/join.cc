@@ -1,5 +1,7 @@
 // The functions of fulmar/sequencer.h that need files or this machine's addresses.
 #include "drivers/client_runtime/route_search.h"
+#include "drivers/sequencer_runtime/build_identity.h"
+#include "drivers/sequencer_runtime/event_file.h"
 #include "drivers/sequencer_runtime/snapshot_folder.h"
 #include "fulmar/route.h"
 #include "sequencer/client/follower_core.h"
@@ -65,8 +67,10 @@ Result<std::unique_ptr<Follower>> Follower::join(Client& client, FollowerOptions
     }
     reason = EndReason::kNone;
     choose_channel(client, options.sequencer);
-    return std::make_unique<Follower>(
-        std::make_unique<Core>(client, std::move(options), std::move(snapshots)));
+    options.build = options.build.empty() ? drivers::build_identity() : options.build;
+    auto core = std::make_unique<Core>(client, std::move(options), std::move(snapshots));
+    core->remember_in(drivers::make_event_file(client.dir()));
+    return std::make_unique<Follower>(std::move(core));
 }
 
 }  // namespace fulmar

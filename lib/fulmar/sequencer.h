@@ -170,7 +170,8 @@ struct FollowerOptions {
     /// when all its running replicas say the same.
     bool is_optional = false;
     /// Tells this build from others. A replica parks before an event that has ended the same build, and
-    /// another build tries that event once. If it is empty, it is taken from the program's binary and libraries.
+    /// another build tries that event once. If it is empty, it is taken from the program's binary and
+    /// libraries.
     std::string build{};
 };
 

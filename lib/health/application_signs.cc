@@ -1,12 +1,62 @@
 #include "health/application_signs.h"
 
+#include <algorithm>
+
 #include "base/units.h"
 
 namespace fulmar::sequencer {
 
+namespace {
+
+health::Troubles faults_in(const ApplicationSigns& of) {
+    using health::Kind;
+    const FaultSigns& faults = of.faults;
+    const bool is_served = of.state == ApplicationState::kRunning && !of.is_awaited;
+    health::Troubles found;
+    const auto add = [&](Kind kind) -> health::Trouble& {
+        const bool is_first = found.empty();
+        return found.emplace_back(health::Trouble{kind, of.name})
+            .with("fault", is_first ? faults.sentence : "")
+            .when("mild", of.is_optional);
+    };
+    if (faults.stopped_at != 0) {
+        add(Kind::kThrows).with("index", faults.stopped_at);
+    } else if (faults.unloadable != 0) {
+        add(Kind::kCannotLoad).when("mild", is_served);
+    } else if (faults.parked != 0) {
+        add(Kind::kReplicaParked);
+    }
+    if (faults.hung_process != 0) {
+        add(Kind::kHangs).with("process", faults.hung_process).when("mild", is_served);
+    }
+    if (found.empty() && !faults.sentence.empty()) {
+        add(Kind::kThrows).when("mild", true);
+    }
+    return found;
+}
+
+}  // namespace
+
+void drop_explained(health::Troubles& troubles) {
+    using health::Kind;
+    std::vector<std::string> faulty;
+    for (const health::Trouble& each : troubles) {
+        const bool is_fault =
+            each.kind == Kind::kThrows || each.kind == Kind::kHangs || each.kind == Kind::kCannotLoad;
+        if ((is_fault && !each.figures.contains("mild")) || each.figures.contains("beside")) {
+            faulty.push_back(each.subject);
+        }
+    }
+    std::erase_if(troubles, [&](const health::Trouble& each) {
+        const bool is_effect = each.kind == Kind::kAway || each.kind == Kind::kStarting ||
+                               each.kind == Kind::kStalled || each.kind == Kind::kApplicationBehind;
+        return is_effect && std::ranges::count(faulty, each.subject) > 0;
+    });
+}
+
 health::Troubles troubles_of(const ApplicationSigns& of) {
     using health::Kind;
-    health::Troubles found;
+    health::Troubles found = faults_in(of);
     const auto add = [&](Kind kind) -> health::Trouble& {
         return found.emplace_back(health::Trouble{kind, of.name});
     };
@@ -42,6 +92,7 @@ health::Troubles troubles_of(const ApplicationSigns& of) {
     if (of.does_canary_differ) {
         add(Kind::kCanaryDiffers);
     }
+    drop_explained(found);
     return found;
 }
 

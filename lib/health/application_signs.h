@@ -28,6 +28,15 @@ enum class LogClaim : std::uint8_t {
     kLost = 2,      ///< The log that it needs is removed. Only a new snapshot lets it start again.
 };
 
+/// What the leader's counters say of the faults in an application's own code. Its status says more.
+struct FaultSigns {
+    std::uint64_t stopped_at = 0;
+    std::uint64_t parked = 0;  ///< replicas
+    std::uint64_t hung_process = 0;
+    std::uint64_t unloadable = 0;  ///< a snapshot's index
+    std::string sentence{};        ///< where and why, without a subject
+};
+
 struct ApplicationSigns {
     std::string name;
     ApplicationState state = ApplicationState::kRunning;
@@ -43,9 +52,13 @@ struct ApplicationSigns {
     std::uint32_t active_version = 0;
     bool is_handing_over = false;
     std::optional<std::uint32_t> next_version{};
+    FaultSigns faults{};
 };
 
 [[nodiscard]] health::Troubles troubles_of(const ApplicationSigns& of);
+
+/// Removes that an application is away or slow if a fault says why, because those remedies would not help.
+void drop_explained(health::Troubles& troubles);
 
 /// Judges the log that the applications of a cluster at level 1 need in order to start.  units: bytes
 [[nodiscard]] std::optional<health::Trouble> old_snapshot(std::int64_t needed, std::int64_t allowed);

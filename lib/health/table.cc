@@ -148,15 +148,23 @@ constexpr auto kTable = std::to_array<KindRow>({
 
     // An application, or another holder of the log
     {Kind::kThrows, "throws", kCritical, kApplication, "fulmar_sequencer_stopped_at_index",
-        "FulmarApplicationThrows", "{it} throws [[{?version}outside on_message ]]at index {index}",
-        "[[start a corrected build of version {version}|"
-        "{?skippable}correct the build, or pass that message with <sequencer skip {subject} {index}>|"
+        "FulmarApplicationThrows",
+        "{it} [[{fault}|{?version}throws outside on_message at index {index}|throws at index {index}]]"
+        "[[{?survived}, so a replica runs without snapshots]]",
+        "[[{?undecided}wait for the live replica that has yet to get there|{?absent}start a replica again|"
+        "{?untried}let it try again with <sequencer continue {subject}>, since it may have lacked memory|"
+        "start a corrected build of version {version}|"
+        "{?skippable}pass that event with <sequencer skip {subject} {index}>, or correct the build|"
         "<sequencer status> says what helps]]"},
     {Kind::kReplicaParked, "replica_parked", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} has a parked replica, while others serve",
-        "let it try again with <sequencer continue {subject}>"},
+        "[[replica '{replica}' of {it} is parked|{it} has a parked replica]]"
+        "[[{?beside} with another application of its process|, which alone {fault}]]",
+        "[[{?beside}deal with that one|{?untried}let it try again with <sequencer continue {subject}>|"
+        "let it begin after that event with <sequencer snapshot {subject} {other}>|"
+        "{?replica}replace it with a corrected build|<sequencer status> says what helps]]"},
     {Kind::kHangs, "hangs", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} has a replica that hangs in a handler", "end that process"},
+        "[[replica '{replica}' of {it}|{it} has a replica that]] [[{fault}|hangs in a handler]]",
+        "end it[[ with `kill -9 {process}`]] on [[{host}|its machine]], and start it again"},
     {Kind::kHandingOver, "handing_over", kNotice, kApplication, "fulmar_sequencer_handing_over",
         "FulmarHandOverSlow", "{it} is handing over to [[version {version}|another version]]",
         "<sequencer switch {subject} --cancel> ends that"},
@@ -200,7 +208,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "have a replica that was started with --snapshots store one, with [[<sequencer snapshot {subject}>|"
         "<sequencer snapshot>]]"},
     {Kind::kCannotLoad, "cannot_load", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} cannot load its snapshot", "start a corrected build"},
+        "{it} [[{fault}|cannot load its snapshot]]",
+        "[[{?untried}let it try again with <sequencer continue {subject}>, since it may have lacked memory|"
+        "{?spare}begin elsewhere with <sequencer snapshot {subject} --drop {index}>, or correct the build|"
+        "{?own}start a corrected build, or move that file out of the folder of replica '{replica}'|"
+        "{?replica}start a corrected build|<sequencer status> says what helps]]"},
     {Kind::kCannotRestart, "cannot_restart", kCritical, kApplication, "fulmar_sequencer_application_log",
         "FulmarApplicationCannotRestart",
         "{it} cannot start again without a new snapshot, since the log that it needs is removed",

@@ -20,6 +20,7 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
     }
     if ((type >= sequencer::counter_type::kApplicationState &&
             type <= sequencer::counter_type::kCanaryDifferences) ||
+        (type >= sequencer::counter_type::kReplicasParked && type <= sequencer::counter_type::kFault) ||
         (type >= sequencer::counter_type::kActiveVersion && type <= sequencer::counter_type::kIsOptional)) {
         const std::string name(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
         return (type == sequencer::counter_type::kGatewayState ? member.gateways : member.applications)[name];
@@ -108,6 +109,10 @@ std::vector<MemberReading> read_members(const Look& look) {
                 continue;
             }
             subject_of(counter, member).set(counter.type_id, counter.value);
+            if (counter.type_id == sequencer::counter_type::kFault && counter.value > 0) {
+                member.faults.emplace(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey),
+                    sequencer::fault_in_label(counter.label));
+            }
             if (counter.type_id == kLeaderId) {
                 member.id = key_field<std::int32_t>(counter.key, cluster::kMemberIdInKey);
             }

@@ -26,6 +26,7 @@ struct MemberReading {
     std::map<std::string, CounterValues> gateways;      ///< by name
     std::map<std::string, CounterValues> holders;       ///< applications with a claim, by name
     std::map<std::string, CounterValues> backups;       ///< by name
+    std::map<std::string, std::string> faults;          ///< the sentence for each application that has one
     cluster::MemberHealth health;                       ///< as far as the counters show it
 
     [[nodiscard]] bool leads() const;

@@ -176,7 +176,17 @@ constexpr std::array kServiceFamilies{
     Typed{of_sequencer::kHandingOver, source_gauge("fulmar_sequencer_handing_over",
                                           "1 while an application hands over to another version.")},
     Typed{of_sequencer::kStoppedAt, source_gauge("fulmar_sequencer_stopped_at_index",
-                                        "The index at which an application's replicas throw, or 0.")},
+                                        "The index at which an application's replicas throw or die, or 0.")},
+    Typed{
+        of_sequencer::kReplicasParked, source_gauge("fulmar_sequencer_replicas_parked",
+                                           "Replicas that wait before an event that has ended their build.")},
+    Typed{of_sequencer::kHungProcess, source_gauge("fulmar_sequencer_hung_process",
+                                          "The process id of a replica that hangs in a handler, or 0.")},
+    Typed{
+        of_sequencer::kUnloadableSnapshot, source_gauge("fulmar_sequencer_unloadable_snapshot_index",
+                                               "The index of a snapshot that a replica cannot load, or 0.")},
+    Typed{of_sequencer::kFault, source_gauge("fulmar_sequencer_application_fault",
+                                    "1 while an application's own code fails. A label says where and why.")},
     Typed{of_sequencer::kMessagesSkipped,
         source_gauge("fulmar_sequencer_skipped_messages", "Messages that an application skips.")},
     Typed{of_sequencer::kIsOptional,

@@ -31,6 +31,9 @@ SourceRow application_row(
     if (const auto age = values.known(of_source::kApplicationSnapshotAgeMs)) {
         row.snapshot_age = milliseconds(std::min(*age, INT64_MAX / milliseconds(1).ns));
     }
+    const auto number = [&values](std::int32_t type) {
+        return static_cast<std::uint64_t>(values.known(type).value_or(0));
+    };
     const sequencer::ApplicationSigns signs{.name = name,
         .state = values.state<sequencer::ApplicationState>(of_source::kApplicationState)
                      .value_or(sequencer::ApplicationState::kRunning),
@@ -41,8 +44,10 @@ SourceRow application_row(
                    .value_or(sequencer::LogClaim::kNone),
         .does_canary_differ = row.canary_differences > 0,
         .is_optional = values.is_set(of_source::kIsOptional),
-        .stopped_at = static_cast<std::uint64_t>(values.known(of_source::kStoppedAt).value_or(0)),
-        .is_handing_over = values.is_set(of_source::kHandingOver)};
+        .is_handing_over = values.is_set(of_source::kHandingOver),
+        .faults = {number(of_source::kStoppedAt), number(of_source::kReplicasParked),
+            number(of_source::kHungProcess), number(of_source::kUnloadableSnapshot),
+            member.faults.contains(name) ? member.faults.at(name) : ""}};
     for (const health::Trouble& trouble : troubles_of(signs)) {
         // From level 2 on, a claim on the whole log is a trouble only when it nears its limit.
         if (trouble.kind != health::Kind::kNeedsSnapshot || !member.own.find(of_source::kOldestIndex)) {

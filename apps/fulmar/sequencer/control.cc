@@ -185,7 +185,8 @@ std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
     const std::string replica = "replica '" + options.replica + "' of " + name;
     switch (verb) {
         case ControlVerb::kHalt: return name + " is halted: its writers end, and nobody waits for it";
-        case ControlVerb::kContinue: return name + " goes on with the replicas that agree with the order";
+        case ControlVerb::kContinue:
+            return name + " goes on with the replicas that agree with the order, and parked ones try again";
         case ControlVerb::kPromote:
             return (options.replica.empty() ? "a standby of " + name : replica) + " writes now";
         case ControlVerb::kRetire:
@@ -194,7 +195,8 @@ std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
             return "the snapshot of " + name + " at index " + options.replica +
                    " is withdrawn: replicas that start now use another one";
         case ControlVerb::kSkip:
-            return name + " skips index " + options.replica + ": start its replicas again";
+            return name + " skips index " + options.replica +
+                   ": parked replicas go on, and those that have ended can start again";
         case ControlVerb::kCancelSwitch:
             return "the hand-over of " + name + " is cancelled: its active version goes on";
         case ControlVerb::kSwitch: return name + " has switched to version " + options.replica;
@@ -283,8 +285,8 @@ Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std:
 }  // namespace
 
 Run add_sequencer_continue(CLI::App& sequencer) {
-    auto* verb = sequencer.add_subcommand(
-        "continue", "release an application that is held because its replicas differ");
+    auto* verb = sequencer.add_subcommand("continue",
+        "release an application that is held because its replicas differ, or let parked replicas try again");
     auto options = add_control_options(*verb);
     add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
     verb->footer(
@@ -353,11 +355,11 @@ Run add_sequencer_snapshot(CLI::App& sequencer) {
 }
 
 Run add_sequencer_skip(CLI::App& sequencer) {
-    auto* verb =
-        sequencer.add_subcommand("skip", "let an application pass a message at which all its replicas throw");
+    auto* verb = sequencer.add_subcommand(
+        "skip", "let an application pass a message or a timer at which all its replicas throw or die");
     auto options = add_control_options(*verb);
     add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
-    add_name(*verb, "INDEX", options->replica, "the index that the replicas' error names")
+    add_name(*verb, "INDEX", options->replica, "the index that `fulmar sequencer status` names")
         ->required()
         ->check(check_index);
     verb->footer(

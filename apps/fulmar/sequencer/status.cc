@@ -114,7 +114,13 @@ health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& m
         if (!source.is_group) {
             continue;
         }
-        std::ranges::move(troubles_of(signs_of(source, status)), std::back_inserter(found));
+        sequencer::ApplicationSigns signs = signs_of(source, status);
+        if (std::ranges::any_of(found, [&](const auto& each) {
+                return each.kind == Kind::kThrows && each.subject == source.name;
+            })) {
+            signs.stopped_at = 0;  // Only an older member does not list it.
+        }
+        std::ranges::move(troubles_of(signs), std::back_inserter(found));
         for (const ReplicaStatus& replica : source.versions.value_or(VersionStatus{}).inactive) {
             if (replica.differs_at != 0) {
                 found.push_back(health::Trouble{Kind::kDiverged, source.name}
@@ -124,6 +130,7 @@ health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& m
             }
         }
     }
+    sequencer::drop_explained(found);
     add_unlisted_alarms(status.retention, found);
     return found;
 }
@@ -228,8 +235,10 @@ void print_replica(
         text = fmt::format("at index {}, {} behind", replica.applied, status.behind(replica.applied));
     } else if (source.versions && std::ranges::any_of(source.versions->inactive, is_it_differing)) {
         text = "differs from the active version";
+    } else if (source.counts && source.counts->state == ApplicationState::kAway && !is_standby) {
+        text = "is not live";
     } else if (status.is_serving) {
-        text = is_standby ? "is catching up, or has diverged" : "is catching up";
+        text = is_standby ? "is catching up, or has diverged" : "is catching up, or is parked";
     }
     fmt::print("    {:<10} {:<24} {}{}\n", is_standby ? "standby" : "replica", base::printable(replica.name),
         text, replica.version ? fmt::format(", version {}", *replica.version) : "");

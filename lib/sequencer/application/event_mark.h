@@ -65,7 +65,9 @@ class EventMark {
     static constexpr unsigned kApplicationShift = 56;
     static constexpr std::uint64_t kCallbackMask = 0xf;
 
-    static void store(std::uint64_t& to, std::uint64_t value) { __atomic_store_n(&to, value, __ATOMIC_RELAXED); }
+    static void store(std::uint64_t& to, std::uint64_t value) {
+        __atomic_store_n(&to, value, __ATOMIC_RELAXED);
+    }
 
     std::uint64_t word_ = 0;
     std::uint64_t timer_ = 0;

@@ -137,7 +137,8 @@ Result<bool> HostSnapshot::prepare() {
         return false;
     }
     std::uint64_t hash = 0;
-    if (const Status hashed = replica().try_marked(Callback::kStateHash, host_.index(), "state_hash", [&] { hash = replica().sample_state(); });
+    if (const Status hashed = replica().try_marked(
+            Callback::kStateHash, host_.index(), "state_hash", [&] { hash = replica().sample_state(); });
         !hashed) {
         replica().has_unfinished_snapshot_ = true;  // state_hash may have called take_snapshot
         is_stub_ = may_be_stub();
@@ -153,10 +154,11 @@ Result<bool> HostSnapshot::write_application() {
     Application& application = replica().application_;
     const auto older = stage_ == Stage::kApplication ? older_reader() : std::nullopt;
     Result<bool> taken = false;
-    const Status called = replica().try_marked(Callback::kTakeSnapshot, host_.index(), older ? "take_older_snapshot" : "take_snapshot", [&] {
-        taken = older ? application.take_older_snapshot(*older, writer, kStepBytes)
-                      : Result<bool>(application.take_snapshot(writer, kStepBytes));
-    });
+    const Status called = replica().try_marked(
+        Callback::kTakeSnapshot, host_.index(), older ? "take_older_snapshot" : "take_snapshot", [&] {
+            taken = older ? application.take_older_snapshot(*older, writer, kStepBytes)
+                          : Result<bool>(application.take_snapshot(writer, kStepBytes));
+        });
     const bool is_complete = taken && *taken;
     replica().has_unfinished_snapshot_ = !is_complete;
     if (!taken) {

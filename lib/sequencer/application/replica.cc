@@ -59,7 +59,8 @@ Status Replica::try_marked(
     Callback callback, std::uint64_t index, std::string_view name, const std::function<void()>& call) {
     StateCalls& calls = state_calls(callback);
     if (calls.is_barred) {
-        return fail(ErrorCode::kGeneric, std::string(name) + " is not called, because two processes have died in it");
+        return fail(
+            ErrorCode::kGeneric, std::string(name) + " is not called, because two processes have died in it");
     }
     const EventMark::Scope scope = marked(callback, index);
     calls.returned_at = index;
@@ -139,7 +140,8 @@ void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
         FULMAR_SIM_ASSERT(
             std::max(deadline_ns, last_ns) >= time_ns_, "an application's time never goes back");
         time_ns_ = std::max(deadline_ns, last_ns);
-        if (!skips_.changes().empty() && skips({.callback = Callback::kTimer, .index = index, .timer = timer})) {
+        if (!skips_.changes().empty() &&
+            skips({.callback = Callback::kTimer, .index = index, .timer = timer})) {
             return;
         }
         mark_->set_timer(timer);
@@ -226,7 +228,8 @@ void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::strin
         if (const auto own = take_refused(refused)) {
             refused.to = own->to;
             refused.cause = own->cause;
-            invoke(Callback::kRefused, refused.index, kEverybody, [&] { application_.on_message(refused, *this); });
+            invoke(Callback::kRefused, refused.index, kEverybody,
+                [&] { application_.on_message(refused, *this); });
         }
     }
 }
@@ -253,7 +256,9 @@ void Replica::on_source(const SourceState& source, SourceEvent event, std::uint6
             stop(EndReason::kNameTaken, index, "a gateway has the same name; rename one of them");
         }
     }
-    invoke(Callback::kSource, index, source.id, [&] { application_.on_source({source.id, source.name}, event, *this); });
+    invoke(Callback::kSource, index, source.id, [&] {
+        application_.on_source({source.id, source.name}, event, *this);
+    });
 }
 
 void Replica::begin_empty(const OrderState& order) {
@@ -274,7 +279,8 @@ void Replica::begin_empty(const OrderState& order) {
 void Replica::on_live(std::uint64_t index) {
     if (!unread_skips_.empty() && !error_) {
         return stop(EndReason::kMustRestart, index,
-            "a recovery or a restore has undone the skip of index " + std::to_string(unread_skips_.front().index) +
+            "a recovery or a restore has undone the skip of index " +
+                std::to_string(unread_skips_.front().index) +
                 ", with which this replica has begun; start it again");
     }
     invoke(Callback::kLive, index, kEverybody, [&] { application_.on_live(index); });
@@ -293,8 +299,8 @@ std::uint64_t Replica::sample_state() {
 
 void Replica::note_empty_state() {
     // A throw is reported when a snapshot or a comparison needs the hash.
-    has_unfinished_snapshot_ =
-        !try_marked(Callback::kStateHash, 0, "state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
+    has_unfinished_snapshot_ = !try_marked(
+        Callback::kStateHash, 0, "state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
 }
 
 std::uint64_t Replica::hash_with(std::uint64_t of_application) const {
@@ -311,7 +317,9 @@ void Replica::record_state(std::uint64_t index) {
     }
     FULMAR_SIM_ASSERT(index > compared_state().index, "the state is recorded once for an index");
     StateAt state{.index = index, .version = version_};
-    if (const Status hashed = try_marked(Callback::kStateHash, index, "state_hash", [&] { state.hash = sample_state(); }); !hashed) {
+    if (const Status hashed =
+            try_marked(Callback::kStateHash, index, "state_hash", [&] { state.hash = sample_state(); });
+        !hashed) {
         return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
                       hashed.error().message);
     }

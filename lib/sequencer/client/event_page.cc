@@ -80,7 +80,8 @@ std::vector<Fault> EventPage::witnessed(std::size_t application) const {
             Fault& fault = faults.emplace_back(record.at.call());
             fault.failure = record.has_thrown != 0 ? Failure::kThrows : Failure::kDies;
             fault.was_retried = record.was_retried != 0;
-            fault.text = base::printable(std::string(record.text.begin(), std::ranges::find(record.text, '\0')));
+            fault.text =
+                base::printable(std::string(record.text.begin(), std::ranges::find(record.text, '\0')));
         }
     }
     std::ranges::sort(faults, {}, &Fault::index);

@@ -63,8 +63,8 @@ int Follower::Core::poll(Instant now) {
 }
 
 Instant Follower::Core::next_due(Instant now) const {
-    const bool is_quiet =
-        feed_ && (shared_.parked || (feed_->is_live() && is_current_)) && chores_at_ != Instant{} && !taker_->is_storing();
+    const bool is_quiet = feed_ && (shared_.parked || (feed_->is_live() && is_current_)) &&
+                          chores_at_ != Instant{} && !taker_->is_storing();
     Instant due = base::next_look(now, is_quiet);
     for (const Hosted& hosted : hosted_) {
         if (hosted.writer() != nullptr) {
@@ -126,7 +126,8 @@ void Follower::Core::attach_memory(const cluster_client::Visitor::Options& visit
     bool is_attending = false;
     for (const auto& replica : shared_.host.replicas()) {
         subject.applications.push_back(replica->group());
-        key = base::digest(std::as_bytes(std::span(replica->group())), base::digest(replica->versions().newest, key));
+        key = base::digest(
+            std::as_bytes(std::span(replica->group())), base::digest(replica->versions().newest, key));
         is_attending = is_attending || sequencer::attends(shared_.options, replica->group());
     }
     if (shared_.memory && is_attending && !shared_.options.canary) {

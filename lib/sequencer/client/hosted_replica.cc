@@ -50,8 +50,9 @@ int HostedReplica::load(Instant now, SnapshotTaker& taker, ClusterWait& wait) {
     if (parking_.stops_start(start_->loading())) {
         wait.reset();
         if (replica_.is_taking_over()) {
-            fail_load({EndReason::kApplicationFailed,
-                "'" + replica_.group() + "' " + parking_.obstacle().sentence() + "; start a corrected build"});
+            fail_load({EndReason::kApplicationFailed, "'" + replica_.group() + "' " +
+                                                          parking_.obstacle().sentence() +
+                                                          "; start a corrected build"});
         }
         return 0;
     }
@@ -362,7 +363,8 @@ void HostedReplica::on_answer(AttendAnswer answer) {
 }
 
 void HostedReplica::review_obstacle(const AttendAnswer& answer) {
-    if (shared_.parked && state_ == State::kWriting && had_opened_ && answer.parking && answer.parking->is_halted) {
+    if (shared_.parked && state_ == State::kWriting && had_opened_ && answer.parking &&
+        answer.parking->is_halted) {
         replica_.on_halt({.id = replica_.source()}, shared_.host.index());
         return halt();
     }
@@ -371,12 +373,15 @@ void HostedReplica::review_obstacle(const AttendAnswer& answer) {
         return each.place.index >= obstacle.index && each.place.position > offered_until_;
     };
     const bool has_later = (obstacle.is_in_entry() || obstacle.callback == Callback::kLoadSnapshot) &&
-                           shared_.uses_members(registration_) && std::ranges::any_of(answer.snapshots, is_beyond);
-    const bool has_other_start = obstacle.callback == Callback::kLoadSnapshot &&
+                           shared_.uses_members(registration_) &&
+                           std::ranges::any_of(answer.snapshots, is_beyond);
+    const bool has_other_start =
+        obstacle.callback == Callback::kLoadSnapshot &&
         (answer.withdrawn_at != registration_.withdrawn_at || answer.rules != registration_.rules);
     if (has_later || has_other_start) {
         shared_.end({EndReason::kMustRestart, "this parked replica of '" + replica_.group() +
-            "' can now begin elsewhere than at index " + std::to_string(obstacle.index) + "; start it again"});
+                                                  "' can now begin elsewhere than at index " +
+                                                  std::to_string(obstacle.index) + "; start it again"});
     }
 }
 

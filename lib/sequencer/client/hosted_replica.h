@@ -134,7 +134,7 @@ class HostedReplica {
 
     std::optional<Attendant> attendant_;  ///< empty if the replica does not attend, or no longer does
     Registration registration_;
-    bool was_live_ = false;  ///< at its last attendance
+    bool was_live_ = false;    ///< at its last attendance
     bool had_opened_ = false;  ///< when it sent that attendance
     bool has_reported_refusal_ = false;
     std::optional<Instant> last_words_until_;

@@ -10,7 +10,8 @@ namespace fulmar::sequencer {
 void ReplicaParking::on_answer(const AttendAnswer& answer) {
     EventPage& page = *shared_.page;
     const std::size_t number = replica_.number();
-    page.identify(number, base::digest(answer.application, base::digest(answer.history_high, answer.history_low)));
+    page.identify(
+        number, base::digest(answer.application, base::digest(answer.history_high, answer.history_low)));
     is_heeded_ = is_heeded_ || answer.parking.has_value();
     if (answer.parking && answer.parking->tries_again) {
         page.retry(number);
@@ -72,8 +73,8 @@ bool ReplicaParking::stop_if(const std::function<bool(const Fault&)>& is_next) {
     obstacle_ = *found;
     on_news_();
     shared_.report({ErrorCode::kGeneric,
-        "this replica of '" + replica_.group() + "' is parked, because its build " + obstacle_.sentence() + ": " +
-            advise({"sequencer status"}, shared_.options.sequencer.members) + " says what helps"});
+        "this replica of '" + replica_.group() + "' is parked, because its build " + obstacle_.sentence() +
+            ": " + advise({"sequencer status"}, shared_.options.sequencer.members) + " says what helps"});
     return true;
 }
 

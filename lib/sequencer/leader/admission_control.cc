@@ -37,6 +37,9 @@ ApplicationState AdmissionControl::state_of(
     if (holds(application)) {
         return ApplicationState::kHeld;
     }
+    if (stops_.contains(application.name)) {
+        return ApplicationState::kAway;
+    }
     std::uint64_t fastest = 0;
     bool is_any_starting = false;
     for (const Writer& replica : application.writers) {

@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -80,7 +81,24 @@ class AdmissionControl {
     /// This member has become the leader. Every application gets the full `away_max` to show up.
     void on_elected(Instant now);
     /// A replica of this application has connected, and gets time to catch up.
-    void on_opened(SourceId application, Instant now) { last_present(application) = now; }
+    void on_opened(SourceId application, Instant now) {
+        if (stops_.empty() || !stops_.contains(applied_.find(application)->name)) {
+            last_present(application) = now;
+        }
+    }
+    /// The application counts as away for this reason (FaultVerdict::stop), although replicas may be
+    /// connected.
+    void set_stop(const std::string& application, const std::string& why) {
+        why.empty() ? void(stops_.erase(application)) : void(stops_[application] = why);
+    }
+    void clear_stops() { stops_.clear(); }
+    /// Returns the subject of a refusal's "... is away". Released readers show the reason in this form too.
+    [[nodiscard]] std::string with_stop(const std::string& application) const {
+        constexpr std::size_t kLengthMax = 500;
+        const auto found = stops_.find(application);
+        return found == stops_.end() ? application
+                                     : (application + ", which " + found->second).substr(0, kLengthMax) + ",";
+    }
     /// An application's batch was appended. It answers the order up to the index `answered`, so the
     /// application has handled that much.
     void on_output(SourceId application, std::uint64_t answered) {
@@ -155,6 +173,7 @@ class AdmissionControl {
     std::string awaited_;
     Instant verdict_due_;
     Instant elected_at_;
+    std::map<std::string, std::string> stops_;
     Instant taken_at_;
     std::vector<Instant> last_present_;  ///< by source: when it was last neither away nor held
 

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "health/application_signs.h"
 
@@ -64,6 +65,12 @@ inline constexpr std::int32_t kHandingOver = 7411;  ///< 1 while a hand-over is 
 inline constexpr std::int32_t kStoppedAt = 7412;    ///< the message at which its replicas throw, or 0
 inline constexpr std::int32_t kMessagesSkipped = 7413;
 inline constexpr std::int32_t kIsOptional = 7414;
+// It has these once one of the application's replicas has reported a fault.
+inline constexpr std::int32_t kReplicasParked = 7480;
+inline constexpr std::int32_t kHungProcess = 7481;  ///< the id of a process that hangs in a handler, or 0
+inline constexpr std::int32_t kUnloadableSnapshot = 7482;  ///< its index, or 0
+/// It is 1, and exists only during a fault. Its label says where and why (fault_in_label).
+inline constexpr std::int32_t kFault = 7483;
 
 // Every member has these counters at level 2.
 inline constexpr std::int32_t kOldestIndex = 7300;  ///< the first index that this member can find
@@ -82,6 +89,12 @@ inline constexpr std::int32_t kClaimState = 7311;      ///< a ClaimState
 inline constexpr std::int32_t kSnapshotsState = 7312;  ///< a SnapshotsState
 inline constexpr std::int32_t kSnapshotBytes = 7313;   ///< the length of its newest snapshot, or -1
 }  // namespace counter_type
+
+/// Returns what stands between the first two backquotes. A fault's sentence has none.
+[[nodiscard]] inline std::string_view fault_in_label(std::string_view label) {
+    label.remove_prefix(label.find('`') + 1);
+    return label.substr(0, label.find('`'));
+}
 
 /// The offsets of a name in a key: its length as 32 bits, and then its characters. A longer name is cut, and
 /// `?` replaces each character that is not printable ASCII.

@@ -80,6 +80,10 @@ class Leader {
     /// The applications' rules decide whose outputs are taken.
     void set_claims(const Claims& claims) { claims_ = &claims; }
     [[nodiscard]] VersionGate& versions() { return admission_.versions(); }
+    void set_stop(const std::string& application, const std::string& why) {
+        admission_.set_stop(application, why);
+    }
+    void clear_stops() { admission_.clear_stops(); }
     /// The last index in the log, committed or not.
     [[nodiscard]] std::uint64_t last_index() const { return order_ ? order_->index() : applied_.index(); }
 

@@ -189,8 +189,7 @@ ControlledAction Leader::refuse_in_log(
             .template set<"epoch">(batch.get<"epoch">())
             .template set<"reason">(reason);
         const bool awaits = reason == RefusalReason::kAway || reason == RefusalReason::kLogFull;
-        refused.template data<"awaited">(
-            awaits ? std::string_view(admission_.awaited()) : std::string_view());
+        refused.template data<"awaited">(awaits ? admission_.with_stop(admission_.awaited()) : std::string());
     });
     if (!is_appended) {
         return ControlledAction::kAbort;

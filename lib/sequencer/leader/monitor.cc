@@ -98,7 +98,7 @@ void Monitor::update_inputs(Instant now, const Facts& facts) {
         leads_ ? in_milliseconds(stopped) : kNotKnownHere);
     ApplicationSigns awaited{.name = leader_.admission().awaited(), .is_awaited = true};
     if (const ClaimedApplication* claimed = switches_ == nullptr ? nullptr : claims_->find(awaited.name)) {
-        awaited.stopped_at = switches_->stopped_at(*claimed);
+        awaited.faults = switches_->faults_of(*claimed).signs;
         awaited.is_handing_over = claimed->rules.hand_over() != nullptr;
     }
     warnings_.check_inputs(now, inputs, stopped, awaited);
@@ -217,6 +217,26 @@ void Monitor::set_totals(std::int64_t gateways_open, std::int64_t gateways_gone,
     set(totals_, counter_type::kSourcesNotShown, "sources not shown", not_shown);
 }
 
+void Monitor::update_faults(Subject& subject, const FaultSigns& signs) {
+    constexpr std::size_t kFaultInLabelMax = 200;
+    set(subject, counter_type::kStoppedAt, "stopped at", static_cast<std::int64_t>(signs.stopped_at));
+    if (std::exchange(subject.fault, signs.sentence) != signs.sentence) {
+        subject.counters.erase(counter_type::kFault);
+    }
+    if (!signs.sentence.empty()) {
+        set(subject, counter_type::kFault, "fault `" + signs.sentence.substr(0, kFaultInLabelMax) + "`", 1);
+    }
+    if (!signs.sentence.empty() || signs.parked > 0 ||
+        subject.counters.contains(counter_type::kReplicasParked)) {
+        set(subject, counter_type::kReplicasParked, "replicas parked",
+            static_cast<std::int64_t>(signs.parked));
+        set(subject, counter_type::kHungProcess, "hung process",
+            static_cast<std::int64_t>(signs.hung_process));
+        set(subject, counter_type::kUnloadableSnapshot, "unloadable snapshot",
+            static_cast<std::int64_t>(signs.unloadable));
+    }
+}
+
 void Monitor::update_application(Subject& subject, const SourceState& application, const LogExtent& log) {
     const ApplicationHealth health = health_of(application, applied_, leader_, log);
     const auto show = [&](std::int32_t type_id, std::string_view label, auto value) {
@@ -237,9 +257,9 @@ void Monitor::update_application(Subject& subject, const SourceState& applicatio
         const Rules& rules = claimed->rules;
         show(counter_type::kActiveVersion, "active version", claimed->active_version());
         show(counter_type::kHandingOver, "handing over", rules.hand_over() != nullptr);
-        show(counter_type::kStoppedAt, "stopped at", switches_->stopped_at(*claimed));
+        update_faults(subject, switches_->faults_of(*claimed).signs);
         show(counter_type::kMessagesSkipped, "messages skipped",
-            std::ranges::count(rules.changes(), ChangeKind::kSkipped, &RuleChange::kind));
+            std::ranges::count_if(rules.changes(), &RuleChange::is_skip));
         show(counter_type::kIsOptional, "optional", rules.is_optional());
     }
 }

@@ -52,6 +52,7 @@ class Monitor {
     struct Subject {
         std::string name;
         std::map<std::int32_t, client::PendingCounter> counters;
+        std::string fault;  ///< the one in its counter's label
     };
 
     void update_inputs(Instant now, const Facts& facts);
@@ -66,6 +67,7 @@ class Monitor {
     void set_state(Subject& subject, std::int64_t state, std::int64_t is_awaited);
     void set_totals(std::int64_t gateways_open, std::int64_t gateways_gone, std::int64_t not_shown);
     void update_application(Subject& subject, const SourceState& application, const LogExtent& log);
+    void update_faults(Subject& subject, const FaultSigns& signs);
     /// Asks the driver for the counter when it is set for the first time.
     void set(Subject& subject, std::int32_t type_id, std::string_view label, std::int64_t value);
 

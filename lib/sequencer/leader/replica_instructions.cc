@@ -116,6 +116,11 @@ void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duratio
     if (pending_.size() >= kPendingMax) {
         return requester.answer("too many commands are waiting for replicas: try again when they are done");
     }
+    if (const SourceState* named = applied_.find(wanted.application);
+        wanted.verb == ControlVerb::kContinue && retry_ && retry_(wanted.application) &&
+        (named == nullptr || !is_undecided(*named))) {
+        return requester.answer({});
+    }
     // A new leader must first hear which replicas attend.
     const Retention* retention = active_retention();
     const bool is_early =

@@ -53,6 +53,8 @@ class ReplicaInstructions {
 
     /// It outlives this object's use.
     void set_retention(Retention& retention) { retention_ = &retention; }
+    /// `continue` calls this with the application's name. It returns whether a parked replica tries again.
+    void on_continue(std::function<bool(const std::string&)> retry) { retry_ = std::move(retry); }
 
     /// A request that cannot be carried out is answered at once, and any other by a later poll.
     void take(const sbe::Decoder<ControlRequest>& request, Instant now);
@@ -116,6 +118,7 @@ class ReplicaInstructions {
     const OrderState& applied_;
     const AdmissionControl& admission_;
     Retention* retention_ = nullptr;
+    std::function<bool(const std::string&)> retry_;
     std::vector<Command> pending_;
 };
 

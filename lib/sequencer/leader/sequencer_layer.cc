@@ -46,6 +46,8 @@ class SequencerLayer final : public OrderLayer {
         leader_.set_history(member.state.history());
         leader_.set_claims(claims());
         leader_.instructions().set_retention(desk_.retention());
+        leader_.instructions().on_continue(
+            [this](const std::string& name) { return desk_.switches().retry(name); });
     }
 
     [[nodiscard]] bool owns(std::uint16_t schema) const override {
@@ -120,6 +122,9 @@ class SequencerLayer final : public OrderLayer {
 
     [[nodiscard]] health::Troubles troubles() const override {
         health::Troubles all;
+        for (const ClaimedApplication& application : claims().applications()) {
+            std::ranges::move(desk_.switches().faults_of(application).troubles, std::back_inserter(all));
+        }
         std::ranges::transform(
             desk_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);
         if (const auto old = monitor_.old_snapshot_trouble()) {

@@ -135,14 +135,14 @@ Status check_skip(
     }
     FULMAR_TRY_VOID(check_changeable(facts));
     if (thrown.index != index) {
-        return not_yet("no replica of " + name + " has told this leader that on_message throws at " +
+        return not_yet("no replica of " + name + " has told this leader that it throws or dies at " +
                        message + ": start one, and give the index that its error names");
     }
     if (!thrown.is_skippable()) {
-        return fail(ErrorCode::kGeneric, name + " throws outside on_message at " + message +
+        return fail(ErrorCode::kGeneric, name + " fails outside on_message and on_timer at " + message +
                                              ", which cannot be skipped: start a corrected build");
     }
-    return Done{};
+    return thrown.fault.callback == Callback::kTimer ? check_repairable(facts) : Status(Done{});
 }
 
 bool has_handed_in(const ClaimedApplication& application, std::uint32_t version) {

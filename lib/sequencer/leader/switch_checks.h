@@ -26,11 +26,12 @@ struct SwitchFacts {
     cluster::Level level = cluster::kNewestLevel;
 };
 
-/// Replicas have reported this exception to this leader.
+/// Replicas have reported this exception or these deaths to this leader.
 struct ThrowFacts {
     std::uint64_t index = 0;
     std::uint64_t outputs_before = 0;
     std::uint64_t passed = 0;  ///< the highest index that a replica has handled
+    Fault fault{};
 
     [[nodiscard]] bool is_skippable() const { return outputs_before != kUnskippable; }
 };

@@ -134,9 +134,13 @@ std::optional<Status> SwitchDesk::advance_cancel(const ClaimedApplication& appli
     return std::nullopt;
 }
 
-std::optional<Status> SwitchDesk::advance_skip(
-    const ClaimedApplication& application, const Command& command) {
-    if (std::ranges::binary_search(application.rules.skipped(), command.number)) {
+std::optional<Status> SwitchDesk::advance_skip(const ClaimedApplication& application, Command& command) {
+    // Several timers and a message may fail at one index.
+    const auto is_its_skip = [&](const RuleChange& each) {
+        return each.is_skip() && each.index == command.number;
+    };
+    if (command.has_skipped || (stopped_at(application) != command.number &&
+                                   std::ranges::any_of(application.rules.changes(), is_its_skip))) {
         return Done{};
     }
     const SwitchFacts facts = facts_of(application);
@@ -147,7 +151,11 @@ std::optional<Status> SwitchDesk::advance_skip(
     }
     RuleChange change = change_now(ChangeKind::kSkipped);
     change.index = command.number;
-    log(application, change);
+    if (const Fault& fault = memories_[application.id].thrown.fault; fault.callback == Callback::kTimer) {
+        change.kind = ChangeKind::kTimerSkipped;
+        change.set_number(fault.timer);
+    }
+    command.has_skipped = log(application, change);
     return std::nullopt;
 }
 

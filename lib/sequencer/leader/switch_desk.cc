@@ -31,6 +31,8 @@ bool SwitchDesk::follow_leadership() {
     if (std::exchange(term_, term) != term) {
         appended_until_ = 0;
         replicas_.clear();
+        hangs_.clear();
+        leader_.clear_stops();
         memories_.clear();
     }
     return leads;
@@ -56,7 +58,7 @@ bool SwitchDesk::log(
 
 // ---- replicas
 
-Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const std::byte> principal) {
+Result<AttendAnswer> SwitchDesk::answer(Attendance attendance, std::span<const std::byte> principal) {
     const ClaimedApplication* application = retention_.claims().find(attendance.name);
     const bool has_rules = follow_leadership();
     // The first version that registers is the active one. It must be the one that wrote at level 1.
@@ -123,12 +125,7 @@ void SwitchDesk::remember(const ClaimedApplication& application, const Attendanc
     if (std::max(attendance.applied, build.threw_at) > leader_.last_index()) {
         return;
     }
-    if (build.threw_at == 0) {
-        memory.thrown.passed = std::max(memory.thrown.passed, attendance.applied);
-    } else if (build.threw_at >= memory.thrown.index) {
-        memory.thrown = {
-            build.threw_at, build.outputs_before, std::max(memory.thrown.passed, build.threw_at - 1)};
-    }
+    remember_fault(application, attendance);
 }
 
 SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
@@ -140,9 +137,9 @@ SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
     for (const Attendee& replica : replicas_.of(application.id)) {
         const Attendance& said = replica.said;
         const bool waits = waits_for_switch(application, said.build);
-        const bool has_left =
-            said.build.threw_at != 0 || (said.is_live && said.role == ReplicaRole::kWriter &&
-                                            std::ranges::count(writers, said.replica, &Writer::replica) == 0);
+        const bool has_left = ((said.build.threw_at != 0 || said.build.fault) && !said.build.can_retry) ||
+                              (said.is_live && said.role == ReplicaRole::kWriter &&
+                                  std::ranges::count(writers, said.replica, &Writer::replica) == 0);
         if (replica.is_present(now_) && !has_left &&
             replicas_.find(application.id, said.replica) == &replica) {
             (waits ? facts.waiting : facts.running).push_back(&said);
@@ -165,9 +162,7 @@ ThrowFacts SwitchDesk::thrown_by(const ClaimedApplication& application) const {
 
 std::uint64_t SwitchDesk::stopped_at(const ClaimedApplication& application) const {
     const ThrowFacts thrown = thrown_by(application);
-    const bool is_past =
-        thrown.passed >= thrown.index ||
-        (thrown.is_skippable() && std::ranges::binary_search(application.rules.skipped(), thrown.index));
+    const bool is_past = thrown.passed >= thrown.index || thrown.fault.is_skipped_by(application.rules);
     return is_past ? 0 : thrown.index;
 }
 
@@ -198,9 +193,11 @@ void SwitchDesk::poll(Instant now) {
         return;
     }
     replicas_.forget_silent(now);
+    hangs_.forget_silent(now);
     std::erase_if(
         memories_, [this](const auto& each) { return retention_.claims().find(each.first) == nullptr; });
     for (const ClaimedApplication& application : retention_.claims().applications()) {
+        watch_faults(application);
         if (is_settled()) {
             watch(application);
         }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "cluster_member/layer.h"
+#include "sequencer/leader/fault_verdict.h"
 #include "sequencer/leader/switch_checks.h"
 #include "sequencer/retention/attendees.h"
 
@@ -28,6 +29,7 @@ class SwitchDesk {
         Instant deadline;
         std::int64_t hand_over = 0;         ///< the position of the one that it has begun
         std::optional<Instant> switched{};  ///< when it has logged a switch in place
+        bool has_skipped = false;
     };
 
     /// All three outlive it.
@@ -44,6 +46,10 @@ class SwitchDesk {
     /// The index that stops the application because its replicas throw, or 0.
     [[nodiscard]] std::uint64_t stopped_at(const ClaimedApplication& application) const;
     [[nodiscard]] ThrowFacts thrown_by(const ClaimedApplication& application) const;
+    /// It is empty unless this member leads.
+    [[nodiscard]] FaultVerdict faults_of(const ClaimedApplication& application) const;
+    /// Lets the application's parked replicas try again. Returns whether it has any.
+    bool retry(const std::string& name);
     /// A replica offers this snapshot. Incoming replicas with different states cancel their hand-over.
     void on_offered(const KeptSnapshot& snapshot);
 
@@ -60,13 +66,22 @@ class SwitchDesk {
         std::optional<Instant> deadline;             ///< of the hand-over that it has begun last
         std::string failure;                         ///< why that one is cancelled
         std::optional<std::uint64_t> incoming_hash;  ///< of the first state that it has brought
-        bool has_switched = false;  ///< A live replica has survived the last switch in place.
+        bool has_switched = false;        ///< A live replica has survived the last switch in place.
+        std::optional<Attendee> ended{};  ///< the last replica that has failed outside an entry of the log
+        std::vector<std::pair<std::uint64_t, Fault>>
+            retries{};           ///< the instances that are to try a call again
+        Instant explained_at{};  ///< when a replica was last live, or has said why it is not
+        std::uint64_t withdrawn_at = 0;
     };
 
     /// Returns whether this member leads at a level that has rules.
     bool follow_leadership();
     [[nodiscard]] bool is_settled() const;
     void remember(const ClaimedApplication& application, const Attendance& attendance);
+    [[nodiscard]] Result<AttendAnswer> answer(Attendance attendance, std::span<const std::byte> principal);
+    void remember_fault(const ClaimedApplication& application, const Attendance& attendance);
+    [[nodiscard]] bool is_retrying(ApplicationId application, const Attendance& replica) const;
+    void watch_faults(const ClaimedApplication& application);
     void watch(const ClaimedApplication& application);
     void watch_hand_over(const ClaimedApplication& application, RuleChange open);
     [[nodiscard]] std::optional<Status> advance_switch(
@@ -74,8 +89,7 @@ class SwitchDesk {
     [[nodiscard]] Result<ChangeKind> find_way(const ClaimedApplication& application, const Command& command);
     [[nodiscard]] std::optional<Status> confirm_switch(
         const ClaimedApplication& application, const Command& command);
-    [[nodiscard]] std::optional<Status> advance_skip(
-        const ClaimedApplication& application, const Command& command);
+    [[nodiscard]] std::optional<Status> advance_skip(const ClaimedApplication& application, Command& command);
     [[nodiscard]] std::optional<Status> advance_cancel(
         const ClaimedApplication& application, Command& command);
     /// Returns nothing while the obstacle may still pass.
@@ -93,6 +107,7 @@ class SwitchDesk {
     std::optional<std::int64_t> term_;
     std::int64_t appended_until_ = 0;
     Attendees replicas_;
+    Attendees hangs_;
     std::map<ApplicationId, Memory> memories_;
 };
 

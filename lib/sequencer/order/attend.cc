@@ -83,6 +83,8 @@ void take_fault(std::span<const std::byte> tail, BuildReport& build) {
         .text = base::printable(from->data<"text">().substr(0, kSnapshotReasonMax))};
     // An exception may quote a gateway's message, which must not pass for a command in a remedy.
     std::ranges::replace(build.fault.text, '`', '\'');
+    std::ranges::replace_if(
+        build.fault.text, [](char each) { return each < ' ' || each > '~'; }, '?');
 }
 
 std::optional<Attendance> decode_hang(std::span<const std::byte> message) {
@@ -244,9 +246,10 @@ std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
         append_rules(*answer.active, answer.rules, message);
     }
     if (answer.active && answer.parking) {
-        const auto tail = encoded<AttendParking>(0, [orders = *answer.parking](sbe::Encoder<AttendParking>& to) {
-            to.set<"triesAgain">(orders.tries_again ? 1 : 0).set<"isHalted">(orders.is_halted ? 1 : 0);
-        });
+        const auto tail =
+            encoded<AttendParking>(0, [orders = *answer.parking](sbe::Encoder<AttendParking>& to) {
+                to.set<"triesAgain">(orders.tries_again ? 1 : 0).set<"isHalted">(orders.is_halted ? 1 : 0);
+            });
         message.insert(message.end(), tail.begin(), tail.end());
     }
     return message;

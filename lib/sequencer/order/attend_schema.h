@@ -64,20 +64,20 @@ struct AttendRepairs
           sbe::Field<"checksSnapshots", 4, std::uint8_t>> {};
 
 /// It follows an AttendRepairs or a HangReport if there is a Fault.
-struct AttendFault
-    : sbe::Message<AttendSchema, "AttendFault", 8, sbe::Field<"index", 1, std::uint64_t>,
-          sbe::Field<"timer", 2, std::uint64_t>, sbe::Field<"outputsBefore", 3, std::uint64_t>,
-          sbe::Field<"process", 4, std::uint32_t>, sbe::Field<"callback", 5, std::uint8_t>,
-          sbe::Field<"hasDied", 6, std::uint8_t>, sbe::Field<"wasRetried", 7, std::uint8_t>,
-          sbe::Field<"canRetry", 8, std::uint8_t>, sbe::Data<"text", 9, sbe::VarUtf8>> {};
+struct AttendFault : sbe::Message<AttendSchema, "AttendFault", 8, sbe::Field<"index", 1, std::uint64_t>,
+                         sbe::Field<"timer", 2, std::uint64_t>, sbe::Field<"outputsBefore", 3, std::uint64_t>,
+                         sbe::Field<"process", 4, std::uint32_t>, sbe::Field<"callback", 5, std::uint8_t>,
+                         sbe::Field<"hasDied", 6, std::uint8_t>, sbe::Field<"wasRetried", 7, std::uint8_t>,
+                         sbe::Field<"canRetry", 8, std::uint8_t>, sbe::Data<"text", 9, sbe::VarUtf8>> {};
 
 /// It is a request of its own, so that an older leader does not take it for a sign of life.
 struct HangReport : sbe::Message<AttendSchema, "HangReport", 9, sbe::Field<"instance", 1, std::uint64_t>,
                         sbe::Data<"name", 2, sbe::VarAscii>, sbe::Data<"replica", 3, sbe::VarAscii>> {};
 
 /// It follows an AttendRules.
-struct AttendParking : sbe::Message<AttendSchema, "AttendParking", 10, sbe::Field<"triesAgain", 1, std::uint8_t>,
-                           sbe::Field<"isHalted", 2, std::uint8_t>> {};
+struct AttendParking
+    : sbe::Message<AttendSchema, "AttendParking", 10, sbe::Field<"triesAgain", 1, std::uint8_t>,
+          sbe::Field<"isHalted", 2, std::uint8_t>> {};
 
 template <class... Fields>
 using AttendChangesWith = sbe::Group<"changes", 6, Fields...>;

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "health/callback.h"
+#include "sequencer/order/callback.h"
 #include "sequencer/order/rules.h"
 
 namespace fulmar::sequencer {

@@ -102,8 +102,8 @@ bool Rules::admits(std::uint32_t version, const Place& place) const {
     bool follows_switch = false;
     for (const RuleChange& each : changes_) {
         const bool is_undone = each.kind == ChangeKind::kBegun || each.kind == ChangeKind::kCancelled;
-        const bool may_lack_skip = each.is_skip() && place.index >= each.index &&
-                                   place.position <= each.logged_at;
+        const bool may_lack_skip =
+            each.is_skip() && place.index >= each.index && place.position <= each.logged_at;
         if (may_lack_skip || (is_undone && each.hands_over_at(place))) {
             return false;
         }
@@ -128,8 +128,7 @@ bool Rules::can_replay(VersionRange build, std::int64_t position) const {
 
 bool Rules::lets_write(std::uint32_t version, std::int64_t position) const {
     const auto is_unread_break = [position](const RuleChange& each) {
-        return (each.kind == ChangeKind::kDone || each.is_skip()) &&
-               position <= each.logged_at;
+        return (each.kind == ChangeKind::kDone || each.is_skip()) && position <= each.logged_at;
     };
     return version_at(position).value_or(version) == version &&
            std::ranges::none_of(changes_, is_unread_break);

@@ -55,7 +55,9 @@ struct RuleChange {
         to = static_cast<std::uint32_t>(number);
     }
     [[nodiscard]] bool is_switch() const { return kind == ChangeKind::kInPlace || kind == ChangeKind::kDone; }
-    [[nodiscard]] bool is_skip() const { return kind == ChangeKind::kSkipped || kind == ChangeKind::kTimerSkipped; }
+    [[nodiscard]] bool is_skip() const {
+        return kind == ChangeKind::kSkipped || kind == ChangeKind::kTimerSkipped;
+    }
     /// Whether this is the place of a hand-over's two snapshots.
     [[nodiscard]] bool hands_over_at(const Place& place) const {
         return place.index == index && place.position > position;

@@ -141,7 +141,8 @@ class ClaimFinder {
             const std::int64_t position = replica.said.needs_from;
             const bool is_working =
                 replica.said.is_taking ||
-                (replica.is_present(at_.now) && (replica.said.build.parked || at_.now - replica.moved_at < kStandstillMax));
+                (replica.is_present(at_.now) &&
+                    (replica.said.build.parked || at_.now - replica.moved_at < kStandstillMax));
             const bool is_covered = position >= covered && at_.end - position < at_.limits.claims / 2;
             if (is_working && position >= at_.begin && !is_covered) {
                 add(HolderKind::kReader, application.name, "replica '" + replica.said.replica + "'", position)

@@ -60,6 +60,9 @@ Values symptoms_of(Kind kind) {
         case Kind::kSnapshotFailing: return {{member::kSnapshotFailing, 1}};
         case Kind::kClockWrong: return {{member::kClockWrong, 1}};
         case Kind::kThrows: return {{order::kStoppedAt, 7}};
+        case Kind::kReplicaParked: return {{order::kReplicasParked, 1}};
+        case Kind::kHangs: return {{order::kHungProcess, 7}};
+        case Kind::kCannotLoad: return {{order::kUnloadableSnapshot, 7}};
         case Kind::kHandingOver: return {{order::kHandingOver, 1}};
         case Kind::kHalted: return {{order::kApplicationState, 5}};
         case Kind::kStarting: return {{order::kApplicationState, 1}};

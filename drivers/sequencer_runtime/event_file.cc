@@ -1,0 +1,215 @@
+#include "drivers/sequencer_runtime/event_file.h"
+
+#include <algorithm>
+#include <chrono>
+#include <climits>
+#include <condition_variable>
+#include <csignal>
+#include <fcntl.h>
+#include <filesystem>
+#include <mutex>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <system_error>
+#include <thread>
+#include <unistd.h>
+
+#include "base/digest.h"
+#include "drivers/client_runtime/lanes.h"
+#include "drivers/memory_map/file_memory_map.h"
+#include "drivers/memory_map/system_clock.h"
+
+namespace fulmar::drivers {
+namespace {
+
+class EventFile final : public sequencer::EventMemory {
+  public:
+    explicit EventFile(const std::string& driver_dir)
+        : driver_dir_(driver_dir),
+          folder_((find_lane(driver_dir) ? "/dev/shm/fulmar-" : driver_dir + "/") + "replicas-" +
+                  std::to_string(::geteuid())) {}
+    ~EventFile() override;
+    EventFile(const EventFile&) = delete;
+    EventFile& operator=(const EventFile&) = delete;
+
+    Result<sequencer::EventPage*> attach(std::uint64_t key, sequencer::HangWatch::Subject subject) override;
+
+  private:
+    static constexpr std::size_t kUnlockedMax = 32;
+    static constexpr Duration kReportPause = milliseconds(10);
+
+    /// Returns a descriptor, or -1 if the file is in use or is no plain file.
+    [[nodiscard]] static int lock(const std::string& path, int flags = 0);
+    [[nodiscard]] bool make_folder() const;
+    /// The newest comes first.
+    [[nodiscard]] std::vector<std::string> list() const;
+    void take_over(const std::string& prefix);
+    void remove_old() const;
+    [[nodiscard]] bool map();
+    void start_watch(sequencer::HangWatch::Subject subject);
+    void watch(const sequencer::HangWatch::Subject& subject);
+
+    const std::string driver_dir_;
+    const std::string folder_;
+    std::string path_;
+    int file_ = -1;
+    sequencer::EventPage* page_ = nullptr;
+    std::mutex mutex_;
+    std::condition_variable ending_;
+    bool is_ending_ = false;
+    std::thread watcher_;
+};
+
+EventFile::~EventFile() {
+    if (watcher_.joinable()) {
+        {
+            const std::lock_guard guard(mutex_);
+            is_ending_ = true;
+        }
+        ending_.notify_one();
+        watcher_.join();
+    }
+    if (file_ >= 0 && (page_ == nullptr || page_->is_blank())) {
+        (void)::unlink(path_.c_str());
+    }
+    if (page_ != nullptr) {
+        (void)::munmap(page_, sizeof *page_);
+    }
+    if (file_ >= 0) {
+        (void)::close(file_);
+    }
+}
+
+int EventFile::lock(const std::string& path, int flags) {
+    const int file = ::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | flags, S_IRUSR | S_IWUSR);
+    struct stat found {};
+    if (file >= 0 && (::flock(file, LOCK_EX | LOCK_NB) != 0 || ::fstat(file, &found) != 0 ||
+                         !S_ISREG(found.st_mode) || found.st_nlink != 1)) {
+        (void)::close(file);
+        return -1;
+    }
+    return file;
+}
+
+bool EventFile::make_folder() const {
+    struct stat found {};
+    if ((::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) || ::lstat(folder_.c_str(), &found) != 0) {
+        return false;
+    }
+    errno = EPERM;
+    return S_ISDIR(found.st_mode) && found.st_uid == ::geteuid();
+}
+
+std::vector<std::string> EventFile::list() const {
+    std::vector<std::pair<std::filesystem::file_time_type, std::string>> files;
+    std::error_code error;
+    for (std::filesystem::directory_iterator each(folder_, error), end; !error && each != end; each.increment(error)) {
+        std::error_code gone;
+        files.emplace_back(each->last_write_time(gone), each->path());
+    }
+    std::ranges::sort(files, std::greater());
+    std::vector<std::string> paths;
+    std::ranges::transform(files, std::back_inserter(paths), [](const auto& each) { return each.second; });
+    return paths;
+}
+
+void EventFile::take_over(const std::string& prefix) {
+    for (const std::string& path : list()) {
+        if (file_ < 0 && path.starts_with(prefix)) {
+            file_ = lock(path);
+            if (file_ >= 0) {
+                (void)::rename(path.c_str(), path_.c_str());
+            }
+        }
+    }
+}
+
+void EventFile::remove_old() const {
+    const std::vector<std::string> paths = list();
+    for (const std::string& path : std::span(paths).subspan(std::min(paths.size(), kUnlockedMax))) {
+        if (const int file = lock(path); file >= 0) {
+            (void)::unlink(path.c_str());
+            (void)::close(file);
+        }
+    }
+}
+
+bool EventFile::map() {
+    // Without its blocks, a store into a full file system would end the process.
+    errno = ::posix_fallocate(file_, 0, sizeof *page_);
+    void* memory = errno != 0 ? MAP_FAILED : ::mmap(nullptr, sizeof *page_, PROT_READ | PROT_WRITE, MAP_SHARED, file_, 0);
+    if (memory == MAP_FAILED) {
+        return false;
+    }
+    page_ = static_cast<sequencer::EventPage*>(memory);
+    (void)::futimens(file_, nullptr);
+    return true;
+}
+
+Result<sequencer::EventPage*> EventFile::attach(std::uint64_t key, sequencer::HangWatch::Subject subject) {
+    const auto word_for = [key](const std::string& text) {
+        return std::to_string(base::digest(std::as_bytes(std::span(text)), key)) + "-";
+    };
+    const std::string of_build = folder_ + "/" + word_for(subject.visits.members);
+    const std::string of_name = of_build + word_for(subject.replica);
+    path_ = of_name + std::to_string(subject.instance);
+    // Otherwise a replica that starts at the same time could take a new file before it is locked.
+    if (const int folder = make_folder() ? ::open(folder_.c_str(), O_RDONLY | O_CLOEXEC) : -1; folder >= 0) {
+        (void)::flock(folder, LOCK_EX);
+        take_over(of_name);
+        take_over(of_build);
+        remove_old();
+        file_ = file_ >= 0 ? file_ : lock(path_, O_CREAT);
+        (void)::close(folder);
+    }
+    if (file_ < 0 || !map()) {
+        const std::string why = std::generic_category().message(errno);
+        return fail(ErrorCode::kGeneric, "this replica cannot park after a crash, because it can keep no file in " +
+                                             folder_ + " (" + why + "): make that a folder of this user");
+    }
+    start_watch(std::move(subject));
+    return page_;
+}
+
+void EventFile::start_watch(sequencer::HangWatch::Subject subject) {
+    std::array<char, HOST_NAME_MAX + 1> host{};
+    (void)::gethostname(host.data(), host.size() - 1);
+    subject.host = host.data();
+    subject.process = static_cast<std::uint32_t>(::getpid());
+    // The program's signals must not arrive on this thread.
+    sigset_t all;
+    sigset_t before;
+    ::sigfillset(&all);
+    ::pthread_sigmask(SIG_BLOCK, &all, &before);
+    watcher_ = std::thread([this, watched = std::move(subject)] { watch(watched); });
+    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+}
+
+void EventFile::watch(const sequencer::HangWatch::Subject& subject) {
+    FileMemoryMap memory_map;
+    SystemClock clock;
+    std::unique_ptr<Client> client;  // The thread that hangs may be the one that polls the follower's client.
+    sequencer::HangWatch hangs(page_->mark(), subject);
+    const auto pause = [&client] {
+        return std::chrono::nanoseconds((client ? kReportPause : sequencer::HangWatch::kLookInterval).ns);
+    };
+    for (std::unique_lock guard(mutex_); !ending_.wait_for(guard, pause(), [this] { return is_ending_; });) {
+        if (!hangs.look(clock.now())) {
+            client.reset();
+        } else if (client) {
+            client->poll();
+            hangs.report(client->now(), *client);
+        } else if (auto connected = Client::try_connect({.dir = driver_dir_, .name = "hang watch"}, {&memory_map, &clock})) {
+            client = *std::move(connected);
+        }
+    }
+}
+
+}  // namespace
+
+std::unique_ptr<sequencer::EventMemory> make_event_file(const std::string& driver_dir) {
+    return std::make_unique<EventFile>(driver_dir);
+}
+
+}  // namespace fulmar::drivers
