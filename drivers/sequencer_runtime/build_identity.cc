@@ -30,7 +30,8 @@ std::uint64_t identity_of(const dl_phdr_info& object) {
     for (const auto& segment : std::span(object.dlpi_phdr, object.dlpi_phnum)) {
         // NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers
         const auto* bytes = reinterpret_cast<const std::byte*>(object.dlpi_addr + segment.p_vaddr);
-        if (const auto id = build_id_among({bytes, segment.p_type == PT_NOTE ? segment.p_memsz : 0}); !id.empty()) {
+        if (const auto id = build_id_among({bytes, segment.p_type == PT_NOTE ? segment.p_memsz : 0});
+            !id.empty()) {
             return base::digest(id);
         }
     }

@@ -82,7 +82,8 @@ EventFile::~EventFile() {
 }
 
 int EventFile::lock(const std::string& path, int flags) {
-    const int file = ::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | flags, S_IRUSR | S_IWUSR);
+    const int file =
+        ::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | flags, S_IRUSR | S_IWUSR);
     struct stat found {};
     if (file >= 0 && (::flock(file, LOCK_EX | LOCK_NB) != 0 || ::fstat(file, &found) != 0 ||
                          !S_ISREG(found.st_mode) || found.st_nlink != 1)) {
@@ -94,7 +95,8 @@ int EventFile::lock(const std::string& path, int flags) {
 
 bool EventFile::make_folder() const {
     struct stat found {};
-    if ((::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) || ::lstat(folder_.c_str(), &found) != 0) {
+    if ((::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) ||
+        ::lstat(folder_.c_str(), &found) != 0) {
         return false;
     }
     errno = EPERM;
@@ -104,7 +106,8 @@ bool EventFile::make_folder() const {
 std::vector<std::string> EventFile::list() const {
     std::vector<std::pair<std::filesystem::file_time_type, std::string>> files;
     std::error_code error;
-    for (std::filesystem::directory_iterator each(folder_, error), end; !error && each != end; each.increment(error)) {
+    for (std::filesystem::directory_iterator each(folder_, error), end; !error && each != end;
+         each.increment(error)) {
         std::error_code gone;
         files.emplace_back(each->last_write_time(gone), each->path());
     }
@@ -138,7 +141,8 @@ void EventFile::remove_old() const {
 bool EventFile::map() {
     // Without its blocks, a store into a full file system would end the process.
     errno = ::posix_fallocate(file_, 0, sizeof *page_);
-    void* memory = errno != 0 ? MAP_FAILED : ::mmap(nullptr, sizeof *page_, PROT_READ | PROT_WRITE, MAP_SHARED, file_, 0);
+    void* memory = errno != 0 ? MAP_FAILED
+                              : ::mmap(nullptr, sizeof *page_, PROT_READ | PROT_WRITE, MAP_SHARED, file_, 0);
     if (memory == MAP_FAILED) {
         return false;
     }
@@ -165,8 +169,9 @@ Result<sequencer::EventPage*> EventFile::attach(std::uint64_t key, sequencer::Ha
     }
     if (file_ < 0 || !map()) {
         const std::string why = std::generic_category().message(errno);
-        return fail(ErrorCode::kGeneric, "this replica cannot park after a crash, because it can keep no file in " +
-                                             folder_ + " (" + why + "): make that a folder of this user");
+        return fail(
+            ErrorCode::kGeneric, "this replica cannot park after a crash, because it can keep no file in " +
+                                     folder_ + " (" + why + "): make that a folder of this user");
     }
     start_watch(std::move(subject));
     return page_;
@@ -200,7 +205,8 @@ void EventFile::watch(const sequencer::HangWatch::Subject& subject) {
         } else if (client) {
             client->poll();
             hangs.report(client->now(), *client);
-        } else if (auto connected = Client::try_connect({.dir = driver_dir_, .name = "hang watch"}, {&memory_map, &clock})) {
+        } else if (auto connected = Client::try_connect(
+                       {.dir = driver_dir_, .name = "hang watch"}, {&memory_map, &clock})) {
             client = *std::move(connected);
         }
     }

@@ -79,7 +79,10 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
         case Family::By::kMember: return member_labels(counter.key);
         case Family::By::kSource:
             return member_labels(counter.key) + "," +
-                   label("name", layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
+                   label("name", layout::channel_in_key(counter.key, sequencer::kNameLengthInKey)) +
+                   (counter.type_id == sequencer::counter_type::kFault
+                           ? "," + label("fault", sequencer::fault_in_label(counter.label))
+                           : "");
         case Family::By::kProcess: return label("name", label_field(counter.label, ": "));
         case Family::By::kClient:
             return label("client", first_number(counter.key)) + "," +

@@ -41,7 +41,9 @@ class FaultJudge {
     static bool is_parked(const Attendance* replica) {
         return replica->build.parked || (replica->build.can_retry && !replica->build.fault.is_survived());
     }
-    static bool is_untried(const Fault& fault) { return fault.failure == Failure::kDies && !fault.was_retried; }
+    static bool is_untried(const Fault& fault) {
+        return fault.failure == Failure::kDies && !fault.was_retried;
+    }
 
     /// Returns a sound replica that is beyond the call, or null.
     [[nodiscard]] const Attendance* find_beyond(const Fault& fault) const {
@@ -62,7 +64,9 @@ class FaultJudge {
     }
 
     void stop(const std::string& why) {
-        const auto serves = [](const Attendance* each) { return each->is_live && each->role == ReplicaRole::kWriter; };
+        const auto serves = [](const Attendance* each) {
+            return each->is_live && each->role == ReplicaRole::kWriter;
+        };
         if (facts_.of.unheard.empty() && std::ranges::none_of(sound_, serves)) {
             verdict_.stop = why;
         }
@@ -85,9 +89,8 @@ class FaultJudge {
     /// No running replica has got beyond this call.
     void add_stop(const Fault& fault) {
         const Status skip = check_skip(facts_.of, facts_.thrown, fault.index, facts_.outputs);
-        const bool is_skippable =
-            facts_.thrown.index != 0 && facts_.thrown.is_skippable() &&
-            (skip || skip.error().code == ErrorCode::kResourceTemporarilyUnavailable);
+        const bool is_skippable = facts_.thrown.index != 0 && facts_.thrown.is_skippable() &&
+                                  (skip || skip.error().code == ErrorCode::kResourceTemporarilyUnavailable);
         const bool is_undecided = std::ranges::any_of(sound_, &Attendance::is_live);
         verdict_.signs.stopped_at = std::max<std::uint64_t>(fault.index, 1);
         add(health::Kind::kThrows, fault)
@@ -129,19 +132,22 @@ class FaultJudge {
         const Fault& fault = replica.build.fault;
         const auto is_it = [&](const KeptSnapshot& each) { return each.place.index == fault.index; };
         const bool is_kept = std::ranges::any_of(application_.snapshots, is_it);
-        const auto others = find_starts(application_, {.log_begin = facts_.of.log_begin, .holds = std::not_fn(is_it)});
+        const auto others =
+            find_starts(application_, {.log_begin = facts_.of.log_begin, .holds = std::not_fn(is_it)});
         const bool has_other_start = std::ranges::any_of(others, [&](const RebuildStart& each) {
-            return each.suits(replica.version) && application_.rules.can_replay(replica.build.versions, each.place.position);
+            return each.suits(replica.version) &&
+                   application_.rules.can_replay(replica.build.versions, each.place.position);
         });
         verdict_.signs.unloadable = std::max<std::uint64_t>(fault.index, 1);
         health::Trouble& trouble = add(health::Kind::kCannotLoad, fault);
-        verdict_.signs.sentence = "cannot load its snapshot at index " + std::to_string(fault.index) + " (" +
-                                  (fault.failure == Failure::kDies ? "it dies in load_snapshot" : fault.text) + ")";
+        verdict_.signs.sentence =
+            "cannot load its snapshot at index " + std::to_string(fault.index) + " (" +
+            (fault.failure == Failure::kDies ? "it dies in load_snapshot" : fault.text) + ")";
         trouble.with("fault", verdict_.signs.sentence)
             .with("replica", replica.replica)
             .when("mild", has_other)
             .when("own", !is_kept)
-            .when("spare", is_kept && has_other_start && !has_other);
+            .when("spare", has_other_start && !has_other && facts_.may_withdraw(fault.index));
         if (!has_other) {
             stop(verdict_.signs.sentence);
         }

@@ -3,6 +3,8 @@
 /// threads: pure functions.
 #pragma once
 
+#include <functional>
+
 #include "health/application_signs.h"
 #include "sequencer/leader/switch_checks.h"
 
@@ -16,6 +18,7 @@ struct FaultFacts {
     std::vector<const Attendance*> faulty{};
     std::vector<const Attendance*> hanging{};
     bool keeps_restarting = false;
+    std::function<bool(std::uint64_t)> may_withdraw;  ///< It is given a snapshot's index.
 };
 
 struct FaultVerdict {

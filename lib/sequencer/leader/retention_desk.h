@@ -40,6 +40,7 @@ class RetentionDesk final : private RetentionHost, private SnapshotLedger {
     [[nodiscard]] const ApplicationSnapshots& snapshots() const { return snapshots_; }
     [[nodiscard]] CanaryRoster& canaries() { return canaries_; }
     [[nodiscard]] SwitchDesk& switches() { return switches_; }
+    [[nodiscard]] const SwitchDesk& switches() const { return switches_; }
 
   private:
     static constexpr std::size_t kWaitingMax = 256;

@@ -16,7 +16,8 @@ constexpr Duration kEndShownFor = seconds(5);
 /// A released replica says only where it has thrown.
 Fault fault_of(const BuildReport& build) {
     return build.fault ? build.fault
-                       : Fault{.callback = build.outputs_before == kUnskippable ? Callback::kNone : Callback::kMessage,
+                       : Fault{.callback = build.outputs_before == kUnskippable ? Callback::kNone
+                                                                                : Callback::kMessage,
                              .index = build.threw_at,
                              .outputs_before = build.outputs_before};
 }
@@ -84,7 +85,8 @@ void SwitchDesk::remember_fault(const ClaimedApplication& application, const Att
     } else if (fault.index >= thrown.index && !fault.is_skipped_by(application.rules) &&
                !is_retrying(application.id, attendance)) {
         // The remedy must not change with the replica that has spoken last.
-        fault.was_retried = fault.was_retried || (fault.is_same_call(thrown.fault) && thrown.fault.was_retried);
+        fault.was_retried =
+            fault.was_retried || (fault.is_same_call(thrown.fault) && thrown.fault.was_retried);
         thrown = {fault.index, fault.is_skippable() ? fault.outputs_before : kUnskippable,
             std::max(thrown.passed, build.threw_at - 1), fault};
     }
@@ -103,7 +105,8 @@ FaultVerdict SwitchDesk::faults_of(const ClaimedApplication& application) const 
     for (const Attendee& replica : replicas_.of(application.id)) {
         const Attendance& said = replica.said;
         if (!replica.is_present(now_)) {
-            silent_ends += replica.heard > memory.explained_at && !waits_for_switch(application, said.build) ? 1 : 0;
+            silent_ends +=
+                replica.heard > memory.explained_at && !waits_for_switch(application, said.build) ? 1 : 0;
         } else if ((said.build.can_retry || said.build.parked) && !is_retrying(application.id, said) &&
                    !said.build.fault.is_skipped_by(application.rules) &&
                    replicas_.find(application.id, said.replica) == &replica) {
@@ -125,7 +128,8 @@ FaultVerdict SwitchDesk::faults_of(const ClaimedApplication& application) const 
     }
     const SwitchFacts facts = facts_of(application);
     const std::uint64_t outputs = facts.source == nullptr ? 0 : leader_.last_taken(*facts.source);
-    return judge_faults({facts, thrown, outputs, std::move(faulty), std::move(hanging), keeps_restarting});
+    return judge_faults({facts, thrown, outputs, std::move(faulty), std::move(hanging), keeps_restarting,
+        [&](std::uint64_t index) { return retention_.may_withdraw(application.name, index); }});
 }
 
 void SwitchDesk::watch_faults(const ClaimedApplication& application) {

@@ -400,6 +400,10 @@ void Retention::want_snapshot(const ClaimedApplication& application) {
     }
 }
 
+bool Retention::may_withdraw(std::string_view name, std::uint64_t index) const {
+    return static_cast<bool>(check_withdrawal(situation(), name, index));
+}
+
 Status Retention::withdraw(std::string_view name, std::uint64_t index) {
     follow_leadership();
     if (!is_settled()) {

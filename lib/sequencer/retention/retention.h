@@ -107,6 +107,7 @@ class Retention {
     /// A replica waits for a snapshot from after the last switch, so another one is asked for that.
     void want_snapshot(const ClaimedApplication& application);
     [[nodiscard]] Status withdraw(std::string_view name, std::uint64_t index);
+    [[nodiscard]] bool may_withdraw(std::string_view name, std::uint64_t index) const;
 
     /// Whether every running replica has had the time to attend this leader.
     [[nodiscard]] bool knows_replicas() const;

@@ -1,9 +1,12 @@
 # Applications that have bugs of their own.
 book_exe = executable('book', 'book.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 system_env.set('BOOK', book_exe.full_path())
+pair_exe = executable('pair', 'pair.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
+system_env.set('PAIR', pair_exe.full_path())
 foreach name : [
+    'parking',
 ]
     test('system own bugs ' + name.replace('_', ' '), system_python,
-        args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, book_exe],
+        args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, book_exe, pair_exe],
         timeout: 600, kwargs: patient)
 endforeach

@@ -1,0 +1,211 @@
+"""Replicas whose application throws, dies or hangs, and an operator who pastes what the status says."""
+import itertools
+import os
+import pathlib
+import shlex
+import signal
+
+from harness import FULMAR, await_that, main, run
+from book_rig import BOOK, BookTest
+
+PAIR = os.environ.get('PAIR', 'build/tests/system/own_bugs/pair')
+RESTART = 75
+NAMES = (f'host-{number}' for number in itertools.count())  # A replica's default name changes with each start.
+
+
+class Parking(BookTest):
+    def serve(self, bug, *args, members=1, **sequencer):
+        self.members(members, sequencer={'away-max': '60s', **sequencer})
+        replica = self.live(next(NAMES), *args, bug=bug)
+        self.desk = self.gateway()
+        self.assertEqual(self.desk.ask(5), 'position 5')
+        return replica
+
+    def park(self, bug, *args, deaths=0, **build):
+        """Starts replicas, of which so many die. The next one parks."""
+        for _ in range(deaths):
+            self.assertLess(self.begin(next(NAMES), *args, bug=bug, **build).wait(), 0)
+        replica = self.begin(next(NAMES), *args, bug=bug, **build)
+        self.await_error(replica, 'is parked')
+        return replica
+
+    def told(self, name, *parts):
+        def find():
+            trouble = self.troubles().get(name)
+            return trouble if trouble and all(part in trouble['text'] for part in parts) else None
+        try:
+            return await_that(find, f'{name} with {parts}', 30)
+        except AssertionError as error:
+            raise AssertionError(self.do('status')) from error
+
+    def paste(self, name, *parts):
+        done = run([FULMAR, *shlex.split(self.told(name, *parts)['text'].split('`')[1])[1:]], 60)
+        self.assertEqual(done.returncode, 0, done.output())
+
+    def shows(self, text, *verb):
+        await_that(lambda: text in ' '.join(run([FULMAR, *verb, '--dir', self.cluster.leader().driver_dir]).stdout.split()), text, 30)
+
+    def files(self):
+        return list(pathlib.Path(self.clients.dir).glob('replicas-*/*'))
+
+    def test_a_crash_is_tried_again_and_then_skipped_by_a_new_leader(self):
+        first = self.serve('aborts', members=3)
+        odd = self.desk.post(1, 'odd')
+        index = self.desk.index(odd)
+        first.wait()
+        parked = self.park('aborts', deaths=1)
+        self.paste('throws', f'dies at index {index} in on_message', 'continue book')
+        self.assertEqual(parked.wait(), -signal.SIGABRT)
+        parked = self.park('aborts')
+        self.cluster.leader().kill()
+        self.paste('throws', f'skip book {index}')
+        self.assertEqual((self.desk.answer(odd), self.desk.ask(0), parked.poll()), ('skipped', 'position 6', None))
+        parked.stop()
+        self.assertEqual(self.files(), [])
+
+    def test_everybody_hears_why_and_another_build_needs_no_command(self):
+        first = self.serve('throws', **{'away-max': '1s'})
+        odd = self.desk.post('odd')
+        first.wait()
+        self.park('throws')
+        why = f'throws at index {self.desk.index(odd)} in on_message (bad request)'
+        self.told('inputs_refused')
+        self.told('throws', why)
+        self.assertNotIn('away', self.troubles())
+        self.assertEqual(self.desk.ask(1), f'refused: book, which is parked because it {why}, is away')
+        self.shows(why, 'top', '--once', '--json')
+        self.shows(f'fault="{why}"}} 1', 'metrics')
+        self.live('corrected', '--build', 'next')
+        self.assertIn('rejected', self.desk.answer(odd))
+
+    def test_three_bad_messages_in_one_batch(self):
+        replica = self.serve('throws')
+        last = self.desk.post(1, 'odd', 'odd', 2, 'odd', 3)
+        for odd in (last - 4, last - 3, last - 1):
+            self.assertEqual(replica.wait(), 1)
+            replica = self.park('throws')
+            self.paste('throws', f'skip book {self.desk.index(odd)} ')
+        self.assertEqual(self.desk.answer(last), 'position 11')
+
+    def test_a_skipped_timer_fires_in_no_replica_and_no_replay(self):
+        first = self.serve('segfaults-timer')
+        self.desk.ask('timer')
+        first.wait()
+        parked = self.park('segfaults-timer', deaths=1)
+        self.told('throws', 'on_timer for timer 7')
+        self.do('skip', 'book', self.source('book')['stopped_at'])
+        self.assertEqual(self.desk.ask('state'), 'position 5 timers 0 drift 0')
+        parked.stop()
+        self.live('corrected', '--build', 'next')
+        self.assertEqual(self.desk.ask('state'), 'position 5 timers 0 drift 0')
+        self.assertIn('"verdict":"equal"', run([BOOK, '--replay', self.leader.dir, '--tool', FULMAR]).stdout)
+
+    def test_a_hang_names_its_process_and_one_kill_is_no_witness(self):
+        hung = self.serve('hangs', '--build', 'same')
+        odd = self.desk.post('odd')
+        self.told('hangs', f'at index {self.desk.index(odd)} in on_message', f'`kill -9 {hung.pid}`')
+        self.shows(f'kill -9 {hung.pid}', 'top', '--once', '--json')
+        hung.kill()
+        self.assertEqual(self.tool('skip', 'book', self.desk.index(odd), '--timeout', 1).returncode, 1)
+        self.live('next', '--build', 'same')
+        self.assertIn('rejected', self.desk.answer(odd))
+
+    def test_a_crash_in_one_of_two_replicas_is_not_skipped(self):
+        first = self.serve('aborts')
+        self.live('sound')
+        index = self.desk.index(self.desk.post('odd'))
+        first.wait()
+        parked = self.park('aborts', deaths=1)
+        self.paste('replica_parked', 'continue book')
+        parked.wait()
+        parked = self.park('aborts')
+        self.assertNotIn('skip', self.do('status'))
+        self.assertIn('has handled', self.tool('skip', 'book', index).stderr)
+        self.paste('replica_parked', 'snapshot book sound')
+        self.assertEqual(parked.wait(), RESTART)
+        self.live('again', bug='aborts')
+
+    def test_on_source_needs_a_corrected_build_and_a_halt_ends_the_parked_replica(self):
+        first = self.serve('throws-source')
+        self.gateway('odd')
+        first.wait()
+        parked = self.park('throws-source')
+        self.told('throws', 'in on_source (bad request)', 'corrected build')
+        await_that(lambda: self.source('book')['replicas'], 'its opening', 30)
+        self.do('halt', 'book')
+        self.await_error(parked, 'has halted')
+
+    def test_a_snapshot_that_cannot_be_loaded(self):
+        first = self.serve('')
+        self.do('snapshot', 'book')
+        first.stop()
+        self.assertEqual(self.begin('a', bug='throws-load').wait(), 1)
+        self.told('cannot_load', 'bad request', '--drop')
+        parked = self.park('aborts-load', deaths=2)
+        self.paste('cannot_load', 'continue book')
+        parked.wait()
+        parked = self.park('aborts-load')
+        self.paste('cannot_load', 'dies in load_snapshot', '--drop')
+        self.assertEqual(parked.wait(), RESTART)
+        self.live('b', bug='aborts-load')
+        self.assertEqual(self.desk.ask(0), 'position 5')
+        self.assertNotIn('cannot_load', self.troubles())
+
+    def test_a_replica_serves_without_the_snapshots_that_have_ended_it(self):
+        self.serve('').stop()
+        folder = ('--snapshots', f'{self.scratch}/folder', '--snapshot-interval', 1)
+        for _ in range(2):
+            self.assertEqual(self.begin('a', *folder, bug='aborts-take').wait(), -signal.SIGABRT)
+        self.live('a', *folder, bug='aborts-take')
+        self.assertEqual(self.told('throws', 'in take_snapshot')['severity'], 'warning')
+        self.assertIn('have died in it', self.tool('snapshot', 'book').stderr)
+        self.assertEqual(self.desk.ask(0), 'position 5')
+
+    def test_a_memory_that_is_damaged_or_lost_or_of_a_retired_name_parks_nobody(self):
+        first = self.serve('throws', '--build', 'same')
+        self.desk.post('odd')
+        first.wait()
+        for damage in (lambda old: old.replace(b'bad', b'sad'), lambda old: old[:8] + b'\xff' * 9000, lambda old: b''):
+            file, = self.files()
+            file.write_bytes(damage(file.read_bytes()))
+            self.assertEqual(self.begin(next(NAMES), '--build', 'same', bug='throws').wait(), 1)
+        for number in range(50):
+            file.with_name(str(number)).touch()
+        self.do('retire', 'book', '--give-up')
+        self.assertEqual(self.begin('new', '--build', 'same', bug='throws').wait(), 1)
+        self.assertLess(len(self.files()), 35)
+
+    def test_two_applications_park_as_a_whole(self):
+        self.members(sequencer={'away-max': '60s'})
+        first = self.live('a', '--aborts', 'odd', bug='aborts', program=PAIR)
+        desk = self.gateway()
+        last = desk.post('fine', 'odd', 'fine')
+        first.wait()
+        self.park('aborts', '--aborts', 'odd', deaths=1, program=PAIR)
+        self.told('replica_parked', "of 'calm' is parked with another application")
+        self.assertEqual(self.tool('skip', 'calm', desk.index(last - 1), '--timeout', 1).returncode, 1)
+        self.do('skip', 'book', desk.index(last - 1))
+        self.assertEqual(desk.answer(last), '2')
+
+    def test_the_calls_that_no_message_causes(self):
+        self.members()
+        for where, words in (('version1', 'at its start in on_version'), ('on_live', 'in on_live')):
+            parked = self.park('aborts', '--aborts', where, deaths=2, program=PAIR)
+            self.paste('throws', words, 'continue book')
+            self.assertEqual(parked.wait(), -signal.SIGABRT)
+        for _ in range(2):
+            self.begin('a', '--aborts', 'state_hash', bug='aborts', program=PAIR).wait()
+        self.live('a', '--aborts', 'state_hash', bug='aborts', program=PAIR)
+        self.told('throws', 'in state_hash')
+
+    def test_a_crash_in_a_switch_parks_before_it(self):
+        self.members()
+        first = self.live('a', '--aborts', 'version2', bug='aborts', program=PAIR)
+        self.tool('switch', 'book', '--to', 2)
+        first.wait()
+        self.park('aborts', '--aborts', 'version2', deaths=1, program=PAIR)
+        self.told('throws', 'dies at index', 'in on_version')
+
+
+if __name__ == '__main__':
+    main()
