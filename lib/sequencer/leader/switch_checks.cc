@@ -159,7 +159,7 @@ std::optional<std::uint32_t> successor_of(const SwitchFacts& facts) {
     }
     std::optional<std::uint32_t> successor;
     for (const Attendance* replica : facts.running) {
-        const bool writes = replica->diverged_at == 0 &&
+        const bool writes = replica->diverged_at == 0 && !replica->build.parked &&
                             std::ranges::count(facts.source->writers, replica->replica, &Writer::replica) > 0;
         if (writes && replica->version == rules.active()) {
             return std::nullopt;

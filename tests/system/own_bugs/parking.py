@@ -1,5 +1,6 @@
 """Replicas whose application throws, dies or hangs, and an operator who pastes what the status says."""
 import itertools
+import json
 import os
 import pathlib
 import shlex
@@ -43,7 +44,7 @@ class Parking(BookTest):
         self.assertEqual(done.returncode, 0, done.output())
 
     def shows(self, text, *verb):
-        await_that(lambda: text in ' '.join(run([FULMAR, *verb, '--dir', self.cluster.leader().driver_dir]).stdout.split()), text, 30)
+        await_that(lambda: text in run([FULMAR, *verb, '--dir', self.cluster.leader().driver_dir]).stdout, text, 30)
 
     def files(self):
         return list(pathlib.Path(self.clients.dir).glob('replicas-*/*'))
@@ -77,6 +78,24 @@ class Parking(BookTest):
         self.shows(f'fault="{why}"}} 1', 'metrics')
         self.live('corrected', '--build', 'next')
         self.assertIn('rejected', self.desk.answer(odd))
+
+    def test_a_corrected_build_with_a_new_version_takes_over(self):
+        first = self.serve('throws')
+        odd = self.desk.post('odd')
+        first.wait()
+        self.park('throws')
+        self.live('corrected', version=2)
+        self.assertIn('rejected', self.desk.answer(odd))
+
+    def test_gateways_are_refused_while_replicas_that_remember_nothing_restart(self):
+        self.serve('aborts', **{'away-max': '1s'})
+        self.desk.index(self.desk.post('odd'))
+
+        def is_refusing():
+            self.begin(next(NAMES), '--build', next(NAMES), bug='aborts').wait()
+            return 'inputs_refused' in self.troubles()
+        await_that(is_refusing, 'refusals', 60)
+        self.assertIn('which ends again and again', self.desk.ask(1))
 
     def test_three_bad_messages_in_one_batch(self):
         replica = self.serve('throws')
@@ -156,12 +175,37 @@ class Parking(BookTest):
         folder = ('--snapshots', f'{self.scratch}/folder', '--snapshot-interval', 1)
         for _ in range(2):
             self.assertEqual(self.begin('a', *folder, bug='aborts-take').wait(), -signal.SIGABRT)
-        self.live('a', *folder, bug='aborts-take')
+        serving = self.live('a', *folder, bug='aborts-take')
         self.assertEqual(self.told('throws', 'in take_snapshot')['severity'], 'warning')
         self.assertIn('have died in it', self.tool('snapshot', 'book').stderr)
         self.assertEqual(self.desk.ask(0), 'position 5')
+        # The memory ends with the name.
+        self.do('retire', 'book', '--give-up')
+        serving.wait()
+        self.assertEqual(self.begin('a', *folder, bug='aborts-take').wait(), -signal.SIGABRT)
 
-    def test_a_memory_that_is_damaged_or_lost_or_of_a_retired_name_parks_nobody(self):
+    def test_the_log_goes_on_and_is_purged_while_a_replica_is_parked(self):
+        def fill():
+            for _ in range(10):
+                self.desk.index(self.desk.post(*['1' + 'x' * 20_000] * 3))
+
+        def is_purged():
+            run([FULMAR, 'cluster', 'snapshot', '--dir', self.leader.driver_dir])
+            return json.loads(self.do('status', '--json'))['log_begin'] > 0
+        first = self.serve('throws', '--optional', retention='0s')
+        fill()
+        for _ in range(2):
+            self.desk.ask(0)
+            self.do('snapshot', 'book')
+        self.desk.post('odd')
+        first.wait()
+        parked = self.park('throws', '--optional')
+        fill()
+        await_that(is_purged, 'a purge', 60)
+        self.paste('throws', 'skip book')
+        self.assertEqual((self.desk.ask(0), parked.poll()), ('position 65', None))
+
+    def test_a_memory_that_is_damaged_parks_nobody_and_old_ones_are_removed(self):
         first = self.serve('throws', '--build', 'same')
         self.desk.post('odd')
         first.wait()
@@ -171,8 +215,7 @@ class Parking(BookTest):
             self.assertEqual(self.begin(next(NAMES), '--build', 'same', bug='throws').wait(), 1)
         for number in range(50):
             file.with_name(str(number)).touch()
-        self.do('retire', 'book', '--give-up')
-        self.assertEqual(self.begin('new', '--build', 'same', bug='throws').wait(), 1)
+        self.park('throws', '--build', 'same')
         self.assertLess(len(self.files()), 35)
 
     def test_two_applications_park_as_a_whole(self):
