@@ -58,6 +58,9 @@ struct RuleChange {
     /// again. Its `position` is a start from before the divergence.
     [[nodiscard]] bool revives() const { return kind == ChangeKind::kAccepted && number() != 0; }
     [[nodiscard]] bool is_switch() const { return kind == ChangeKind::kInPlace || kind == ChangeKind::kDone; }
+    [[nodiscard]] bool is_skip() const {
+        return kind == ChangeKind::kSkipped || kind == ChangeKind::kTimerSkipped;
+    }
     /// Whether this is the place of a hand-over's two snapshots.
     [[nodiscard]] bool hands_over_at(const Place& place) const {
         return place.index == index && place.position > position;
