@@ -26,7 +26,8 @@ void Replica::on_period(std::uint64_t period, std::uint64_t index) {
         return;
     }
     const TimedStates::Mark mark{cause_, rules_read_, version_};
-    if (timed_.hashed != mark && !try_call("state_hash", [this] { (void)sample_state(); })) {
+    if (timed_.hashed != mark &&
+        !try_marked(Callback::kStateHash, index, "state_hash", [this] { (void)sample_state(); })) {
         has_unfinished_snapshot_ = true;  // The next snapshot reports the throw.
         return;
     }

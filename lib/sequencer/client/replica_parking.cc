@@ -59,7 +59,7 @@ void ReplicaParking::describe(BuildReport& to) const {
     to.can_retry = static_cast<bool>(to.fault);
     if (obstacle_.is_in_entry()) {
         // A replica sends nothing of an entry before it has handled all of it.
-        to.fault.outputs_before = replica_.outbox().next() - 1;
+        to.fault.outputs_before = replica_.outbox().next() - 1 + replica_.skew();
         to.threw_at = obstacle_.index;
         to.outputs_before = obstacle_.callback == Callback::kMessage ? to.fault.outputs_before : kUnskippable;
     }
