@@ -415,7 +415,8 @@ void HostedReplica::on_refusal(const Ending& refusal) {
 
 bool HostedReplica::has_last_words() const {
     const bool has_failed_hand_over = state_ == State::kFailed && replica_.is_taking_over();
-    return attendant_ && registration_.active && (parking_.has_failed() || has_failed_hand_over);
+    const bool has_fault = parking_.has_failed() && state_ >= State::kFailed;
+    return attendant_ && registration_.active && (has_fault || has_failed_hand_over);
 }
 
 void HostedReplica::say_last_words(Instant now, const Progress& progress) {

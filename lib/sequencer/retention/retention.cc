@@ -434,6 +434,9 @@ std::optional<std::string> Retention::demand_snapshot(
     if (has_diverged(at, *application, replica->said.replica)) {
         return "it has diverged, so start it again";
     }
+    if (replica->said.build.parked) {
+        return "it is parked, and `fulmar sequencer status` says what helps";
+    }
     if (at.is_disputed(*application)) {
         return "the replicas differ, so " + dispute_advice(application->name);
     }

@@ -73,6 +73,7 @@ class Parking(BookTest):
         self.told('inputs_refused')
         self.told('throws', why)
         self.assertNotIn('away', self.troubles())
+        self.assertIn('it is parked', self.tool('snapshot', 'book').stderr)
         self.assertEqual(self.desk.ask(1), f'refused: book, which is parked because it {why}, is away')
         self.shows(why, 'top', '--once', '--json')
         self.shows(f'fault="{why}"}} 1', 'metrics')
@@ -194,6 +195,7 @@ class Parking(BookTest):
             return json.loads(self.do('status', '--json'))['log_begin'] > 0
         first = self.serve('throws', '--optional', retention='0s')
         fill()
+        is_purged()
         for _ in range(2):
             self.desk.ask(0)
             self.do('snapshot', 'book')
@@ -201,7 +203,7 @@ class Parking(BookTest):
         first.wait()
         parked = self.park('throws', '--optional')
         fill()
-        await_that(is_purged, 'a purge', 60)
+        await_that(is_purged, 'a purge', 30)
         self.paste('throws', 'skip book')
         self.assertEqual((self.desk.ask(0), parked.poll()), ('position 65', None))
 
