@@ -4,7 +4,8 @@ import dataclasses
 
 import translate
 
-CHOICES = {'DURABILITY': ('AtQuorum', 'AtAll', 'InMemory'), 'WAY': ('NoSwitch', 'InPlace', 'ByHandOver')}
+CHOICES = {'DURABILITY': ('AtQuorum', 'AtAll', 'InMemory'),
+           'WAY': ('NoSwitch', 'InPlace', 'ByHandOver', 'FromParked', 'AndBack')}
 # The search keeps each number in one byte, and adds some of them up.
 BOUND_MAX = 12
 
@@ -86,7 +87,7 @@ def derived_for_sequencer(b):
     return {'ENTRIES': 2 * b['GATEWAYS'] + (2 if b['REPLICAS'] else 1) * b['GATEWAYS'] * b['MESSAGES'] + b['RESTARTS'] + 3}
 
 
-SEQUENCER = Model(('sequencer/order.m', 'sequencer/writers.m'), {
+SEQUENCER = Model(('sequencer/order.m', 'sequencer/writers.m', 'sequencer/ways_back.m'), {
     'GATEWAYS': 1,  # processes that open one name; a single one is open from the start
     'MESSAGES': 2,  # of each
     'LEADERS': 2,  # in turn
@@ -129,6 +130,11 @@ SEARCHES = [
            ('FeedBeyondCommit', 'QueueNotInSnapshot', 'ReplicaFences', 'CopiesMixed')),
     Search('hand-over-quick', 'quick', SEQUENCER, on(WAY='ByHandOver'), (DROPPED, NEW_VERSION, INHERITED),
            ('PendingDropped', 'WritesBeforeDone')),
+    Search('parked-quick', 'quick', SEQUENCER, on(WAY='FromParked'),
+           (DROPPED, INHERITED, 'the other version answers what the parked one has left'), ('OutputsUnchecked', 'TailUnchecked')),
+    Search('way-back-quick', 'quick', SEQUENCER, on(WAY='AndBack'),
+           (DROPPED, 'a version is left that has sent an inherited output',
+            'the former version answers what the abandoned one has left'), ('OutputsUnchecked', 'TailUnchecked')),
 
     Search('elections', 'full', RAFT, on('SLOW_STATE', TERMS=3, CRASHES=1), (LAST_TERM, CUT)),
     Search('four-terms', 'full', RAFT, on(TERMS=4, CRASHES=1), (LAST_TERM, CUT), ('CommitOfEarlierTerm',)),

@@ -9,9 +9,10 @@
 type
   Plant: enum {
     NoPlant, OrderNotRebuilt, ProgressToldEarly, OverlapNotCut, FeedBeyondCommit, QueueNotInSnapshot, ReplicaFences, CopiesMixed,
-    OpeningNotAwaited, AnyVersionWrites, SwitchedLate, AnySnapshotLoads, PendingDropped, WritesBeforeDone
+    OpeningNotAwaited, AnyVersionWrites, SwitchedLate, AnySnapshotLoads, PendingDropped, WritesBeforeDone, OutputsUnchecked,
+    TailUnchecked
   };
-  Way: enum { NoSwitch, InPlace, ByHandOver };
+  Way: enum { NoSwitch, InPlace, ByHandOver, FromParked, AndBack };
 
   Index: 0..ENTRIES;
   Number: 0..MESSAGES * GATEWAYS + 1;
@@ -28,7 +29,7 @@ type
   end;
   Outputs: array [Number] of Output;
 
-  EntryKind: enum { NoEntry, Opened, Sequenced, Refused, Gone, Switched, Begun, Done, Cancelled };
+  EntryKind: enum { NoEntry, Opened, Sequenced, Refused, Gone, Switched, Begun, Done, Cancelled, Abandoned };
   Entry: record
     kind: EntryKind;
     source: Source;
@@ -73,7 +74,15 @@ begin
   return i;
 end;
 
-function active_at(i: Index): Version; begin return last_of(Switched, i) > 0 | last_of(Done, i) > 0 ? 1 : 0; end;
+-- The entry Begun of a parked replica names its place as a cause.
+function active_at(i: Index): Version;
+begin
+  if entry[last_of(Begun, length)].output.cause > 0 then
+    return last_of(Done, length) > 0 & i > entry[last_of(Begun, length)].output.cause ? 1 : 0;
+  end;
+  if last_of(Abandoned, length) > 0 then return 0; end;
+  return last_of(Switched, i) > 0 | last_of(Done, i) > 0 ? 1 : 0;
+end;
 
 function is_hand_over_open(): boolean;
 begin

@@ -6,7 +6,7 @@
 
 type
   ReplicaId: 1..2;
-  Phase: enum { Running, Paused, Waiting, Ended };  -- Ended: it has diverged, or has handed over
+  Phase: enum { Running, Paused, Waiting, Ended, Parked };  -- Ended: it has diverged, or has handed over
   Replica: record
     read: Index;
     compared: Number;      -- its outbox begins after this
@@ -54,16 +54,19 @@ begin
   return count;
 end;
 
+function hands_over(): boolean; begin return WAY != NoSwitch & WAY != InPlace; end;
+
 -- The versions that a replica's build can act as. In place, replica 1 has both, and replica 2 is of the old build. In a
 -- hand-over, replica 1 has the old version and replica 2 the new one.
 function knows(r: 0..2; version: Version): boolean;
 begin
-  return WAY = ByHandOver ? version = r - 1 : version = 0 | r = 1;
+  return hands_over() ? version = r - 1 : version = 0 | r = 1;
 end;
 
 -- After a hand-over the new version also sends what the old one has left in the outbox.
 function may_answer(r: 0..2; cause: Index): boolean;
 begin
+  if WAY = FromParked | WAY = AndBack then return !is_hand_over_open() & knows(r, active_at(length)); end;
   return knows(r, active_at(cause)) | plant = AnyVersionWrites
          | (r = 2 & last_of(plant = WritesBeforeDone ? Begun : Done, length) > 0);
 end;
@@ -96,12 +99,14 @@ begin
     end;
   elsif e.kind = Switched & knows(r, 1) & plant != SwitchedLate then
     p.version := 1;
-  elsif e.kind = Begun then
+  elsif WAY = AndBack & r = 1 & last_of(Abandoned, commit) > 0 then
+    p.phase := Running;
+  elsif e.kind = Begun & WAY != FromParked then
     p.phase := Paused;
     take_snapshot(r);
   elsif e.kind = (r = 1 ? Cancelled : Done) | (e.kind = Cancelled & plant = WritesBeforeDone) then
     p.phase := Running;
-  elsif e.kind = Cancelled | e.kind = Done then
+  elsif e.kind = Cancelled | e.kind = Done | e.kind = Abandoned then
     clear p;
     p.phase := Ended;
   end;
@@ -136,7 +141,7 @@ begin
   for r: ReplicaId do
     if r > REPLICAS then replica[r].phase := Ended; end;
   end;
-  if WAY = ByHandOver then replica[2].phase := Waiting; end;
+  if hands_over() then replica[2].phase := Waiting; end;
   if GATEWAYS = 1 then
     append(Opened, OfGateway, 0, 0, 1);
     gateway[1].epoch := 1;
@@ -256,7 +261,11 @@ begin
       entry[i].kind != Sequenced | entry[i].source != OfGroup | entry[i].output = batch.outputs[entry[i].number]
     end "one replica has computed all outputs that the log has";
   cover batch.outputs[batch.last].version = 1 "the new version writes";
-  cover WAY = ByHandOver & batch.sender = 2 & batch.outputs[batch.last].version = 0
+  cover WAY = FromParked & batch.outputs[batch.last].version = 1 & batch.outputs[batch.last].cause < last_of(Begun, length)
+    "the other version answers what the parked one has left";
+  cover WAY = AndBack & batch.outputs[batch.last].cause > last_of(Done, length)
+    & batch.outputs[batch.last].cause < last_of(Abandoned, length) "the former version answers what the abandoned one has left";
+  cover hands_over() & batch.sender = 2 & batch.outputs[batch.last].version = 0
     "the new version sends an output of the old one";
 end;
 
@@ -270,7 +279,7 @@ invariant "a replica frees only what is committed"
 
 -- Switches ----------------------------------------------------------------------------------------------------------------------
 
-rule "switch" WAY != NoSwitch & count_of(Switched) + count_of(Begun) = 0 ==>
+rule "switch" WAY != NoSwitch & WAY != FromParked & count_of(Switched) + count_of(Begun) = 0 ==>
 begin append(WAY = InPlace ? Switched : Begun, OfGroup, 0, 0, 0); end;
 
 -- The new version takes over the outbox, whose outputs stay those of the old version.
