@@ -153,6 +153,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[{?survived}, so a replica runs without snapshots]]",
         "[[{?undecided}wait for the live replica that has yet to get there|{?absent}start a replica again|"
         "{?untried}let it try again with <sequencer continue {subject}>, since it may have lacked memory|"
+        "go back with <sequencer switch {subject} --to {former}>, or correct the build|"
         "start a corrected build of version {version}|"
         "{?skippable}pass that event with <sequencer skip {subject} {index}>, or correct the build|"
         "<sequencer status> says what helps]]"},
@@ -183,7 +184,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "see whether its replicas hang or have died, and start another one"},
     {Kind::kAway, "away", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationAway", "{it} has no live replica",
-        "[[{?standby}let a standby write with <sequencer promote {subject}>|start one]]"
+        "[[{?standby}let a standby write with <sequencer promote {subject}>|"
+        "start one, or go back with <sequencer switch {subject} --to {former}>|start one]]"
         "[[{?mild}; no gateway waits for it|, or do without its answers by <sequencer halt {subject}>]]"},
     {Kind::kHeld, "held", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationHeld", "{it} is held because its replicas disagree",
@@ -210,6 +212,7 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kCannotLoad, "cannot_load", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} [[{fault}|cannot load its snapshot]]",
         "[[{?untried}let it try again with <sequencer continue {subject}>, since it may have lacked memory|"
+        "go back with <sequencer switch {subject} --to {former}>, or correct the build|"
         "{?spare}begin elsewhere with <sequencer snapshot {subject} --drop {index}>, or correct the build|"
         "{?own}start a corrected build, or move that file out of the folder of replica '{replica}'|"
         "{?replica}start a corrected build|<sequencer status> says what helps]]"},

@@ -120,6 +120,11 @@ health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& m
             })) {
             signs.stopped_at = 0;  // Only an older member does not list it.
         }
+        if (std::ranges::any_of(found,
+                [&](const auto& each) { return each.kind == Kind::kAway && each.subject == source.name; })) {
+            signs.state =
+                ApplicationState::kRunning;  // The leader has listed it, because it knows a way back.
+        }
         std::ranges::move(troubles_of(signs), std::back_inserter(found));
         for (const ReplicaStatus& replica : source.versions.value_or(VersionStatus{}).inactive) {
             if (replica.differs_at != 0) {
