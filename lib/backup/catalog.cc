@@ -147,13 +147,15 @@ const MemberSnapshot* Catalog::member_snapshot_from(std::int64_t position) const
 }
 
 const ApplicationSnapshot* Catalog::find(const sequencer::KeptSnapshot& snapshot) const {
+    const ApplicationSnapshot* found = nullptr;
     for (auto each = first_from(applications_, snapshot.place.position);
          each != applications_.end() && position_of(*each) == snapshot.place.position; ++each) {
-        if (SnapshotKey::of(each->kept) == SnapshotKey::of(snapshot)) {
-            return &*each;
+        if (SnapshotKey::of(each->kept) == SnapshotKey::of(snapshot) &&
+            (found == nullptr || each->kept.checksum == snapshot.checksum)) {
+            found = &*each;
         }
     }
-    return nullptr;
+    return found;
 }
 
 std::vector<sequencer::KeptSnapshot> Catalog::snapshots_of(sequencer::ApplicationId application) const {

@@ -102,10 +102,12 @@ class Catalog {
 
     /// Returns the first member's snapshot at or after this position, or null.
     [[nodiscard]] const MemberSnapshot* member_snapshot_from(std::int64_t position) const;
-    /// Returns null if the backup does not have this snapshot.
+    /// Returns null if the backup has no snapshot of this version and place. Repeated hand-overs of a parked
+    /// replica bring several, and it prefers the equal one.
     [[nodiscard]] const ApplicationSnapshot* find(const sequencer::KeptSnapshot& snapshot) const;
     [[nodiscard]] bool has(const sequencer::KeptSnapshot& snapshot) const {
-        return find(snapshot) != nullptr;
+        const ApplicationSnapshot* found = find(snapshot);
+        return found != nullptr && found->kept.checksum == snapshot.checksum;
     }
     /// Returns those that are not withdrawn. The oldest comes first.
     [[nodiscard]] std::vector<sequencer::KeptSnapshot> snapshots_of(

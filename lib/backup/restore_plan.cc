@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "backup/eras.h"
@@ -128,7 +129,19 @@ class RestorePlanner {
     /// Returns the application's starts from `position` to the cut.
     [[nodiscard]] std::vector<sequencer::RebuildStart> starts_of(
         sequencer::ClaimedApplication application, std::int64_t position) const {
-        application.snapshots = catalog_.snapshots_of(application.id);
+        // Of several snapshots with one version and index, the one counts that the members list, or else the
+        // last copied.
+        std::vector<sequencer::KeptSnapshot> copied;
+        std::set<SnapshotKey> keys;
+        for (const sequencer::KeptSnapshot& each : catalog_.snapshots_of(application.id)) {
+            const sequencer::KeptSnapshot* listed = application.find_snapshot(each.version, each.place.index);
+            const bool is_replaced =
+                application.rules.has_repairs() && listed != nullptr && listed->checksum != each.checksum;
+            if (!is_replaced && keys.insert(SnapshotKey::of(each)).second) {
+                copied.push_back(each);
+            }
+        }
+        application.snapshots = std::move(copied);
         if (const auto known = catalog_.applications().find(application.id);
             known != catalog_.applications().end()) {
             position = std::max(position, remembered_from(known->second, plan_.cut.place.position));
@@ -211,7 +224,8 @@ class RestorePlanner {
         if (!starts_of(application, plan_.begin.position).empty()) {
             return Done{};
         }
-        if (const sequencer::RuleChange* done = application.rules.last(sequencer::ChangeKind::kDone)) {
+        if (const sequencer::RuleChange* done = application.rules.last(sequencer::ChangeKind::kDone);
+            done != nullptr && done->is_switch()) {
             const std::string lack =
                 "'" + application.name + "' " + done->text() + ", and the backup has no snapshot since";
             if (!is_named(request_.without, application.name)) {

@@ -186,10 +186,12 @@ class Switches(SequencerTest):
         old.stop()
         self.assert_refused(run(words), 1, 'the switch is logged, but version 6')
         self.assertEqual(both.wait(), 1)
-        self.assertIn('start a corrected build of version 6', self.status())
+        await_that(lambda: 'sequencer switch counter --to 1' in self.status(), 'the status names the way back')
         self.assertIn(f"ended at index {self.source('counter')['stopped_at']}: on_version", both.stderr)
         self.refused('outside on_message', 'skip', self.source('counter')['stopped_at'])
-        self.refused('throws at index', 'switch', '--to', 1)
+        self.assertEqual(self.switch(1), 'by undoing the last switch')
+        self.live('1,6', 'both')
+        self.assertEqual(self.ask(), '2 v1')
 
     def test_a_version_that_has_not_differed_takes_over_without_a_switch(self):
         self.members()

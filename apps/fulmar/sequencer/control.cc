@@ -242,7 +242,7 @@ Status switch_version(const ControlOptions& options, bool is_dry_run) {
     namespace ways = sequencer::switch_way;
     Status plan = give_command(options, ControlVerb::kPlanSwitch);
     const std::string way = plan ? "" : plan.error().message;
-    if (way != ways::kInPlace && way != ways::kByHandOver && way != ways::kNone) {
+    if (way != ways::kInPlace && way != ways::kByHandOver && way != ways::kByUndoing && way != ways::kNone) {
         return plan;
     }
     const bool switches = !is_dry_run && way != ways::kNone;
@@ -254,10 +254,13 @@ Status switch_version(const ControlOptions& options, bool is_dry_run) {
     if (switches) {
         FULMAR_TRY_VOID(give_command(options, ControlVerb::kSwitch));
     }
-    const std::string text =
+    std::string text =
         way == ways::kNone
             ? fmt::format("version {} of '{}' is {}", options.replica, options.name, way)
             : outcome_text(options, switches ? ControlVerb::kSwitch : ControlVerb::kPlanSwitch) + " " + way;
+    if (way == ways::kByUndoing) {
+        text += "; the other version has written nothing, but its effects outside the order are not undone";
+    }
     if (options.common.json) {
         print_json({{"pass", true}, {"finished", true}, {"outcome", text}, {"way", way}});
     } else {
@@ -382,7 +385,8 @@ Run add_sequencer_switch(CLI::App& sequencer) {
     verb->footer(
         "It switches in place if all running replicas can act as both versions, and nothing pauses. Otherwise\n"
         "they hand a snapshot over to replicas that were started with --await-switch. Gateways wait meanwhile,\n"
-        "and the leader cancels the hand-over after --timeout.");
+        "and the leader cancels the hand-over after --timeout. If the active version is parked, the switch\n"
+        "takes effect there. If it has written nothing, you can go back even though it cannot start.");
     return [options, to, dry_run, cancel,
                run_cancel = run_control(options, ControlVerb::kCancelSwitch, "switch")]() -> int {
         if (cancel->count() > 0) {

@@ -33,6 +33,7 @@ void ApplicationHost::defer(const Deferred& deferred) {
     FULMAR_ASSERT(is_running(*deferred.replica), "a replica has one beginning");
     std::erase(running_, deferred.replica);
     deferred_.push_back(deferred);
+    must_wake_ = true;
 }
 
 void ApplicationHost::offer_start(OrderState order, std::int64_t position) {
@@ -66,11 +67,16 @@ Status ApplicationHost::wake() {
             }
         }
     }
+    must_wake_ = !deferred_.empty();
+    for (Replica* replica : running_) {
+        replica->reach(position_, index());
+        must_wake_ = must_wake_ || replica->foresight().has_switch_ahead();
+    }
     return Done{};
 }
 
 Status ApplicationHost::apply(std::span<const std::byte> message, std::int64_t position) {
-    if (!deferred_.empty()) [[unlikely]] {
+    if (must_wake_) [[unlikely]] {
         FULMAR_TRY_VOID(wake());
     }
     Status applied = Done{};

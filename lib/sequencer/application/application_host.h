@@ -64,8 +64,8 @@ class ApplicationHost {
     /// The host has applied everything that was in the log when it began to read. Only the first call after
     /// every application's first index reaches the applications.
     void on_live();
-    /// Lets the replicas run whose beginning has been reached. apply() does that too, and has the same
-    /// errors.
+    /// Lets the replicas run whose beginning has been reached, and switch where one was parked. apply() does
+    /// that too, and has the same errors.
     [[gnu::cold]] [[nodiscard]] Status wake();
 
     [[nodiscard]] const OrderState& order() const { return order_; }
@@ -137,6 +137,7 @@ class ApplicationHost {
     OrderState order_;
     std::int64_t position_ = 0;
     bool is_live_ = false;
+    bool must_wake_ = false;  // A replica is deferred, or has a switch ahead that no entry marks.
     bool has_start_ = false;
     bool has_missed_beginning_ = false;
     std::vector<std::unique_ptr<Replica>> replicas_;

@@ -17,6 +17,11 @@ namespace {
 /// Room for a record without its payload. Names have at most 255 bytes.
 constexpr std::size_t kBlockMax = 1024;
 
+std::uint32_t listed_version(const Replica& replica) {
+    const std::optional<RuleChange>& open = replica.hand_over();
+    return open && open->from == replica.version() ? open->outgoing() : replica.version();
+}
+
 }  // namespace
 
 /// Writes an application's records, each prefixed with its group's number.
@@ -61,7 +66,7 @@ HostSnapshot::HostSnapshot(ApplicationHost& host, Replica& replica, const Origin
       has_head_(true),
       may_be_stub_(origin.may_be_stub),
       described_{.application = origin.application,
-          .version = replica.version(),
+          .version = listed_version(replica),
           .place = {host.position(), host.index(), host.order().time_ns()},
           .term = origin.term,
           .history_high = origin.history_high,

@@ -283,6 +283,10 @@ void Replica::on_live(std::uint64_t index) {
                 std::to_string(unread_skips_.front().index) +
                 ", with which this replica has begun; start it again");
     }
+    if (foresight_.covers(UINT64_MAX) && comparison_ == nullptr) {
+        return stop(EndReason::kMustRestart, index,
+            "a recovery or a restore has undone a switch that this replica has followed; start it again");
+    }
     invoke(Callback::kLive, index, kEverybody, [&] { application_.on_live(index); });
 }
 
@@ -331,7 +335,7 @@ void Replica::on_state_hash(const StateAt& state) {
     // The first hash in the log for an index counts as the group's, like the first copy of a message.
     const auto own = std::ranges::find(states_, state.index, &StateAt::index);
     if (state.index <= last_compared_ || own == states_.end() || own->version != state.version ||
-        divergence_) {
+        foresight_.covers(state.index) || divergence_) {
         return;
     }
     last_compared_ = state.index;

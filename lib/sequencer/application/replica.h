@@ -22,6 +22,7 @@
 #include "sequencer/application/divergence.h"
 #include "sequencer/application/ending.h"
 #include "sequencer/application/event_mark.h"
+#include "sequencer/application/foresight.h"
 #include "sequencer/application/timers.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/outbox.h"
@@ -116,6 +117,12 @@ class Replica final : private Turn {
     /// A rehearsal keeps its version, unless this is called.
     void rehearse_switches() { rehearses_switches_ = true; }
     void on_change(ApplicationId application, const RuleChange& change, std::uint64_t index);
+    /// Obeys the leader's word of the switches that it cannot wait to read. `at` is the place of the host,
+    /// which takes no snapshot now.
+    void learn_switches(const Rules& rules, const Place& at);
+    /// The host calls it before each entry while foresight() has a switch ahead.
+    void reach(std::int64_t position, std::uint64_t index);
+    [[nodiscard]] const Foresight& foresight() const { return foresight_; }
     /// It has followed the rules up to this log position.
     [[nodiscard]] std::int64_t rules_read() const { return rules_read_; }
     /// The hand-over whose end it has not read yet.
@@ -240,6 +247,10 @@ class Replica final : private Turn {
     void act_as(std::uint32_t version, std::uint64_t index);
     /// Returns false if the change makes this replica's state useless.
     [[nodiscard]] bool follow(const RuleChange& change);
+    /// The same for an entry that may be foreseen or overruled.
+    [[nodiscard]] bool read_change(const RuleChange& change);
+    void switch_in_place(const RuleChange& change);
+    void stop_for(const RuleChange& change, std::uint64_t index);
     void compare(const Sequenced& logged);
     [[gnu::noinline]] void show_to_comparison(const Sequenced& logged);
     /// Returns this replica's output that the refusal is about, if it has one.
@@ -294,6 +305,7 @@ class Replica final : private Turn {
     std::int64_t rules_read_ = 0;
     std::vector<RuleChange> unread_skips_;  // It has begun with them, and has yet to read their entries.
     std::optional<RuleChange> hand_over_;
+    Foresight foresight_;
     bool rehearses_switches_ = false;
     std::optional<std::uint32_t> late_version_;  // only for a planted bug
     Throw thrown_;

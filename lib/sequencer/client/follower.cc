@@ -225,6 +225,9 @@ int Follower::Core::do_chores(Instant now) {
     }
     review_parking();
     int work = taker_->poll(now, feed_->trace());
+    if (!taker_->is_taking()) {
+        std::ranges::for_each(hosted_, &Hosted::learn_switches);
+    }
     work += shared_.bulk_visitor->poll(now);
     chores_at_ = taker_->is_taking() || taker_->is_uploading() ? Instant{} : now + kChoresInterval;
     return work;
@@ -313,8 +316,9 @@ bool Follower::Core::prepare_message() {
         shared_.max_length = sequencer::max_length_in_log(feed_->term_length());
         std::ranges::for_each(hosted_, &Hosted::on_max_length);
     }
-    is_prepared_ = !taker_->owes_hand_over();
-    return is_prepared_;
+    const bool owes = taker_->owes_hand_over();
+    is_prepared_ = !owes && std::ranges::none_of(hosted_, &Hosted::approaches_hand_over);
+    return !owes;
 }
 
 void Follower::Core::watch_cluster() {

@@ -182,6 +182,14 @@ void HostedReplica::on_rules_changed() {
     hurry();
 }
 
+void HostedReplica::learn_switches() {
+    ApplicationHost& host = shared_.host;
+    replica_.learn_switches(registration_.rules, {host.position(), host.index(), 0});
+    if (replica_.foresight().has_switch_ahead()) {
+        (void)host.wake();  // The next entry reports a failure.
+    }
+}
+
 void HostedReplica::on_retired() {
     // The halt that it has just read was a part of the retirement.
     if (state_ == State::kWriting && writer_->is_halted()) {

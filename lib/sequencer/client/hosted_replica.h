@@ -68,6 +68,9 @@ class HostedReplica {
     void on_max_length();
     void on_rules_changed();
     void on_retired();
+    /// Obeys the switches that the leader has told of. Call it between snapshots, and before the next entry.
+    void learn_switches();
+    [[nodiscard]] bool approaches_hand_over() const { return switches_.approaches_hand_over(); }
     /// It has no effect on a replica that writes or has written.
     void promote();
     void request_snapshot() { snapshots_.request_for_folder(); }

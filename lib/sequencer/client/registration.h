@@ -38,7 +38,7 @@ struct UnseenLog {
     }
     [[nodiscard]] bool has_switch_of(const Rules& rules) const {
         return std::ranges::any_of(rules.changes(), [this](const RuleChange& each) {
-            return each.is_switch() && after < each.logged_at && each.logged_at < before;
+            return each.activates() && after < each.logged_at && each.logged_at < before;
         });
     }
 };

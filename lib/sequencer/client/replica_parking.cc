@@ -10,8 +10,13 @@ namespace fulmar::sequencer {
 void ReplicaParking::on_answer(const AttendAnswer& answer) {
     EventPage& page = *shared_.page;
     const std::size_t number = replica_.number();
-    page.identify(
-        number, base::digest(answer.application, base::digest(answer.history_high, answer.history_low)));
+    std::uint64_t identity =
+        base::digest(answer.application, base::digest(answer.history_high, answer.history_low));
+    // After a switch that reaches back, the same build handles the event as another version.
+    if (const RuleChange* last = registration_.rules.last_switch(); last != nullptr && last->reaches_back()) {
+        identity = base::digest(static_cast<std::uint64_t>(last->logged_at), identity);
+    }
+    page.identify(number, identity);
     is_heeded_ = is_heeded_ || answer.parking.has_value();
     if (answer.parking && answer.parking->tries_again) {
         page.retry(number);

@@ -27,7 +27,8 @@ void ReplicaSnapshots::describe(Attendance& to) const {
 }
 
 ReplicaSnapshots::Due ReplicaSnapshots::due() const {
-    if (is_forbidden_ || replica_.hand_over() || !shared_.host.may_snapshot(replica_)) {
+    if (is_forbidden_ || replica_.hand_over() || replica_.foresight().covers(shared_.host.index()) ||
+        !shared_.host.may_snapshot(replica_)) {
         return Due::kNone;
     }
     if (asks_.open != 0 && !asks_.is_begun && shared_.host.index() >= asks_.index) {

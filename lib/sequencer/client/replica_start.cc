@@ -109,7 +109,7 @@ std::string ReplicaStart::why_inactive() const {
 
 bool ReplicaStart::may_begin_with(std::uint32_t version, const Place& place) const {
     if (takes_over()) {
-        return rules_.hand_over()->hands_over_at(place);
+        return rules_.hand_over()->hands_over(version, place);
     }
     const RuleChange* last = rules_.last_switch();
     return rules_.admits(version, place) &&

@@ -38,24 +38,28 @@ void ReplicaSwitches::describe(BuildReport& to) const {
 
 bool ReplicaSwitches::owes_snapshot() const {
     const std::optional<RuleChange>& open = replica_.hand_over();
-    return open && open->position != taken_for_ && shared_.uses_members(registration_) &&
+    return open && open->logged_at != taken_for_ && shared_.uses_members(registration_) &&
            replica_.may_write() && open->hands_over_at({shared_.host.position(), shared_.host.index(), 0}) &&
            !is_served(*open);
 }
 
+bool ReplicaSwitches::approaches_hand_over() const {
+    const std::optional<RuleChange>& open = replica_.hand_over();
+    return open && open->is_parked && shared_.host.position() <= open->position;
+}
+
 bool ReplicaSwitches::is_served(const RuleChange& open) const {
-    const auto ends_it = [&](const RuleChange& each) {
-        return each.position == open.position && each.kind != ChangeKind::kBegun;
-    };
+    const auto ends_it = [&](const RuleChange& each) { return each.ends(open); };
     const auto is_its = [&](const KeptSnapshot& each) {
-        return each.version == replica_.version() && open.hands_over_at(each.place);
+        return each.version == (replica_.is_taking_over() ? open.to : open.outgoing()) &&
+               open.hands_over_at(each.place);
     };
     return std::ranges::any_of(registration_.rules.changes(), ends_it) ||
            std::ranges::any_of(registration_.kept, is_its);
 }
 
 void ReplicaSwitches::on_begun() {
-    taken_for_ = replica_.hand_over()->position;
+    taken_for_ = replica_.hand_over()->logged_at;
     upload_.reset();
 }
 
@@ -69,7 +73,7 @@ void ReplicaSwitches::upload(
 
 int ReplicaSwitches::poll_upload(Instant now) {
     const std::optional<RuleChange>& open = replica_.hand_over();
-    if (!upload_ || !open || open->position != taken_for_ || is_served(*open)) {
+    if (!upload_ || !open || open->logged_at != taken_for_ || is_served(*open)) {
         upload_.reset();
         return 0;
     }
@@ -86,7 +90,7 @@ int ReplicaSwitches::poll_upload(Instant now) {
 void ReplicaSwitches::on_failed(const Error& why) {
     // The leader's line names the place, and has little room. The cause stands at the end.
     const std::size_t cut = why.message.size() - std::min(why.message.size(), kSnapshotReasonMax);
-    failed_in_ = replica_.hand_over()->position;
+    failed_in_ = replica_.hand_over()->logged_at;
     failure_ = why.message.substr(cut);
     on_news_();
 }

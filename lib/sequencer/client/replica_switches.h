@@ -24,6 +24,8 @@ class ReplicaSwitches {
 
     /// No message may be applied while this holds.
     [[nodiscard]] bool owes_snapshot() const;
+    /// The follower has begun earlier for another application, and no entry marks where this one will owe it.
+    [[nodiscard]] bool approaches_hand_over() const;
     void on_begun();
     void upload(std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described, bool stands_by_writer);
     [[nodiscard]] bool is_uploading() const { return upload_.has_value(); }
@@ -39,10 +41,10 @@ class ReplicaSwitches {
     const Replica& replica_;
     const Registration& registration_;
     const std::function<void()> on_news_;
-    std::int64_t taken_for_ = 0;  ///< the position of the last hand-over for which it has begun a snapshot
+    std::int64_t taken_for_ = 0;  ///< the entry of the last hand-over for which it has begun a snapshot
     std::optional<SnapshotUpload> upload_;  ///< of that snapshot
     Instant upload_at_{};
-    std::int64_t failed_in_ = 0;  ///< the position of the last hand-over in which it has failed
+    std::int64_t failed_in_ = 0;  ///< the entry of the last hand-over in which it has failed
     std::string failure_;
     bool has_told_level_ = false;
 };

@@ -76,7 +76,7 @@ Result<std::int64_t> OrderLayer::apply(
         batch_term_ = batch ? batch->get<"leadershipTerm">() : batch_term_;
     }
     if (batch) [[likely]] {
-        FULMAR_TRY_VOID(state_.apply(*batch));
+        FULMAR_TRY_VOID(state_.apply(*batch, entry));
     } else {
         FULMAR_TRY_VOID(apply_rare(entry, position, sessions));
     }

@@ -123,7 +123,7 @@ class SequencerLayer final : public OrderLayer {
     [[nodiscard]] health::Troubles troubles() const override {
         health::Troubles all;
         for (const ClaimedApplication& application : claims().applications()) {
-            std::ranges::move(desk_.switches().faults_of(application).troubles, std::back_inserter(all));
+            std::ranges::move(desk_.switches().troubles_of(application), std::back_inserter(all));
         }
         std::ranges::transform(
             desk_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);

@@ -14,11 +14,12 @@ Unexpected<Error> not_yet(std::string why) {
     return fail(ErrorCode::kResourceTemporarilyUnavailable, std::move(why));
 }
 
+}  // namespace
+
 bool is_serving(const Attendance& replica) {
-    return replica.is_live && replica.diverged_at == 0;
+    return replica.is_live && replica.diverged_at == 0 && !replica.build.parked;
 }
 
-/// What stands in the way of both a switch and a skip.
 Status check_changeable(const SwitchFacts& facts) {
     const ClaimedApplication& application = facts.application;
     if (const RuleChange* open = application.rules.hand_over()) {
@@ -45,6 +46,8 @@ Status check_changeable(const SwitchFacts& facts) {
     }
     return Done{};
 }
+
+namespace {
 
 /// A switch discards the snapshots of versions that were never active.
 bool can_restart(const SwitchFacts& facts) {
@@ -79,7 +82,8 @@ bool waits_for_switch(const ClaimedApplication& application, const BuildReport& 
            (build.awaits_switch || rules.last_switch() != nullptr || rules.hands_over_to(build.versions));
 }
 
-Result<ChangeKind> choose_way(const SwitchFacts& facts, std::uint32_t to) {
+Result<ChangeKind> choose_way(
+    const SwitchFacts& facts, std::uint32_t to, const std::optional<Place>& parked) {
     FULMAR_TRY_VOID(check_changeable(facts));
     const std::uint32_t from = facts.application.active_version();
     const std::string name = quote(facts.application.name);
@@ -91,7 +95,9 @@ Result<ChangeKind> choose_way(const SwitchFacts& facts, std::uint32_t to) {
         return not_yet("no replica of " + name + " has " + target +
                        ": start one with --await-switch, or roll out a build that acts as both versions");
     }
-    const auto serves = [from](const Attendance* each) { return each->version == from && is_serving(*each); };
+    const auto serves = [&](const Attendance* each) {
+        return each->version == from && (parked ? each->build.parked == parked : is_serving(*each));
+    };
     if (!any(serves)) {
         return not_yet("no replica of " + name + " is live as version " + std::to_string(from) +
                        ", which is active: start one, and let it catch up");
@@ -147,7 +153,8 @@ Status check_skip(
 
 bool has_handed_in(const ClaimedApplication& application, std::uint32_t version) {
     const RuleChange& open = *application.rules.hand_over();
-    const KeptSnapshot* snapshot = application.find_snapshot(version, open.index);
+    const KeptSnapshot* snapshot =
+        application.find_snapshot(version == open.from ? open.outgoing() : version, open.index);
     return snapshot != nullptr && open.hands_over_at(snapshot->place);
 }
 

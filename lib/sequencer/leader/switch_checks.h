@@ -36,12 +36,17 @@ struct ThrowFacts {
     [[nodiscard]] bool is_skippable() const { return outputs_before != kUnskippable; }
 };
 
+[[nodiscard]] bool is_serving(const Attendance& replica);
+/// Checks what every switch and every skip needs.
+[[nodiscard]] Status check_changeable(const SwitchFacts& facts);
 /// Checks that the cluster and all replicas know the rules of Level::kRepair.
 [[nodiscard]] Status check_repairable(const SwitchFacts& facts);
 /// Whether a replica of this build has no part in the application until a hand-over.
 [[nodiscard]] bool waits_for_switch(const ClaimedApplication& application, const BuildReport& build);
 /// Returns ChangeKind::kInPlace or ChangeKind::kBegun. `to` is not the active version.
-[[nodiscard]] Result<ChangeKind> choose_way(const SwitchFacts& facts, std::uint32_t to);
+/// parked: the replicas that wait at this place switch, and not the live ones.
+[[nodiscard]] Result<ChangeKind> choose_way(
+    const SwitchFacts& facts, std::uint32_t to, const std::optional<Place>& parked = {});
 /// outputs: how many the log has, committed or not.
 [[nodiscard]] Status check_skip(
     const SwitchFacts& facts, const ThrowFacts& thrown, std::uint64_t index, std::uint64_t outputs);

@@ -12,8 +12,7 @@ namespace {
 
 std::string why_stuck(const ClaimedApplication& application, std::uint64_t index) {
     return "version " + std::to_string(application.active_version()) + " of " + quote(application.name) +
-           " throws at index " + std::to_string(index) +
-           ", and no other version can take over before it has passed that: `fulmar sequencer status` says what helps";
+           " throws at index " + std::to_string(index);
 }
 
 }  // namespace
@@ -57,7 +56,7 @@ std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& appli
     const std::uint32_t from = application.active_version();
     const auto to = static_cast<std::uint32_t>(command.number);
     Memory& memory = memories_[application.id];
-    if (open != nullptr && open->position == command.hand_over) {
+    if (open != nullptr && open->logged_at == command.hand_over) {
         return std::nullopt;
     }
     if (command.switched) {
@@ -70,17 +69,19 @@ std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& appli
         return fail(ErrorCode::kGeneric, "the hand-over is cancelled, and version " + std::to_string(from) +
                                              " stays active: " + memory.failure);
     }
-    const Result<ChangeKind> way = find_way(application, command);
+    const Result<RuleChange> way = find_way(application, command);
     if (!way) {
         return refuse(command, way.error());
     }
     if (is_plan) {
-        return planned(*way == ChangeKind::kInPlace ? switch_way::kInPlace : switch_way::kByHandOver);
+        return planned(way->kind == ChangeKind::kInPlace ? switch_way::kInPlace
+                       : way->kind == ChangeKind::kBegun ? switch_way::kByHandOver
+                                                         : switch_way::kByUndoing);
     }
-    if (const RuleChange change = change_now(*way, from, to); log(application, change)) {
+    if (log(application, *way)) {
         memory = {memory.thrown, command.deadline};
-        if (*way == ChangeKind::kBegun) {
-            command.hand_over = change.position;
+        if (way->kind == ChangeKind::kBegun) {
+            command.hand_over = way->logged_at;
         } else {
             command.switched = now_;
         }
@@ -88,21 +89,30 @@ std::optional<Status> SwitchDesk::advance_switch(const ClaimedApplication& appli
     return std::nullopt;
 }
 
-Result<ChangeKind> SwitchDesk::find_way(const ClaimedApplication& application, const Command& command) {
+Result<RuleChange> SwitchDesk::find_way(const ClaimedApplication& application, const Command& command) {
     SwitchFacts facts = facts_of(application);
     // A waiting replica has no session whose end would show its death, so it must be heard again.
     std::erase_if(facts.waiting, [&](const Attendance* each) {
         return replicas_.find(application.id, each->instance)->heard < command.given;
     });
-    Result<ChangeKind> way = choose_way(facts, static_cast<std::uint32_t>(command.number));
-    if (const std::uint64_t index = stopped_at(application); !way && index != 0) {
-        return fail(way.error().code, why_stuck(application, index));
+    if (auto way_out = try_way_out(facts, command)) {
+        return *std::move(way_out);
     }
-    if (!way && memories_[application.id].failure == kLeaderChanged) {
+    const auto to = static_cast<std::uint32_t>(command.number);
+    const Result<ChangeKind> way = choose_way(facts, to);
+    if (way) {
+        return change_now(*way, application.active_version(), to);
+    }
+    if (const std::uint64_t index = stopped_at(application); index != 0) {
+        return fail(way.error().code,
+            why_stuck(application, index) +
+                ", and only it has the state: start one of its replicas again, so that it parks there and can hand over");
+    }
+    if (memories_[application.id].failure == kLeaderChanged) {
         return fail(way.error().code,
             "a change of leader has cancelled the last hand-over, and " + way.error().message);
     }
-    return way;
+    return Unexpected{way.error()};
 }
 
 /// The switch is committed. The operator also wants to know whether on_version has ended the replicas.
@@ -112,7 +122,8 @@ std::optional<Status> SwitchDesk::confirm_switch(
         return Done{};
     }
     if (const std::uint64_t index = stopped_at(application); index != 0) {
-        return fail(ErrorCode::kGeneric, "the switch is logged, but " + why_stuck(application, index));
+        return fail(ErrorCode::kGeneric, "the switch is logged, but " + why_stuck(application, index) +
+                                             ": `fulmar sequencer status` says what helps");
     }
     const bool is_late =
         now_ >= earlier(command.switched.value_or(now_) + kReplicasPatience, command.deadline);
@@ -121,7 +132,7 @@ std::optional<Status> SwitchDesk::confirm_switch(
 
 std::optional<Status> SwitchDesk::advance_cancel(const ClaimedApplication& application, Command& command) {
     const RuleChange* open = application.rules.hand_over();
-    if (command.hand_over != 0 && (open == nullptr || open->position != command.hand_over)) {
+    if (command.hand_over != 0 && (open == nullptr || open->logged_at != command.hand_over)) {
         return Done{};
     }
     if (open == nullptr) {
@@ -129,7 +140,7 @@ std::optional<Status> SwitchDesk::advance_cancel(const ClaimedApplication& appli
                                              std::to_string(application.active_version()) +
                                              " is active: use --to for another one");
     }
-    command.hand_over = open->position;
+    command.hand_over = open->logged_at;
     memories_[application.id].failure = "an operator has ended it";
     return std::nullopt;
 }

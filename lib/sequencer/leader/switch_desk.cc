@@ -53,6 +53,9 @@ bool SwitchDesk::log(
     }
     leader_.versions().on_appended(application.name, change);
     appended_until_ = member_.appender.position();
+    if (change.reaches_back()) {
+        memories_[application.id] = {};  // The faults and the progress were another version's.
+    }
     return true;
 }
 
@@ -83,6 +86,7 @@ Result<AttendAnswer> SwitchDesk::answer(Attendance attendance, std::span<const s
         (!build.knows_repairs && application->rules.has_repairs())) {
         return fail(ErrorCode::kGeneric, why_outdated_replica(attendance.replica));
     }
+    drop_overtaken(*application, attendance);
     const std::uint32_t active = application->active_version();
     if (attendance.version == active && attendance.is_live && build.threw_at == 0 && is_settled()) {
         memories_[application->id].has_switched = true;
@@ -104,7 +108,12 @@ Result<AttendAnswer> SwitchDesk::answer(Attendance attendance, std::span<const s
         }
         return fail(ErrorCode::kResourceTemporarilyUnavailable, "the registration waits for the log");
     }
-    if (build.lacks_snapshot) {
+    // A backup may have pruned the start to which the application has gone back.
+    const RuleChange* last = application->rules.last_switch();
+    const VersionUse* use = application->find_version(active);
+    const bool is_back =
+        last != nullptr && last->kind == ChangeKind::kAbandoned && use != nullptr && use->unusable.empty();
+    if (build.lacks_snapshot || is_back) {
         retention_.want_snapshot(*application);
     }
     return retention_.attend(std::move(attendance), principal);
@@ -114,9 +123,13 @@ void SwitchDesk::remember(const ClaimedApplication& application, const Attendanc
     Memory& memory = memories_[application.id];
     const BuildReport& build = attendance.build;
     const RuleChange* open = application.rules.hand_over();
-    if (open != nullptr && build.failed_hand_over == open->position && memory.failure.empty()) {
+    if (open != nullptr && build.failed_hand_over == open->logged_at && memory.failure.empty()) {
         memory.failure =
             "replica " + quote(attendance.replica) + " has failed: " + base::printable(build.failure);
+    }
+    if (application.rules.hands_over_to(build.versions) && build.fault && !build.fault.is_survived() &&
+        memory.failure.empty()) {
+        memory.failure = "replica " + quote(attendance.replica) + " " + build.fault.sentence();
     }
     if (attendance.version != application.active_version() || attendance.diverged_at != 0) {
         return;

@@ -11,6 +11,7 @@
 #include "cluster_member/layer.h"
 #include "sequencer/leader/fault_verdict.h"
 #include "sequencer/leader/switch_checks.h"
+#include "sequencer/leader/ways_out.h"
 #include "sequencer/retention/attendees.h"
 
 namespace fulmar::sequencer {
@@ -27,8 +28,8 @@ class SwitchDesk {
         std::uint64_t number = 0;  ///< a version or an index
         Instant given;
         Instant deadline;
-        std::int64_t hand_over = 0;         ///< the position of the one that it has begun
-        std::optional<Instant> switched{};  ///< when it has logged a switch in place
+        std::int64_t hand_over = 0;         ///< the entry of the one that it has begun
+        std::optional<Instant> switched{};  ///< when it has logged a switch without a hand-over
         bool has_skipped = false;
     };
 
@@ -48,6 +49,8 @@ class SwitchDesk {
     [[nodiscard]] ThrowFacts thrown_by(const ClaimedApplication& application) const;
     /// It is empty unless this member leads.
     [[nodiscard]] FaultVerdict faults_of(const ClaimedApplication& application) const;
+    /// Returns the troubles of faults_of(), with the way back in their remedies if there is one.
+    [[nodiscard]] health::Troubles troubles_of(const ClaimedApplication& application) const;
     /// Lets the application's parked replicas try again. Returns whether it has any.
     bool retry(const std::string& name);
     /// A replica offers this snapshot. Incoming replicas with different states cancel their hand-over.
@@ -86,7 +89,13 @@ class SwitchDesk {
     void watch_hand_over(const ClaimedApplication& application, RuleChange open);
     [[nodiscard]] std::optional<Status> advance_switch(
         const ClaimedApplication& application, Command& command);
-    [[nodiscard]] Result<ChangeKind> find_way(const ClaimedApplication& application, const Command& command);
+    [[nodiscard]] Result<RuleChange> find_way(const ClaimedApplication& application, const Command& command);
+    [[nodiscard]] WayOutFacts way_out_facts(const SwitchFacts& usual) const;
+    /// Returns nothing if only a usual switch could obey the command.
+    [[nodiscard]] std::optional<Result<RuleChange>> try_way_out(
+        const SwitchFacts& usual, const Command& command) const;
+    /// Removes what a replica says of log for which a switch has since replaced its version.
+    void drop_overtaken(const ClaimedApplication& application, Attendance& attendance);
     [[nodiscard]] std::optional<Status> confirm_switch(
         const ClaimedApplication& application, const Command& command);
     [[nodiscard]] std::optional<Status> advance_skip(const ClaimedApplication& application, Command& command);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "fulmar/sbe/dispatch.h"
+#include "sequencer/order/batch.h"
 
 namespace fulmar::sequencer {
 namespace {
@@ -141,7 +142,9 @@ void Claims::take(
         application->find_snapshot(snapshot.version, snapshot.place.index) != nullptr) {
         return;
     }
-    VersionUse& use = use_of(*application, snapshot.version);
+    const RuleChange* open = application->rules.hand_over();
+    const bool is_outgoing = open != nullptr && snapshot.version == open->outgoing();
+    VersionUse& use = use_of(*application, is_outgoing ? open->from : snapshot.version);
     use.seen_ns = std::max(use.seen_ns, entry.get<"time">());
     use.unusable.clear();
     std::vector<KeptSnapshot>& snapshots = application->snapshots;
@@ -185,8 +188,7 @@ void Claims::take(const sbe::Decoder<Released>& entry, const Place& here, const 
     }
 }
 
-void Claims::take(
-    const sbe::Decoder<RuleChanged>& entry, const Place& /*here*/, const OrderState& /*order*/) {
+void Claims::take(const sbe::Decoder<RuleChanged>& entry, const Place& /*here*/, const OrderState& order) {
     ClaimedApplication* application = find_to_change(entry.get<"application">());
     if (application == nullptr) {
         return;
@@ -195,9 +197,32 @@ void Claims::take(
     application->rules.apply(change);
     std::erase_if(application->snapshots,
         [application](const KeptSnapshot& each) { return !application->rules.keeps(each); });
-    if (change.is_switch() && use_of(*application, change.from).writer_ns != 0) {
+    if (change.activates()) {
+        application->is_untried = change.is_switch() && order.find(application->name) != nullptr;
+        has_untried_ = has_untried_ || application->is_untried;
+    }
+    if (change.activates() && use_of(*application, change.from).writer_ns != 0) {
         VersionUse& use = use_of(*application, change.to);
         use.seen_ns = use.writer_ns = entry.get<"time">();
+    }
+}
+
+void Claims::look_at_batch(std::span<const std::byte> entry, const OrderState& order) {
+    const auto batch = sbe::Decoder<Batch>::decode(entry);
+    if (const SourceState& source = *order.find(batch->get<"source">()); source.kind == SourceKind::kGroup) {
+        const auto last = last_cause(entry.subspan(batch->encoded_length()), batch->get<"count">());
+        on_output(source, last ? batch->get<"cause">() + *last : UINT64_MAX);
+    }
+}
+
+void Claims::on_output(const SourceState& source, std::uint64_t cause) {
+    has_untried_ = false;
+    for (ClaimedApplication& each : applications_) {
+        if (each.is_untried && each.name == source.name) {
+            const RuleChange* last = each.rules.last_switch();
+            each.is_untried = last != nullptr && cause <= last->index;
+        }
+        has_untried_ = has_untried_ || each.is_untried;
     }
 }
 

@@ -41,6 +41,8 @@ struct ClaimedApplication {
     std::vector<VersionUse> versions{};     ///< sorted by version
     std::vector<KeptSnapshot> snapshots{};  ///< of all versions, sorted by index and then by version
     Rules rules{};
+    /// The log has no output whose cause follows the last switch. It is false if this member does not know.
+    bool is_untried = false;
 
     /// Until the rules name one, it is the version that the log has recorded last, and a writer's if
     /// possible.
@@ -128,6 +130,14 @@ class Claims {
     /// errors: the entry is malformed or of an unknown kind.
     [[nodiscard]] Status apply(
         std::span<const std::byte> entry, std::int64_t position, const OrderState& order);
+    /// Call it after the order has applied a batch. `entry` is all of it.
+    void on_batch(std::span<const std::byte> entry, const OrderState& order) {
+        if (has_untried_) [[unlikely]] {
+            look_at_batch(entry, order);
+        }
+    }
+    /// The log does not say what a refused output has answered, so that counts as written.
+    void on_refused(const SourceState& source) { on_output(source, UINT64_MAX); }
     /// The log has an Opened event for this name.
     void on_opened(std::string_view name);
     /// A history begins at `position`. kRestored forgets all snapshots and the released place.
@@ -137,7 +147,8 @@ class Claims {
 
     void restore(ApplicationId last_id, const Place& released);
     [[nodiscard]] bool restore(ClaimedApplication application);
-    /// These three add to the application that was restored last.
+    /// These four add to the application that was restored last.
+    void restore_untried() { has_untried_ = applications_.back().is_untried = true; }
     [[nodiscard]] bool restore(const RuleChange& change);
     [[nodiscard]] bool restore(VersionUse use);
     [[nodiscard]] bool restore(const KeptSnapshot& snapshot);
@@ -148,6 +159,9 @@ class Claims {
 
   private:
     [[nodiscard]] ClaimedApplication* find_to_change(ApplicationId id);
+    [[gnu::cold, gnu::noinline]] void look_at_batch(
+        std::span<const std::byte> entry, const OrderState& order);
+    void on_output(const SourceState& source, std::uint64_t cause);
 
     // `here` is the place before the entry.
     void take(const sbe::Decoder<Registered>& entry, const Place& here, const OrderState& order);
@@ -164,6 +178,7 @@ class Claims {
     Place released_;
     std::vector<OrderAtBranch> branches_;
     std::uint64_t changes_ = 0;
+    bool has_untried_ = false;
 };
 
 }  // namespace fulmar::sequencer

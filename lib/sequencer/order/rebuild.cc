@@ -32,6 +32,23 @@ std::optional<RebuildStart> best_start(std::span<const RebuildStart> starts, std
     return suited != starts.rend() ? *suited : starts.back();
 }
 
+std::optional<RuleChange> undoing_of(const Rules& rules) {
+    const RuleChange* last = rules.last_switch();
+    if (last == nullptr || !last->is_switch()) {
+        return std::nullopt;
+    }
+    return RuleChange{ChangeKind::kAbandoned, last->to, last->from, last->index, last->position, INT64_MAX};
+}
+
+std::optional<RebuildStart> start_after(
+    const RuleChange& undoing, ClaimedApplication application, const Stock& stock, VersionRange build) {
+    application.rules.apply(undoing);
+    const std::optional<RebuildStart> best = best_start(find_starts(application, stock), undoing.to);
+    return best && best->suits(undoing.to) && application.rules.can_replay(build, best->place.position)
+               ? best
+               : std::nullopt;
+}
+
 bool loses_last_start(
     std::span<const RebuildStart> before, std::span<const RebuildStart> after, std::uint32_t version) {
     const std::optional<RebuildStart> had = best_start(before, version);

@@ -40,6 +40,12 @@ struct RebuildStart {
 [[nodiscard]] std::optional<RebuildStart> best_start(
     std::span<const RebuildStart> starts, std::uint32_t version);
 
+/// Returns the change that would undo the last switch, unless there is none or it is undone already.
+[[nodiscard]] std::optional<RuleChange> undoing_of(const Rules& rules);
+/// Returns the start that this build would have after that change. It suits the former version.
+[[nodiscard]] std::optional<RebuildStart> start_after(const RuleChange& undoing,
+    ClaimedApplication application, const Stock& stock, VersionRange build = {0, UINT32_MAX});
+
 /// Whether a removal takes the last start, or the last one that suits the version.
 [[nodiscard]] bool loses_last_start(
     std::span<const RebuildStart> before, std::span<const RebuildStart> after, std::uint32_t version);

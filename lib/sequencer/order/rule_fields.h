@@ -15,7 +15,15 @@ struct ChangeKindType
           sbe::Value<"SKIPPED", ChangeKind::kSkipped>, sbe::Value<"OPTIONAL", ChangeKind::kOptional>,
           sbe::Value<"REQUIRED", ChangeKind::kRequired>,
           sbe::Value<"TIMER_SKIPPED", ChangeKind::kTimerSkipped>,
-          sbe::Value<"ACCEPTED", ChangeKind::kAccepted>, sbe::Value<"ABANDONED", ChangeKind::kAbandoned>> {};
+          sbe::Value<"ACCEPTED", ChangeKind::kAccepted>, sbe::Value<"ABANDONED", ChangeKind::kAbandoned>,
+          sbe::Value<"PARKED_IN_PLACE", ChangeKind::kParkedInPlace>,
+          sbe::Value<"PARKED_BEGUN", ChangeKind::kParkedBegun>,
+          sbe::Value<"PARKED_DONE", ChangeKind::kParkedDone>,
+          sbe::Value<"PARKED_CANCELLED", ChangeKind::kParkedCancelled>> {};
+
+/// A released reader must not take a parked switch for a usual one, so the wire has other kinds for them.
+inline constexpr int kParkedKinds =
+    static_cast<int>(ChangeKind::kParkedInPlace) - static_cast<int>(ChangeKind::kInPlace);
 
 template <template <class...> class Holder>
 using WithRuleFields =
@@ -30,17 +38,21 @@ void put_change(To&& to, const RuleChange& change) {
         .template set<"loggedAt">(change.logged_at)
         .template set<"fromVersion">(change.from)
         .template set<"toVersion">(change.to)
-        .template set<"kind">(change.kind);
+        .template set<"kind">(
+            static_cast<ChangeKind>(static_cast<int>(change.kind) + (change.is_parked ? kParkedKinds : 0)));
 }
 
 template <class View>
 [[nodiscard]] RuleChange change_of(const View& from) {
-    return {.kind = from.template get<"kind">(),
+    const ChangeKind kind = from.template get<"kind">();
+    const bool is_parked = kind >= ChangeKind::kParkedInPlace && kind <= ChangeKind::kParkedCancelled;
+    return {.kind = static_cast<ChangeKind>(static_cast<int>(kind) - (is_parked ? kParkedKinds : 0)),
         .from = from.template get<"fromVersion">(),
         .to = from.template get<"toVersion">(),
         .index = from.template get<"atIndex">(),
         .position = from.template get<"position">(),
-        .logged_at = from.template get<"loggedAt">()};
+        .logged_at = from.template get<"loggedAt">(),
+        .is_parked = is_parked};
 }
 
 }  // namespace fulmar::sequencer

@@ -13,7 +13,7 @@ namespace fulmar::sequencer {
 class RuleHistory {
   public:
     /// Takes changes from entries and from members' snapshots, in any order and any number of times.
-    void add(const RuleChange& change);
+    void add(RuleChange change);
     /// In the order of the log.
     [[nodiscard]] std::span<const RuleChange> changes() const { return changes_; }
     /// Returns the rules that the entries before this position make.

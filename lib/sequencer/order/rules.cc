@@ -3,10 +3,24 @@
 #include <algorithm>
 
 namespace fulmar::sequencer {
+namespace {
+
+/// Whether a switch, or the end of one, may have been unknown to the replica that had this state.
+bool is_overtaken(const RuleChange& change, std::uint32_t version, const Place& place) {
+    const bool is_undone = change.kind == ChangeKind::kBegun || change.kind == ChangeKind::kCancelled ||
+                           (change.kind == ChangeKind::kDone && change.is_abandoned);
+    const bool is_beyond =
+        place.index > change.index || (place.position > change.position && version != change.to);
+    return (is_undone && change.hands_over(version, place)) ||
+           (change.reaches_back() && is_beyond && place.position <= change.logged_at);
+}
+
+}  // namespace
 
 std::string RuleChange::text() const {
     const std::string versions = "from version " + std::to_string(from) + " to " + std::to_string(to) +
-                                 " after index " + std::to_string(index);
+                                 " after index " + std::to_string(index) +
+                                 (is_parked ? ", where it was parked" : "");
     switch (kind) {
         case ChangeKind::kAdopted: return "is written by version " + std::to_string(to);
         case ChangeKind::kInPlace: return "switches in place " + versions;
@@ -20,8 +34,8 @@ std::string RuleChange::text() const {
             return "skips timer " + std::to_string(number()) + " at index " + std::to_string(index);
         case ChangeKind::kAccepted: return "keeps its answers up to index " + std::to_string(index);
         case ChangeKind::kAbandoned: return "goes back " + versions;
+        default: return "changes in an unknown way";
     }
-    return "changes in an unknown way";
 }
 
 void Rules::apply(const RuleChange& change) {
@@ -37,6 +51,10 @@ void Rules::apply(const RuleChange& change) {
     });
     if (change.kind == ChangeKind::kRequired) {
         return;
+    }
+    for (RuleChange& each : changes_) {
+        each.is_abandoned |=
+            change.kind == ChangeKind::kAbandoned && each.is_switch() && each.position == change.position;
     }
     if (const RuleChange* oldest = change.kind == ChangeKind::kAdopted || change.kind == ChangeKind::kOptional
                                        ? nullptr
@@ -63,7 +81,7 @@ const RuleChange* Rules::last(ChangeKind kind) const {
 }
 
 const RuleChange* Rules::last_switch() const {
-    const auto found = std::ranges::find_if(changes_.rbegin(), changes_.rend(), &RuleChange::is_switch);
+    const auto found = std::ranges::find_if(changes_.rbegin(), changes_.rend(), &RuleChange::activates);
     return found == changes_.rend() ? nullptr : &*found;
 }
 
@@ -73,7 +91,7 @@ std::optional<std::uint32_t> Rules::version_at(std::int64_t position) const {
         if (each.is_switch() && position <= each.position) {
             return each.from;
         }
-        if (each.is_switch() || each.kind == ChangeKind::kAdopted) {
+        if (each.activates() || each.kind == ChangeKind::kAdopted) {
             version = each.to;
         } else if (each.kind == ChangeKind::kBegun || each.kind == ChangeKind::kCancelled) {
             version = each.from;
@@ -95,28 +113,34 @@ std::vector<std::uint64_t> Rules::skipped() const {
 
 bool Rules::has_repairs() const {
     return std::ranges::any_of(
-        changes_, [](const RuleChange& each) { return each.kind > ChangeKind::kRequired; });
+        changes_, [](const RuleChange& each) { return each.kind > ChangeKind::kRequired || each.is_parked; });
 }
 
 bool Rules::admits(std::uint32_t version, const Place& place) const {
     bool follows_switch = false;
+    bool is_doubtful = false;
     for (const RuleChange& each : changes_) {
-        const bool is_undone = each.kind == ChangeKind::kBegun || each.kind == ChangeKind::kCancelled;
         const bool may_lack_skip =
             each.is_skip() && place.index >= each.index && place.position <= each.logged_at;
-        if (may_lack_skip || (is_undone && each.hands_over_at(place))) {
-            return false;
-        }
-        follows_switch = follows_switch || (each.is_switch() && place.position > each.position);
+        // A snapshot that was taken for this change is later than the earlier changes, whatever its place.
+        const bool is_taken_for_it =
+            each.reaches_back() && each.kind == ChangeKind::kDone && each.hands_over_at(place);
+        is_doubtful =
+            (is_doubtful && !is_taken_for_it) || may_lack_skip || is_overtaken(each, version, place);
+        follows_switch = follows_switch || (each.activates() && place.position > each.position);
     }
     // Before the first switch, older versions have answered alike.
     const std::uint32_t due = version_at(place.position).value_or(version);
-    return last_switch() == nullptr || version == due || (!follows_switch && version < due);
+    return !is_doubtful && (last_switch() == nullptr || version == due || (!follows_switch && version < due));
 }
 
 bool Rules::keeps(const KeptSnapshot& snapshot) const {
     const RuleChange* open = hand_over();
-    return admits(snapshot) || (open != nullptr && open->hands_over_at(snapshot.place));
+    const RuleChange* latest = last_switch();
+    const bool leads_back = latest != nullptr && latest->is_parked && latest->from == snapshot.version &&
+                            latest->hands_over_at(snapshot.place);
+    return admits(snapshot) || leads_back ||
+           (open != nullptr && open->hands_over(snapshot.version, snapshot.place));
 }
 
 bool Rules::can_replay(VersionRange build, std::int64_t position) const {
@@ -128,7 +152,8 @@ bool Rules::can_replay(VersionRange build, std::int64_t position) const {
 
 bool Rules::lets_write(std::uint32_t version, std::int64_t position) const {
     const auto is_unread_break = [position](const RuleChange& each) {
-        return (each.kind == ChangeKind::kDone || each.is_skip()) && position <= each.logged_at;
+        return (each.reaches_back() || each.kind == ChangeKind::kDone || each.is_skip()) &&
+               position <= each.logged_at;
     };
     return version_at(position).value_or(version) == version &&
            std::ranges::none_of(changes_, is_unread_break);

@@ -35,10 +35,19 @@ enum class ChangeKind : std::uint8_t {
     kTimerSkipped = 8,  ///< The timer `number()` does not fire at `index`.
     kAccepted = 9,      ///< The log's answers stand, up to `number()` outputs of the cause `index`.
     kAbandoned = 10,    ///< Version `from` has written nothing, and its switch is undone.
+    // Only the wire has these. They stand for kInPlace to kCancelled with RuleChange::is_parked.
+    kParkedInPlace = 17,
+    kParkedBegun = 18,
+    kParkedDone = 19,
+    kParkedCancelled = 20,
 };
 
 /// A replica reports this as its number of outputs if it has thrown anywhere but in on_message.
 inline constexpr std::uint64_t kUnskippable = UINT64_MAX;
+
+/// The members list the snapshot that a parked replica hands over under this version. Its own version may
+/// have a snapshot of that place already, and in another layout.
+inline constexpr std::uint32_t kVersionInTransit = UINT32_MAX;
 
 struct RuleChange {
     ChangeKind kind = ChangeKind::kAdopted;
@@ -47,6 +56,8 @@ struct RuleChange {
     std::uint64_t index = 0;     ///< the last index of version `from`, or the one that is skipped
     std::int64_t position = 0;   ///< A state beyond this position is one of version `to`.
     std::int64_t logged_at = 0;  ///< the log's end before this entry
+    bool is_parked = false;      ///< It takes effect where a replica is parked, which is before its entry.
+    bool is_abandoned = false;   ///< Rules::apply() sets it when a later change undoes this switch.
 
     /// A change that names no version keeps a number in `from` and `to`.
     [[nodiscard]] std::uint64_t number() const { return std::uint64_t{from} << 32 | to; }
@@ -54,13 +65,31 @@ struct RuleChange {
         from = static_cast<std::uint32_t>(number >> 32);
         to = static_cast<std::uint32_t>(number);
     }
-    [[nodiscard]] bool is_switch() const { return kind == ChangeKind::kInPlace || kind == ChangeKind::kDone; }
+    [[nodiscard]] bool is_switch() const {
+        return (kind == ChangeKind::kInPlace || kind == ChangeKind::kDone) && !is_abandoned;
+    }
+    /// Whether it makes version `to` active.
+    [[nodiscard]] bool activates() const { return is_switch() || kind == ChangeKind::kAbandoned; }
+    /// Whether it does so for log that replicas may have read under other rules (lib/decisions/0087).
+    [[nodiscard]] bool reaches_back() const {
+        return kind == ChangeKind::kAbandoned || (is_parked && is_switch());
+    }
+    /// Whether it ends the hand-over `open`, or a later one. Several may begin at one parked place.
+    [[nodiscard]] bool ends(const RuleChange& open) const {
+        return (kind == ChangeKind::kDone || kind == ChangeKind::kCancelled) && logged_at >= open.logged_at;
+    }
+    /// The version under which the members list a hand-over's first snapshot.
+    [[nodiscard]] std::uint32_t outgoing() const { return is_parked ? kVersionInTransit : from; }
     [[nodiscard]] bool is_skip() const {
         return kind == ChangeKind::kSkipped || kind == ChangeKind::kTimerSkipped;
     }
     /// Whether this is the place of a hand-over's two snapshots.
     [[nodiscard]] bool hands_over_at(const Place& place) const {
         return place.index == index && place.position > position;
+    }
+    /// Whether this is one of those two.
+    [[nodiscard]] bool hands_over(std::uint32_t version, const Place& place) const {
+        return hands_over_at(place) && (!is_parked || version == to || version == kVersionInTransit);
     }
     /// A sentence for people, without its subject, which is the application.
     [[nodiscard]] std::string text() const;
@@ -78,7 +107,7 @@ class Rules {
     /// Returns the change that a further one would displace, or null if there is room.
     [[nodiscard]] const RuleChange* next_forgotten() const;
 
-    /// These three return null if there is none.
+    /// These three return null if there is none. Going back counts as a switch.
     [[nodiscard]] const RuleChange* last(ChangeKind kind) const;
     [[nodiscard]] const RuleChange* last_switch() const;
     [[nodiscard]] const RuleChange* hand_over() const { return last(ChangeKind::kBegun); }
@@ -102,7 +131,7 @@ class Rules {
     [[nodiscard]] bool admits(const KeptSnapshot& snapshot) const {
         return admits(snapshot.version, snapshot.place);
     }
-    /// The members also keep the snapshots of an open hand-over.
+    /// The members also keep the snapshots of an open hand-over, and those that going back may need.
     [[nodiscard]] bool keeps(const KeptSnapshot& snapshot) const;
     /// Whether a build knows the rules of all the log after this position.
     [[nodiscard]] bool can_replay(VersionRange build, std::int64_t position) const;

@@ -132,6 +132,7 @@ enum class ControlVerb : std::uint8_t {
 namespace switch_way {
 inline constexpr std::string_view kInPlace = "in place";
 inline constexpr std::string_view kByHandOver = "by hand-over";
+inline constexpr std::string_view kByUndoing = "by undoing the last switch";
 inline constexpr std::string_view kNone = "already active";
 }  // namespace switch_way
 

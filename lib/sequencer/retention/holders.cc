@@ -85,6 +85,21 @@ class ClaimFinder {
             covered = claim.holder.is_lost ? covered : std::min(covered, claim.holder.position);
         }
         add_readers(application, covered);
+        if (required && application.is_untried) {
+            add_way_back(application, covered);
+        }
+    }
+
+    /// The former version keeps its start until its successor has written.
+    void add_way_back(const ClaimedApplication& application, std::int64_t covered) {
+        const std::optional<RuleChange> undoing = undoing_of(application.rules);
+        const auto start =
+            undoing ? start_after(*undoing, application, {.log_begin = at_.safe_from()}) : std::nullopt;
+        if (undoing && start && start->place.position < covered) {
+            add(HolderKind::kOptional, application.name, "former version " + std::to_string(undoing->to),
+                start->place.position)
+                .is_quiet = true;
+        }
     }
 
     void add_version(

@@ -111,6 +111,9 @@ class Retention {
 
     /// Whether every running replica has had the time to attend this leader.
     [[nodiscard]] bool knows_replicas() const;
+    /// Whether the claims show every entry that this leader has appended.
+    [[nodiscard]] bool is_settled() const { return host_.positions().applied >= appended_until_; }
+    [[nodiscard]] Situation situation() const;
     [[nodiscard]] const Claims& claims() const { return claims_; }
     [[nodiscard]] const Attendees& attendees() const { return attendees_; }
     /// Asks for snapshots that are made from now on have higher numbers than this.
@@ -128,7 +131,6 @@ class Retention {
         bool has_diverged = false;  ///< before the snapshot's index
     };
 
-    [[nodiscard]] Situation situation() const;
     void follow_leadership();
     void plan();
     [[nodiscard]] std::int64_t earliest_known_time();
@@ -145,8 +147,6 @@ class Retention {
     bool release(const Situation& at);
     bool append(std::span<const std::byte> entry);
     void ask_members(const Situation& at);
-    /// Whether the claims show every entry that this leader has appended.
-    [[nodiscard]] bool is_settled() const { return host_.positions().applied >= appended_until_; }
 
     RetentionHost& host_;
     const OrderState& order_;

@@ -52,7 +52,12 @@ void write_application(const ClaimedApplication& application, SnapshotWriter& ou
         }));
     }
     for (const RuleChange& change : application.rules.changes()) {
-        out.write(encoded<SnapshotRule>(0, [&](sbe::Encoder<SnapshotRule>& to) { put_change(to, change); }));
+        auto record =
+            encoded<SnapshotRule>(0, [&](sbe::Encoder<SnapshotRule>& to) { put_change(to, change); });
+        if (application.is_untried && &change == application.rules.last_switch()) {
+            record.push_back(kUntriedMark);
+        }
+        out.write(record);
     }
     for (const KeptSnapshot& snapshot : application.snapshots) {
         out.write(encoded<SnapshotKeptFile>(
@@ -166,6 +171,11 @@ Status ClaimsLoader::load(std::uint16_t template_id, std::span<const std::byte> 
     const sbe::Error error =
         sbe::dispatch<member_snapshot::ClaimRecords>(record, [&]<class M>(const sbe::Decoder<M>& message) {
             is_in_place = is_in_place && member_snapshot::restore_claim(claims_, message);
+            if (is_in_place && M::kId == member_snapshot::SnapshotRule::kId &&
+                record.size() > message.encoded_length() &&
+                record[message.encoded_length()] == member_snapshot::kUntriedMark) {
+                claims_.restore_untried();
+            }
         });
     if (error) {
         return fail(ErrorCode::kGeneric, std::string(sbe::to_string(error.fault)));

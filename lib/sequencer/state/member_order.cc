@@ -30,6 +30,12 @@ Status MemberOrder::apply_as(std::span<const std::byte> event) {
     if constexpr (std::is_same_v<M, Opened>) {
         const SourceState* opened = nullptr;
         return apply(*decoded, opened, {});
+    } else if constexpr (std::is_same_v<M, Batch>) {
+        return apply(*decoded, event);
+    } else if constexpr (std::is_same_v<M, Refused>) {
+        FULMAR_TRY_VOID(order_.apply(*decoded));
+        claims_.on_refused(*order_.find(decoded->template get<"source">()));
+        return Done{};
     } else {
         return order_.apply(*decoded);
     }

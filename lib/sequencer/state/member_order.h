@@ -32,7 +32,13 @@ class MemberOrder {
     /// errors: no leader writes such a message.
     [[nodiscard]] Status apply(std::span<const std::byte> message, std::int64_t position);
     /// Members use these two where they have decoded the event, and know the writer's principal.
-    [[nodiscard]] Status apply(const sbe::Decoder<Batch>& batch) { return order_.apply(batch); }
+    [[nodiscard]] Status apply(const sbe::Decoder<Batch>& batch, std::span<const std::byte> entry) {
+        Status applied = order_.apply(batch);
+        if (applied) [[likely]] {
+            claims_.on_batch(entry, order_);
+        }
+        return applied;
+    }
     [[nodiscard]] Status apply(
         const sbe::Decoder<Opened>& event, const SourceState*& opened, std::span<const std::byte> principal);
     void on_branch(const cluster::Branch& branch);

@@ -100,6 +100,9 @@ template <class... Fields>
 using SnapshotRuleWith = sbe::Message<SnapshotSchema, "SnapshotRule", 23, Fields...>;
 /// It follows its application, once for each RuleChange.
 struct SnapshotRule : WithRuleFields<SnapshotRuleWith> {};
+/// This byte follows the record of a switch whose version has written nothing. Older members do not look
+/// there.
+inline constexpr std::byte kUntriedMark{1};
 
 using ClaimRecords = sbe::Messages<SnapshotClaims, SnapshotApplication, SnapshotVersionUse, SnapshotKeptFile,
     SnapshotRetirement, SnapshotOrderAtBranch, SnapshotGatewayAtBranch, SnapshotRule>;

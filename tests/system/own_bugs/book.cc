@@ -8,7 +8,7 @@
 //   BUG      HOW or HOW-WHERE, such as "aborts" or "throws-timer"
 //     HOW    throws, aborts, segfaults, hangs, or exhausts (its memory). It spoils the position first.
 //     WHERE  nothing: at "odd"; always: at each request; timer; source: when a gateway named "odd" opens;
-//            skipped; load; take
+//            skipped; load; take; v1, v2: at "odd" while it acts as that version
 //   or one of these:
 //     forgets  Its snapshots lack the position.
 //     clock    It answers "odd" with the wall clock.
@@ -145,6 +145,7 @@ class Book final : public Application {
 
     void reject(Turn& turn) {
         fail_at("");
+        fail_at("-v" + std::to_string(turn.version()));
         state_.drift += bug_ == "drifts" ? ::getpid() : 0;
         const std::int64_t time =
             bug_ == "clock" ? std::chrono::system_clock::now().time_since_epoch().count() : turn.time_ns();

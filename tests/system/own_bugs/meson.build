@@ -5,6 +5,7 @@ pair_exe = executable('pair', 'pair.cc', dependencies: [example_deps, sequencer_
 system_env.set('PAIR', pair_exe.full_path())
 foreach name : [
     'parking',
+    'ways_back',
 ]
     test('system own bugs ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, book_exe, pair_exe],

@@ -1,0 +1,86 @@
+// How a SwitchDesk leaves a version that does not serve (lib/decisions/0087).
+#include <algorithm>
+
+#include "sequencer/leader/leader.h"
+#include "sequencer/leader/switch_desk.h"
+#include "sequencer/retention/retention.h"
+#include "sequencer/retention/wording.h"
+
+namespace fulmar::sequencer {
+
+WayOutFacts SwitchDesk::way_out_facts(const SwitchFacts& usual) const {
+    const ClaimedApplication& application = usual.application;
+    WayOutFacts facts{.usual = usual,
+        .outputs = usual.source == nullptr ? 0 : leader_.last_taken(*usual.source),
+        .passed = thrown_by(application).passed,
+        .stock = {.log_begin = usual.log_begin,
+            .holds = [this](const KeptSnapshot& each) { return !retention_.situation().is_lost(each); }}};
+    for (const Attendee& replica : replicas_.of(application.id)) {
+        facts.heard.push_back(&replica.said);
+    }
+    std::ranges::copy_if(usual.running, std::back_inserter(facts.parked), [&](const Attendance* each) {
+        const BuildReport& build = each->build;
+        return build.parked && build.parked->index <= leader_.last_index() && build.fault.is_in_entry() &&
+               each->version == application.active_version() && each->diverged_at == 0 &&
+               !build.fault.is_skipped_by(application.rules) && !is_retrying(application.id, *each);
+    });
+    return facts;
+}
+
+std::optional<Result<RuleChange>> SwitchDesk::try_way_out(
+    const SwitchFacts& usual, const Command& command) const {
+    auto way = find_way_out(way_out_facts(usual), static_cast<std::uint32_t>(command.number));
+    // Without a known fault, the active version may be about to become live.
+    const bool is_early =
+        now_ < earlier(command.given + kReplicasPatience - kAttendInterval, command.deadline) &&
+        faults_of(usual.application).stop.empty();
+    // An entry that is not applied yet may release log, or keep or drop a snapshot.
+    if (way && (is_early || !retention_.knows_replicas() || !retention_.is_settled())) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable,
+            "the leader does not know the state of " + quote(usual.application.name) + " yet: try again");
+    }
+    if (way && *way) {
+        (*way)->logged_at = member_.appender.position();
+    }
+    return way;
+}
+
+void SwitchDesk::drop_overtaken(const ClaimedApplication& application, Attendance& attendance) {
+    const SourceState* source = leader_.applied().find(application.name);
+    const Rules& rules = source == nullptr ? application.rules : leader_.versions().rules_of(*source);
+    const RuleChange* last = rules.last_switch();
+    BuildReport& build = attendance.build;
+    if (last == nullptr || !last->reaches_back() || attendance.version != last->from ||
+        rules.hand_over() != nullptr) {
+        return;
+    }
+    if (std::max(attendance.applied, build.threw_at) > last->index || !build.versions.has(last->to)) {
+        attendance.applied = build.threw_at = 0;
+        attendance.is_live = build.can_retry = false;
+        build.fault = {};
+        build.parked.reset();
+    }
+}
+
+health::Troubles SwitchDesk::troubles_of(const ClaimedApplication& application) const {
+    health::Troubles troubles = faults_of(application).troubles;
+    if (!term_ || !retention_.knows_replicas() || (troubles.empty() && !application.is_untried)) {
+        return troubles;
+    }
+    const SwitchFacts facts = facts_of(application);
+    const std::optional<std::uint32_t> former = advised_version(way_out_facts(facts));
+    if (!former) {
+        return troubles;
+    }
+    // A build that ends before it attends reports no fault.
+    if (troubles.empty() && facts.running.empty() && facts.source != nullptr &&
+        leader_.admission().is_required(*facts.source)) {
+        troubles.push_back({health::Kind::kAway, application.name});
+    }
+    for (health::Trouble& each : troubles) {
+        each.with("former", std::to_string(*former));
+    }
+    return troubles;
+}
+
+}  // namespace fulmar::sequencer

@@ -1,0 +1,113 @@
+#include "sequencer/leader/ways_out.h"
+
+#include <algorithm>
+
+#include "sequencer/retention/wording.h"
+
+namespace fulmar::sequencer {
+namespace {
+
+Result<RuleChange> undo_switch(const WayOutFacts& facts, const RuleChange& undoing) {
+    const ClaimedApplication& application = facts.usual.application;
+    const std::string former = "version " + std::to_string(undoing.to) + " of " + quote(application.name);
+    FULMAR_TRY_VOID(check_repairable(facts.usual));
+    FULMAR_TRY_VOID(check_changeable(facts.usual));
+    if (facts.usual.source != nullptr && facts.outputs != facts.usual.source->sequence) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable,
+            "the last outputs of " + quote(application.name) + " are not committed yet: try again");
+    }
+    if (!start_after(undoing, application, facts.stock)) {
+        return fail(
+            ErrorCode::kGeneric, "the members keep neither a snapshot nor the whole log for " + former +
+                                     ", so it cannot start again: start a corrected build of version " +
+                                     std::to_string(undoing.from));
+    }
+    const auto can_start = [&](const Attendance* each) {
+        return each->build.knows_repairs && each->build.versions.has(undoing.to) &&
+               start_after(undoing, application, facts.stock, each->build.versions).has_value();
+    };
+    if (std::ranges::none_of(facts.heard, can_start)) {
+        return fail(ErrorCode::kResourceTemporarilyUnavailable,
+            "no replica can go back to " + former + ": start the build that ran before the switch");
+    }
+    return undoing;
+}
+
+Status check_unpassed(const WayOutFacts& facts, const Place& place, const Fault& fault, std::uint32_t to) {
+    const ClaimedApplication& application = facts.usual.application;
+    const auto is_beyond = [&](const KeptSnapshot& each) {
+        return each.place.index > place.index || (each.place.index == place.index && each.version == to);
+    };
+    std::string passer;
+    if (facts.outputs > fault.outputs_before) {
+        passer = "an output";
+    } else if (std::ranges::any_of(application.snapshots, is_beyond)) {
+        passer = "a snapshot";
+    } else if (facts.passed >= fault.index) {
+        passer = "another replica";
+    } else if (std::ranges::any_of(application.rules.changes(),
+                   [&](const RuleChange& each) { return each.is_switch() && each.index >= place.index; })) {
+        passer = "a switch";
+    } else {
+        return Done{};
+    }
+    return fail(ErrorCode::kGeneric,
+        quote(application.name) + " cannot switch where it is parked, because " + passer +
+            " has passed index " + std::to_string(place.index) + ": start a corrected build, or run " +
+            config::advised({"sequencer skip", {application.name, std::to_string(fault.index)}}) +
+            " if nobody has handled that");
+}
+
+Result<RuleChange> switch_where_parked(const WayOutFacts& facts, std::uint32_t to) {
+    const auto place_of = [](const Attendance* each) { return each->build.parked.value_or(Place{}); };
+    const Attendance* furthest =
+        std::ranges::max(facts.parked, {}, [&](const Attendance* each) { return place_of(each).position; });
+    const Place place = place_of(furthest);
+    const SwitchFacts& usual = facts.usual;
+    FULMAR_TRY_VOID(check_repairable(usual));
+    FULMAR_TRY_VOID(check_unpassed(facts, place, furthest->build.fault, to));
+    FULMAR_TRY(kind, choose_way(usual, to, place));
+    // The incoming snapshot lies at the place, and is a state of version `to`.
+    return RuleChange{.kind = kind,
+        .from = usual.application.active_version(),
+        .to = to,
+        .index = place.index,
+        .position = kind == ChangeKind::kBegun ? place.position - 1 : place.position,
+        .is_parked = true};
+}
+
+}  // namespace
+
+std::optional<Result<RuleChange>> find_way_out(const WayOutFacts& facts, std::uint32_t to) {
+    const ClaimedApplication& application = facts.usual.application;
+    if (std::ranges::any_of(facts.usual.running, [&](const Attendance* each) {
+            return each->version == application.active_version() && is_serving(*each);
+        })) {
+        return std::nullopt;
+    }
+    const std::optional<RuleChange> undoing = undoing_of(application.rules);
+    if (undoing && undoing->to == to && (application.is_untried || facts.usual.source == nullptr)) {
+        if (Result<RuleChange> undone = undo_switch(facts, *undoing); undone || facts.parked.empty()) {
+            return undone;
+        }
+    }
+    return facts.parked.empty() ? std::nullopt : std::optional(switch_where_parked(facts, to));
+}
+
+std::optional<std::uint32_t> advised_version(const WayOutFacts& facts) {
+    const Rules& rules = facts.usual.application.rules;
+    const std::optional<RuleChange> undoing = undoing_of(rules);
+    const auto way = undoing ? find_way_out(facts, undoing->to) : std::nullopt;
+    if (!way || !*way) {
+        return std::nullopt;
+    }
+    // An operator who follows the advice must not go round in circles.
+    const RuleChange& change = **way;
+    const bool has_failed = std::ranges::any_of(rules.changes(), [&](const RuleChange& each) {
+        return each.is_parked && each.index == change.index && each.to == change.to;
+    });
+    return change.is_parked && (has_failed || change.to > change.from) ? std::nullopt
+                                                                       : std::optional(change.to);
+}
+
+}  // namespace fulmar::sequencer
