@@ -33,7 +33,8 @@ ReplicaSnapshots::Due ReplicaSnapshots::due() const {
         const bool is_due = !taken_after_ || (is_store_due_ && taken_after_ != replica_.cause());
         return is_able && is_due ? Due::kForRehearsal : Due::kNone;
     }
-    if (is_forbidden_ || replica_.hand_over() || !shared_.host.may_snapshot(replica_)) {
+    if (is_forbidden_ || replica_.hand_over() || replica_.foresight().covers(shared_.host.index()) ||
+        !shared_.host.may_snapshot(replica_)) {
         return Due::kNone;
     }
     if (asks_.open != 0 && !asks_.is_begun && shared_.host.index() >= asks_.index) {

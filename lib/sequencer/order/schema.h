@@ -135,6 +135,7 @@ namespace switch_way {
 inline constexpr std::string_view kUnchecked = "a loss of state would go unnoticed: ";
 inline constexpr std::string_view kInPlace = "in place";
 inline constexpr std::string_view kByHandOver = "by hand-over";
+inline constexpr std::string_view kByUndoing = "by undoing the last switch";
 inline constexpr std::string_view kNone = "already active";
 }  // namespace switch_way
 

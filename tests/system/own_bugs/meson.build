@@ -9,6 +9,7 @@ foreach name : [
     'accepted',
     'authors',
     'parking',
+    'ways_back',
 ]
     test('system own bugs ' + name.replace('_', ' '), system_python,
         args: files(name + '.py'), env: system_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, book_exe, pair_exe],
