@@ -15,6 +15,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "fulmar/application.h"
 #include "fulmar/bookmark.h"
@@ -60,6 +61,9 @@ struct GatewayOptions {
     /// If true, connect_timeout limits only open(). The open gateway then keeps its messages for as long as
     /// the cluster is away, and reports that to on_error.
     bool waits_for_cluster = false;
+    /// If set, only this application gets the gateway's messages. They are then held or refused only because
+    /// of it, or of a full log. open() fails with EndReason::kRefused if the cluster has no such application.
+    std::string application{};
 };
 
 class Gateway {
@@ -169,6 +173,10 @@ struct FollowerOptions {
     /// If true, gateways neither wait for the application nor are refused because of it. The log records this
     /// when all its running replicas say the same.
     bool is_optional = false;
+    /// Tells this build from others. A replica parks before an event that has ended the same build, and
+    /// another build tries that event once. If it is empty, it is taken from the program's binary and
+    /// libraries.
+    std::string build{};
 };
 
 /// Runs one or more applications on the thread that polls. They are called in the order in which they were
@@ -227,7 +235,22 @@ inline constexpr int kRestartStatus = 75;
 /// and for the cluster. It returns 0 after SIGINT or SIGTERM, and 1 after a failure. After an operator has
 /// halted or retired the application it returns the value of `--halt-status`, which is 1 by default. It
 /// returns kRestartStatus if the application's state must be discarded. With `--replay` it returns the
-/// verdict of replay() (fulmar/rehearsal.h).
+/// verdict of replay() (fulmar/rehearsal.h). This form checks snapshots only with `--check-snapshots`.
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
+
+/// The same, and it checks each snapshot unless `--no-check-snapshots` is given. A check runs the program
+/// again in a child process, where follow() loads the snapshot, compares state_hash(), and ends the process.
+int follow(std::string_view group, std::uint32_t version, std::unique_ptr<Application> application, int argc,
+    char** argv);
+
+/// The same, for an `App` that it constructs from `arguments`.
+template <class App, class... Arguments>
+int follow(std::string_view group, std::uint32_t version, int argc, char** argv, Arguments&&... arguments) {
+    return follow(group, version, std::make_unique<App>(std::forward<Arguments>(arguments)...), argc, argv);
+}
+
+/// Whether this process only checks a snapshot. If so, main() and the application's constructor must leave
+/// out what may not happen twice, such as binding a port or pinning a thread.
+[[nodiscard]] bool is_snapshot_check();
 
 }  // namespace fulmar

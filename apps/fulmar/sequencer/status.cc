@@ -51,6 +51,12 @@ std::string_view inputs_word(InputVerdict inputs, const cluster::MemberHealth& m
     return inputs == InputVerdict::kTaken ? "taken" : inputs == InputVerdict::kHeld ? "held" : "refused";
 }
 
+/// Returns the name of a gateway's application. The status does not list a retired one.
+std::string recipient_name(const SourceStatus& gateway, const OrderStatus& status) {
+    const auto found = std::ranges::find(status.sources, gateway.recipient, &SourceStatus::id);
+    return found == status.sources.end() ? "(retired)" : found->name;
+}
+
 sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStatus& status) {
     const VersionStatus versions = source.versions.value_or(VersionStatus{});
     const sequencer::RuleChange* hand_over = open_hand_over(versions);
@@ -63,8 +69,9 @@ sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStat
         .state = source.is_halted ? ApplicationState::kHalted
                  : source.is_held ? ApplicationState::kHeld
                                   : counts.state,
-        // Gateways wait only for an application that has written.
-        .is_awaited = source.sequence > 0 && !versions.is_optional,
+        // Gateways wait only for an application that has written, or that is their own.
+        .is_awaited = (source.sequence > 0 && !versions.is_optional) ||
+                      std::ranges::count(status.sources, source.id, &SourceStatus::recipient) > 0,
         .has_standby = counts.standbys > 0,
         .has_diverged = counts.diverged > 0,
         // At level 2 the retention has troubles of its own.
@@ -114,7 +121,18 @@ health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& m
         if (!source.is_group) {
             continue;
         }
-        std::ranges::move(troubles_of(signs_of(source, status)), std::back_inserter(found));
+        sequencer::ApplicationSigns signs = signs_of(source, status);
+        if (std::ranges::any_of(found, [&](const auto& each) {
+                return each.kind == Kind::kThrows && each.subject == source.name;
+            })) {
+            signs.stopped_at = 0;  // Only an older member does not list it.
+        }
+        if (std::ranges::any_of(found,
+                [&](const auto& each) { return each.kind == Kind::kAway && each.subject == source.name; })) {
+            signs.state =
+                ApplicationState::kRunning;  // The leader has listed it, because it knows a way back.
+        }
+        std::ranges::move(troubles_of(signs), std::back_inserter(found));
         for (const ReplicaStatus& replica : source.versions.value_or(VersionStatus{}).inactive) {
             if (replica.differs_at != 0) {
                 found.push_back(health::Trouble{Kind::kDiverged, source.name}
@@ -124,6 +142,7 @@ health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& m
             }
         }
     }
+    sequencer::drop_explained(found);
     add_unlisted_alarms(status.retention, found);
     return found;
 }
@@ -198,6 +217,10 @@ nlohmann::ordered_json json_of(const OrderStatus& status, const MemberStatus& me
     nlohmann::ordered_json sources = nlohmann::ordered_json::array();
     for (const SourceStatus& source : status.sources) {
         sources.push_back(source_json(source, status));
+        if (source.recipient != 0) {
+            sources.back()["application"] = recipient_name(source, status);
+            sources.back()["inputs"] = inputs_word(source.inputs, health_in(member));
+        }
     }
     nlohmann::ordered_json object{{"member", status.member}, {"leader", status.leader},
         {"serving", status.is_serving}, {"index", status.index}, {"time_ns", status.time_ns},
@@ -228,8 +251,10 @@ void print_replica(
         text = fmt::format("at index {}, {} behind", replica.applied, status.behind(replica.applied));
     } else if (source.versions && std::ranges::any_of(source.versions->inactive, is_it_differing)) {
         text = "differs from the active version";
+    } else if (source.counts && source.counts->state == ApplicationState::kAway && !is_standby) {
+        text = "is not live";
     } else if (status.is_serving) {
-        text = is_standby ? "is catching up, or has diverged" : "is catching up";
+        text = is_standby ? "is catching up, or has diverged" : "is catching up, or is parked";
     }
     fmt::print("    {:<10} {:<24} {}{}\n", is_standby ? "standby" : "replica", base::printable(replica.name),
         text, replica.version ? fmt::format(", version {}", *replica.version) : "");
@@ -270,11 +295,12 @@ void print_source(const SourceStatus& source, const OrderStatus& status) {
         print_versions(*source.versions);
     }
     for (const sequencer::CanaryReport& canary : source.canaries) {
-        fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}{}\n", "canary",
+        fmt::print("    {:<10} {:<24} at index {}, {} behind, version {}: {} in {}{}{}{}\n", "canary",
             base::printable(canary.replica), canary.applied, status.behind(canary.applied), canary.version,
             base::count_text(canary.differences, "difference"), base::count_text(canary.outputs, "output"),
             canary.differences > 0 ? fmt::format(", first at index {}", canary.first_difference) : "",
-            canary.threw_at != 0 ? fmt::format("; it threw at index {} and has ended", canary.threw_at) : "");
+            canary.threw_at != 0 ? fmt::format("; it threw at index {} and has ended", canary.threw_at) : "",
+            canary.states == 0 ? "; no state was compared" : "");
     }
 }
 
@@ -285,6 +311,11 @@ void print_order(const OrderStatus& status, const MemberStatus& member, const he
                           : fmt::format("leader is member {}", status.leader));
     for (const SourceStatus& source : status.sources) {
         print_source(source, status);
+        if (source.recipient != 0) {
+            fmt::print("    only for {}; its messages are {}\n",
+                base::printable(recipient_name(source, status)),
+                status.is_suspended ? "held" : inputs_word(source.inputs, health_in(member)));
+        }
     }
     print_history(member, reader);
     if (status.retention.is_active) {

@@ -39,7 +39,8 @@ struct VersionStatus {
     bool is_skippable = false;
     std::vector<sequencer::RuleChange> changes{};
     std::vector<ReplicaStatus> waiting{};
-    std::vector<ReplicaStatus> inactive{};  ///< They run beside the active version.
+    std::vector<ReplicaStatus> inactive{};   ///< They run beside the active version.
+    std::vector<ReplicaStatus> unchecked{};  ///< They check no snapshots. Only the leader knows them.
 };
 
 struct SourceStatus {
@@ -61,6 +62,8 @@ struct SourceStatus {
     std::optional<Duration> snapshot_age{};
     std::optional<std::int64_t> kept_from{};  ///< Members keep the log from here on for it.
     sequencer::LogClaim log_claim = sequencer::LogClaim::kNone;
+    std::uint16_t recipient = 0;  ///< the only application that a gateway writes to, or 0
+    sequencer::InputVerdict inputs = sequencer::InputVerdict::kTaken;  ///< of such a gateway
 };
 
 struct OrderStatus {

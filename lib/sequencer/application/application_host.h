@@ -64,8 +64,8 @@ class ApplicationHost {
     /// The host has applied everything that was in the log when it began to read. Only the first call after
     /// every application's first index reaches the applications.
     void on_live();
-    /// Lets the replicas run whose beginning has been reached. apply() does that too, and has the same
-    /// errors.
+    /// Lets the replicas run whose beginning has been reached, and switch where one was parked. apply() does
+    /// that too, and has the same errors.
     [[gnu::cold]] [[nodiscard]] Status wake();
 
     [[nodiscard]] const OrderState& order() const { return order_; }
@@ -125,6 +125,8 @@ class ApplicationHost {
     template <class M>
     [[gnu::noinline]] void notify_refused(const sbe::Decoder<M>& event, const std::string& why);
     void notify_source(const SourceState& source, SourceEvent event);
+    /// The last entry was the first in its period (timed_states.cc).
+    [[gnu::cold, gnu::noinline]] void begin_period();
     void record_state(std::uint64_t index) {
         if ((index & compare_mask_) == 0) [[unlikely]] {
             for (Replica* replica : running_) {
@@ -134,9 +136,11 @@ class ApplicationHost {
     }
 
     const std::uint64_t compare_mask_;
+    std::int64_t period_end_ns_ = 0;
     OrderState order_;
     std::int64_t position_ = 0;
     bool is_live_ = false;
+    bool must_wake_ = false;  // A replica is deferred, or has a switch ahead that no entry marks.
     bool has_start_ = false;
     bool has_missed_beginning_ = false;
     std::vector<std::unique_ptr<Replica>> replicas_;

@@ -26,6 +26,10 @@ class Comparison {
     Comparison(Outbox& own, std::uint64_t to) : own_(own), to_(to) {}
     /// No index before this one is compared.
     void begin_at(std::uint64_t index) { from_ = std::max(from_, index); }
+    /// The number of the build's first output that the log has neither matched nor passed.
+    [[nodiscard]] std::uint64_t first_unmatched() const {
+        return own_.first() + std::min(seen_, own_count());
+    }
 
     /// The build receives this message.
     void on_input(const Sequenced& message);
@@ -34,6 +38,8 @@ class Comparison {
     /// refused too, if there is one.
     [[nodiscard]] std::optional<Outbox::Message> on_refused(std::uint64_t index, std::size_t max_length);
     void on_state(std::uint64_t index, std::uint64_t own_hash, std::uint64_t logged_hash);
+    /// `failure` is empty if the build's own snapshot has passed its check.
+    void on_snapshot(std::uint64_t index, const std::string& failure);
 
     [[nodiscard]] const Findings& findings() const { return findings_; }
     /// Whether the log has shown all outputs of the causes up to `to`.

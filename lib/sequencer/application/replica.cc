@@ -32,17 +32,17 @@ std::string describe_exception() {
 static_assert(Turn::kDefaultMaxLength == max_length_in_log(16 << 20));
 
 template <class Call>
-void Replica::invoke(std::uint64_t index, SourceId sender, Call&& call) {
+void Replica::invoke(Callback callback, std::uint64_t index, SourceId sender, Call&& call) {
     if (error_) [[unlikely]] {
         return;
     }
     cause_ = index;
     sender_ = sender;
+    const EventMark::Scope scope = marked(callback, index);
     try {
         call();
     } catch (...) {
-        note_unskippable(index);
-        stop(EndReason::kApplicationFailed, index, "it " + describe_exception());
+        on_throw();
     }
 }
 
@@ -53,6 +53,18 @@ Status Replica::try_call(std::string_view name, const std::function<void()>& cal
         return fail(ErrorCode::kGeneric, std::string(name) + " " + describe_exception());
     }
     return Done{};
+}
+
+Status Replica::try_marked(
+    Callback callback, std::uint64_t index, std::string_view name, const std::function<void()>& call) {
+    StateCalls& calls = state_calls(callback);
+    if (calls.is_barred) {
+        return fail(
+            ErrorCode::kGeneric, std::string(name) + " is not called, because two processes have died in it");
+    }
+    const EventMark::Scope scope = marked(callback, index);
+    calls.returned_at = index;
+    return try_call(name, call);
 }
 
 void Replica::report(const std::string& what) const {
@@ -77,6 +89,7 @@ void Replica::deliver(Sequenced& message) {
     }
     cause_ = message.index;
     sender_ = message.from;
+    mark_->set(message_tag_ + message.index);
     try {
         application_.on_message(message, *this);
     } catch (...) {
@@ -95,18 +108,29 @@ void Replica::deliver_guarded(Sequenced& message) {
     if (!std::ranges::binary_search(skipped_, message.index)) {
         return deliver(message);
     }
-    invoke(message.index, message.from, [&] { application_.on_skipped(message, *this); });
+    invoke(Callback::kSkipped, message.index, message.from, [&] { application_.on_skipped(message, *this); });
 }
 
 void Replica::on_throw() {
-    if (reports_throws()) {
-        std::uint64_t last = outbox_.next() - 1;
-        while (last >= outbox_.first() && outbox_.at(last).cause >= cause_) {
-            --last;
-        }
-        thrown_ = {cause_, last};
+    const std::string what = describe_exception();
+    note_throw(what);
+    stop(EndReason::kApplicationFailed, cause_, "it " + what);
+}
+
+void Replica::note_throw(const std::string& what) {
+    if (!reports_throws()) {
+        return;
     }
-    stop(EndReason::kApplicationFailed, cause_, "it " + describe_exception());
+    Fault fault = mark_->call();
+    std::uint64_t last = outbox_.next() - 1;
+    while (last >= outbox_.first() && outbox_.at(last).cause >= fault.index) {
+        --last;
+    }
+    last += skew();
+    fault.outputs_before = last;
+    const std::size_t colon = what.find(": ");
+    fault.text = colon == std::string::npos ? "no std::exception" : what.substr(colon + 2);
+    thrown_ = {fault.index, fault.callback == Callback::kMessage ? last : kUnskippable, fault};
 }
 
 void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
@@ -117,7 +141,12 @@ void Replica::fire_timers(std::uint64_t index, std::int64_t time_ns) {
         FULMAR_SIM_ASSERT(
             std::max(deadline_ns, last_ns) >= time_ns_, "an application's time never goes back");
         time_ns_ = std::max(deadline_ns, last_ns);
-        invoke(index, kEverybody, [&] { application_.on_timer(timer, *this); });
+        if (!skips_.changes().empty() &&
+            skips({.callback = Callback::kTimer, .index = index, .timer = timer})) {
+            return;
+        }
+        mark_->set_timer(timer);
+        invoke(Callback::kTimer, index, kEverybody, [&] { application_.on_timer(timer, *this); });
     });
 }
 
@@ -128,7 +157,7 @@ void Replica::send(SourceId to, std::span<const std::byte> bytes) {
         report_length(bytes.size());
         bytes = bytes.first(std::min(bytes.size(), kMessageLengthMax));
     }
-    if (!divergence_) {
+    if (!divergence_ || is_yielding()) {
         outbox_.add(bytes, to, cause_);
     }
 }
@@ -157,7 +186,10 @@ void Replica::compare(const Sequenced& logged) {
 }
 
 void Replica::show_to_comparison(const Sequenced& logged) {
-    if (comparison_ != nullptr && !error_) {
+    if (is_yielding()) {
+        yield_to(logged);
+    } else if (comparison_ != nullptr && !error_) {
+        yielding_.last_logged = logged.sequence;
         comparison_->on_logged({logged.bytes, logged.to, logged.cause});
     }
 }
@@ -187,32 +219,38 @@ void Replica::on_mismatch(const Sequenced& logged) {
         divergence.own = copy_of(own.bytes, own.to, own.cause);
     }
     diverge(std::move(divergence));
+    yield_to(logged);
 }
 
 void Replica::on_refused(const Sequenced& first, std::uint16_t count, std::string_view why) {
-    if (first.from != source_ || !may_write()) {
+    if (first.from != source_ || error_) {
         return;
     }
     Sequenced refused = first;
     refused.is_refused = true;
     refused.bytes = std::as_bytes(std::span(why));
-    for (std::uint16_t i = 0; i < count && !divergence_; ++i, ++refused.sequence) {
+    for (std::uint16_t i = 0; i < count && (!divergence_ || is_yielding()); ++i, ++refused.sequence) {
         if (const auto own = take_refused(refused)) {
             refused.to = own->to;
             refused.cause = own->cause;
-            invoke(refused.index, kEverybody, [&] { application_.on_message(refused, *this); });
+            invoke(Callback::kRefused, refused.index, kEverybody,
+                [&] { application_.on_message(refused, *this); });
         }
     }
 }
 
 std::optional<Outbox::Message> Replica::take_refused(const Sequenced& refused) {
+    if (is_yielding()) {
+        return yield_to_refusal(refused);
+    }
     if (comparison_ != nullptr) {
+        yielding_.last_logged = refused.sequence;
         return comparison_->on_refused(refused.index, max_length_);
     }
     FULMAR_SIM_ASSERT(refused.sequence == outbox_.first(), "the outbox begins where the order ends");
     if (refused.sequence >= outbox_.next()) {
         diverge({.index = refused.index, .sequence = refused.sequence});
-        return std::nullopt;
+        return yield_to_refusal(refused);
     }
     const Outbox::Message own = outbox_.at(refused.sequence);
     outbox_.release(refused.sequence);
@@ -227,7 +265,9 @@ void Replica::on_source(const SourceState& source, SourceEvent event, std::uint6
             stop(EndReason::kNameTaken, index, "a gateway has the same name; rename one of them");
         }
     }
-    invoke(index, source.id, [&] { application_.on_source({source.id, source.name}, event, *this); });
+    invoke(Callback::kSource, index, source.id, [&] {
+        application_.on_source({source.id, source.name}, event, *this);
+    });
 }
 
 void Replica::begin_empty(const OrderState& order) {
@@ -248,10 +288,20 @@ void Replica::begin_empty(const OrderState& order) {
 void Replica::on_live(std::uint64_t index) {
     if (!unread_skips_.empty() && !error_) {
         return stop(EndReason::kMustRestart, index,
-            "a recovery or a restore has undone the skip of index " + std::to_string(unread_skips_.front()) +
+            "a recovery or a restore has undone the skip of index " +
+                std::to_string(unread_skips_.front().index) +
                 ", with which this replica has begun; start it again");
     }
-    invoke(index, kEverybody, [&] { application_.on_live(index); });
+    if (foresight_.covers(UINT64_MAX) && comparison_ == nullptr) {
+        return stop(EndReason::kMustRestart, index,
+            "a recovery or a restore has undone a switch that this replica has followed; start it again");
+    }
+    if (yielding_.until) {
+        return stop(EndReason::kMustRestart, index,
+            "a recovery or a restore has undone the `continue` with which this replica has begun; start it again");
+    }
+    timed_.periods_live = 0;
+    invoke(Callback::kLive, index, kEverybody, [&] { application_.on_live(index); });
 }
 
 std::uint64_t Replica::state_hash() const {
@@ -259,7 +309,10 @@ std::uint64_t Replica::state_hash() const {
 }
 
 std::uint64_t Replica::sample_state() {
+    const auto now = [this] { return timed_.clock ? timed_.clock() : Instant{}; };
+    const Instant begun = now();
     hash_watch_.last = application_.state_hash();
+    timed_.note_cost(now() - begun);
     hash_watch_.has_changed =
         hash_watch_.has_changed || hash_watch_.last != hash_watch_.of_empty.value_or(hash_watch_.last);
     return hash_with(hash_watch_.last);
@@ -267,12 +320,12 @@ std::uint64_t Replica::sample_state() {
 
 void Replica::note_empty_state() {
     // A throw is reported when a snapshot or a comparison needs the hash.
-    has_unfinished_snapshot_ =
-        !try_call("state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
+    has_unfinished_snapshot_ = !try_marked(
+        Callback::kStateHash, 0, "state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
 }
 
-std::uint64_t Replica::hash_with(std::uint64_t of_application) const {
-    std::uint64_t hash = base::digest(outbox_.next(), of_application);
+std::uint64_t Replica::hash_with(std::uint64_t of_application, std::uint64_t next_output) const {
+    std::uint64_t hash = base::digest(next_output + yielding_.rehearsed_skew, of_application);
     for (const auto& [deadline_ns, timer] : timers_.all()) {
         hash = base::digest(timer, base::digest(static_cast<std::uint64_t>(deadline_ns), hash));
     }
@@ -285,19 +338,21 @@ void Replica::record_state(std::uint64_t index) {
     }
     FULMAR_SIM_ASSERT(index > compared_state().index, "the state is recorded once for an index");
     StateAt state{.index = index, .version = version_};
-    if (const Status hashed = try_call("state_hash", [&] { state.hash = sample_state(); }); !hashed) {
+    if (const Status hashed =
+            try_marked(Callback::kStateHash, index, "state_hash", [&] { state.hash = sample_state(); });
+        !hashed) {
         return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
                       hashed.error().message);
     }
     newest_state_ = (newest_state_ + 1) % kStatesKept;
-    states_[newest_state_] = state;
+    told_state_ = states_[newest_state_] = state;
 }
 
 void Replica::on_state_hash(const StateAt& state) {
     // The first hash in the log for an index counts as the group's, like the first copy of a message.
     const auto own = std::ranges::find(states_, state.index, &StateAt::index);
     if (state.index <= last_compared_ || own == states_.end() || own->version != state.version ||
-        divergence_) {
+        foresight_.covers(state.index) || divergence_ || is_yielding()) {
         return;
     }
     last_compared_ = state.index;
@@ -319,7 +374,11 @@ void Replica::diverge(Divergence divergence) {
     }
     confirms_ = false;
     divergence_ = std::move(divergence);
-    outbox_.restart(outbox_.next() - 1);
+    if (application_id_ != 0) {
+        set_yielding(true);  // An operator may revive it, and it then owes the outputs that the log lacks.
+    } else {
+        outbox_.restart(outbox_.next() - 1);
+    }
 }
 
 }  // namespace fulmar::sequencer

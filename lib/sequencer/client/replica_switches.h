@@ -24,9 +24,14 @@ class ReplicaSwitches {
 
     /// No message may be applied while this holds.
     [[nodiscard]] bool owes_snapshot() const;
+    /// The follower has begun earlier for another application, and no entry marks where this one will owe it.
+    [[nodiscard]] bool approaches_hand_over() const;
     void on_begun();
     void upload(std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described, bool stands_by_writer);
     [[nodiscard]] bool is_uploading() const { return upload_.has_value(); }
+    /// See SnapshotUpload::hold().
+    void hold_upload(bool is_held) { upload_->hold(is_held); }
+    void drop_upload() { upload_.reset(); }
     int poll_upload(Instant now);
     /// The replica could not take, send or load the snapshot of its open hand-over.
     void on_failed(const Error& why);
@@ -39,10 +44,10 @@ class ReplicaSwitches {
     const Replica& replica_;
     const Registration& registration_;
     const std::function<void()> on_news_;
-    std::int64_t taken_for_ = 0;  ///< the position of the last hand-over for which it has begun a snapshot
+    std::int64_t taken_for_ = 0;  ///< the entry of the last hand-over for which it has begun a snapshot
     std::optional<SnapshotUpload> upload_;  ///< of that snapshot
     Instant upload_at_{};
-    std::int64_t failed_in_ = 0;  ///< the position of the last hand-over in which it has failed
+    std::int64_t failed_in_ = 0;  ///< the entry of the last hand-over in which it has failed
     std::string failure_;
     bool has_told_level_ = false;
 };

@@ -29,6 +29,7 @@ using ReplicaGroup = sbe::Group<"replicas", 17, sbe::Field<"applied", 18, std::u
 /// logClaim: a LogClaim.
 /// snapshotAge: in nanoseconds, or -1 without a snapshot.
 /// keptFrom: the position from which the members keep the log for it.
+/// recipient, inputs (an InputVerdict): only the leader knows these, of a gateway for one application.
 using SourceGroup =
     sbe::Group<"sources", 9, sbe::Field<"id", 10, std::uint16_t>, sbe::Field<"kind", 11, SourceKindType>,
         sbe::Field<"isGone", 12, std::uint8_t>, sbe::Field<"epoch", 13, std::uint32_t>,
@@ -41,7 +42,9 @@ using SourceGroup =
         sbe::Field<"diverged", 32, std::uint32_t, sbe::Since<5>>,
         sbe::Field<"standbys", 33, std::uint32_t, sbe::Since<5>>,
         sbe::Field<"snapshotAge", 34, std::int64_t, sbe::Since<5>>,
-        sbe::Field<"keptFrom", 35, std::int64_t, sbe::Since<5>>, ReplicaGroup,
+        sbe::Field<"keptFrom", 35, std::int64_t, sbe::Since<5>>,
+        sbe::Field<"recipient", 50, std::uint16_t, sbe::Since<8>>,
+        sbe::Field<"inputs", 51, std::uint8_t, sbe::Since<8>>, ReplicaGroup,
         sbe::Data<"name", 20, sbe::VarAscii>>;
 
 /// Whether the leader takes, holds or refuses gateways' messages.
@@ -78,6 +81,10 @@ struct SequencerCommand
 
 /// With ControlVerb::kRetire, a command has this in place of a replica if an application's state may go.
 inline constexpr std::string_view kGiveUp = "give-up";
+/// With ControlVerb::kContinue, a command may have this in place of a replica. The refusal of a command that
+/// has succeeded may then be kExplained, followed by a sentence for the operator.
+inline constexpr std::string_view kExplain = "explain";
+inline constexpr std::string_view kExplained = "done: ";
 
 /// Lists as many standbys as fit.
 /// source: the id of the standby's application.
@@ -145,5 +152,17 @@ struct RetentionAnswer
               sbe::Field<"isLost", 20, std::uint8_t>, sbe::Data<"name", 21, sbe::VarAscii>,
               sbe::Data<"detail", 22, sbe::VarAscii>>,
           KeptApplicationGroup, sbe::Since<6>> {};
+
+/// With this in place of a member's id, OperatorVerb::kStandbys asks for an UncheckedAnswer. A member that is
+/// older, does not lead or is below Level::kFast still sends a StandbysAnswer.
+inline constexpr std::int32_t kUncheckedInstead = -8;
+
+/// Lists as many replicas that check no snapshots as fit.
+struct UncheckedAnswer
+    : sbe::Message<cluster::OperatorSchema, "UncheckedAnswer", 38,
+          sbe::Field<"correlationId", 1, std::int64_t>,
+          sbe::Group<"replicas", 2, sbe::Field<"version", 3, std::uint32_t>,
+              sbe::Data<"application", 4, sbe::VarAscii>, sbe::Data<"name", 5, sbe::VarAscii>>,
+          sbe::Since<7>> {};
 
 }  // namespace fulmar::sequencer

@@ -76,7 +76,7 @@ Result<std::int64_t> OrderLayer::apply(
         batch_term_ = batch ? batch->get<"leadershipTerm">() : batch_term_;
     }
     if (batch) [[likely]] {
-        FULMAR_TRY_VOID(state_.apply(*batch));
+        FULMAR_TRY_VOID(state_.apply(*batch, entry));
     } else {
         FULMAR_TRY_VOID(apply_rare(entry, position, sessions));
     }
@@ -103,7 +103,8 @@ Result<std::span<const std::byte>> OrderLayer::answer(
     return fail(ErrorCode::kNotSupported, why_no_sequencer(*this));
 }
 
-void OrderLayer::obey(std::span<const std::byte> /*command*/, Instant /*now*/, CommandDone done) {
+void OrderLayer::obey(
+    std::span<const std::byte> /*command*/, raft::MemberId /*from*/, Instant /*now*/, CommandDone done) {
     done({why_no_sequencer(*this)});
 }
 

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/printable.h"
 #include "sequencer/leader/control_requests.h"
+#include "sequencer/leader/operator_schema.h"
 #include "sequencer/retention/retention.h"
 #include "sequencer/retention/starts.h"
 
@@ -69,7 +70,32 @@ std::string name_waiting(const std::vector<ReplicaInstructions::Step>& steps) {
     return names;
 }
 
+std::string words_of_step(const ReplicaInstructions::Step& step) {
+    const auto word = [](const std::string& text) {
+        return text.empty() ? "" : " " + cluster::record_word(text);
+    };
+    const std::string name = word(step.application);
+    const std::string rest = word(step.replica);
+    switch (step.verb) {
+        case ControlVerb::kHalt: return "halt" + name;
+        case ControlVerb::kPromote: return "promote" + name + rest;
+        case ControlVerb::kSnapshot: return "snapshot" + name + rest;
+        case ControlVerb::kContinue: return "continue" + name;
+        case ControlVerb::kRetire: return "retire" + name + (step.replica == kGiveUp ? " --give-up" : "");
+        case ControlVerb::kDropSnapshot: return "snapshot" + name + " --drop" + rest;
+        case ControlVerb::kSwitch:
+        case ControlVerb::kPlanSwitch: return "switch" + name + " --to" + rest;
+        case ControlVerb::kCancelSwitch: return "switch" + name + " --cancel";
+        case ControlVerb::kSkip: return "skip" + name + rest;
+    }
+    return "";
+}
+
 }  // namespace
+
+cluster::CommandRecord ReplicaInstructions::Step::record() const {
+    return {author, "sequencer " + words_of_step(*this), application};
+}
 
 void ReplicaInstructions::Command::end_step(std::string_view failure) {
     if (const Step& step = steps.back(); step.verb == ControlVerb::kSnapshot) {
@@ -105,8 +131,7 @@ void ReplicaInstructions::on_failed_snapshot(const sbe::Decoder<SnapshotFailed>&
 
 void ReplicaInstructions::take(const sbe::Decoder<ControlRequest>& request, Instant now) {
     const cluster::SessionId session = request.get<"clusterSessionId">();
-    const Step wanted{
-        request.get<"verb">(), std::string(request.data<"name">()), std::string(request.data<"replica">())};
+    const Step wanted = step_of(request, sessions_);
     const auto answer = [this, session, id = request.get<"correlationId">()](
                             std::string_view refusal) { answer_operator(sessions_, session, id, refusal); };
     begin(wanted, {answer, session}, nanoseconds(request.get<"timeout">()), now);
@@ -116,18 +141,25 @@ void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duratio
     if (pending_.size() >= kPendingMax) {
         return requester.answer("too many commands are waiting for replicas: try again when they are done");
     }
+    if (const SourceState* named = applied_.find(wanted.application);
+        wanted.verb == ControlVerb::kContinue && retry_ && retry_(wanted.application) &&
+        (named == nullptr || !is_undecided(*named))) {
+        return requester.answer({});
+    }
     // A new leader must first hear which replicas attend.
     const Retention* retention = active_retention();
     const bool is_early =
-        wanted.verb == ControlVerb::kSnapshot && retention != nullptr && !retention->knows_replicas();
+        wanted.verb != ControlVerb::kPromote && retention != nullptr && !retention->knows_replicas();
     auto steps = is_early ? std::vector{wanted} : plan(wanted);
     if (!steps) {
         return requester.answer(steps.error().message);
     }
     Command command{.requester = std::move(requester),
+        .record = wanted.record(),
         .deadline = now + std::clamp(timeout, Duration{}, kTimeoutMax),
         .steps = *std::move(steps),
-        .is_planned = !is_early};
+        .is_planned = !is_early,
+        .patient_until = now + std::clamp(nanoseconds(timeout.ns / 2), Duration{}, kReplicaSilenceMax)};
     if (const SourceState* source = applied_.find(wanted.application)) {
         for (const Writer& writer : source->writers) {
             command.writers.push_back(writer.open_id);
@@ -181,6 +213,7 @@ const Attendee* ReplicaInstructions::attendee(std::string_view application, std:
 /// An even dispute does not hold the application, but it stops the snapshots that the members keep.
 bool ReplicaInstructions::is_undecided(const SourceState& application) const {
     return admission_.holds(application) ||
+           (acceptances_ != nullptr && acceptances_->is_stranded(application)) ||
            (active_retention() != nullptr && application.dispute.verdict() != Dispute::Verdict::kNone);
 }
 
@@ -290,7 +323,11 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
             command.steps = *std::move(steps);
             command.is_planned = true;
         }
-        const bool is_done = command.is_planned && advance(command, now, append);
+        if (command.is_planned && !command.steps.empty() && command.steps.back().instance != 0) {
+            log_.begin(command.record);  // The retention logs the snapshot.
+        }
+        const bool is_done =
+            command.is_planned && log_.act(command.record, [&] { return advance(command, now, append); });
         if (!is_done && now < command.deadline) {
             return false;
         }
@@ -299,12 +336,35 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
             refusal += (refusal.empty() ? "" : "; ") + explain_delay(command.steps.back()) +
                        name_waiting(command.steps);
         }
+        log_.finish(command.record, refusal.empty());
         if (!refusal.empty() && !command.successes.empty()) {
             refusal += "; " + command.successes;
         }
-        command.requester.answer(std::string_view(refusal).substr(0, kRefusalMax));
+        command.requester.answer(
+            std::string_view(refusal.empty() ? command.explanation : refusal).substr(0, kRefusalMax));
         return true;
     });
+}
+
+bool ReplicaInstructions::accept(Command& command, Instant now) const {
+    Step& step = command.steps.back();
+    const SourceState& source = *applied_.find(step.application);
+    const std::optional<Acceptances::Outcome> outcome =
+        acceptances_ == nullptr ? Acceptances::Outcome{}
+                                : acceptances_->accept(source, now < command.patient_until);
+    if (!outcome) {
+        return false;
+    }
+    command.accepted_after = applied_.index();
+    command.explanation =
+        step.replica == kExplain ? std::string(kExplained) + outcome->text(source.name) : "";
+    step.replica = outcome->revives ? kRevivedReplicas : "";
+    if (!outcome->obstacle.empty() && source.dispute.verdict() == Dispute::Verdict::kNone) {
+        command.failures =
+            "the diverged replicas of '" + source.name + "' cannot write again, since " + outcome->obstacle;
+        command.end_step({});
+    }
+    return true;
 }
 
 bool ReplicaInstructions::advance(Command& command, Instant now, const Append& append) const {
@@ -333,6 +393,9 @@ bool ReplicaInstructions::advance(Command& command, Instant now, const Append& a
         if (!is_due || !log_.is_open()) {
             return false;
         }
+        if (next.verb == ControlVerb::kContinue && !command.accepted_after) {
+            return accept(command, now) && advance(command, now, append);
+        }
         const std::int64_t end = log_.position();
         if (!append(next)) {
             return false;
@@ -351,7 +414,7 @@ bool ReplicaInstructions::is_done(const Command& command) const {
         return false;
     }
     if (wanted.verb == ControlVerb::kContinue) {
-        return !is_undecided(*source);
+        return source->dispute.settled() > command.accepted_after;
     }
     if (wanted.verb == ControlVerb::kSnapshot) {
         const ReplicaSnapshot* snapshot = newest_snapshot(*source, wanted.replica);

@@ -21,6 +21,7 @@
 #include "cluster_member/log_appender.h"
 #include "fulmar/result.h"
 #include "fulmar/time.h"
+#include "sequencer/leader/acceptances.h"
 #include "sequencer/leader/admission_control.h"
 #include "sequencer/order/kept_snapshot.h"
 #include "sequencer/order/order_state.h"
@@ -41,18 +42,24 @@ class ReplicaInstructions {
         /// These two name a replica that attends. `registered` is 0 for any other.
         ApplicationId registered = 0;
         std::uint64_t instance = 0;
+        std::string author{};  ///< Only the step that an operator asks for has one.
+
+        [[nodiscard]] cluster::CommandRecord record() const;
     };
     /// Appends an instruction. Returns false if the log cannot take it now.
     using Append = std::function<bool(const Step&)>;
     /// Tells the operator why the command was not carried out. An empty text means that it was.
     using Answer = std::function<void(std::string_view refusal)>;
 
-    ReplicaInstructions(cluster::ClientSessions& sessions, const cluster::LogAppender& log,
+    ReplicaInstructions(cluster::ClientSessions& sessions, cluster::LogAppender& log,
         const OrderState& applied, const AdmissionControl& admission)
         : sessions_(sessions), log_(log), applied_(applied), admission_(admission) {}
 
-    /// It outlives this object's use.
+    /// Both outlive this object's use.
+    void set_acceptances(Acceptances& acceptances) { acceptances_ = &acceptances; }
     void set_retention(Retention& retention) { retention_ = &retention; }
+    /// `continue` calls this with the application's name. It returns whether a parked replica tries again.
+    void on_continue(std::function<bool(const std::string&)> retry) { retry_ = std::move(retry); }
 
     /// A request that cannot be carried out is answered at once, and any other by a later poll.
     void take(const sbe::Decoder<ControlRequest>& request, Instant now);
@@ -75,6 +82,7 @@ class ReplicaInstructions {
     };
     struct Command {
         Requester requester;
+        cluster::CommandRecord record;
         Instant deadline;
         std::vector<Step> steps;             ///< in reverse order: the last one is the current step
         std::optional<std::int64_t> logged;  ///< the log's end before the current step was appended
@@ -84,6 +92,9 @@ class ReplicaInstructions {
         bool is_planned = true;  ///< If not, `steps` holds only what the operator has asked for.
         std::string failures;    ///< a clause for each replica that has taken no snapshot
         std::string successes;   ///< a clause for each replica that has stored one
+        Instant patient_until;   ///< `continue` waits so long for writers that have not attended.
+        std::optional<std::uint64_t> accepted_after;  ///< the applied index when `continue` decided
+        std::string explanation;                      ///< the answer to a `continue` that succeeds
 
         /// Ends the current step. `failure` is empty if it has succeeded.
         void end_step(std::string_view failure);
@@ -104,6 +115,8 @@ class ReplicaInstructions {
     [[nodiscard]] const Attendee* attendee(std::string_view application, std::string_view replica) const;
     /// Whether `continue` has something to decide.
     [[nodiscard]] bool is_undecided(const SourceState& application) const;
+    /// Prepares the Instruction of `continue`, or ends its step. Returns false if it must try again.
+    [[nodiscard]] bool accept(Command& command, Instant now) const;
     /// Returns true when all steps are done.
     [[nodiscard]] bool advance(Command& command, Instant now, const Append& append) const;
     [[nodiscard]] bool is_done(const Command& command) const;
@@ -112,10 +125,12 @@ class ReplicaInstructions {
     [[nodiscard]] std::string explain_delay(const Step& wanted) const;
 
     cluster::ClientSessions& sessions_;
-    const cluster::LogAppender& log_;
+    cluster::LogAppender& log_;
     const OrderState& applied_;
     const AdmissionControl& admission_;
     Retention* retention_ = nullptr;
+    Acceptances* acceptances_ = nullptr;
+    std::function<bool(const std::string&)> retry_;
     std::vector<Command> pending_;
 };
 

@@ -8,7 +8,7 @@
 //   BUG      HOW or HOW-WHERE, such as "aborts" or "throws-timer"
 //     HOW    throws, aborts, segfaults, hangs, or exhausts (its memory). It spoils the position first.
 //     WHERE  nothing: at "odd"; always: at each request; timer; source: when a gateway named "odd" opens;
-//            skipped; load; take
+//            skipped; load; take; v1, v2: at "odd" while it acts as that version
 //   or one of these:
 //     forgets  Its snapshots lack the position.
 //     clock    It answers "odd" with the wall clock.
@@ -145,6 +145,7 @@ class Book final : public Application {
 
     void reject(Turn& turn) {
         fail_at("");
+        fail_at("-v" + std::to_string(turn.version()));
         state_.drift += bug_ == "drifts" ? ::getpid() : 0;
         const std::int64_t time =
             bug_ == "clock" ? std::chrono::system_clock::now().time_since_epoch().count() : turn.time_ns();
@@ -236,6 +237,7 @@ int run_gateway(int argc, char** argv) {
     command.add("--dir", dir, "The driver's directory");
     command.require("--members", options.sequencer.members, "0=host:port,1=host:port,...");
     command.add("--name", options.name, "The gateway's name");
+    command.add("--application", options.application, "The only application that gets the requests");
     command.parse(argc, argv);
     stop_on_signal();
     auto client = connect(dir, "book gateway");
@@ -258,7 +260,6 @@ int main(int argc, char** argv) {
     if (argc > 1 && std::string_view(argv[1]) == "gateway") {
         return run_gateway(argc - 1, argv + 1);
     }
-    Book book;
-    return follow(
-        variable("APP", "book"), leading_number<std::uint32_t>(variable("VERSION", "1")), book, argc, argv);
+    return follow<Book>(
+        variable("APP", "book"), leading_number<std::uint32_t>(variable("VERSION", "1")), argc, argv);
 }
