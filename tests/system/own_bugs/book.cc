@@ -8,7 +8,8 @@
 //   BUG      HOW or HOW-WHERE, such as "aborts" or "throws-timer"
 //     HOW    throws, aborts, segfaults, hangs, or exhausts (its memory). It spoils the position first.
 //     WHERE  nothing: at "odd"; always: at each request; timer; source: when a gateway named "odd" opens;
-//            skipped; load; take; v1, v2: at "odd" while it acts as that version
+//            skipped; load; take; v1, v2: at "odd" while it acts as that version;
+//            check: only in the load that checks a snapshot
 //   or one of these:
 //     forgets  Its snapshots lack the position.
 //     clock    It answers "odd" with the wall clock.
@@ -120,6 +121,9 @@ class Book final : public Application {
     }
     Status load_snapshot(std::span<const std::byte> record, std::uint32_t) override {
         fail_at("-load");
+        if (!variable("FULMAR_SNAPSHOT_CHECK").empty()) {
+            fail_at("-check");
+        }
         if (record.size() != sizeof state_) {
             return fail(ErrorCode::kGeneric, "the record is not a book");
         }
