@@ -27,8 +27,8 @@ class EventFile final : public sequencer::EventMemory {
   public:
     explicit EventFile(const std::string& driver_dir)
         : driver_dir_(driver_dir),
-          folder_((find_lane(driver_dir) ? "/dev/shm/fulmar-" : driver_dir + "/") + "replicas-" +
-                  std::to_string(::geteuid())) {}
+          stem_((find_lane(driver_dir) ? "/dev/shm/fulmar-" : driver_dir + "/") + "replica-" +
+                std::to_string(::geteuid()) + "-") {}
     ~EventFile() override;
     EventFile(const EventFile&) = delete;
     EventFile& operator=(const EventFile&) = delete;
@@ -39,11 +39,12 @@ class EventFile final : public sequencer::EventMemory {
     static constexpr std::size_t kUnlockedMax = 32;
     static constexpr Duration kReportPause = milliseconds(10);
 
-    /// Returns a descriptor, or -1 if the file is in use or is no plain file.
+    /// Returns a descriptor, or -1 if the file is in use or is no plain file of this user.
     [[nodiscard]] static int lock(const std::string& path, int flags = 0);
-    [[nodiscard]] bool make_folder() const;
-    /// The newest comes first.
+    [[nodiscard]] std::string folder() const { return stem_.substr(0, stem_.rfind('/') + 1); }
+    /// Returns this user's files. The newest comes first.
     [[nodiscard]] std::vector<std::string> list() const;
+    void take(const std::string& path, int flags = 0);
     void take_over(const std::string& prefix);
     void remove_old() const;
     [[nodiscard]] bool map();
@@ -51,7 +52,8 @@ class EventFile final : public sequencer::EventMemory {
     void watch(const sequencer::HangWatch::Subject& subject);
 
     const std::string driver_dir_;
-    const std::string folder_;
+    /// All paths begin with it. A driver of another user could not remove a folder of this one.
+    const std::string stem_;
     std::string path_;
     int file_ = -1;
     sequencer::EventPage* page_ = nullptr;
@@ -86,30 +88,22 @@ int EventFile::lock(const std::string& path, int flags) {
         ::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | flags, S_IRUSR | S_IWUSR);
     struct stat found {};
     if (file >= 0 && (::flock(file, LOCK_EX | LOCK_NB) != 0 || ::fstat(file, &found) != 0 ||
-                         !S_ISREG(found.st_mode) || found.st_nlink != 1)) {
+                         !S_ISREG(found.st_mode) || found.st_nlink != 1 || found.st_uid != ::geteuid())) {
         (void)::close(file);
         return -1;
     }
     return file;
 }
 
-bool EventFile::make_folder() const {
-    struct stat found {};
-    if ((::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) ||
-        ::lstat(folder_.c_str(), &found) != 0) {
-        return false;
-    }
-    errno = EPERM;
-    return S_ISDIR(found.st_mode) && found.st_uid == ::geteuid();
-}
-
 std::vector<std::string> EventFile::list() const {
     std::vector<std::pair<std::filesystem::file_time_type, std::string>> files;
     std::error_code error;
-    for (std::filesystem::directory_iterator each(folder_, error), end; !error && each != end;
+    for (std::filesystem::directory_iterator each(folder(), error), end; !error && each != end;
          each.increment(error)) {
-        std::error_code gone;
-        files.emplace_back(each->last_write_time(gone), each->path());
+        if (const std::string path = folder() + each->path().filename().string(); path.starts_with(stem_)) {
+            std::error_code gone;
+            files.emplace_back(each->last_write_time(gone), path);
+        }
     }
     std::ranges::sort(files, std::greater());
     std::vector<std::string> paths;
@@ -117,13 +111,19 @@ std::vector<std::string> EventFile::list() const {
     return paths;
 }
 
+void EventFile::take(const std::string& path, int flags) {
+    if (file_ < 0) {
+        file_ = lock(path, flags);
+        if (file_ >= 0) {
+            (void)::rename(path.c_str(), path_.c_str());
+        }
+    }
+}
+
 void EventFile::take_over(const std::string& prefix) {
     for (const std::string& path : list()) {
-        if (file_ < 0 && path.starts_with(prefix)) {
-            file_ = lock(path);
-            if (file_ >= 0) {
-                (void)::rename(path.c_str(), path_.c_str());
-            }
+        if (path.starts_with(prefix)) {
+            take(path);
         }
     }
 }
@@ -155,23 +155,19 @@ Result<sequencer::EventPage*> EventFile::attach(std::uint64_t key, sequencer::Ha
     const auto word_for = [key](const std::string& text) {
         return std::to_string(base::digest(std::as_bytes(std::span(text)), key)) + "-";
     };
-    const std::string of_build = folder_ + "/" + word_for(subject.visits.members);
+    const std::string of_build = stem_ + word_for(subject.visits.members);
     const std::string of_name = of_build + word_for(subject.replica);
     path_ = of_name + std::to_string(subject.instance);
-    // Otherwise a replica that starts at the same time could take a new file before it is locked.
-    if (const int folder = make_folder() ? ::open(folder_.c_str(), O_RDONLY | O_CLOEXEC) : -1; folder >= 0) {
-        (void)::flock(folder, LOCK_EX);
-        take_over(of_name);
-        take_over(of_build);
-        remove_old();
-        file_ = file_ >= 0 ? file_ : lock(path_, O_CREAT);
-        (void)::close(folder);
-    }
+    take_over(of_name);
+    take_over(of_build);
+    remove_old();
+    // A new file gets its name once it is locked, so that no replica which starts now can take it.
+    take(stem_ + "new-" + std::to_string(subject.instance), O_CREAT);
     if (file_ < 0 || !map()) {
         const std::string why = std::generic_category().message(errno);
         return fail(
             ErrorCode::kGeneric, "this replica cannot park after a crash, because it can keep no file in " +
-                                     folder_ + " (" + why + "): make that a folder of this user");
+                                     folder() + " (" + why + "): let this user write there");
     }
     start_watch(std::move(subject));
     return page_;

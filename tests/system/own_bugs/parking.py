@@ -47,7 +47,7 @@ class Parking(BookTest):
         await_that(lambda: text in run([FULMAR, *verb, '--dir', self.cluster.leader().driver_dir]).stdout, text, 30)
 
     def files(self):
-        return list(pathlib.Path(self.clients.dir).glob('replicas-*/*'))
+        return list(pathlib.Path(self.clients.dir).glob('replica-*'))
 
     def test_a_crash_is_tried_again_and_then_skipped_by_a_new_leader(self):
         first = self.serve('aborts', members=3)
@@ -216,7 +216,7 @@ class Parking(BookTest):
             file.write_bytes(damage(file.read_bytes()))
             self.assertEqual(self.begin(next(NAMES), '--build', 'same', bug='throws').wait(), 1)
         for number in range(50):
-            file.with_name(str(number)).touch()
+            file.with_name(f'replica-{os.geteuid()}-{number}').touch()
         self.park('throws', '--build', 'same')
         self.assertLess(len(self.files()), 35)
 
