@@ -16,9 +16,11 @@
 #include <unistd.h>
 
 #include "base/digest.h"
+#include "base/owning_process.h"
 #include "drivers/client_runtime/lanes.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
+#include "drivers/sequencer_runtime/place_apart.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -39,6 +41,14 @@ class EventFile final : public sequencer::EventMemory {
     static constexpr std::size_t kUnlockedMax = 32;
     static constexpr Duration kReportPause = milliseconds(10);
 
+    struct Watcher {
+        base::OwningProcess owner;
+        std::mutex mutex;
+        std::condition_variable ending;
+        bool is_ending = false;
+        std::thread thread;
+    };
+
     /// Returns a descriptor, or -1 if the file is in use or is no plain file of this user.
     [[nodiscard]] static int lock(const std::string& path, int flags = 0);
     [[nodiscard]] std::string folder() const { return stem_.substr(0, stem_.rfind('/') + 1); }
@@ -57,20 +67,30 @@ class EventFile final : public sequencer::EventMemory {
     std::string path_;
     int file_ = -1;
     sequencer::EventPage* page_ = nullptr;
-    std::mutex mutex_;
-    std::condition_variable ending_;
-    bool is_ending_ = false;
-    std::thread watcher_;
+    std::unique_ptr<Watcher> watcher_ = std::make_unique<Watcher>();
 };
 
+/// A process id means another process outside its container.
+std::string place_of_process() {
+    constexpr ino_t kFirstPidNamespace = 0xEFFFFFFC;
+    std::array<char, HOST_NAME_MAX + 1> host{};
+    (void)::gethostname(host.data(), host.size() - 1);
+    struct stat own {};
+    const bool is_contained = ::stat("/proc/self/ns/pid", &own) == 0 && own.st_ino != kFirstPidNamespace;
+    return std::string(host.data()) + (is_contained ? " inside its container" : "");
+}
+
 EventFile::~EventFile() {
-    if (watcher_.joinable()) {
+    if (watcher_->thread.joinable() && watcher_->owner.is_ancestor()) {
+        // A forked child lacks the thread, and would wait for it for ever.
+        [[maybe_unused]] const Watcher* left = watcher_.release();
+    } else if (watcher_->thread.joinable()) {
         {
-            const std::lock_guard guard(mutex_);
-            is_ending_ = true;
+            const std::lock_guard guard(watcher_->mutex);
+            watcher_->is_ending = true;
         }
-        ending_.notify_one();
-        watcher_.join();
+        watcher_->ending.notify_one();
+        watcher_->thread.join();
     }
     if (file_ >= 0 && (page_ == nullptr || page_->is_blank())) {
         (void)::unlink(path_.c_str());
@@ -174,16 +194,20 @@ Result<sequencer::EventPage*> EventFile::attach(std::uint64_t key, sequencer::Ha
 }
 
 void EventFile::start_watch(sequencer::HangWatch::Subject subject) {
-    std::array<char, HOST_NAME_MAX + 1> host{};
-    (void)::gethostname(host.data(), host.size() - 1);
-    subject.host = host.data();
+    watcher_->owner.take_over();
+    subject.host = place_of_process();
     subject.process = static_cast<std::uint32_t>(::getpid());
     // The program's signals must not arrive on this thread.
     sigset_t all;
     sigset_t before;
     ::sigfillset(&all);
     ::pthread_sigmask(SIG_BLOCK, &all, &before);
-    watcher_ = std::thread([this, watched = std::move(subject)] { watch(watched); });
+    try {
+        watcher_->thread = std::thread([this, watched = std::move(subject)] { watch(watched); });
+        place_apart(watcher_->thread.native_handle());  // A real-time thread that spins would starve it.
+    } catch (const std::system_error&) {
+        // The replica still parks, and a hang shows as a stall.
+    }
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
@@ -195,7 +219,8 @@ void EventFile::watch(const sequencer::HangWatch::Subject& subject) {
     const auto pause = [&client] {
         return std::chrono::nanoseconds((client ? kReportPause : sequencer::HangWatch::kLookInterval).ns);
     };
-    for (std::unique_lock guard(mutex_); !ending_.wait_for(guard, pause(), [this] { return is_ending_; });) {
+    for (std::unique_lock guard(watcher_->mutex);
+         !watcher_->ending.wait_for(guard, pause(), [this] { return watcher_->is_ending; });) {
         if (!hangs.look(clock.now())) {
             client.reset();
         } else if (client) {

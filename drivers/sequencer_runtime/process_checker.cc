@@ -6,8 +6,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <future>
-#include <pthread.h>
-#include <sched.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <thread>
@@ -16,6 +14,7 @@
 #include "base/units.h"
 #include "config/text.h"
 #include "drivers/sequencer_runtime/disk_file.h"
+#include "drivers/sequencer_runtime/place_apart.h"
 
 namespace fulmar::drivers {
 namespace {
@@ -103,21 +102,6 @@ Status run_check(CheckJob& job) {
     return started ? watch_check(copy, job) : check_not_begun(started.error().message);
 }
 
-/// Takes the caller's core and its real-time policy from a thread, and so from the process that it starts.
-void place_apart(pthread_t thread) {
-    const sched_param ordinary{};
-    (void)::pthread_setschedparam(thread, SCHED_OTHER, &ordinary);
-    // If the caller has only one core, the first process has those that are not set aside for pinned work.
-    for (const pid_t model : {0, 1}) {
-        cpu_set_t cores{};
-        (void)::sched_getaffinity(model, sizeof cores, &cores);
-        CPU_CLR(static_cast<std::size_t>(::sched_getcpu()), &cores);
-        if (::pthread_setaffinity_np(thread, sizeof cores, &cores) == 0) {
-            return;
-        }
-    }
-}
-
 class ProcessCheck final : public sequencer::SnapshotChecker::Check {
   public:
     explicit ProcessCheck(const std::shared_ptr<CheckJob>& job)
@@ -128,8 +112,8 @@ class ProcessCheck final : public sequencer::SnapshotChecker::Check {
                 job->result.set_value(run_check(*job));
             });
             place_apart(watcher.native_handle());
-            watcher
-                .detach();  // A large process takes a while to die, and the replica must not wait for that.
+            // A large process takes a while to die, and the replica must not wait for that.
+            watcher.detach();
             job->placed.set_value();
         } catch (const std::system_error& error) {
             job->result.set_value(check_not_begun(std::string("cannot start a thread: ") + error.what()));
