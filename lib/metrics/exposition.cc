@@ -16,6 +16,12 @@
 namespace fulmar::metrics {
 namespace {
 
+/// Leaves out the reason, because an exception may quote a customer's message.
+std::string_view place_of_fault(std::string_view counter_label) {
+    const std::string_view sentence = sequencer::fault_in_label(counter_label);
+    return sentence.substr(0, sentence.find(" ("));
+}
+
 /// Length of the UTF-8 character at the beginning of the text; 0: these bytes are no character.
 std::size_t character_length(std::string_view text) {
     const auto at = [&text](std::size_t i) { return static_cast<unsigned char>(text[i]); };
@@ -81,7 +87,7 @@ std::string labels_of(const Family& family, const observe::CounterView& counter)
             return member_labels(counter.key) + "," +
                    label("name", layout::channel_in_key(counter.key, sequencer::kNameLengthInKey)) +
                    (counter.type_id == sequencer::counter_type::kFault
-                           ? "," + label("fault", sequencer::fault_in_label(counter.label))
+                           ? "," + label("fault", place_of_fault(counter.label))
                            : "");
         case Family::By::kProcess: return label("name", label_field(counter.label, ": "));
         case Family::By::kClient:

@@ -186,7 +186,7 @@ constexpr std::array kServiceFamilies{
         of_sequencer::kUnloadableSnapshot, source_gauge("fulmar_sequencer_unloadable_snapshot_index",
                                                "The index of a snapshot that a replica cannot load, or 0.")},
     Typed{of_sequencer::kFault, source_gauge("fulmar_sequencer_application_fault",
-                                    "1 while an application's own code fails. A label says where and why.")},
+                                    "1 while an application's own code fails. A label says where.")},
     Typed{of_sequencer::kMessagesSkipped,
         source_gauge("fulmar_sequencer_skipped_messages", "Messages that an application skips.")},
     Typed{of_sequencer::kIsOptional,

@@ -576,8 +576,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, cluster: "0", name: engine}
             exp_annotations:
-              summary: Application engine throws at a message.
-              description: Correct the build, or skip the message. `fulmar sequencer status --dir DRIVER-DIR` has the command.
+              summary: Application engine throws or dies at an event.
+              description: A restart does not help. `fulmar sequencer status --dir DRIVER-DIR` on the leader says what does.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="held"}', values: '0x12 1x24'}

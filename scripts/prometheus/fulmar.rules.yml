@@ -325,8 +325,8 @@ groups:
         for: 5s
         labels: {severity: critical}
         annotations:
-          summary: Application {{ $labels.name }} throws at a message.
-          description: Correct the build, or skip the message. `fulmar sequencer status --dir DRIVER-DIR` has the command.
+          summary: Application {{ $labels.name }} throws or dies at an event.
+          description: A restart does not help. `fulmar sequencer status --dir DRIVER-DIR` on the leader says what does.
       - alert: FulmarHandOverSlow
         expr: count without (instance, member) (fulmar_sequencer_handing_over > 0)
         for: 15s

@@ -76,7 +76,7 @@ class Parking(BookTest):
         self.assertIn('it is parked', self.tool('snapshot', 'book').stderr)
         self.assertEqual(self.desk.ask(1), f'refused: book, which is parked because it {why}, is away')
         self.shows(why, 'top', '--once', '--json')
-        self.shows(f'fault="{why}"}} 1', 'metrics')
+        self.shows(f'fault="throws at index {self.desk.index(odd)} in on_message"}} 1', 'metrics')
         self.live('corrected', '--build', 'next')
         self.assertIn('rejected', self.desk.answer(odd))
 
