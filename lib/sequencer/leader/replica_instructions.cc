@@ -83,10 +83,11 @@ std::string words_of_step(const ReplicaInstructions::Step& step) {
         case ControlVerb::kContinue: return "continue" + name;
         case ControlVerb::kRetire: return "retire" + name + (step.replica == kGiveUp ? " --give-up" : "");
         case ControlVerb::kDropSnapshot: return "snapshot" + name + " --drop" + rest;
-        case ControlVerb::kSwitch:
-        case ControlVerb::kPlanSwitch: return "switch" + name + " --to" + rest;
+        case ControlVerb::kSwitch: return "switch" + name + " --to" + rest;
         case ControlVerb::kCancelSwitch: return "switch" + name + " --cancel";
         case ControlVerb::kSkip: return "skip" + name + rest;
+        case ControlVerb::kPlanSwitch:
+        case ControlVerb::kPlanChecks: break;  // They append nothing.
     }
     return "";
 }
@@ -137,19 +138,29 @@ void ReplicaInstructions::take(const sbe::Decoder<ControlRequest>& request, Inst
     begin(wanted, {answer, session}, nanoseconds(request.get<"timeout">()), now);
 }
 
+bool ReplicaInstructions::continues_parked(const Step& wanted) {
+    const SourceState* named = applied_.find(wanted.application);
+    if (wanted.verb != ControlVerb::kContinue || !retry_ || !retry_(wanted.application) ||
+        (named != nullptr && is_undecided(*named))) {
+        return false;
+    }
+    cluster::CommandRecord record = wanted.record();
+    log_.begin(record);
+    log_.finish(record, true);
+    return true;
+}
+
 void ReplicaInstructions::begin(const Step& wanted, Requester requester, Duration timeout, Instant now) {
     if (pending_.size() >= kPendingMax) {
         return requester.answer("too many commands are waiting for replicas: try again when they are done");
-    }
-    if (const SourceState* named = applied_.find(wanted.application);
-        wanted.verb == ControlVerb::kContinue && retry_ && retry_(wanted.application) &&
-        (named == nullptr || !is_undecided(*named))) {
-        return requester.answer({});
     }
     // A new leader must first hear which replicas attend.
     const Retention* retention = active_retention();
     const bool is_early =
         wanted.verb != ControlVerb::kPromote && retention != nullptr && !retention->knows_replicas();
+    if (!is_early && continues_parked(wanted)) {
+        return requester.answer({});
+    }
     auto steps = is_early ? std::vector{wanted} : plan(wanted);
     if (!steps) {
         return requester.answer(steps.error().message);
@@ -315,6 +326,10 @@ void ReplicaInstructions::poll(Instant now, const Append& append) {
             return true;  // The operator has left.
         }
         if (!command.is_planned && retention_->knows_replicas()) {
+            if (continues_parked(command.steps.back())) {
+                command.requester.answer({});
+                return true;
+            }
             auto steps = plan(command.steps.back());
             if (!steps) {
                 command.requester.answer(steps.error().message);

@@ -113,6 +113,8 @@ class ReplicaInstructions {
     [[nodiscard]] Retention* active_retention() const;
     /// Returns the replica if it attends and sends its snapshots, and otherwise null.
     [[nodiscard]] const Attendee* attendee(std::string_view application, std::string_view replica) const;
+    /// Lets parked replicas try again if this is `continue`. Returns whether that completes the command.
+    [[nodiscard]] bool continues_parked(const Step& wanted);
     /// Whether `continue` has something to decide.
     [[nodiscard]] bool is_undecided(const SourceState& application) const;
     /// Prepares the Instruction of `continue`, or ends its step. Returns false if it must try again.

@@ -57,6 +57,8 @@ class Parking(BookTest):
         parked = self.park('aborts', deaths=1)
         self.paste('throws', f'dies at index {index} in on_message', 'continue book')
         self.assertEqual(parked.wait(), -signal.SIGABRT)
+        await_that(lambda: 'done sequencer continue book' in run([FULMAR, 'cluster', 'log', self.leader.dir]).stdout,
+                   'the record of the command', 30)
         parked = self.park('aborts')
         self.cluster.leader().kill()
         self.paste('throws', f'skip book {index}')
