@@ -1,8 +1,10 @@
 /// Template id, block length and offsets of every message of a cluster's clients and log, as listed in the
 /// protocol's specification: transcribed from there, not from the descriptions.
+#include "cluster/command_record.h"
 #include "cluster/history_schema.h"
 #include "cluster/mark_file.h"
 #include "cluster/messages.h"
+#include "sequencer/order/dispute.h"
 #include "sequencer/order/keeping_schema.h"
 #include "sequencer/state/order_records_schema.h"
 #include "tests/unit/sbe_golden.h"
@@ -57,5 +59,14 @@ static_assert(laid<sequencer::Released>(
     6, 40, {{"leadershipTerm", 0}, {"time", 8}, {"position", 16}, {"atIndex", 24}, {"atTime", 32}}));
 static_assert(laid<sequencer::member_snapshot::SnapshotGatewayAtBranch>(
     22, 23, {{"sequence", 0}, {"previous", 8}, {"epoch", 16}, {"source", 20}, {"isOnTrial", 22}}));
+
+// Level 4 stores these values.
+using sequencer::ChangeKind;
+static_assert(ChangeKind::kTimerSkipped == ChangeKind{8} && ChangeKind::kAccepted == ChangeKind{9} &&
+              ChangeKind::kAbandoned == ChangeKind{10} && sequencer::kParkedKinds == 16);
+static_assert(CommandStage::kBegun == CommandStage{0} && CommandStage::kDone == CommandStage{1} &&
+              CommandStage::kFailed == CommandStage{2});
+static_assert(sequencer::kVersionInTransit == 0xffffffff && sequencer::kRevivedReplicas == "*" &&
+              sequencer::member_snapshot::kUntriedMark == std::byte{1});
 
 }  // namespace fulmar::cluster
