@@ -38,9 +38,12 @@ class Foresight {
     }
 
     [[nodiscard]] bool has_switch_ahead() const { return !ahead_.empty(); }
+    [[nodiscard]] bool has_switch_at(const Place& at) const {
+        return !ahead_.empty() && at.position >= ahead_.front().position && at.index >= ahead_.front().index;
+    }
     /// Returns the switch that takes effect at this place, once.
     [[nodiscard]] std::optional<RuleChange> reach(const Place& at) {
-        if (ahead_.empty() || at.position < ahead_.front().position || at.index < ahead_.front().index) {
+        if (!has_switch_at(at)) {
             return std::nullopt;
         }
         const RuleChange due = ahead_.front();

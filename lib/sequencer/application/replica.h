@@ -153,7 +153,9 @@ class Replica final : private Turn {
     }
     /// While Callback::kTakeSnapshot or kStateHash is barred, it fails without being called.
     void bar(Callback callback, bool is_barred) { state_calls(callback).is_barred = is_barred; }
-    /// Whether one of those two has since come to its end, at this call's index or later.
+    /// reach() does not make a call that is among these. The owner must then apply no further entry.
+    void bar_switches(const std::vector<Fault>& calls) { barred_switches_ = calls; }
+    /// Whether take_snapshot or state_hash has since come to its end, at this call's index or later.
     [[nodiscard]] bool has_completed(const Fault& call) const {
         return call.callback == Callback::kStateHash
                    ? hash_calls_.returned_at >= call.index
@@ -356,6 +358,7 @@ class Replica final : private Turn {
     std::uint64_t message_tag_ = EventMark::tag(0, Callback::kMessage);
     StateCalls hash_calls_;
     StateCalls snapshot_calls_;
+    std::vector<Fault> barred_switches_;
 };
 
 }  // namespace fulmar::sequencer

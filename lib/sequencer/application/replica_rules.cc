@@ -102,6 +102,10 @@ void Replica::switch_in_place(const RuleChange& change) {
 }
 
 void Replica::reach(std::int64_t position, std::uint64_t index) {
+    if (std::ranges::any_of(
+            barred_switches_, [index](const Fault& each) { return each.is_switch_after(index); })) {
+        return;
+    }
     // A tape has no positions.
     const std::optional<RuleChange> due =
         foresight_.reach({comparison_ == nullptr ? position : INT64_MAX, index, 0});

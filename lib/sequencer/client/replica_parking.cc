@@ -29,6 +29,7 @@ void ReplicaParking::on_answer(const AttendAnswer& answer) {
     for (const Callback callback : {Callback::kTakeSnapshot, Callback::kStateHash}) {
         replica_.bar(callback, std::ranges::count(witnessed_, callback, &Fault::callback) > 0);
     }
+    replica_.bar_switches(witnessed_);
     if (obstacle_ && std::ranges::count(witnessed_, obstacle_) == 0) {
         obstacle_ = {};
         on_news_();
@@ -87,14 +88,16 @@ bool ReplicaParking::stops_before(std::span<const std::byte> entry) {
     ApplicationHost& host = shared_.host;
     const auto batch = sbe::Decoder<Batch>::decode(entry);
     const auto changed = sbe::Decoder<RuleChanged>::decode(entry);
-    const bool switches = changed && changed->get<"application">() == registration_.application &&
-                          change_of(*changed).kind == ChangeKind::kInPlace;
+    const bool switches = replica_.foresight().has_switch_at({host.position(), host.index(), 0}) ||
+                          (changed && changed->get<"application">() == registration_.application &&
+                              change_of(*changed).kind == ChangeKind::kInPlace);
     const bool has_index = static_cast<bool>(sbe::read_header<SequencerSchema>(entry));
     const std::uint64_t last = host.index() + (batch ? batch->get<"count">() : 1U);
     const bool stops = stop_if([&](const Fault& each) {
         return each.is_in_entry() && host.index() < each.index && each.index <= last &&
-               (each.callback == Callback::kVersion ? switches : has_index) && !replica_.skips(each) &&
-               host.wake() && host.is_running(replica_);
+               (each.callback == Callback::kVersion ? switches && each.is_switch_after(host.index())
+                                                    : has_index) &&
+               !replica_.skips(each) && host.wake() && host.is_running(replica_);
     });
     if (FULMAR_PLANTED(kParkedHalfWay) && stops && batch) {
         each_message(*batch, entry.subspan(batch->encoded_length()), [this](Sequenced& message) {

@@ -50,11 +50,14 @@ void SwitchDesk::drop_overtaken(const ClaimedApplication& application, Attendanc
     const Rules& rules = source == nullptr ? application.rules : leader_.versions().rules_of(*source);
     const RuleChange* last = rules.last_switch();
     BuildReport& build = attendance.build;
-    if (last == nullptr || !last->reaches_back() || attendance.version != last->from ||
-        rules.hand_over() != nullptr) {
+    if (last == nullptr || !last->reaches_back() || rules.hand_over() != nullptr) {
         return;
     }
-    if (std::max(attendance.applied, build.threw_at) > last->index || !build.versions.has(last->to)) {
+    const bool is_replaced =
+        attendance.version == last->from &&
+        (std::max(attendance.applied, build.threw_at) > last->index || !build.versions.has(last->to));
+    // A replica that is parked before on_version still has the version from before that switch.
+    if (build.fault.is_switch_after(last->index) ? last->kind == ChangeKind::kAbandoned : is_replaced) {
         attendance.applied = build.threw_at = 0;
         attendance.is_live = build.can_retry = false;
         build.fault = {};

@@ -38,6 +38,9 @@ struct Fault {
     [[nodiscard]] bool is_at_start() const {
         return callback == Callback::kLoadSnapshot || (*this && callback <= Callback::kVersion && index == 0);
     }
+    [[nodiscard]] bool is_switch_after(std::uint64_t last) const {
+        return callback == Callback::kVersion && index == last + 1;
+    }
     [[nodiscard]] bool is_skippable() const {
         return callback == Callback::kMessage || callback == Callback::kTimer;
     }

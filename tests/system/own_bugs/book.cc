@@ -13,6 +13,7 @@
 //     forgets  Its snapshots lack the position.
 //     clock    It answers "odd" with the wall clock.
 //     drifts   At "odd" it adds its process id to a field that only "state" shows.
+//     unswitchable  It throws at "odd", and in on_version for version 2.
 //     twice    It answers "odd" twice.
 //     chatty   It publishes its answer to "odd", and answers other applications.
 //
@@ -129,6 +130,11 @@ class Book final : public Application {
     [[nodiscard]] std::uint64_t state_hash() const override {
         return std::hash<std::string_view>{}(as_text(bytes_of(state_)));
     }
+    void on_version(std::uint32_t version) override {
+        if (bug_ == "unswitchable" && version == 2) {
+            throw std::runtime_error("no such version");
+        }
+    }
     [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override {
         return oldest_ != 0 ? std::optional(oldest_) : std::nullopt;
     }
@@ -144,6 +150,9 @@ class Book final : public Application {
     static constexpr std::int64_t kSpoiled = 1'000'000;
 
     void reject(Turn& turn) {
+        if (bug_ == "unswitchable") {
+            throw std::runtime_error("bad request");
+        }
         fail_at("");
         fail_at("-v" + std::to_string(turn.version()));
         state_.drift += bug_ == "drifts" ? ::getpid() : 0;

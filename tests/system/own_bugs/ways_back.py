@@ -193,6 +193,18 @@ class WaysBack(BookTest):
         self.live('later', **build)
         self.assert_position(8)
 
+    def test_a_replica_parks_before_on_version_where_it_was_parked(self):
+        build = {'version': 2, 'oldest': 1, 'bug': 'unswitchable'}
+        self.poison(self.serve(**build))
+        parked = self.parked(**build)
+        self.tool('switch', 'book', '--to', 2, '--timeout', 60)
+        self.assertEqual(parked.wait(), 1)
+        parked = self.parked(**build)
+        self.await_advice(1)
+        self.assertEqual((self.switch(1), parked.wait()), (UNDOING, RESTART))
+        self.live('corrected', '--build', 'corrected')
+        self.assert_position(8)
+
     def test_nobody_switches_before_a_message_that_was_answered(self):
         right = self.serve()
         self.desk.ask('odd')
