@@ -288,6 +288,7 @@ class Replica final : private Turn {
     void begin_accepted(const Rules& rules, std::int64_t position);
     void on_accepted(const RuleChange& change);
     void set_yielding(bool is_on);
+    void take_logged_numbers();
     void yield_to(const Sequenced& logged);
     [[nodiscard]] std::optional<Outbox::Message> yield_to_refusal(const Sequenced& refused);
     [[gnu::noinline]] void show_to_comparison(const Sequenced& logged);

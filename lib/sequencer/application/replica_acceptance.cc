@@ -21,6 +21,12 @@ void Replica::set_yielding(bool is_on) {
     confirms_ = !is_on;
 }
 
+void Replica::take_logged_numbers() {
+    if (skew() != 0) {
+        outbox_.renumber(yielding_.last_logged);
+    }
+}
+
 void Replica::on_accepted(const RuleChange& change) {
     if (comparison_ != nullptr) {
         if (yielding_.last_logged != 0) {
@@ -32,9 +38,7 @@ void Replica::on_accepted(const RuleChange& change) {
     if (!is_yielding() || (yielding_.until ? yielding_.until != change : !change.revives())) {
         return;
     }
-    if (skew() != 0) {
-        outbox_.renumber(yielding_.last_logged);
-    }
+    take_logged_numbers();
     yielding_.until.reset();
     divergence_.reset();
     set_yielding(false);

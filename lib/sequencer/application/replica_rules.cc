@@ -142,6 +142,7 @@ void Replica::learn_switches(const Rules& rules, const Place& at) {
                                                     open->from == version_ && open->hands_over_at(at) &&
                                                     rules_read_ <= at.position) {
         hand_over_ = *open;
+        take_logged_numbers();  // A snapshot's outbox begins where the order ends.
     }
 }
 

@@ -66,6 +66,19 @@ TEST_CASE("acceptance: the rest of a cause gets the log's numbers, and all hashe
     }
 }
 
+TEST_CASE("acceptance: a replica that is parked before it hands over with the log's numbers") {
+    AcceptedScene at;
+    at.apply(at.log.batch(1, 1, {{"reply a;reply b"}, {"reply c;reply d"}}));
+    at.apply(at.log.batch(2, 1, {{"x", 1, 4}}));
+    Rules rules;
+    rules.apply(at.change);
+    rules.apply({ChangeKind::kBegun, 1, 2, at.host.index(), at.host.position() - 1, 200, true});
+    at.started.learn_switches(rules, {at.host.position(), at.host.index(), 0});
+    REQUIRE(at.started.hand_over());
+    CHECK(at.started.outbox().first() == 2);
+    CHECK(at.started.outbox().size() == 1);
+}
+
 TEST_CASE("acceptance: only later hashes are compared") {
     AcceptedScene at;
     at.apply(at.log.batch(1, 1, {{"a"}, {"b"}}));
