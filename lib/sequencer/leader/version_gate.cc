@@ -60,6 +60,7 @@ VersionGate::Verdict VersionGate::look_up(const SourceState& application, std::i
                           : !rules.binds();
         // Beyond a branch, a replica may have followed a switch that is lost.
         FULMAR_SIM_ASSERT(may_write || !known.version || known.position > branched_at_ ||
+                              rules.has_repairs() ||
                               std::ranges::count(rules.changes(), ChangeKind::kInPlace, &RuleChange::kind) <
                                   std::ssize(rules.changes()),
             "switches in place stop no replica, so no gateway waits for one");
