@@ -156,7 +156,8 @@ Result<std::uint32_t> ClusterSurvey::take_page(const cluster_client::VisitResult
     for (const auto& each : page->group<"snapshots">()) {
         const sequencer::KeptSnapshot kept = sequencer::snapshot_of(each);
         const auto owner = std::ranges::find(pages_.facts, kept.application, &ApplicationFacts::id);
-        if (owner != pages_.facts.end()) {
+        // No restore starts from the snapshot that a parked replica hands over.
+        if (owner != pages_.facts.end() && kept.version != sequencer::kVersionInTransit) {
             pages_.snapshots.push_back({.name = owner->name, .kept = kept});
         }
     }

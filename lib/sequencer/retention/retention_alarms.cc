@@ -164,6 +164,12 @@ class AlarmFinder {
 ApplicationRetention describe_registered(const Situation& at, const ClaimedApplication& application) {
     const std::optional<std::uint32_t> required = required_version(at, application);
     const auto sends = [](const VersionUse& use) { return use.seen_ns != 0 && use.unusable.empty(); };
+    std::vector<KeptSnapshot> shown(application.snapshots.rbegin(), application.snapshots.rend());
+    if (const RuleChange* open = application.rules.hand_over()) {
+        for (KeptSnapshot& each : shown) {
+            each.version = each.version == open->outgoing() ? open->from : each.version;
+        }
+    }
     return {.id = application.id,
         .name = application.name,
         .role = application.role,
@@ -171,7 +177,7 @@ ApplicationRetention describe_registered(const Situation& at, const ClaimedAppli
         .sends_snapshots = std::ranges::any_of(application.versions, sends),
         .starts_from = start_of(at, application, required.value_or(UINT32_MAX)),
         .first_index = application.first.index + 1,
-        .snapshots = {application.snapshots.rbegin(), application.snapshots.rend()}};
+        .snapshots = std::move(shown)};
 }
 
 }  // namespace
