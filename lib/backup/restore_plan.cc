@@ -215,9 +215,29 @@ class RestorePlanner {
         }
     }
 
+    /// Returns the snapshot that the members kept for going back, or null.
+    [[nodiscard]] const ApplicationSnapshot* way_back(
+        const sequencer::ClaimedApplication& application) const {
+        const auto undoing = undoing_of(application.rules);
+        if (!undoing || !application.is_untried) {
+            return nullptr;
+        }
+        const auto is_copied = [this](const sequencer::KeptSnapshot& each) {
+            return catalog_.has(each) && !catalog_.is_withdrawn(each) &&
+                   !is_named(request_.skipped, catalog_.find(each)->file.name);
+        };
+        const auto start =
+            start_after(*undoing, application, {plan_.begin.position, plan_.cut.place.position, is_copied});
+        return start && start->snapshot ? catalog_.find(*start->snapshot) : nullptr;
+    }
+
     Status choose_snapshots_of(const sequencer::ClaimedApplication& application) {
         // The second one helps a replica that cannot load the first.
         const auto newest = newest_snapshots(application, plan_.begin.position, 2);
+        if (const ApplicationSnapshot* former = way_back(application);
+            former != nullptr && std::ranges::count(newest, former) == 0) {
+            plan_.application_snapshots.push_back(*former);
+        }
         for (auto each = newest.rbegin(); each != newest.rend(); ++each) {
             plan_.application_snapshots.push_back(**each);
         }

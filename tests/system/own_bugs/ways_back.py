@@ -205,6 +205,14 @@ class WaysBack(BookTest):
         self.live('corrected', '--build', 'corrected')
         self.assert_position(8)
 
+    def test_a_restore_brings_the_snapshot_for_the_way_back(self):
+        first = self.serve()
+        self.do('snapshot', 'book')
+        self.hand_over(first).await_line('live at index')
+        into = f'{self.scratch}/restored'
+        done = run([FULMAR, 'backup', 'restore', self.back_up(), '--to', 'end', '--member', f'0={into}', '--json'], 90)
+        self.assertEqual({each['version'] for each in json.loads(done.stdout)['snapshots']}, {1, 2})
+
     def test_nobody_switches_before_a_message_that_was_answered(self):
         right = self.serve()
         self.desk.ask('odd')
