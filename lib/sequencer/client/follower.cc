@@ -209,6 +209,10 @@ void Follower::Core::open_feed(Instant now) {
     taker_->schedule(now);
 }
 
+bool Follower::Core::awaits_release() const {
+    return std::ranges::any_of(hosted_, &Hosted::awaits_release);
+}
+
 Follower::Core::Hosted::Progress Follower::Core::progress() const {
     return {.position = loading_ != hosted_.begin() ? shared_.host.position() : -1,
         .is_live = is_live(),
@@ -492,7 +496,7 @@ std::uint64_t Follower::index() const {
     return core_->index();
 }
 bool Follower::is_live() const {
-    return core_->is_live();
+    return core_->is_live() && !core_->awaits_release();
 }
 const std::optional<Error>& Follower::error() const {
     return core_->error();

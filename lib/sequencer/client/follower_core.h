@@ -39,6 +39,7 @@ class Follower::Core {
         return !shared_.error && shared_.host.is_live() && is_current_ && !wait_.is_long() &&
                unopened() == nullptr;
     }
+    [[nodiscard]] bool awaits_release() const;
     [[nodiscard]] const std::optional<Error>& error() const { return shared_.error; }
     [[nodiscard]] EndReason end_reason() const { return shared_.end_reason; }
     [[nodiscard]] std::size_t max_length() const { return shared_.max_length; }

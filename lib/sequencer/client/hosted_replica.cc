@@ -265,6 +265,7 @@ void HostedReplica::attend(Instant now, const Progress& progress) {
         attendant_->hurry();
     }
     if (attendant_->is_due(now)) {
+        live_attendances_ = progress.is_live ? live_attendances_ + 1 : 0;
         had_opened_ = writer_ && writer_->has_opened();
         attendant_->send(now, request(progress), attend_interval());
     }
@@ -374,6 +375,7 @@ void HostedReplica::on_answer(AttendAnswer answer) {
     switches_.check_rules(has_feed(), begun_.unseen);
     snapshots_.on_answer(answer);
     parking_.on_answer(answer);
+    is_stopped_ = answer.parking && answer.parking->is_stopped;
 }
 
 void HostedReplica::review_obstacle(const AttendAnswer& answer) {

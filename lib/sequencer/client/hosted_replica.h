@@ -80,6 +80,10 @@ class HostedReplica {
     [[nodiscard]] State state() const { return state_; }
     [[nodiscard]] const Replica& replica() const { return replica_; }
     [[nodiscard]] const Registration& registration() const { return registration_; }
+    /// Whether the leader may still refuse gateways only because it has not heard that this writer is live.
+    [[nodiscard]] bool awaits_release() const {
+        return is_stopped_ && live_attendances_ < kAttendancesForRelease && attendant_ && writer_;
+    }
     [[nodiscard]] ReplicaParking& parking() { return parking_; }
     /// It is null unless the replica is Writing.
     [[nodiscard]] const ReplicaWriter* writer() const { return writer_.get(); }
@@ -99,6 +103,9 @@ class HostedReplica {
     [[nodiscard]] Ending ending() const;
 
   private:
+    /// A stop that outlasts so many has a cause that this replica does not remove.
+    static constexpr std::uint64_t kAttendancesForRelease = 3;
+
     /// Gateways wait during a hand-over, so its replicas attend more often, and those that await one too.
     static constexpr Duration kHandOverAttendInterval = milliseconds(5);
     static constexpr Duration kWaitingAttendInterval = milliseconds(50);
@@ -137,8 +144,10 @@ class HostedReplica {
 
     std::optional<Attendant> attendant_;  ///< empty if the replica does not attend, or no longer does
     Registration registration_;
-    bool was_live_ = false;    ///< at its last attendance
-    bool had_opened_ = false;  ///< when it sent that attendance
+    bool was_live_ = false;               ///< at its last attendance
+    bool had_opened_ = false;             ///< when it sent that attendance
+    bool is_stopped_ = false;             ///< by the leader's last answer
+    std::uint64_t live_attendances_ = 0;  ///< in a row
     bool has_reported_refusal_ = false;
     std::optional<Instant> last_words_until_;
 

@@ -34,7 +34,8 @@ Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const s
     FULMAR_TRY(told, answer(attendance, principal));
     if (told.active) {
         const SourceState* source = leader_.applied().find(attendance.name);
-        told.parking = {is_retrying(told.application, attendance), source != nullptr && source->is_halted};
+        told.parking = {is_retrying(told.application, attendance), source != nullptr && source->is_halted,
+            !leader_.admission().stop_of(attendance.name).empty()};
     }
     return told;
 }

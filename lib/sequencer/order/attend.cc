@@ -248,7 +248,9 @@ std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
     if (answer.active && answer.parking) {
         const auto tail =
             encoded<AttendParking>(0, [orders = *answer.parking](sbe::Encoder<AttendParking>& to) {
-                to.set<"triesAgain">(orders.tries_again ? 1 : 0).set<"isHalted">(orders.is_halted ? 1 : 0);
+                to.set<"triesAgain">(orders.tries_again ? 1 : 0)
+                    .set<"isHalted">(orders.is_halted ? 1 : 0)
+                    .set<"isStopped">(orders.is_stopped ? 1 : 0);
             });
         message.insert(message.end(), tail.begin(), tail.end());
     }
@@ -280,7 +282,8 @@ std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> mess
         }
         const auto rest = message.subspan(from->encoded_length() + tail->encoded_length());
         if (const auto orders = sbe::Decoder<AttendParking>::decode(rest)) {
-            answer.parking = {orders->get<"triesAgain">() != 0, orders->get<"isHalted">() != 0};
+            answer.parking = {orders->get<"triesAgain">() != 0, orders->get<"isHalted">() != 0,
+                orders->get<"isStopped">() != 0};
         }
     }
     return answer;

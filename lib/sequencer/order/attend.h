@@ -85,6 +85,7 @@ struct Attendance {
 struct ParkingOrders {
     bool tries_again = false;
     bool is_halted = false;
+    bool is_stopped = false;  ///< The leader takes no messages for the application, because of a fault.
 
     bool operator==(const ParkingOrders&) const = default;
 };

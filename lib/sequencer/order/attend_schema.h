@@ -77,7 +77,7 @@ struct HangReport : sbe::Message<AttendSchema, "HangReport", 9, sbe::Field<"inst
 /// It follows an AttendRules.
 struct AttendParking
     : sbe::Message<AttendSchema, "AttendParking", 10, sbe::Field<"triesAgain", 1, std::uint8_t>,
-          sbe::Field<"isHalted", 2, std::uint8_t>> {};
+          sbe::Field<"isHalted", 2, std::uint8_t>, sbe::Field<"isStopped", 3, std::uint8_t>> {};
 
 template <class... Fields>
 using AttendChangesWith = sbe::Group<"changes", 6, Fields...>;
