@@ -60,9 +60,11 @@ void ReplicaWriter::report_progress(Instant now, std::uint64_t applied) {
 
 bool ReplicaWriter::declare(Instant now) {
     const auto fill = [this](auto& message) {
-        message.template set<"position">(replica_.rules_read()).template set<"version">(replica_.version());
+        message.template set<"position">(replica_.rules_read())
+            .template set<"version">(replica_.version())
+            .template set<"knowsRepairs">(1);
     };
-    if (declares_ && !writer_.send_control<ActsAs>(fill)) {
+    if (declares_ && !writer_.send_control<ActsAsWithRepairs>(fill)) {
         return false;
     }
     declared_term_ = writer_.leader_term();

@@ -8,7 +8,9 @@ ControlledAction Leader::on_acts_as(std::span<const std::byte> message) {
     if (!said || !is_from_writer(*said)) {
         return refuse();
     }
-    versions().on_declared(said->get<"clusterSessionId">(), said->get<"version">(), said->get<"position">());
+    const auto longer = sbe::Decoder<ActsAsWithRepairs>::decode(message);
+    versions().on_declared(said->get<"clusterSessionId">(), said->get<"version">(), said->get<"position">(),
+        longer && longer->get<"knowsRepairs">() != 0);
     return ControlledAction::kContinue;
 }
 

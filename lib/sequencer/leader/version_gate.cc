@@ -33,10 +33,12 @@ void VersionGate::forget_verdicts() {
     }
 }
 
-void VersionGate::on_declared(std::int64_t session, std::uint32_t version, std::int64_t position) {
+void VersionGate::on_declared(
+    std::int64_t session, std::uint32_t version, std::int64_t position, bool knows_repairs) {
     Session& known = sessions_[session];
     known.version = version;
     known.position = position;
+    known.knows_repairs = knows_repairs;
     known.judged_for = 0;
 }
 
@@ -54,6 +56,8 @@ VersionGate::Verdict VersionGate::look_up(const SourceState& application, std::i
     if (const RuleChange* open = rules.hand_over()) {
         known.verdict =
             FULMAR_PLANTED(kWritesBeforeDone) && known.version == open->to ? Verdict::kTake : Verdict::kHold;
+    } else if (rules.has_repairs() && !known.knows_repairs) {
+        known.verdict = Verdict::kDrop;
     } else {
         const bool may_write =
             known.version ? rules.lets_write(*known.version, known.position) || FULMAR_PLANTED(kSwitchedLate)

@@ -23,7 +23,7 @@ class VersionGate {
     void on_elected(const Claims& claims);
     void on_appended(const std::string& application, const RuleChange& change);
     void on_retired(const std::string& application);
-    void on_declared(std::int64_t session, std::uint32_t version, std::int64_t position);
+    void on_declared(std::int64_t session, std::uint32_t version, std::int64_t position, bool knows_repairs);
     /// Forgets the sessions for which `is_open(session)` is false.
     template <class IsOpen>
     void keep(IsOpen&& is_open) {
@@ -46,6 +46,7 @@ class VersionGate {
     struct Session {
         std::optional<std::uint32_t> version;
         std::int64_t position = 0;
+        bool knows_repairs = false;
         SourceId judged_for = 0;  ///< 0: `verdict` is stale
         Verdict verdict = Verdict::kTake;
         int undeclared_reports = 0;

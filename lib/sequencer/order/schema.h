@@ -238,6 +238,11 @@ struct OpenFor : sbe::Message<SequencerSchema, "OpenFor", 28, sbe::Data<"applica
 /// OpenAnswer and without a source. An idle gateway repeats it to the leader, only for display.
 struct Recipient : sbe::Message<SequencerSchema, "Recipient", 29, SessionField, SourceField,
                        sbe::Field<"application", 7, std::uint16_t>> {};
+/// A replica that knows Level::kRepair sends this longer form, which earlier leaders read as an ActsAs.
+struct ActsAsWithRepairs
+    : sbe::Message<SequencerSchema, "ActsAsWithRepairs", ActsAs::kId, SessionField, SourceField,
+          sbe::Field<"position", 7, std::int64_t>, sbe::Field<"version", 8, std::uint32_t>,
+          sbe::Field<"knowsRepairs", 9, std::uint8_t>> {};
 
 // ---- from the leader to a writer
 
