@@ -319,7 +319,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Application {{ $labels.name }} has no live replica.
-          description: Start a replica or promote a standby. If the application is gone for good, `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` gives up its state.
+          description: Start a replica or promote a standby, unless `fulmar sequencer status --dir DRIVER-DIR` names a fault of the build. If the application is gone for good, `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` gives up its state.
       - alert: FulmarApplicationThrows
         expr: count without (instance, member) (fulmar_sequencer_stopped_at_index > 0)
         for: 5s

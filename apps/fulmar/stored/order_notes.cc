@@ -12,8 +12,9 @@ namespace {
 
 template <class M>
 std::string snapshot_in(const sbe::Decoder<M>& entry) {
-    return fmt::format("the snapshot of application {} version {} at index {}",
-        entry.template get<"application">(), entry.template get<"version">(),
+    const std::uint32_t version = entry.template get<"version">();
+    return fmt::format("the snapshot of application {} {} at index {}", entry.template get<"application">(),
+        version == sequencer::kVersionInTransit ? "for its hand-over" : fmt::format("version {}", version),
         entry.template get<"atIndex">());
 }
 
