@@ -5,6 +5,7 @@ pair_exe = executable('pair', 'pair.cc', dependencies: [example_deps, sequencer_
 system_env.set('PAIR', pair_exe.full_path())
 foreach name : [
     'apart',
+    'stored',
     'checked_snapshots',
     'accepted',
     'authors',

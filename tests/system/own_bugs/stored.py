@@ -1,0 +1,61 @@
+"""A member's directory with the rules and records of level 4 opens whole."""
+import os
+import pathlib
+import tarfile
+
+from book_rig import BookTest
+from harness import FULMAR, await_that, main, run
+
+SAMPLE = pathlib.Path(__file__).resolve().parents[2] / 'golden/rules/repairs.tar.xz'
+
+
+class Stored(BookTest):
+    def switch(self, version, **build):
+        replica = self.waiting(f'v{version}', version=version, **build)
+        self.do('switch', 'book', '--to', version, '--timeout', 60)
+        return replica
+
+    def write_sample(self):
+        """Is run by name, as tests/golden/README.md says."""
+        self.members(sequencer={'away-max': '120s'})
+        replica, desk = self.live('a', bug='throws-timer'), self.gateway()
+        desk.ask(5, 'timer')
+        replica.wait()
+        self.do('skip', 'book', await_that(lambda: self.source('book')['stopped_at'], 'the fault'))
+        replica = self.live('a', bug='twice')
+        desk.ask('odd', 1)
+        replica.stop()
+        replica = self.live('a')
+        self.await_trouble('diverged')
+        self.do('continue', 'book')
+        desk.ask(1)
+        self.do('snapshot', 'book')
+        replica.stop()
+        replica = self.live('a', bug='throws')
+        last = desk.post('odd', 1)
+        replica.wait()
+        self.await_error(self.begin('a', bug='throws'), 'is parked')
+        self.switch(2)
+        desk.answer(last)
+        self.switch(3).kill()
+        self.assertEqual(run([FULMAR, 'cluster', 'snapshot', '--dir', self.leader.driver_dir]).returncode, 0)
+        await_that(lambda: self.leader.status()['snapshot'] > 0, "the member's snapshot", 30)
+        self.await_trouble('away')
+        self.switch(2)
+        self.assertEqual(desk.ask(1), 'position 9')
+        self.leader.kill()
+        with tarfile.open(SAMPLE, 'w:xz') as sample:
+            sample.add(self.leader.dir, os.path.basename(self.leader.dir))
+
+    def test_the_stored_sample(self):
+        with tarfile.open(SAMPLE) as sample:
+            self.members(fill=sample.extractall)
+        self.live('later', version=2)
+        self.assertEqual(self.gateway('later').ask('state'), 'position 9 timers 0 drift 0')
+        exported = run([FULMAR, 'sequencer', 'log', '--member-dir', self.leader.dir, '--source', 'book']).stdout
+        for text in ('skips timer 7', 'keeps its answers', 'parked', 'goes back from version 3 to 2', 'user:'):
+            self.assertIn(text, exported)
+
+
+if __name__ == '__main__':
+    main()
