@@ -319,14 +319,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Application {{ $labels.name }} has no live replica.
-          description: Start a replica or promote a standby. If the application is gone for good, `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` gives up its state.
+          description: Start a replica or promote a standby, unless `fulmar sequencer status --dir DRIVER-DIR` names a fault of the build. If the application is gone for good, `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` gives up its state.
       - alert: FulmarApplicationThrows
         expr: count without (instance, member) (fulmar_sequencer_stopped_at_index > 0)
         for: 5s
         labels: {severity: critical}
         annotations:
-          summary: Application {{ $labels.name }} throws at a message.
-          description: Correct the build, or skip the message. `fulmar sequencer status --dir DRIVER-DIR` has the command.
+          summary: Application {{ $labels.name }} throws or dies at an event.
+          description: A restart does not help. `fulmar sequencer status --dir DRIVER-DIR` on the leader says what does.
       - alert: FulmarHandOverSlow
         expr: count without (instance, member) (fulmar_sequencer_handing_over > 0)
         for: 15s

@@ -193,6 +193,26 @@ class WaysBack(BookTest):
         self.live('later', **build)
         self.assert_position(8)
 
+    def test_a_replica_parks_before_on_version_where_it_was_parked(self):
+        build = {'version': 2, 'oldest': 1, 'bug': 'unswitchable'}
+        self.poison(self.serve(**build))
+        parked = self.parked(**build)
+        self.tool('switch', 'book', '--to', 2, '--timeout', 60)
+        self.assertEqual(parked.wait(), 1)
+        parked = self.parked(**build)
+        self.await_advice(1)
+        self.assertEqual((self.switch(1), parked.wait()), (UNDOING, RESTART))
+        self.live('corrected', '--build', 'corrected')
+        self.assert_position(8)
+
+    def test_a_restore_brings_the_snapshot_for_the_way_back(self):
+        first = self.serve()
+        self.do('snapshot', 'book')
+        self.hand_over(first).await_line('live at index')
+        into = f'{self.scratch}/restored'
+        done = run([FULMAR, 'backup', 'restore', self.back_up(), '--to', 'end', '--member', f'0={into}', '--json'], 90)
+        self.assertEqual({each['version'] for each in json.loads(done.stdout)['snapshots']}, {1, 2})
+
     def test_nobody_switches_before_a_message_that_was_answered(self):
         right = self.serve()
         self.desk.ask('odd')
