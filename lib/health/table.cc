@@ -218,6 +218,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[{?untried}let it try again with <sequencer continue {subject}>, since it may have lacked memory|"
         "go back with <sequencer switch {subject} --to {former}>, or correct the build|"
         "{?spare}begin elsewhere with <sequencer snapshot {subject} --drop {index}>, or correct the build|"
+        "{?second}start a corrected build, or if this snapshot is wrong too, withdraw it with "
+        "<sequencer snapshot {subject} --drop {index}>|"
         "{?own}start a corrected build, or move that file out of the folder of replica '{replica}'|"
         "{?replica}start a corrected build|<sequencer status> says what helps]]"},
     {Kind::kCannotRestart, "cannot_restart", kCritical, kApplication, "fulmar_sequencer_application_log",

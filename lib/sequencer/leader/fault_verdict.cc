@@ -138,6 +138,9 @@ class FaultJudge {
             return each.suits(replica.version) &&
                    application_.rules.can_replay(replica.build.versions, each.place.position);
         });
+        const bool is_spare = has_other_start && !has_other && facts_.may_withdraw(fault.index);
+        // A build that loads nothing must not cost one sound snapshot after another.
+        const bool has_fallen_back = application_.withdrawn_at > fault.index;
         verdict_.signs.unloadable = std::max<std::uint64_t>(fault.index, 1);
         health::Trouble& trouble = add(health::Kind::kCannotLoad, fault);
         verdict_.signs.sentence =
@@ -147,7 +150,8 @@ class FaultJudge {
             .with("replica", replica.replica)
             .when("mild", has_other)
             .when("own", !is_kept)
-            .when("spare", has_other_start && !has_other && facts_.may_withdraw(fault.index));
+            .when("spare", is_spare && !has_fallen_back)
+            .when("second", is_spare && has_fallen_back);
         if (!has_other) {
             stop(verdict_.signs.sentence);
         }

@@ -173,6 +173,17 @@ class Parking(BookTest):
         self.assertEqual(self.desk.ask(0), 'position 5')
         self.assertNotIn('cannot_load', self.troubles())
 
+    def test_a_build_that_loads_nothing_costs_only_one_snapshot(self):
+        first = self.serve('')
+        for _ in range(2):
+            self.desk.ask(1)
+            self.do('snapshot', 'book')
+        first.stop()
+        self.assertEqual(self.begin('a', bug='throws-load').wait(), 1)
+        self.paste('cannot_load', ': begin elsewhere')
+        self.assertEqual(self.begin('a', bug='throws-load').wait(), 1)
+        self.told('cannot_load', ': start a corrected build')
+
     def test_a_replica_serves_without_the_snapshots_that_have_ended_it(self):
         self.serve('').stop()
         folder = ('--snapshots', f'{self.scratch}/folder', '--snapshot-interval', 1)
