@@ -16,6 +16,7 @@ namespace {
 
 /// Room for a record without its payload. Names have at most 255 bytes.
 constexpr std::size_t kBlockMax = 1024;
+constexpr const char* kCorrectIt = "; start a corrected build";
 
 std::uint32_t listed_version(const Replica& replica) {
     const std::optional<RuleChange>& open = replica.hand_over();
@@ -39,7 +40,7 @@ class HostSnapshot::ApplicationWriter final : public SnapshotWriter {
         }
         if (record.empty() || record.size() > kRecordMax) {
             snapshot_.problem_ = "it wrote a record of " + std::to_string(record.size()) +
-                                 " bytes, and a record has 1 to " + std::to_string(kRecordMax);
+                                 " bytes, and a record has 1 to " + std::to_string(kRecordMax) + kCorrectIt;
             snapshot_.is_stub_ = snapshot_.may_be_stub();
             return;
         }
@@ -147,7 +148,7 @@ Result<bool> HostSnapshot::prepare() {
         !hashed) {
         replica().has_unfinished_snapshot_ = true;  // state_hash may have called take_snapshot
         is_stub_ = may_be_stub();
-        return failure(hashed.error().message);
+        return failure(hashed.error().message + kCorrectIt);
     }
     const auto first = rehearsed_first();
     hashes_.push_back(first ? replica().hash_with(replica().hash_watch_.last, *first) : hash);
@@ -180,7 +181,7 @@ Result<bool> HostSnapshot::write_application() {
     }
     if (!called) {
         is_stub_ = may_be_stub();
-        return failure(called.error().message);
+        return failure(called.error().message + kCorrectIt);
     }
     if (!is_complete && empty_calls_ >= kEmptyCallsMax && may_be_stub()) {
         is_stub_ = true;
@@ -209,7 +210,10 @@ Status HostSnapshot::end_application() {
     const Replica::HashWatch& watch = replica().hash_watch_;
     if (has_head_ && calls_to_write_ == 0 && watch.of_empty && *watch.of_empty != watch.last) {
         is_stub_ = !replica().has_real_snapshots_;
-        return failure("take_snapshot wrote no record, although state_hash says that the state is not empty");
+        return failure(
+            std::string(
+                "take_snapshot wrote no record, although state_hash says that the state is not empty") +
+            kCorrectIt);
     }
     if (has_head_ && calls_to_write_ == 0 && watch.has_loaded_records && !watch.has_changed) {
         return failure(

@@ -54,6 +54,10 @@ class CheckedSnapshots(BookTest):
         self.live('third').await_line('began with the snapshot')
         self.assertEqual(self.desk.ask(0), 'position -40')
 
+    def test_a_snapshot_that_throws_has_a_remedy(self):
+        self.short(bug='throws-take')
+        self.refused('take_snapshot threw: bad request; start a corrected build', 'snapshot', 'book')
+
     def test_only_checked_snapshots_enter_the_folder(self):
         folder = ['--snapshots', f'{self.scratch}/folder']
         old = self.short(*folder, bug='forgets')
