@@ -75,6 +75,7 @@ class SwitchDesk {
             retries{};           ///< the instances that are to try a call again
         Instant explained_at{};  ///< when a replica was last live, or has said why it is not
         std::uint64_t withdrawn_at = 0;
+        Fault hung{};  ///< the last call in which a replica has hung
     };
 
     /// Returns whether this member leads at a level that has rules.

@@ -29,6 +29,7 @@ Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const s
         FULMAR_TRY(known, retention_.inform(attendance, principal));
         attendance.application = known.application;
         hangs_.take(attendance, now_);
+        memories_[known.application].hung = attendance.build.fault;
         return known;
     }
     FULMAR_TRY(told, answer(attendance, principal));
@@ -85,6 +86,9 @@ void SwitchDesk::remember_fault(const ClaimedApplication& application, const Att
         }
     } else if (fault.index >= thrown.index && !fault.is_skipped_by(application.rules) &&
                !is_retrying(application.id, attendance)) {
+        if (fault.failure == Failure::kDies && fault.is_same_call(memory.hung)) {
+            fault.failure = Failure::kHangs;  // The deaths were the remedy for that.
+        }
         // The remedy must not change with the replica that has spoken last.
         fault.was_retried =
             fault.was_retried || (fault.is_same_call(thrown.fault) && thrown.fault.was_retried);

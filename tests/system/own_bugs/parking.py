@@ -132,6 +132,16 @@ class Parking(BookTest):
         self.live('next', '--build', 'same')
         self.assertIn('rejected', self.desk.answer(odd))
 
+    def test_two_kills_for_a_hang_are_not_blamed_on_memory(self):
+        hung = self.serve('hangs')
+        odd = self.desk.post('odd')
+        for _ in range(2):
+            self.told('hangs', f'`kill -9 {hung.pid}`')
+            hung.kill()
+            hung = self.begin(next(NAMES), bug='hangs')
+        self.paste('throws', f'hangs at index {self.desk.index(odd)} in on_message: pass that event')
+        self.assertEqual(self.desk.answer(odd), 'skipped')
+
     def test_a_crash_in_one_of_two_replicas_is_not_skipped(self):
         first = self.serve('aborts')
         self.live('sound')
