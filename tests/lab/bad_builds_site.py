@@ -15,8 +15,8 @@ from network import Loopback
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'system', 'own_bugs'))
 from book_rig import SMALL_LOG, Gateway, Replica  # noqa: E402
 
-TICK = 0.1  # seconds between two batches of a gateway
-BATCH = 5
+TICK = 0.2  # seconds between two batches of a gateway
+BATCH = 10
 RESTART_AFTER = 1
 
 
@@ -61,7 +61,7 @@ class Site:
     def __init__(self, stack, directory):
         self.stack = stack
         self.cluster = stack.enter_context(Cluster(Loopback(), directory, settings={
-            'services': [], **PATIENT, **SMALL_LOG, 'heartbeat-interval': '50ms',
+            'services': [], **PATIENT, **SMALL_LOG, 'heartbeat-interval': '200ms',
             'sequencer': {'enabled': True, 'retention': '0', 'away-max': f'{limit(3):.0f}s', 'applications': ['book', 'other']}}))
         self.cluster.start_all()
         self.cluster.leader()
@@ -162,11 +162,10 @@ class Site:
     def purge(self):
         """Afterwards no member has the start of the log, so each replica needs a snapshot."""
         def is_purged():
-            for _ in range(40):
-                self.desk.post('1' + ' ' * 4000)
-            self.await_service()
-            self.do('sequencer', 'snapshot')
             self.do('cluster', 'snapshot')
-            answers = [run([FULMAR, 'sequencer', 'status', '--json', '--dir', each.driver_dir]) for each in self.cluster.members]
-            return all(json.loads(answer.stdout)['log_begin'] > 0 for answer in answers)
+            self.do('sequencer', 'snapshot')
+            return all(' purged ' in member.output() for member in self.cluster.members)
+        for _ in range(80):  # more than a segment
+            self.desk.post('1' + ' ' * 4000)
+        self.await_service()
         await_that(is_purged, 'a purge', 60)
