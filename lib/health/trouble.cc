@@ -143,7 +143,9 @@ Words words_for(const Trouble& trouble, const Reader& reader) {
     const std::size_t sentence_length = words.text.size();
     filler.fill(row_of(trouble.kind).remedy, words);
     if (words.commands == std::vector{config::command_line({reader.verb}, reader.dir)}) {
-        return {words.text.substr(0, sentence_length)};
+        // A command does not point to itself, but the advice before that clause stays.
+        const std::size_t clause = words.text.find("; `" + words.commands.front(), sentence_length);
+        words = {words.text.substr(0, clause == std::string::npos ? sentence_length : clause)};
     }
     if (words.text.size() > sentence_length) {
         words.text.insert(sentence_length, ": ");

@@ -64,7 +64,7 @@ class Accepted(BookTest):
         self.do('snapshot', 'book')
         desk.ask('odd', 'state')
         other = self.live('b', bug='drifts')
-        self.await_trouble('diverged')
+        self.assertRegex(self.await_trouble('diverged')['text'], ': start a corrected build in its place$')
         self.do('continue', 'book')
         other.finish()
         for _ in range(12):
