@@ -23,7 +23,7 @@ CALM = 1.5  # The service is back when it has answered without a trouble for so 
 LOOK_INTERVAL = 0.3
 OTHER_WAIT_MAX = 5  # It includes an election.
 HANG_TIMEOUT = 5
-COMPARE_INTERVAL = 15
+FIRST_COMPARISON = 45  # A new replica tells its state hash in its third period (lib/sequencer/application/timed_states.h).
 CHECK_TIMEOUT = 2
 
 
@@ -110,7 +110,7 @@ BUILDS = {
     'check-hangs': Build('hangs-check', 'hung for', 'corrected build', snapshot, timeout=CHECK_TIMEOUT,
                          flags=('--check-timeout', CHECK_TIMEOUT)),
     'clock': Build('clock', 'replicas disagree', 'continue.*corrected build', replicas='abc'),
-    'drifts': Build('drifts', 'has diverged|replicas disagree', 'corrected build', timeout=COMPARE_INTERVAL),
+    'drifts': Build('drifts', 'has diverged|replicas disagree', 'corrected build', timeout=FIRST_COMPARISON),
     'going-back': Build('throws-always', THROWS, 'switch book --to 1.*undoing', switch, stand_by),
     'parked-switch': Build('throws', THROWS, 'switch book --to 1.*hand-over', install=hand_over),
     'in-place': Build('throws-v2', THROWS, 'switch book --to 1.*in place', install=switch_in_place),
