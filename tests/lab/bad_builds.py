@@ -169,8 +169,10 @@ def play_build(site, say, build):
             'operator': [remedy for remedy, _ in actions]}
 
 
-def return_to_sound_build(site):
+def return_to_sound_build(site, build):
     """It must start without an operator. Its snapshots keep the next faulty build from meeting this round's bad messages."""
+    if build.install is switch_in_place:  # A build of one version cannot replay the other version's part of the log.
+        site.do('sequencer', 'snapshot', 'book')
     site.remove('cxy')
     site.deploy('ab')
     site.await_live('ab')
@@ -207,7 +209,7 @@ def play(run_):
                 run_.say(f'build {name}')
                 try:
                     rounds[name] = play_build(site, run_.say, build)
-                    return_to_sound_build(site)
+                    return_to_sound_build(site, build)
                 except AssertionError as error:
                     error.args = (f'build {name}: {error}',)
                     raise
