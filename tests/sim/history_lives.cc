@@ -169,10 +169,10 @@ std::string BackupLife::end() const {
 }
 
 std::vector<std::byte> sequencer_command(
-    sequencer::ControlVerb verb, std::string_view application, std::string_view argument) {
+    sequencer::ControlVerb verb, std::string_view application, std::string_view argument, Duration timeout) {
     return cluster::encode_visit<sequencer::SequencerCommand>(
         [&](sbe::Encoder<sequencer::SequencerCommand>& command) {
-            command.set<"timeout">(seconds(1).ns).set<"verb">(verb);
+            command.set<"timeout">(timeout.ns).set<"verb">(verb);
             command.data<"name">(application);
             command.data<"replica">(argument);
         });

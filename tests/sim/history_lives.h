@@ -166,9 +166,9 @@ class BackupLife final : public SimProcess::Life {
     std::optional<backup::BackupRun> run_;
 };
 
-/// Encodes an operator's command, which has a second to succeed.
-[[nodiscard]] std::vector<std::byte> sequencer_command(
-    sequencer::ControlVerb verb, std::string_view application, std::string_view argument);
+/// Encodes an operator's command.
+[[nodiscard]] std::vector<std::byte> sequencer_command(sequencer::ControlVerb verb,
+    std::string_view application, std::string_view argument, Duration timeout = seconds(1));
 
 /// Repeats a command on a member's machine, for as long as the world has one.
 class CommandLife final : public SimProcess::Life {

@@ -72,6 +72,7 @@ void HistoryOracle::add(MemberDirectory::Message message) {
     const std::span<const std::byte> bytes = message.bytes;
     const std::int64_t released = claims().released().position;
     const std::uint64_t changes = claims().changes();
+    const std::uint64_t index_before = index();
     if (const Status applied = log_.state->apply(bytes, message.begin); !applied) {
         return verdict_.fail("the log at " + std::to_string(message.begin) + ": " + applied.error().message);
     }
@@ -87,6 +88,8 @@ void HistoryOracle::add(MemberDirectory::Message message) {
         add_change(sequencer::change_of(*changed));
     } else if (const auto registered = sbe::Decoder<sequencer::Registered>::decode(bytes)) {
         versions().on_registered(registered->get<"version">());
+    } else if (model_ != nullptr && index() != index_before) {
+        model_->on_index(index(), log_.state->order().time_ns());
     }
     log_.digest = base::digest(base::digest(bytes), log_.digest);
     log_.entries.push_back({std::move(message), index()});
@@ -101,9 +104,14 @@ void HistoryOracle::add(MemberDirectory::Message message) {
 
 void HistoryOracle::add_message(const Sequenced& message) {
     log_.weights[message.index] = Tally::weight(message);
+    if (model_ != nullptr) {
+        model_->on_message(message);
+    }
     if (message.to == kEverybody) {
         log_.sums[message.index] = sum_up_to(message.index) + Tally::weight(message);
         log_.open.insert(message.index);
+    } else if (model_ != nullptr) {
+        log_.open.erase(message.cause);
     } else if (log_.open.erase(message.cause) == 0) {
         verdict_.fail("index " + std::to_string(message.index) + " answers index " +
                       std::to_string(message.cause) + ", which is no input or has an answer");
@@ -120,6 +128,9 @@ void HistoryOracle::add_message(const Sequenced& message) {
 
 void HistoryOracle::add_change(const sequencer::RuleChange& change) {
     verdict_.note("the engine " + change.text());
+    if (model_ != nullptr) {
+        return model_->on_change(change);
+    }
     if (const std::string wrong = versions().on_change(change, index()); !wrong.empty()) {
         verdict_.fail(wrong);
     }
@@ -153,6 +164,9 @@ void HistoryOracle::add_branch(const cluster::Branch& branch) {
 void HistoryOracle::rewind(std::int64_t position) {
     Log former = std::exchange(log_, {});
     is_rewinding_ = true;
+    if (model_ != nullptr) {
+        model_->on_rewind();
+    }
     for (Entry& entry : former.entries) {
         if (entry.message.end <= position) {
             add(std::move(entry.message));

@@ -70,9 +70,23 @@ class HistoryOracle {
         std::uint64_t index = 0;
     };
 
+    /// Judges the outputs and the rules of an application that does more than answer each input once.
+    class Model {
+      public:
+        virtual ~Model() = default;
+        /// The log is told again from its beginning.
+        virtual void on_rewind() = 0;
+        virtual void on_message(const Sequenced& message) = 0;
+        /// This index is no message.
+        virtual void on_index(std::uint64_t index, std::int64_t time_ns) = 0;
+        virtual void on_change(const sequencer::RuleChange& change) = 0;
+    };
+
     HistoryOracle(Verdict& verdict, const Hosts& hosts, std::int64_t log_max, HistoryWorldResult& result)
         : verdict_(verdict), hosts_(hosts), log_max_(log_max), result_(result) {}
 
+    /// The model takes the place of versions().
+    void judge_outputs_by(Model& model) { model_ = &model; }
     /// Reads what has been committed since, and judges what has waited for it.
     void follow();
     void check_disks();
@@ -164,6 +178,7 @@ class HistoryOracle {
     const Hosts& hosts_;
     const std::int64_t log_max_;
     HistoryWorldResult& result_;
+    Model* model_ = nullptr;
     Log log_;
     bool is_rewinding_ = false;
     bool is_branching_ = false;         // from a recovery or a restore until its history has begun

@@ -9,7 +9,6 @@ namespace fulmar::sim {
 namespace {
 
 constexpr Duration kHistoryStep = milliseconds(1);
-constexpr Duration kHistoryPatience = seconds(12);
 constexpr int kHistoryPort = 9001;
 
 std::string history_address(int host, int port) {
@@ -63,6 +62,9 @@ HistoryWorld::HistoryWorld(std::uint64_t seed, bool verbose, const Shape& shape)
         nodes_.back()->start();
     }
     add_hosts();
+    if (shape.has_tallies) {
+        add_tallies();
+    }
     add_processes();
 }
 
@@ -141,7 +143,7 @@ HistoryWorld::Replica& HistoryWorld::add_replica(TallyLife::Home home) {
     return replica;
 }
 
-void HistoryWorld::add_processes() {
+void HistoryWorld::add_tallies() {
     const auto engine = [](const char* replica, bool writes, bool has_folder) {
         TallyLife::Home home{std::string(HistoryOracle::kRequired), {}};
         home.options.replica = replica;
@@ -156,6 +158,9 @@ void HistoryWorld::add_processes() {
     if (draws_.chance(0.5)) {
         add_replica(engine("standby", false, false)).home.sick_after = 1 + draws_.below(400);
     }
+}
+
+void HistoryWorld::add_processes() {
     gateway_options_.sequencer = options_of("gateway");
     gateway_options_.name = "gateway";
     gateway_ = &add("gateway", *nodes_.back(), [this](Client& client) {
@@ -261,8 +266,8 @@ void HistoryWorld::await(const std::string& what, const std::function<bool()>& i
     // Troubles go on for the first half of the wait.
     const bool had_trouble = has_trouble_;
     for (const Instant began = time_.now; !verdict_.failed() && !is_done(); step()) {
-        has_trouble_ = had_trouble && time_.now - began < kHistoryPatience / 2;
-        if (time_.now - began > kHistoryPatience) {
+        has_trouble_ = had_trouble && time_.now - began < shape_.patience / 2;
+        if (time_.now - began > shape_.patience) {
             note_members();
             verdict_.fail("the world waits in vain until " + what + "; " + missing());
         }

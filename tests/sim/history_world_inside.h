@@ -25,6 +25,8 @@ class HistoryWorld {
         Duration connect_timeout = seconds(2);
         /// Drivers send so many times fewer heartbeats, and the gateway fewer and longer messages.
         int thinning = 1;
+        bool has_tallies = true;          ///< Otherwise a derived world adds the replicas.
+        Duration patience = seconds(12);  ///< of await()
     };
 
     HistoryWorld(std::uint64_t seed, bool verbose, const Shape& shape);
@@ -44,6 +46,7 @@ class HistoryWorld {
     /// What happens between the first answer and the quiet end.
     virtual void live();
     void add_hosts();
+    void add_tallies();
     void add_processes();
     SimProcess& add(std::string name, Node& node, SimProcess::Begin begin);
     Replica& add_replica(TallyLife::Home home);
@@ -60,11 +63,11 @@ class HistoryWorld {
     void await_purge();
     void take_members_in();
     /// Says what is not done yet, or is empty.
-    [[nodiscard]] std::string missing();
+    [[nodiscard]] virtual std::string missing();
     void note_members();
 
     // history_world_events.cc
-    void disturb();
+    virtual void disturb();
     void kill(ClusterHost& host, Duration absence, bool cuts_power);
     /// The operator edits the configuration of a killed member so that it lists all hosts.
     void list_all_hosts(ClusterHost& host) const { host.set_members(member_options_.members); }

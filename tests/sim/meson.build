@@ -32,13 +32,20 @@ sim_profiles = static_library('sim_profiles',
 sim_history = static_library('sim_history',
     'history_lives.cc', 'history_oracle.cc', 'history_world.cc', 'history_world_events.cc',
     'together_backup.cc', 'together_members.cc', 'together_world.cc',
+    'bugs.cc', 'bugs_life.cc', 'bugs_model.cc', 'bugs_operator.cc', 'bugs_world.cc',
     include_directories: [lib_inc, root_inc],
     dependencies: sim_deps,
+    override_options: lightly_optimized)
+# The simulated operator reads the status with the tool's own code.
+sim_status = static_library('sim_status',
+    'bugs_status.cc', '../../apps/fulmar/sequencer/order_troubles.cc', '../../apps/fulmar/sequencer/view.cc',
+    include_directories: [lib_inc, root_inc],
+    dependencies: [sim_deps, cli11_dep, json_dep],
     override_options: lightly_optimized)
 simulate = executable('simulate', 'main.cc', 'plants.cc', 'profiles.cc', 'runner.cc', 'version.cc',
     cpp_args: '-DFULMAR_PLANT',
     link_whole: sim_planted,
-    link_with: [sim_history, sim_profiles],
+    link_with: [sim_history, sim_profiles, sim_status],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, json_dep],
     override_options: lightly_optimized)
 test('sim planted objects', find_program('python3'),
@@ -56,11 +63,12 @@ test('sim cluster', simulate, args: ['--profile', 'cluster', '--seed', '1', '--c
 test('sim raft_plants', simulate, args: ['--profile', 'raft', '--check-plants'], suite: 'sim', timeout: 300)
 test('sim sequencer', simulate, args: ['--profile', 'sequencer', '--seed', '100', '--count', '8'], suite: 'sim', timeout: 300)
 test('sim together', simulate, args: ['--profile', 'together', '--seed', '98', '--count', '8'], suite: 'sim', timeout: 300)
+test('sim bugs', simulate, args: ['--profile', 'bugs', '--seed', '1', '--count', '16'], suite: 'sim', timeout: 300)
 # The same simulator without the planted libraries. It runs the shipped objects, so --plant has no effect on it.
 simulate_shipped = executable('simulate_shipped', objects: simulate.extract_all_objects(recursive: false),
-    link_with: [sim_history, sim_profiles],
+    link_with: [sim_history, sim_profiles, sim_status],
     dependencies: [sim_world_dep, cluster_services_dep, flags_dep, quick_link_dep])
-foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together']
+foreach profile : ['transport', 'archive', 'raft', 'log', 'cluster', 'sequencer', 'history', 'together', 'bugs']
     test('sim shipped ' + profile, simulate_shipped, args: ['--profile', profile, '--seed', '1', '--count', '3'],
         suite: ['sim', 'sim-shipped'], timeout: 180)
 endforeach
@@ -89,6 +97,7 @@ endforeach
 test('sim plants', simulate, args: ['--check-plants'], suite: 'long', timeout: 300)
 test('sim cluster_plants', simulate, args: ['--profile', 'cluster', '--check-plants'], suite: 'long', timeout: 900)
 test('sim together_plants', simulate, args: ['--profile', 'together', '--check-plants'], suite: 'long', timeout: 900)
+test('sim bugs_plants', simulate, args: ['--profile', 'bugs', '--check-plants'], suite: 'long', timeout: 900)
 test('sim archive_plants', simulate, args: ['--profile', 'archive', '--check-plants'], suite: 'sim', timeout: 300)
 test('conformance packet_sim',
     executable('conformance_packet_sim', '../conformance/packet_sim_test.cc', dependencies: [sim_world_dep, unit_dep]),

@@ -199,8 +199,17 @@ constexpr std::array kTogether{
 };
 /// The last rows of kTogether.
 constexpr std::size_t kTogetherShared = 5;
+constexpr std::array kBugs{
+    PlantRow{Plant::kSingleKillParks, "single-kill-parks", "one death in an event is taken for a witness"},
+    PlantRow{
+        Plant::kParkedHalfWay, "parked-half-way", "a replica parks after it has handled a part of the entry"},
+    PlantRow{Plant::kUncheckedOffered, "unchecked-offered",
+        "a snapshot that no fresh instance has loaded counts as checked"},
+    PlantRow{Plant::kWrittenTwice, "written-twice",
+        "an output is written again after going back to the former version"},
+};
 static_assert(kTransport.size() + kArchive.size() + kRaft.size() + kCluster.size() - kClusterShared +
-                      kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared ==
+                      kLog.size() + kSequencer.size() + kTogether.size() - kTogetherShared + kBugs.size() ==
                   static_cast<std::size_t>(Plant::kCount) - 1,
     "one row per plant");
 
@@ -224,6 +233,9 @@ std::span<const PlantRow> plants(std::string_view profile) {
     }
     if (profile == "together") {
         return kTogether;
+    }
+    if (profile == "bugs") {
+        return kBugs;
     }
     if (profile == "history") {
         return std::span(kSequencer).last(kOfHistory);

@@ -7,6 +7,7 @@
 #include "tests/sim/aim.h"
 #include "tests/sim/archive_disk_world.h"
 #include "tests/sim/archive_world.h"
+#include "tests/sim/bugs_counts.h"
 #include "tests/sim/cluster_world.h"
 #include "tests/sim/history_world.h"
 #include "tests/sim/log_world.h"
@@ -118,6 +119,8 @@ constexpr std::array kProfiles{
     Profile{"together",
         "such worlds with changes of members, switches, skips, prunes and failed syncs as well",
         kHistoryCountNames, run_together},
+    Profile{"bugs", "such worlds whose application has bugs, and whose operator only follows the status",
+        kBugCountNames, run_bugs_world},
 };
 
 }  // namespace

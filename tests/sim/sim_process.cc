@@ -6,7 +6,6 @@ namespace fulmar::sim {
 namespace {
 
 constexpr Duration kConnectAgain = milliseconds(1);
-constexpr Duration kAfterOwnEnd = milliseconds(5);
 
 }  // namespace
 
@@ -23,7 +22,7 @@ int SimProcess::poll() {
     if (running_.client == nullptr) {
         connect();
     } else if (!run(running_, work)) {
-        die(kAfterOwnEnd);
+        die(after_own_end_);
     }
     return work;
 }

@@ -41,6 +41,8 @@ class SimProcess final : public Actor {
         die({});
         node_ = &node;
     }
+    /// Sets how soon it comes back when it has ended by itself.
+    void restart_after(Duration pause) { after_own_end_ = pause; }
     /// Somebody starts it again while it still runs: it goes on beside the new one, until it ends by itself.
     void double_up();
 
@@ -78,6 +80,7 @@ class SimProcess final : public Actor {
     const Begin begin_;
     Running running_;
     Instant back_at_;
+    Duration after_own_end_ = milliseconds(5);
     std::vector<Running> old_;
     std::vector<Running> dead_;  // their memory stays as it was until the world ends
     std::string ended_;

@@ -8,13 +8,12 @@
 namespace fulmar::sim {
 
 TogetherWorld::TogetherWorld(std::uint64_t seed, bool verbose)
-    : HistoryWorld(seed, verbose,
+    : TogetherWorld(seed, verbose,
           {.hosts = kHosts,
               .founders = aims_at_growth(seed) ? 1 : 3,
               .pace = {microseconds(200), milliseconds(4)},
               .connect_timeout = SequencerOptions{}.connect_timeout,
-              .thinning = 3}),
-      hands_over_(draws_.chance(0.5)) {
+              .thinning = 3}) {
     for (Replica& replica : replicas_) {
         replica.home.build = {1, hands_over_ ? 1U : 2U};
     }

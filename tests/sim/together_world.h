@@ -15,12 +15,12 @@
 
 namespace fulmar::sim {
 
-class TogetherWorld final : public HistoryWorld {
+class TogetherWorld : public HistoryWorld {
   public:
     TogetherWorld(std::uint64_t seed, bool verbose);
     ~TogetherWorld() override { processes_.clear(); }
 
-  private:
+  protected:
     static constexpr int kHosts = 4;
 
     struct FailingDisk {
@@ -29,6 +29,10 @@ class TogetherWorld final : public HistoryWorld {
         std::uint64_t lost_before = 0;
         std::int64_t held = 0;  ///< how much of the committed log that process has called durable
     };
+
+    /// It adds none of its own processes.
+    TogetherWorld(std::uint64_t seed, bool verbose, const Shape& shape)
+        : HistoryWorld(seed, verbose, shape), hands_over_(draws_.chance(0.5)) {}
 
     // together_world.cc
     void live() override;
