@@ -148,15 +148,24 @@ constexpr auto kTable = std::to_array<KindRow>({
 
     // An application, or another holder of the log
     {Kind::kThrows, "throws", kCritical, kApplication, "fulmar_sequencer_stopped_at_index",
-        "FulmarApplicationThrows", "{it} throws [[{?version}outside on_message ]]at index {index}",
-        "[[start a corrected build of version {version}|"
-        "{?skippable}correct the build, or pass that message with <sequencer skip {subject} {index}>|"
+        "FulmarApplicationThrows",
+        "{it} [[{fault}|{?version}throws outside on_message at index {index}|throws at index {index}]]"
+        "[[{?survived}, so a replica runs without snapshots]]",
+        "[[{?undecided}wait for the live replica that has yet to get there|{?absent}start a replica again|"
+        "{?untried}let it try again with <sequencer continue {subject}>, since it may have lacked memory|"
+        "go back with <sequencer switch {subject} --to {former}>, or correct the build|"
+        "start a corrected build of version {version}|"
+        "{?skippable}pass that event with <sequencer skip {subject} {index}>, or correct the build|"
         "<sequencer status> says what helps]]"},
     {Kind::kReplicaParked, "replica_parked", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} has a parked replica, while others serve",
-        "let it try again with <sequencer continue {subject}>"},
+        "[[replica '{replica}' of {it} is parked|{it} has a parked replica]]"
+        "[[{?beside} with another application of its process|, which alone {fault}]]",
+        "[[{?beside}deal with that one|{?untried}let it try again with <sequencer continue {subject}>|"
+        "let it begin after that event with <sequencer snapshot {subject} {other}>|"
+        "{?replica}replace it with a corrected build|<sequencer status> says what helps]]"},
     {Kind::kHangs, "hangs", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} has a replica that hangs in a handler", "end that process"},
+        "[[replica '{replica}' of {it}|{it} has a replica that]] [[{fault}|hangs in a handler]]",
+        "end it[[ with `kill -9 {process}`]] on [[{host}|its machine]], and start it again"},
     {Kind::kHandingOver, "handing_over", kNotice, kApplication, "fulmar_sequencer_handing_over",
         "FulmarHandOverSlow", "{it} is handing over to [[version {version}|another version]]",
         "<sequencer switch {subject} --cancel> ends that"},
@@ -175,7 +184,9 @@ constexpr auto kTable = std::to_array<KindRow>({
         "see whether its replicas hang or have died, and start another one"},
     {Kind::kAway, "away", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationAway", "{it} has no live replica",
-        "[[{?standby}let a standby write with <sequencer promote {subject}>|start one]]"
+        "[[{?diverged}<sequencer continue {subject}> accepts the order and lets the diverged ones write|"
+        "{?standby}let a standby write with <sequencer promote {subject}>|"
+        "start one, or go back with <sequencer switch {subject} --to {former}>|start one]]"
         "[[{?mild}; no gateway waits for it|, or do without its answers by <sequencer halt {subject}>]]"},
     {Kind::kHeld, "held", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationHeld", "{it} is held because its replicas disagree",
@@ -186,10 +197,13 @@ constexpr auto kTable = std::to_array<KindRow>({
         "[[replica '{replica}' of {it} differs from the active version at index {index}|"
         "{it} has a replica that has diverged, and writes nothing until it is restarted]]",
         "[[if that is meant, start it with --await-switch and run <sequencer switch {subject} --to "
-        "{version}>|<sequencer status> names it]]"},
+        "{version}>|start a corrected build in its place; <sequencer status> names it]]"},
     {Kind::kAnswerLoop, "answer_loop", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} and another application answer each other without end",
-        "end one with <sequencer halt {subject}>"},
+        "{it} and [['{other}'|another application]] answer each other without end",
+        "end that with <sequencer halt {subject}>, and start a corrected build"},
+    {Kind::kUnlisted, "unlisted", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
+        "{it} is not in `sequencer.applications`, and may write only because it was there before",
+        "shut it out with <sequencer halt {subject}>, or add it to the list on all members"},
     {Kind::kCanaryDiffers, "canary_differs", kNotice, kApplication, "fulmar_sequencer_canary_differences", "",
         "{it} has a canary that differs", "<sequencer status> says where"},
     {Kind::kNeedsSnapshot, "needs_snapshot", kWarning, kApplication, "fulmar_sequencer_log_needed_bytes",
@@ -200,7 +214,12 @@ constexpr auto kTable = std::to_array<KindRow>({
         "have a replica that was started with --snapshots store one, with [[<sequencer snapshot {subject}>|"
         "<sequencer snapshot>]]"},
     {Kind::kCannotLoad, "cannot_load", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
-        "{it} cannot load its snapshot", "start a corrected build"},
+        "{it} [[{fault}|cannot load its snapshot]]",
+        "[[{?untried}let it try again with <sequencer continue {subject}>, since it may have lacked memory|"
+        "go back with <sequencer switch {subject} --to {former}>, or correct the build|"
+        "{?spare}begin elsewhere with <sequencer snapshot {subject} --drop {index}>, or correct the build|"
+        "{?own}start a corrected build, or move that file out of the folder of replica '{replica}'|"
+        "{?replica}start a corrected build|<sequencer status> says what helps]]"},
     {Kind::kCannotRestart, "cannot_restart", kCritical, kApplication, "fulmar_sequencer_application_log",
         "FulmarApplicationCannotRestart",
         "{it} cannot start again without a new snapshot, since the log that it needs is removed",
@@ -257,6 +276,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "its process has been silent for {time}"},
     {Kind::kWriterStuck, "writer_stuck", kCritical, kProcess, "fulmar_sequencer_waiting_messages",
         "FulmarSequencerWriterStuck", "its messages do not get into the order, or it cannot read them back"},
+    {Kind::kGatewayHeld, "gateway_held", kWarning, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "its messages are held", "the sequencer's status at a member says why"},
+    {Kind::kGatewayRefused, "gateway_refused", kCritical, kProcess, "fulmar_troubles", "FulmarTroubleLasts",
+        "its messages are refused[[ ({reason})]]", "the sequencer's status at a member says what helps"},
     {Kind::kReaderBehind, "reader_behind", kWarning, kProcess, "fulmar_sequencer_lag_seconds",
         "FulmarSequencerReaderBehind", "it is behind the end of the order"},
     {Kind::kReaderStopped, "reader_stopped", kCritical, kProcess, "fulmar_subscriber_position_bytes",

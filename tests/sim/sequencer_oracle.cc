@@ -72,6 +72,9 @@ void SequencerOracle::judge(std::span<const std::byte> message) {
     }
     if (const auto changed = sbe::Decoder<sequencer::RuleChanged>::decode(message)) {
         note("the engine " + sequencer::change_of(*changed).text());
+        if (sequencer::change_of(*changed).kind == sequencer::ChangeKind::kAccepted) {
+            answer_length_ = 0;  // Either build may write from here on.
+        }
         const std::string wrong = versions_.on_change(sequencer::change_of(*changed), index_);
         return wrong.empty() ? void() : fail(wrong);
     }
@@ -261,7 +264,8 @@ void SequencerOracle::judge(const sbe::Decoder<sequencer::Tick>& /*event*/, std:
 void SequencerOracle::judge(const sbe::Decoder<sequencer::StateHash>& event, std::span<const std::byte>) {
     ++counts_.hashes;
     const std::uint64_t hash = event.get<"hash">();
-    if (hashes_.try_emplace({event.get<"source">(), event.get<"atIndex">()}, hash).first->second != hash) {
+    if (options_.differs_from == 0 &&
+        hashes_.try_emplace({event.get<"source">(), event.get<"atIndex">()}, hash).first->second != hash) {
         fail("replicas of source " + std::to_string(event.get<"source">()) +
              " have other states behind index " + std::to_string(event.get<"atIndex">()));
     }
@@ -284,6 +288,9 @@ void SequencerOracle::judge(const sbe::Decoder<sequencer::Snapshot>& event, std:
 void SequencerOracle::judge(const sbe::Decoder<sequencer::Instruction>& event, std::span<const std::byte>) {
     if (event.get<"verb">() == sequencer::ControlVerb::kContinue) {
         votes_.on_continue(index_);
+        if (event.data<"replica">() == "*") {
+            votes_.on_revived();
+        }
     }
 }
 

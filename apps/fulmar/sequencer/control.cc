@@ -185,7 +185,8 @@ std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
     const std::string replica = "replica '" + options.replica + "' of " + name;
     switch (verb) {
         case ControlVerb::kHalt: return name + " is halted: its writers end, and nobody waits for it";
-        case ControlVerb::kContinue: return name + " goes on with the replicas that agree with the order";
+        case ControlVerb::kContinue:
+            return name + " goes on with the replicas that agree with the order, and parked ones try again";
         case ControlVerb::kPromote:
             return (options.replica.empty() ? "a standby of " + name : replica) + " writes now";
         case ControlVerb::kRetire:
@@ -194,11 +195,13 @@ std::string outcome_text(const ControlOptions& options, ControlVerb verb) {
             return "the snapshot of " + name + " at index " + options.replica +
                    " is withdrawn: replicas that start now use another one";
         case ControlVerb::kSkip:
-            return name + " skips index " + options.replica + ": start its replicas again";
+            return name + " skips index " + options.replica +
+                   ": parked replicas go on, and those that have ended can start again";
         case ControlVerb::kCancelSwitch:
             return "the hand-over of " + name + " is cancelled: its active version goes on";
         case ControlVerb::kSwitch: return name + " has switched to version " + options.replica;
         case ControlVerb::kPlanSwitch: return name + " would switch to version " + options.replica;
+        case ControlVerb::kPlanChecks:
         case ControlVerb::kSnapshot: break;
     }
     if (!options.replica.empty()) {
@@ -235,14 +238,28 @@ CLI::Option* add_name(CLI::App& verb, const char* what, std::string& name, const
     return verb.add_option(what, name, help)->check(check_name);
 }
 
+/// Says what a hand-over would not check, and returns that for JSON. An older leader cannot tell.
+nlohmann::ordered_json warn_of_unchecked(const ControlOptions& options) {
+    const Status checked = give_command(options, ControlVerb::kPlanChecks);
+    if (checked || !checked.error().message.starts_with(sequencer::switch_way::kUnchecked)) {
+        return nullptr;
+    }
+    if (!options.common.json) {
+        fmt::print("{}\n", checked.error().message);
+        (void)std::fflush(stdout);
+    }
+    return checked.error().message;
+}
+
 /// Asks for the way first, so that the operator knows whether gateways are about to wait.
 Status switch_version(const ControlOptions& options, bool is_dry_run) {
     namespace ways = sequencer::switch_way;
     Status plan = give_command(options, ControlVerb::kPlanSwitch);
     const std::string way = plan ? "" : plan.error().message;
-    if (way != ways::kInPlace && way != ways::kByHandOver && way != ways::kNone) {
+    if (way != ways::kInPlace && way != ways::kByHandOver && way != ways::kByUndoing && way != ways::kNone) {
         return plan;
     }
+    const auto unchecked = way == ways::kByHandOver ? warn_of_unchecked(options) : nullptr;
     const bool switches = !is_dry_run && way != ways::kNone;
     if (switches && way == ways::kByHandOver && !options.common.json) {
         fmt::print(stderr,
@@ -252,12 +269,16 @@ Status switch_version(const ControlOptions& options, bool is_dry_run) {
     if (switches) {
         FULMAR_TRY_VOID(give_command(options, ControlVerb::kSwitch));
     }
-    const std::string text =
+    std::string text =
         way == ways::kNone
             ? fmt::format("version {} of '{}' is {}", options.replica, options.name, way)
             : outcome_text(options, switches ? ControlVerb::kSwitch : ControlVerb::kPlanSwitch) + " " + way;
+    if (way == ways::kByUndoing) {
+        text += "; the other version has written nothing, but its effects outside the order are not undone";
+    }
     if (options.common.json) {
-        print_json({{"pass", true}, {"finished", true}, {"outcome", text}, {"way", way}});
+        print_json(
+            {{"pass", true}, {"finished", true}, {"outcome", text}, {"way", way}, {"unchecked", unchecked}});
     } else {
         print_outcome(options.common, text);
     }
@@ -272,6 +293,10 @@ Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std:
             options->replica = std::to_string(options->drop);
         }
         const Status done = give_command(*options, verb);
+        if (!done && done.error().message.starts_with(sequencer::kExplained)) {
+            print_outcome(options->common, done.error().message.substr(sequencer::kExplained.size()));
+            return kExitPass;
+        }
         if (!done) {
             return report(name, done.error());
         }
@@ -283,15 +308,17 @@ Run run_control(std::shared_ptr<ControlOptions> options, ControlVerb asked, std:
 }  // namespace
 
 Run add_sequencer_continue(CLI::App& sequencer) {
-    auto* verb = sequencer.add_subcommand(
-        "continue", "release an application that is held because its replicas differ");
+    auto* verb = sequencer.add_subcommand("continue",
+        "release an application that is held because its replicas differ, or let parked replicas try again");
     auto options = add_control_options(*verb);
     add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
     verb->footer(
         "An application is held when more of its replicas differ from the order than agree with it; `fulmar\n"
         "sequencer status` names them. From this command on the order stands as it is: the replicas that agree\n"
         "with it write again, and those that differ write nothing. `fulmar sequencer halt` ends all of them instead.\n"
-        "If as many differ as agree, the application runs on but takes no snapshots until this command.");
+        "If as many differ as agree, the application runs on but takes no snapshots until this command.\n"
+        "If none agrees, those that differ write again. A corrected build passes the accepted answers at each start.");
+    options->replica = sequencer::kExplain;
     return run_control(std::move(options), ControlVerb::kContinue, "continue");
 }
 
@@ -353,11 +380,11 @@ Run add_sequencer_snapshot(CLI::App& sequencer) {
 }
 
 Run add_sequencer_skip(CLI::App& sequencer) {
-    auto* verb =
-        sequencer.add_subcommand("skip", "let an application pass a message at which all its replicas throw");
+    auto* verb = sequencer.add_subcommand(
+        "skip", "let an application pass a message or a timer at which all its replicas throw or die");
     auto options = add_control_options(*verb);
     add_name(*verb, "APPLICATION", options->name, "the name under which its replicas write")->required();
-    add_name(*verb, "INDEX", options->replica, "the index that the replicas' error names")
+    add_name(*verb, "INDEX", options->replica, "the index that `fulmar sequencer status` names")
         ->required()
         ->check(check_index);
     verb->footer(
@@ -380,7 +407,8 @@ Run add_sequencer_switch(CLI::App& sequencer) {
     verb->footer(
         "It switches in place if all running replicas can act as both versions, and nothing pauses. Otherwise\n"
         "they hand a snapshot over to replicas that were started with --await-switch. Gateways wait meanwhile,\n"
-        "and the leader cancels the hand-over after --timeout.");
+        "and the leader cancels the hand-over after --timeout. If the active version is parked, the switch\n"
+        "takes effect there. If it has written nothing, you can go back even though it cannot start.");
     return [options, to, dry_run, cancel,
                run_cancel = run_control(options, ControlVerb::kCancelSwitch, "switch")]() -> int {
         if (cancel->count() > 0) {

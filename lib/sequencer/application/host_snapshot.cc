@@ -17,6 +17,11 @@ namespace {
 /// Room for a record without its payload. Names have at most 255 bytes.
 constexpr std::size_t kBlockMax = 1024;
 
+std::uint32_t listed_version(const Replica& replica) {
+    const std::optional<RuleChange>& open = replica.hand_over();
+    return open && open->from == replica.version() ? open->outgoing() : replica.version();
+}
+
 }  // namespace
 
 /// Writes an application's records, each prefixed with its group's number.
@@ -61,7 +66,7 @@ HostSnapshot::HostSnapshot(ApplicationHost& host, Replica& replica, const Origin
       has_head_(true),
       may_be_stub_(origin.may_be_stub),
       described_{.application = origin.application,
-          .version = replica.version(),
+          .version = listed_version(replica),
           .place = {host.position(), host.index(), host.order().time_ns()},
           .term = origin.term,
           .history_high = origin.history_high,
@@ -137,14 +142,24 @@ Result<bool> HostSnapshot::prepare() {
         return false;
     }
     std::uint64_t hash = 0;
-    if (const Status hashed = Replica::try_call("state_hash", [&] { hash = replica().sample_state(); });
+    if (const Status hashed = replica().try_marked(
+            Callback::kStateHash, host_.index(), "state_hash", [&] { hash = replica().sample_state(); });
         !hashed) {
         replica().has_unfinished_snapshot_ = true;  // state_hash may have called take_snapshot
         is_stub_ = may_be_stub();
         return failure(hashed.error().message);
     }
-    hashes_.push_back(hash);
+    const auto first = rehearsed_first();
+    hashes_.push_back(first ? replica().hash_with(replica().hash_watch_.last, *first) : hash);
     return true;
+}
+
+std::optional<std::uint64_t> HostSnapshot::rehearsed_first() const {
+    if (replica().comparison() == nullptr) {
+        return std::nullopt;
+    }
+    const SourceState* source = host_.order_.find(replica().group());
+    return (source == nullptr ? 0 : source->sequence) + 1;
 }
 
 Result<bool> HostSnapshot::write_application() {
@@ -153,10 +168,11 @@ Result<bool> HostSnapshot::write_application() {
     Application& application = replica().application_;
     const auto older = stage_ == Stage::kApplication ? older_reader() : std::nullopt;
     Result<bool> taken = false;
-    const Status called = Replica::try_call(older ? "take_older_snapshot" : "take_snapshot", [&] {
-        taken = older ? application.take_older_snapshot(*older, writer, kStepBytes)
-                      : Result<bool>(application.take_snapshot(writer, kStepBytes));
-    });
+    const Status called = replica().try_marked(
+        Callback::kTakeSnapshot, host_.index(), older ? "take_older_snapshot" : "take_snapshot", [&] {
+            taken = older ? application.take_older_snapshot(*older, writer, kStepBytes)
+                          : Result<bool>(application.take_snapshot(writer, kStepBytes));
+        });
     const bool is_complete = taken && *taken;
     replica().has_unfinished_snapshot_ = !is_complete;
     if (!taken) {
@@ -201,7 +217,7 @@ Status HostSnapshot::end_application() {
             "show that they are gone; write at least one record, even of an empty state");
     }
     if (calls_to_write_ == 0 && may_be_stub() && !watch.has_changed) {
-        is_stub_ = true;
+        is_stub_ = seems_empty_ = true;
         return failure(
             "take_snapshot wrote no record and state_hash has never changed, so they seem to be stubs; "
             "write at least one record, even of an empty state");
@@ -264,12 +280,12 @@ void HostSnapshot::write_group() {
     const Replica& replica = *replicas_[group_];
     FULMAR_ASSERT(!replica.has_unfinished_snapshot_, "the application starts at the beginning of its state");
     const SourceState* source = host_.order_.find(replica.source_);
-    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kDivergedKept) ||
+    FULMAR_SIM_ASSERT(FULMAR_PLANTED(kDivergedKept) || rehearsed_first() ||
                           replica.outbox_.first() == (source == nullptr ? 0 : source->sequence) + 1,
         "the outbox begins where the order ends, or the snapshot could not be loaded");
     write<SnapshotGroup>([&](auto& to) {
         to.template set<"version">(replica.version_)
-            .template set<"first">(replica.outbox_.first())
+            .template set<"first">(rehearsed_first().value_or(replica.outbox_.first()))
             .template set<"hash">(hashes_[group_])
             .template data<"name">(replica.group_);
     });
@@ -278,7 +294,8 @@ void HostSnapshot::write_group() {
             to.template set<"timer">(id).template set<"deadline">(deadline);
         });
     }
-    const std::uint64_t next = FULMAR_PLANTED(kQueueNotInSnapshot) ? 0 : replica.outbox_.next();
+    const std::uint64_t next =
+        FULMAR_PLANTED(kQueueNotInSnapshot) || rehearsed_first() ? 0 : replica.outbox_.next();
     for (std::uint64_t number = replica.outbox_.first(); number < next; ++number) {
         write_output(replica.outbox_.at(number));
     }

@@ -3,7 +3,7 @@
 ///
 /// All replicas of a group compute the same messages, and the order takes the first copy of each. A replica
 /// compares that copy with its own, and then drops its own. If they differ, the replica has diverged: it
-/// still receives everything, but writes nothing more.
+/// still receives everything, but writes nothing more unless an operator revives it.
 /// threads: one owner. Nothing is allocated per message after a warm-up.
 /// errors: once error() is set, it stays, and the application is not called again.
 #pragma once
@@ -21,6 +21,9 @@
 #include "fulmar/result.h"
 #include "sequencer/application/divergence.h"
 #include "sequencer/application/ending.h"
+#include "sequencer/application/event_mark.h"
+#include "sequencer/application/foresight.h"
+#include "sequencer/application/timed_states.h"
 #include "sequencer/application/timers.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/outbox.h"
@@ -49,11 +52,13 @@ class Replica final : private Turn {
     /// The handler receives the failures that the application survives.
     void report_to(std::function<void(const Error&)> on_error) { on_error_ = std::move(on_error); }
     /// From now on the comparison gets the group's outputs and state hashes, and empties the outbox. The
-    /// replica never diverges, and its owner neither sends its output nor takes its snapshots.
+    /// replica never diverges, and its owner neither sends its output nor keeps its snapshots.
     void rehearse(Comparison& comparison) {
         comparison_ = &comparison;
         confirms_ = false;
     }
+    /// It is null unless the replica rehearses.
+    [[nodiscard]] Comparison* comparison() const { return comparison_; }
     /// The index of the event that the application handles, or has handled last.
     [[nodiscard]] std::uint64_t cause() const { return cause_; }
 
@@ -75,8 +80,8 @@ class Replica final : private Turn {
         return timers_.deadline() == Timers::kNever ? 0 : timers_.deadline();
     }
     /// The newest state hash that replicas compare, for StateHash. Its index is 0 if there is none yet.
-    [[nodiscard]] const StateAt& compared_state() const { return states_[newest_state_]; }
-    /// The first divergence from the group. Once set, it stays.
+    [[nodiscard]] const StateAt& compared_state() const { return told_state_; }
+    /// The first divergence from the group. It stays until an acceptance revives the replica.
     [[nodiscard]] const std::optional<Divergence>& divergence() const { return divergence_; }
     /// Why the replica has ended: the application threw, was halted, or has a gateway's name.
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
@@ -103,6 +108,7 @@ class Replica final : private Turn {
     struct Throw {
         std::uint64_t index = 0;
         std::uint64_t outputs_before = 0;
+        Fault fault{};
     };
 
     [[nodiscard]] VersionRange versions() const { return versions_; }
@@ -114,6 +120,12 @@ class Replica final : private Turn {
     /// A rehearsal keeps its version, unless this is called.
     void rehearse_switches() { rehearses_switches_ = true; }
     void on_change(ApplicationId application, const RuleChange& change, std::uint64_t index);
+    /// Obeys the leader's word of the switches that it cannot wait to read. `at` is the place of the host,
+    /// which takes no snapshot now.
+    void learn_switches(const Rules& rules, const Place& at);
+    /// The host calls it before each entry while foresight() has a switch ahead.
+    void reach(std::int64_t position, std::uint64_t index);
+    [[nodiscard]] const Foresight& foresight() const { return foresight_; }
     /// It has followed the rules up to this log position.
     [[nodiscard]] std::int64_t rules_read() const { return rules_read_; }
     /// The hand-over whose end it has not read yet.
@@ -121,6 +133,44 @@ class Replica final : private Turn {
     [[nodiscard]] bool is_taking_over() const { return hand_over_ && hand_over_->to == version_; }
     /// Its index is 0 unless the application has thrown.
     [[nodiscard]] const Throw& thrown() const { return thrown_; }
+
+    /// Takes the skips that lie after the last index that it has handled, before it reads their entries.
+    void adopt_skips(const Rules& rules, std::uint64_t index);
+    [[nodiscard]] bool skips(const Fault& call) const { return call.is_skipped_by(skips_); }
+
+    // ---- calls that end the process (lib/decisions/0086)
+
+    /// From now on `mark` names each call into the application. A message stays marked until the next call,
+    /// so the owner clears the mark when it stops applying. number: the replica's place in its host.
+    void mark_in(EventMark& mark, std::size_t number) {
+        mark_ = &mark;
+        number_ = number;
+        message_tag_ = EventMark::tag(number, Callback::kMessage);
+    }
+    [[nodiscard]] std::size_t number() const { return number_; }
+    [[nodiscard]] EventMark::Scope marked(Callback callback, std::uint64_t index) {
+        return {*mark_, EventMark::tag(number_, callback) + index};
+    }
+    /// While Callback::kTakeSnapshot or kStateHash is barred, it fails without being called.
+    void bar(Callback callback, bool is_barred) { state_calls(callback).is_barred = is_barred; }
+    /// Whether one of those two has since come to its end, at this call's index or later.
+    [[nodiscard]] bool has_completed(const Fault& call) const {
+        return call.callback == Callback::kStateHash
+                   ? hash_calls_.returned_at >= call.index
+                   : snapshot_calls_.returned_at >= call.index && !has_unfinished_snapshot_;
+    }
+
+    // ---- accepted divergences (replica_acceptance.cc)
+
+    /// Whether the log's outputs replace its own without a comparison. It sends nothing meanwhile.
+    [[nodiscard]] bool is_yielding() const { return yielding_.is_on; }
+    /// The log's number for the oldest message of the outbox, minus its own. It is 0 unless it yields.
+    [[nodiscard]] std::uint64_t skew() const {
+        return yielding_.is_on && yielding_.last_logged != 0 ? yielding_.last_logged + 1 - outbox_.first()
+                                                             : 0;
+    }
+    /// It changes whenever the replica begins or ceases to yield.
+    [[nodiscard]] std::uint32_t numbering() const { return yielding_.changes; }
 
     // ---- events of the log, from the ApplicationHost. Time advances once for each index, before its event.
 
@@ -162,6 +212,9 @@ class Replica final : private Turn {
     }
     /// Records the state hash after an index at which all replicas record theirs.
     [[gnu::noinline]] void record_state(std::uint64_t index);
+    /// From now on it takes part in comparisons by time. The clock measures what a hash costs.
+    void compare_by_time(std::function<Instant()> clock) { timed_.clock = std::move(clock); }
+    void on_period(std::uint64_t period, std::uint64_t index);
 
   private:
     friend class BenchGroup;
@@ -171,12 +224,25 @@ class Replica final : private Turn {
     /// A hash is compared when it appears in the log, some time after its index. So several are kept.
     static constexpr std::size_t kStatesKept = 4;
 
+    struct Yielding {
+        bool is_on = false;
+        std::uint32_t changes = 0;
+        std::uint64_t last_logged = 0;     ///< the last number of the log that it has yielded to or rehearsed
+        std::uint64_t rehearsed_skew = 0;  ///< A rehearsal keeps its numbers, and adds this in its hash.
+        std::optional<RuleChange> until;   ///< It has begun with this acceptance, and has yet to read it.
+    };
+
     /// What Application::state_hash() has returned.
     struct HashWatch {
         std::optional<std::uint64_t> of_empty;
         std::uint64_t last = 0;
         bool has_changed = false;  ///< it has differed from `of_empty` at least once
         bool has_loaded_records = false;
+    };
+
+    struct StateCalls {
+        bool is_barred = false;
+        std::optional<std::uint64_t> returned_at;  ///< the index of the last call
     };
 
     [[nodiscard]] std::int64_t time_ns() const override { return time_ns_; }
@@ -193,22 +259,35 @@ class Replica final : private Turn {
 
     /// Returns state_hash(), and records the application's part in hash_watch_.
     [[nodiscard]] std::uint64_t sample_state();
-    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application) const;
+    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application) const {
+        return hash_with(of_application, outbox_.next());
+    }
+    [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application, std::uint64_t next_output) const;
     void deliver(Sequenced& message);
     /// Delivers a message that may be skipped, or nothing if the replica has ended.
     [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);
     /// Call it only in a catch block.
     [[gnu::cold, gnu::noinline]] void on_throw();
-    void note_unskippable(std::uint64_t index) {
-        thrown_ = reports_throws() ? Throw{index, kUnskippable} : thrown_;
-    }
+    /// The marked call has thrown.
+    void note_throw(const std::string& what);
     /// The throw of a replica that has diverged says nothing about its application.
-    [[nodiscard]] bool reports_throws() const { return confirms_ || comparison_ != nullptr; }
+    [[nodiscard]] bool reports_throws() const {
+        return confirms_ || comparison_ != nullptr || (is_yielding() && may_write());
+    }
     void guard_next_skip(std::uint64_t from);
     void act_as(std::uint32_t version, std::uint64_t index);
     /// Returns false if the change makes this replica's state useless.
     [[nodiscard]] bool follow(const RuleChange& change);
+    /// The same for an entry that may be foreseen or overruled.
+    [[nodiscard]] bool read_change(const RuleChange& change);
+    void switch_in_place(const RuleChange& change);
+    void stop_for(const RuleChange& change, std::uint64_t index);
     void compare(const Sequenced& logged);
+    void begin_accepted(const Rules& rules, std::int64_t position);
+    void on_accepted(const RuleChange& change);
+    void set_yielding(bool is_on);
+    void yield_to(const Sequenced& logged);
+    [[nodiscard]] std::optional<Outbox::Message> yield_to_refusal(const Sequenced& refused);
     [[gnu::noinline]] void show_to_comparison(const Sequenced& logged);
     /// Returns this replica's output that the refusal is about, if it has one.
     [[nodiscard]] std::optional<Outbox::Message> take_refused(const Sequenced& refused);
@@ -218,9 +297,15 @@ class Replica final : private Turn {
     void diverge(Divergence divergence);
     /// Calls the application for the event at `index`, which `sender` wrote. An exception ends the replica.
     template <class Call>
-    void invoke(std::uint64_t index, SourceId sender, Call&& call);
+    void invoke(Callback callback, std::uint64_t index, SourceId sender, Call&& call);
     /// Makes a call whose failure does not end the replica. The error says what it threw.
     [[nodiscard]] static Status try_call(std::string_view name, const std::function<void()>& call);
+    /// The same for Callback::kTakeSnapshot and kStateHash, which it marks.
+    [[nodiscard]] Status try_marked(
+        Callback callback, std::uint64_t index, std::string_view name, const std::function<void()>& call);
+    [[nodiscard]] StateCalls& state_calls(Callback callback) {
+        return callback == Callback::kStateHash ? hash_calls_ : snapshot_calls_;
+    }
     void report(const std::string& what) const;
     /// Ends the replica. The application is not called again.
     [[gnu::cold, gnu::noinline]] void stop(EndReason reason, std::uint64_t index, const std::string& why);
@@ -246,7 +331,10 @@ class Replica final : private Turn {
     bool has_unfinished_snapshot_ = false;  // take_snapshot has not returned true since it began
     bool has_real_snapshots_ = false;       // the application has loaded or written a snapshot
     HashWatch hash_watch_;
+    StateAt told_state_;
+    TimedStates timed_;
     Comparison* comparison_ = nullptr;
+    Yielding yielding_;
     std::function<void(const Error&)> on_error_;
 
     std::uint64_t guarded_from_ = UINT64_MAX;  // the next skipped index; 0 once the replica has ended
@@ -254,11 +342,20 @@ class Replica final : private Turn {
     VersionRange versions_;
     ApplicationId application_id_ = 0;
     std::int64_t rules_read_ = 0;
-    std::vector<std::uint64_t> unread_skips_;  // It has begun with them, and has yet to read their entries.
+    std::vector<RuleChange> unread_skips_;  // It has begun with them, and has yet to read their entries.
     std::optional<RuleChange> hand_over_;
+    Foresight foresight_;
     bool rehearses_switches_ = false;
     std::optional<std::uint32_t> late_version_;  // only for a planted bug
     Throw thrown_;
+    Rules skips_;  // It obeys the skips among these.
+
+    EventMark unread_mark_;
+    EventMark* mark_ = &unread_mark_;
+    std::size_t number_ = 0;
+    std::uint64_t message_tag_ = EventMark::tag(0, Callback::kMessage);
+    StateCalls hash_calls_;
+    StateCalls snapshot_calls_;
 };
 
 }  // namespace fulmar::sequencer

@@ -1,9 +1,11 @@
 // Puts the sequencer on top of a cluster's member. Every member publishes the committed log as a feed, and
 // replays it to readers. The member that leads takes writers' messages and operators' commands.
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/plant.h"
 #include "cluster_member/health/health_watch.h"
 #include "cluster_member/operators/operator_handler.h"
@@ -22,6 +24,7 @@
 #include "sequencer/leader/retention_status.h"
 #include "sequencer/leader/status.h"
 #include "sequencer/leader/switch_status.h"
+#include "sequencer/leader/unchecked.h"
 #include "sequencer/order/place_schema.h"
 #include "sequencer/order/transfer_schema.h"
 
@@ -42,10 +45,14 @@ class SequencerLayer final : public OrderLayer {
           places_(member_, applied(), claims()),
           desk_(options_, member_, state(), leader_, places_),
           commands_(member_, leader_, desk_.retention(), desk_.switches()),
+          acceptances_(member_, leader_, desk_.retention(), desk_.switches()),
           monitor_(member.options, member.client, applied(), leader_) {
         leader_.set_history(member.state.history());
         leader_.set_claims(claims());
+        leader_.instructions().set_acceptances(acceptances_);
         leader_.instructions().set_retention(desk_.retention());
+        leader_.instructions().on_continue(
+            [this](const std::string& name) { return desk_.switches().retry(name); });
     }
 
     [[nodiscard]] bool owns(std::uint16_t schema) const override {
@@ -120,11 +127,15 @@ class SequencerLayer final : public OrderLayer {
 
     [[nodiscard]] health::Troubles troubles() const override {
         health::Troubles all;
+        for (const ClaimedApplication& application : claims().applications()) {
+            std::ranges::move(desk_.switches().troubles_of(application), std::back_inserter(all));
+        }
         std::ranges::transform(
             desk_.retention().view().alarms, std::back_inserter(all), &RetentionAlarm::trouble);
         if (const auto old = monitor_.old_snapshot_trouble()) {
             all.push_back(*old);
         }
+        std::ranges::move(leader_.troubles(), std::back_inserter(all));
         return all;
     }
 
@@ -144,6 +155,10 @@ class SequencerLayer final : public OrderLayer {
             has_rules()) {
             return encode_versions(claims(), desk_.switches(), question, buffer);
         }
+        if (question.verb == cluster::OperatorVerb::kStandbys && question.first == kUncheckedInstead &&
+            has_rules() && leader_.is_leading()) {
+            return encode_unchecked(claims(), desk_.switches(), question, buffer);
+        }
         const StatusView view{.applied = applied(),
             .leader = leader_,
             .log = log_extent(),
@@ -160,8 +175,9 @@ class SequencerLayer final : public OrderLayer {
                                                                  : encode_status(view, question, buffer);
     }
 
-    void obey(std::span<const std::byte> command, Instant now, CommandDone done) override {
-        commands_.obey(command, now, std::move(done));
+    void obey(
+        std::span<const std::byte> command, raft::MemberId from, Instant now, CommandDone done) override {
+        commands_.obey(command, from, now, std::move(done));
     }
 
   private:
@@ -207,6 +223,7 @@ class SequencerLayer final : public OrderLayer {
     Places places_;
     RetentionDesk desk_;
     OperatorCommands commands_;
+    Acceptances acceptances_;
     Monitor monitor_;
 };
 
@@ -217,6 +234,10 @@ void install(cluster::MemberOptions& member, const LeaderOptions& options) {
         return std::make_unique<SequencerLayer>(options, ports);
     };
     member.layer = {.make = make, .reads_log = true, .log_max = options.log_max};
+    for (const std::string& name : std::set(options.applications.begin(), options.applications.end())) {
+        member.layer.writers_digest =
+            base::digest(std::as_bytes(std::span(name)), member.layer.writers_digest);
+    }
     member.ingress_turn_max = kBatchesInTurnMax;
 }
 

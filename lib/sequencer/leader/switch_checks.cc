@@ -14,11 +14,12 @@ Unexpected<Error> not_yet(std::string why) {
     return fail(ErrorCode::kResourceTemporarilyUnavailable, std::move(why));
 }
 
+}  // namespace
+
 bool is_serving(const Attendance& replica) {
-    return replica.is_live && replica.diverged_at == 0;
+    return replica.is_live && replica.diverged_at == 0 && !replica.build.parked;
 }
 
-/// What stands in the way of both a switch and a skip.
 Status check_changeable(const SwitchFacts& facts) {
     const ClaimedApplication& application = facts.application;
     if (const RuleChange* open = application.rules.hand_over()) {
@@ -45,6 +46,8 @@ Status check_changeable(const SwitchFacts& facts) {
     }
     return Done{};
 }
+
+namespace {
 
 /// A switch discards the snapshots of versions that were never active.
 bool can_restart(const SwitchFacts& facts) {
@@ -79,7 +82,8 @@ bool waits_for_switch(const ClaimedApplication& application, const BuildReport& 
            (build.awaits_switch || rules.last_switch() != nullptr || rules.hands_over_to(build.versions));
 }
 
-Result<ChangeKind> choose_way(const SwitchFacts& facts, std::uint32_t to) {
+Result<ChangeKind> choose_way(
+    const SwitchFacts& facts, std::uint32_t to, const std::optional<Place>& parked) {
     FULMAR_TRY_VOID(check_changeable(facts));
     const std::uint32_t from = facts.application.active_version();
     const std::string name = quote(facts.application.name);
@@ -91,7 +95,9 @@ Result<ChangeKind> choose_way(const SwitchFacts& facts, std::uint32_t to) {
         return not_yet("no replica of " + name + " has " + target +
                        ": start one with --await-switch, or roll out a build that acts as both versions");
     }
-    const auto serves = [from](const Attendance* each) { return each->version == from && is_serving(*each); };
+    const auto serves = [&](const Attendance* each) {
+        return each->version == from && (parked ? each->build.parked == parked : is_serving(*each));
+    };
     if (!any(serves)) {
         return not_yet("no replica of " + name + " is live as version " + std::to_string(from) +
                        ", which is active: start one, and let it catch up");
@@ -135,19 +141,20 @@ Status check_skip(
     }
     FULMAR_TRY_VOID(check_changeable(facts));
     if (thrown.index != index) {
-        return not_yet("no replica of " + name + " has told this leader that on_message throws at " +
+        return not_yet("no replica of " + name + " has told this leader that it throws or dies at " +
                        message + ": start one, and give the index that its error names");
     }
     if (!thrown.is_skippable()) {
-        return fail(ErrorCode::kGeneric, name + " throws outside on_message at " + message +
+        return fail(ErrorCode::kGeneric, name + " fails outside on_message and on_timer at " + message +
                                              ", which cannot be skipped: start a corrected build");
     }
-    return Done{};
+    return thrown.fault.callback == Callback::kTimer ? check_repairable(facts) : Status(Done{});
 }
 
 bool has_handed_in(const ClaimedApplication& application, std::uint32_t version) {
     const RuleChange& open = *application.rules.hand_over();
-    const KeptSnapshot* snapshot = application.find_snapshot(version, open.index);
+    const KeptSnapshot* snapshot =
+        application.find_snapshot(version == open.from ? open.outgoing() : version, open.index);
     return snapshot != nullptr && open.hands_over_at(snapshot->place);
 }
 
@@ -159,7 +166,7 @@ std::optional<std::uint32_t> successor_of(const SwitchFacts& facts) {
     }
     std::optional<std::uint32_t> successor;
     for (const Attendance* replica : facts.running) {
-        const bool writes = replica->diverged_at == 0 &&
+        const bool writes = replica->diverged_at == 0 && !replica->build.parked &&
                             std::ranges::count(facts.source->writers, replica->replica, &Writer::replica) > 0;
         if (writes && replica->version == rules.active()) {
             return std::nullopt;

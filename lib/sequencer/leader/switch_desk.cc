@@ -31,6 +31,8 @@ bool SwitchDesk::follow_leadership() {
     if (std::exchange(term_, term) != term) {
         appended_until_ = 0;
         replicas_.clear();
+        hangs_.clear();
+        leader_.clear_stops();
         memories_.clear();
     }
     return leads;
@@ -51,12 +53,15 @@ bool SwitchDesk::log(
     }
     leader_.versions().on_appended(application.name, change);
     appended_until_ = member_.appender.position();
+    if (change.reaches_back()) {
+        memories_[application.id] = {};  // The faults and the progress were another version's.
+    }
     return true;
 }
 
 // ---- replicas
 
-Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const std::byte> principal) {
+Result<AttendAnswer> SwitchDesk::answer(Attendance attendance, std::span<const std::byte> principal) {
     const ClaimedApplication* application = retention_.claims().find(attendance.name);
     const bool has_rules = follow_leadership();
     // The first version that registers is the active one. It must be the one that wrote at level 1.
@@ -81,6 +86,7 @@ Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const s
         (!build.knows_repairs && application->rules.has_repairs())) {
         return fail(ErrorCode::kGeneric, why_outdated_replica(attendance.replica));
     }
+    drop_overtaken(*application, attendance);
     const std::uint32_t active = application->active_version();
     if (attendance.version == active && attendance.is_live && build.threw_at == 0 && is_settled()) {
         memories_[application->id].has_switched = true;
@@ -102,7 +108,12 @@ Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const s
         }
         return fail(ErrorCode::kResourceTemporarilyUnavailable, "the registration waits for the log");
     }
-    if (build.lacks_snapshot) {
+    // A backup may have pruned the start to which the application has gone back.
+    const RuleChange* last = application->rules.last_switch();
+    const VersionUse* use = application->find_version(active);
+    const bool is_back =
+        last != nullptr && last->kind == ChangeKind::kAbandoned && use != nullptr && use->unusable.empty();
+    if (build.lacks_snapshot || is_back) {
         retention_.want_snapshot(*application);
     }
     return retention_.attend(std::move(attendance), principal);
@@ -112,9 +123,13 @@ void SwitchDesk::remember(const ClaimedApplication& application, const Attendanc
     Memory& memory = memories_[application.id];
     const BuildReport& build = attendance.build;
     const RuleChange* open = application.rules.hand_over();
-    if (open != nullptr && build.failed_hand_over == open->position && memory.failure.empty()) {
+    if (open != nullptr && build.failed_hand_over == open->logged_at && memory.failure.empty()) {
         memory.failure =
             "replica " + quote(attendance.replica) + " has failed: " + base::printable(build.failure);
+    }
+    if (application.rules.hands_over_to(build.versions) && build.fault && !build.fault.is_survived() &&
+        memory.failure.empty()) {
+        memory.failure = "replica " + quote(attendance.replica) + " " + build.fault.sentence();
     }
     if (attendance.version != application.active_version() || attendance.diverged_at != 0) {
         return;
@@ -123,12 +138,7 @@ void SwitchDesk::remember(const ClaimedApplication& application, const Attendanc
     if (std::max(attendance.applied, build.threw_at) > leader_.last_index()) {
         return;
     }
-    if (build.threw_at == 0) {
-        memory.thrown.passed = std::max(memory.thrown.passed, attendance.applied);
-    } else if (build.threw_at >= memory.thrown.index) {
-        memory.thrown = {
-            build.threw_at, build.outputs_before, std::max(memory.thrown.passed, build.threw_at - 1)};
-    }
+    remember_fault(application, attendance);
 }
 
 SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
@@ -140,9 +150,9 @@ SwitchFacts SwitchDesk::facts_of(const ClaimedApplication& application) const {
     for (const Attendee& replica : replicas_.of(application.id)) {
         const Attendance& said = replica.said;
         const bool waits = waits_for_switch(application, said.build);
-        const bool has_left =
-            said.build.threw_at != 0 || (said.is_live && said.role == ReplicaRole::kWriter &&
-                                            std::ranges::count(writers, said.replica, &Writer::replica) == 0);
+        const bool has_left = ((said.build.threw_at != 0 || said.build.fault) && !said.build.can_retry) ||
+                              (said.is_live && said.role == ReplicaRole::kWriter &&
+                                  std::ranges::count(writers, said.replica, &Writer::replica) == 0);
         if (replica.is_present(now_) && !has_left &&
             replicas_.find(application.id, said.replica) == &replica) {
             (waits ? facts.waiting : facts.running).push_back(&said);
@@ -165,9 +175,7 @@ ThrowFacts SwitchDesk::thrown_by(const ClaimedApplication& application) const {
 
 std::uint64_t SwitchDesk::stopped_at(const ClaimedApplication& application) const {
     const ThrowFacts thrown = thrown_by(application);
-    const bool is_past =
-        thrown.passed >= thrown.index ||
-        (thrown.is_skippable() && std::ranges::binary_search(application.rules.skipped(), thrown.index));
+    const bool is_past = thrown.passed >= thrown.index || thrown.fault.is_skipped_by(application.rules);
     return is_past ? 0 : thrown.index;
 }
 
@@ -198,9 +206,11 @@ void SwitchDesk::poll(Instant now) {
         return;
     }
     replicas_.forget_silent(now);
+    hangs_.forget_silent(now);
     std::erase_if(
         memories_, [this](const auto& each) { return retention_.claims().find(each.first) == nullptr; });
     for (const ClaimedApplication& application : retention_.claims().applications()) {
+        watch_faults(application);
         if (is_settled()) {
             watch(application);
         }

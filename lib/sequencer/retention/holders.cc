@@ -85,6 +85,21 @@ class ClaimFinder {
             covered = claim.holder.is_lost ? covered : std::min(covered, claim.holder.position);
         }
         add_readers(application, covered);
+        if (required && application.is_untried) {
+            add_way_back(application, covered);
+        }
+    }
+
+    /// The former version keeps its start until its successor has written.
+    void add_way_back(const ClaimedApplication& application, std::int64_t covered) {
+        const std::optional<RuleChange> undoing = undoing_of(application.rules);
+        const auto start =
+            undoing ? start_after(*undoing, application, {.log_begin = at_.safe_from()}) : std::nullopt;
+        if (undoing && start && start->place.position < covered) {
+            add(HolderKind::kOptional, application.name, "former version " + std::to_string(undoing->to),
+                start->place.position)
+                .is_quiet = true;
+        }
     }
 
     void add_version(
@@ -141,7 +156,8 @@ class ClaimFinder {
             const std::int64_t position = replica.said.needs_from;
             const bool is_working =
                 replica.said.is_taking ||
-                (replica.is_present(at_.now) && at_.now - replica.moved_at < kStandstillMax);
+                (replica.is_present(at_.now) &&
+                    (replica.said.build.parked || at_.now - replica.moved_at < kStandstillMax));
             const bool is_covered = position >= covered && at_.end - position < at_.limits.claims / 2;
             if (is_working && position >= at_.begin && !is_covered) {
                 add(HolderKind::kReader, application.name, "replica '" + replica.said.replica + "'", position)

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/plant.h"
+#include "sequencer/retention/accepted_starts.h"
 #include "sequencer/retention/starts.h"
 #include "sequencer/retention/thinning.h"
 #include "sequencer/retention/wording.h"
@@ -106,6 +107,7 @@ void Retention::plan() {
     const std::int64_t since_ns = order_.time_ns() - std::min(at.retention.ns, order_.time_ns());
     const std::optional<Place> recent = host_.place_before_time(since_ns);
     plan_ = plan_release(claims, at.end, recent ? recent->position : 0, limits_);
+    plan_.release = std::min(plan_.release, oldest_accepted_start(at));
     for (const Claim& claim : claims) {
         FULMAR_ASSERT(plan_.release <= claim.firm.value_or(at.end), "a required application keeps its log");
     }
@@ -400,6 +402,10 @@ void Retention::want_snapshot(const ClaimedApplication& application) {
     }
 }
 
+bool Retention::may_withdraw(std::string_view name, std::uint64_t index) const {
+    return static_cast<bool>(check_withdrawal(situation(), name, index));
+}
+
 Status Retention::withdraw(std::string_view name, std::uint64_t index) {
     follow_leadership();
     if (!is_settled()) {
@@ -429,6 +435,9 @@ std::optional<std::string> Retention::demand_snapshot(
     const bool is_asked = ask != nullptr && ask->instance == instance;
     if (has_diverged(at, *application, replica->said.replica)) {
         return "it has diverged, so start it again";
+    }
+    if (replica->said.build.parked) {
+        return "it is parked, and `fulmar sequencer status` says what helps";
     }
     if (at.is_disputed(*application)) {
         return "the replicas differ, so " + dispute_advice(application->name);

@@ -6,6 +6,7 @@
 #include "base/backoff.h"
 #include "base/plant.h"
 #include "base/printable.h"
+#include "sequencer/retention/accepted_starts.h"
 #include "sequencer/retention/starts.h"
 
 namespace fulmar::sequencer {
@@ -42,7 +43,8 @@ std::int64_t backlog_of(const Situation& at, const ClaimedApplication& applicati
     const bool has_lost_newer = std::ranges::any_of(application.snapshots, [&](const KeptSnapshot& each) {
         return each.version == version && each.place.position > start && at.is_lost(each);
     });
-    return start < at.safe_from() || has_lost_newer ? INT64_MAX : at.end - start;
+    return start < at.safe_from() || has_lost_newer || is_disputed_twice(application, start) ? INT64_MAX
+                                                                                             : at.end - start;
 }
 
 /// A replica that a switch or a throw has ended still seems present for a while.
@@ -78,6 +80,13 @@ bool is_snapshot_due(const Situation& at, const ClaimedApplication& application,
     // The log may reach the limit long before a stub's pause is over.
     return replica.stub_at &&
            (at.end - *replica.stub_at >= interval || has_last_chance(at, application, replica));
+}
+
+/// A replica that checks is asked after a failure, which ends the alarm if its build is corrected. It is also
+/// asked if it tells of a failure that this leader has not seen, such as one of its folder's snapshots.
+bool is_retry_due(const Situation& at, const Attendee& replica, bool has_last_failed) {
+    return replica.said.build.checks_snapshots && at.now >= replica.spared_until &&
+           (has_last_failed || (!replica.said.failure.empty() && replica.failures == 0));
 }
 
 }  // namespace
@@ -173,7 +182,9 @@ Attendee* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& ap
         const bool is_able = is_current(application, replica) && at.now - replica.heard <= kFreshMax &&
                              !replica.said.from_start && !replica.said.is_taking &&
                              !has_diverged(at, application, replica.said.replica);
-        const bool is_due = replica.said.is_live && is_snapshot_due(at, application, replica);
+        const bool is_due =
+            replica.said.is_live && (is_snapshot_due(at, application, replica) ||
+                                        is_retry_due(at, replica, !failure_of(application.id).empty()));
         if (is_able && (replica.is_wanted || is_due) && (best == nullptr || rank(replica) < rank(*best))) {
             best = &replica;
         }
