@@ -12,6 +12,7 @@
 
 #include "apps/fulmar/cluster/member_troubles.h"
 #include "apps/fulmar/cluster/status_history.h"
+#include "apps/fulmar/sequencer/order_troubles.h"
 #include "apps/fulmar/sequencer/retention.h"
 #include "apps/fulmar/sequencer/verbs.h"
 #include "apps/fulmar/sequencer/versions.h"
@@ -26,7 +27,6 @@ namespace {
 
 using sequencer::ApplicationState;
 using sequencer::InputVerdict;
-using sequencer::LogClaim;
 
 std::string_view state_word(sequencer::ApplicationState state) {
     switch (state) {
@@ -55,96 +55,6 @@ std::string_view inputs_word(InputVerdict inputs, const cluster::MemberHealth& m
 std::string recipient_name(const SourceStatus& gateway, const OrderStatus& status) {
     const auto found = std::ranges::find(status.sources, gateway.recipient, &SourceStatus::id);
     return found == status.sources.end() ? "(retired)" : found->name;
-}
-
-sequencer::ApplicationSigns signs_of(const SourceStatus& source, const OrderStatus& status) {
-    const VersionStatus versions = source.versions.value_or(VersionStatus{});
-    const sequencer::RuleChange* hand_over = open_hand_over(versions);
-    // A follower or an older member tells no counts.
-    const bool is_missed =
-        source.is_gone || (status.inputs == InputVerdict::kRefused && source.name == status.awaited);
-    const ReplicaCounts counts = source.counts.value_or(
-        ReplicaCounts{is_missed ? ApplicationState::kAway : ApplicationState::kRunning});
-    return {.name = source.name,
-        .state = source.is_halted ? ApplicationState::kHalted
-                 : source.is_held ? ApplicationState::kHeld
-                                  : counts.state,
-        // Gateways wait only for an application that has written, or that is their own.
-        .is_awaited = (source.sequence > 0 && !versions.is_optional) ||
-                      std::ranges::count(status.sources, source.id, &SourceStatus::recipient) > 0,
-        .has_standby = counts.standbys > 0,
-        .has_diverged = counts.diverged > 0,
-        // At level 2 the retention has troubles of its own.
-        .log = status.retention.is_active ? LogClaim::kNone : source.log_claim,
-        .does_canary_differ =
-            std::ranges::any_of(source.canaries, [](const auto& each) { return each.differences > 0; }),
-        .can_be_retired = status.retention.is_active,
-        .is_optional = versions.is_optional,
-        .stopped_at = versions.stopped_at,
-        .is_skippable = versions.is_skippable,
-        .active_version = versions.active,
-        .is_handing_over = hand_over != nullptr,
-        .next_version = hand_over != nullptr ? std::optional(hand_over->to) : std::nullopt};
-}
-
-/// The member's list lacks the retention's alarms if it is full, or if the member is older.
-void add_unlisted_alarms(const sequencer::RetentionView& retention, health::Troubles& found) {
-    const health::Troubles listed = found;
-    for (const sequencer::RetentionAlarm& alarm : retention.alarms) {
-        const auto number = static_cast<std::size_t>(alarm.kind);
-        const health::Kind kind = number < sequencer::kRetentionAlarmKinds
-                                      ? sequencer::kTroubleOfAlarm.at(number)
-                                      : health::Kind::kOther;
-        if (std::ranges::none_of(
-                listed, [&](const auto& each) { return each.kind == kind && each.subject == alarm.name; })) {
-            found.push_back(health::Trouble{kind, alarm.name}.with("text", alarm.text));
-        }
-    }
-    // The list may have said that it leaves out exactly these.
-    const health::Trouble overflow = health::Trouble{}.with("count", found.size() - listed.size());
-    std::erase(found, overflow);
-}
-
-health::Troubles order_troubles(const OrderStatus& status, const MemberStatus& member) {
-    using health::Kind;
-    health::Troubles found = troubles_in(member);
-    std::erase_if(found, [](const auto& each) { return each.severity() == health::Severity::kNotice; });
-    if (std::ranges::count(found, Kind::kSuperseded, &health::Trouble::kind) > 0) {
-        return {{Kind::kSuperseded}};  // Its applications have left, and the member's status has the advice.
-    }
-    if (status.inputs != InputVerdict::kTaken) {
-        found.push_back(
-            health::Trouble{status.inputs == InputVerdict::kHeld ? Kind::kInputsHeld : Kind::kInputsRefused}
-                .with("application", status.awaited));
-    }
-    for (const SourceStatus& source : status.sources) {
-        if (!source.is_group) {
-            continue;
-        }
-        sequencer::ApplicationSigns signs = signs_of(source, status);
-        if (std::ranges::any_of(found, [&](const auto& each) {
-                return each.kind == Kind::kThrows && each.subject == source.name;
-            })) {
-            signs.stopped_at = 0;  // Only an older member does not list it.
-        }
-        if (std::ranges::any_of(found,
-                [&](const auto& each) { return each.kind == Kind::kAway && each.subject == source.name; })) {
-            signs.state =
-                ApplicationState::kRunning;  // The leader has listed it, because it knows a way back.
-        }
-        std::ranges::move(troubles_of(signs), std::back_inserter(found));
-        for (const ReplicaStatus& replica : source.versions.value_or(VersionStatus{}).inactive) {
-            if (replica.differs_at != 0) {
-                found.push_back(health::Trouble{Kind::kDiverged, source.name}
-                                    .with("replica", replica.name)
-                                    .with("index", replica.differs_at)
-                                    .with("version", replica.version.value_or(0)));
-            }
-        }
-    }
-    sequencer::drop_explained(found);
-    add_unlisted_alarms(status.retention, found);
-    return found;
 }
 
 template <class T>
@@ -329,7 +239,7 @@ void print_order(const OrderStatus& status, const MemberStatus& member, const he
         fmt::print("member {} has refused {} since it started\n", status.member,
             base::count_text(status.refused, "message"));
     }
-    print_troubles(order_troubles(status, member), reader);
+    print_troubles(order_troubles(status, troubles_in(member)), reader);
 }
 
 /// Names the command that shows the leader's view, which alone has the applications' states.
@@ -354,7 +264,7 @@ Status show_order(const StatusOptions& options) {
     reader.verb = "sequencer status";
     if (options.common.json) {
         nlohmann::ordered_json object = json_of(status, member);
-        object.update(troubles_json(order_troubles(status, member), reader));
+        object.update(troubles_json(order_troubles(status, troubles_in(member)), reader));
         object.update(history_json(member));
         print_json(object);
         return Done{};

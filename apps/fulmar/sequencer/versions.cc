@@ -6,12 +6,6 @@
 
 namespace fulmar::cli {
 
-const sequencer::RuleChange* open_hand_over(const VersionStatus& versions) {
-    const auto found =
-        std::ranges::find(versions.changes, sequencer::ChangeKind::kBegun, &sequencer::RuleChange::kind);
-    return found == versions.changes.end() ? nullptr : &*found;
-}
-
 nlohmann::ordered_json versions_json(const VersionStatus& versions) {
     using nlohmann::ordered_json;
     const auto index_json = [](std::uint64_t index) {

@@ -9,7 +9,5 @@ namespace fulmar::cli {
 
 [[nodiscard]] nlohmann::ordered_json versions_json(const VersionStatus& versions);
 void print_versions(const VersionStatus& versions);
-/// Returns null if none is open.
-[[nodiscard]] const sequencer::RuleChange* open_hand_over(const VersionStatus& versions);
 
 }  // namespace fulmar::cli

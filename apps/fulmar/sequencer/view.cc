@@ -145,6 +145,12 @@ Result<MemberAnswer<SequencerAnswer>> ask_for_sources(MemberLine& line, std::int
 
 }  // namespace
 
+const sequencer::RuleChange* open_hand_over(const VersionStatus& versions) {
+    const auto found =
+        std::ranges::find(versions.changes, sequencer::ChangeKind::kBegun, &sequencer::RuleChange::kind);
+    return found == versions.changes.end() ? nullptr : &*found;
+}
+
 const SourceStatus* OrderStatus::log_holder() const {
     const SourceStatus* holder = nullptr;
     for (const SourceStatus& source : sources) {

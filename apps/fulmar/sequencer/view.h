@@ -43,6 +43,9 @@ struct VersionStatus {
     std::vector<ReplicaStatus> unchecked{};  ///< They check no snapshots. Only the leader knows them.
 };
 
+/// Returns null if none is open.
+[[nodiscard]] const sequencer::RuleChange* open_hand_over(const VersionStatus& versions);
+
 struct SourceStatus {
     std::uint16_t id = 0;
     std::string name;
