@@ -102,6 +102,10 @@ void Replica::switch_in_place(const RuleChange& change) {
 }
 
 void Replica::reach(std::int64_t position, std::uint64_t index) {
+    if (std::ranges::any_of(
+            barred_switches_, [index](const Fault& each) { return each.is_switch_after(index); })) {
+        return;
+    }
     // A tape has no positions.
     const std::optional<RuleChange> due =
         foresight_.reach({comparison_ == nullptr ? position : INT64_MAX, index, 0});
@@ -138,6 +142,7 @@ void Replica::learn_switches(const Rules& rules, const Place& at) {
                                                     open->from == version_ && open->hands_over_at(at) &&
                                                     rules_read_ <= at.position) {
         hand_over_ = *open;
+        take_logged_numbers();  // A snapshot's outbox begins where the order ends.
     }
 }
 

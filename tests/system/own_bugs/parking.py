@@ -47,7 +47,7 @@ class Parking(BookTest):
         await_that(lambda: text in run([FULMAR, *verb, '--dir', self.cluster.leader().driver_dir]).stdout, text, 30)
 
     def files(self):
-        return list(pathlib.Path(self.clients.dir).glob('replicas-*/*'))
+        return list(pathlib.Path(self.clients.dir).glob('replica-*'))
 
     def test_a_crash_is_tried_again_and_then_skipped_by_a_new_leader(self):
         first = self.serve('aborts', members=3)
@@ -57,6 +57,8 @@ class Parking(BookTest):
         parked = self.park('aborts', deaths=1)
         self.paste('throws', f'dies at index {index} in on_message', 'continue book')
         self.assertEqual(parked.wait(), -signal.SIGABRT)
+        await_that(lambda: 'done sequencer continue book' in run([FULMAR, 'cluster', 'log', self.leader.dir]).stdout,
+                   'the record of the command', 30)
         parked = self.park('aborts')
         self.cluster.leader().kill()
         self.paste('throws', f'skip book {index}')
@@ -76,7 +78,7 @@ class Parking(BookTest):
         self.assertIn('it is parked', self.tool('snapshot', 'book').stderr)
         self.assertEqual(self.desk.ask(1), f'refused: book, which is parked because it {why}, is away')
         self.shows(why, 'top', '--once', '--json')
-        self.shows(f'fault="{why}"}} 1', 'metrics')
+        self.shows(f'fault="throws at index {self.desk.index(odd)} in on_message"}} 1', 'metrics')
         self.live('corrected', '--build', 'next')
         self.assertIn('rejected', self.desk.answer(odd))
 
@@ -216,7 +218,7 @@ class Parking(BookTest):
             file.write_bytes(damage(file.read_bytes()))
             self.assertEqual(self.begin(next(NAMES), '--build', 'same', bug='throws').wait(), 1)
         for number in range(50):
-            file.with_name(str(number)).touch()
+            file.with_name(f'replica-{os.geteuid()}-{number}').touch()
         self.park('throws', '--build', 'same')
         self.assertLess(len(self.files()), 35)
 
