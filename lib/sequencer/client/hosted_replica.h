@@ -118,7 +118,13 @@ class HostedReplica {
     void await_switch();
     void fail_load(const Ending& why);
     void finish_load(SnapshotTaker& taker);
-    [[gnu::cold]] void start_writing();
+    [[gnu::cold]]  /// A writer that has diverged in its replay needs a session to say so.
+    [[nodiscard]] bool
+    may_open() const {
+        return replica_.may_write() ||
+               (shared_.options.writes && !replica_.error() && !replica_.is_taking_over());
+    }
+    void start_writing();
     [[gnu::cold]] void halt();
     /// Reports once why the application has stopped running or writing.
     [[gnu::cold]] void report_stop();
@@ -162,7 +168,7 @@ class HostedReplica {
 };
 
 inline int HostedReplica::write(Instant now, std::int64_t term, bool may_send) {
-    if (state_ == State::kPromoted && replica_.may_write()) [[unlikely]] {
+    if (state_ == State::kPromoted && may_open()) [[unlikely]] {
         start_writing();
     } else if (state_ == State::kWriting && writer_->is_halted()) [[unlikely]] {
         halt();
