@@ -126,6 +126,12 @@ class Replica final : private Turn {
     /// The host calls it before each entry while foresight() has a switch ahead.
     void reach(std::int64_t position, std::uint64_t index);
     [[nodiscard]] const Foresight& foresight() const { return foresight_; }
+    /// Whether its state at this index follows a skip whose entry it has not read. A restore may undo that
+    /// skip.
+    [[nodiscard]] bool anticipates_skip(std::uint64_t index) const {
+        return std::ranges::any_of(
+            unread_skips_, [index](const RuleChange& each) { return each.index <= index; });
+    }
     /// It has followed the rules up to this log position.
     [[nodiscard]] std::int64_t rules_read() const { return rules_read_; }
     /// The hand-over whose end it has not read yet.

@@ -34,7 +34,7 @@ ReplicaSnapshots::Due ReplicaSnapshots::due() const {
         return is_able && is_due ? Due::kForRehearsal : Due::kNone;
     }
     if (is_forbidden_ || replica_.hand_over() || replica_.foresight().covers(shared_.host.index()) ||
-        !shared_.host.may_snapshot(replica_)) {
+        replica_.anticipates_skip(shared_.host.index()) || !shared_.host.may_snapshot(replica_)) {
         return Due::kNone;
     }
     if (asks_.open != 0 && !asks_.is_begun && shared_.host.index() >= asks_.index) {
