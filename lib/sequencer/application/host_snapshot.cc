@@ -146,7 +146,7 @@ Result<bool> HostSnapshot::prepare() {
             Callback::kStateHash, host_.index(), "state_hash", [&] { hash = replica().sample_state(); });
         !hashed) {
         replica().has_unfinished_snapshot_ = true;  // state_hash may have called take_snapshot
-        is_stub_ = may_be_stub();
+        is_stub_ = may_be_stub() && !replica().hash_calls_.is_barred;
         return failure(hashed.error().message);
     }
     const auto first = rehearsed_first();
@@ -179,7 +179,7 @@ Result<bool> HostSnapshot::write_application() {
         return failure(taken.error().message);
     }
     if (!called) {
-        is_stub_ = may_be_stub();
+        is_stub_ = may_be_stub() && !replica().snapshot_calls_.is_barred;
         return failure(called.error().message);
     }
     if (!is_complete && empty_calls_ >= kEmptyCallsMax && may_be_stub()) {
