@@ -177,8 +177,10 @@ class ClaimFinder {
             has_snapshot = true;
             const Attendee* upgraded =
                 application == nullptr ? nullptr : at_.attendees.find(application->id, snapshot.replica);
-            const bool is_replaced = has_kept && (snapshot.position < at_.begin ||
-                                                     (upgraded != nullptr && !upgraded->said.from_start));
+            // After a switch the replica may wait for its turn, and then does not attend here.
+            const bool is_replaced =
+                has_kept && (application->rules.last_switch() != nullptr || snapshot.position < at_.begin ||
+                                (upgraded != nullptr && !upgraded->said.from_start));
             const std::int64_t seen_ns =
                 std::max(snapshot.time_ns, old_replicas_.seen_ns(source.id, snapshot.replica));
             if (!is_replaced && at_.is_recent(seen_ns)) {
