@@ -92,12 +92,14 @@ class FaultJudge {
         const bool is_skippable = facts_.thrown.index != 0 && facts_.thrown.is_skippable() &&
                                   (skip || skip.error().code == ErrorCode::kResourceTemporarilyUnavailable);
         const bool is_undecided = std::ranges::any_of(sound_, &Attendance::is_live);
+        const RuleChange* open = application_.rules.hand_over();
+        const bool has_way_out = is_skippable || (open != nullptr && open->is_parked);
         verdict_.signs.stopped_at = std::max<std::uint64_t>(fault.index, 1);
         add(health::Kind::kThrows, fault)
             .when("undecided", is_undecided)
             .when("absent", is_untried(fault) && verdict_.signs.parked == 0)
             .when("skippable", is_skippable && !is_undecided)
-            .with("version", is_skippable ? "" : std::to_string(application_.active_version()));
+            .with("version", has_way_out ? "" : std::to_string(application_.active_version()));
         stop_for(fault);
     }
 
