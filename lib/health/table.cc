@@ -185,6 +185,8 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kAway, "away", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationAway", "{it} has no live replica",
         "[[{?diverged}<sequencer continue {subject}> accepts the order and lets the diverged ones write|"
+        "{?unswitched}start the build that ran during its last switch, which then takes the snapshot that the "
+        "others wait for|"
         "{?standby}let a standby write with <sequencer promote {subject}>|"
         "start one, or go back with <sequencer switch {subject} --to {former}>|start one]]"
         "[[{?mild}; no gateway waits for it|, or do without its answers by <sequencer halt {subject}>]]"},

@@ -5,7 +5,6 @@ import time
 
 from harness import FULMAR, limit, run
 
-REACTION_TIME = 4  # seconds from the alarm to the first action; a switch is offered only when a replica has parked
 READING_TIME = 1.5  # A remedy must stay in the status for so many seconds.
 CORRECTION = 'corrected build'
 # The supervisor does what the last three ask for, so the operator does not go on to their alternatives.
@@ -23,13 +22,12 @@ class Operator:
         self.say = say
         self.actions = []  # each remedy, with what its command printed
         self._read_at = {}
-        self._arrives_at = time.monotonic() + limit(REACTION_TIME)
 
     def look(self, status):
         now = time.monotonic()
         remedies = [(first_remedy(trouble), trouble['subject']) for trouble in status['troubles'] if first_remedy(trouble)]
         self._read_at = {each: self._read_at.get(each, now) for each in remedies}
-        if remedies and now >= max(self._arrives_at, self._read_at[remedies[0]] + limit(READING_TIME)):
+        if remedies and now >= self._read_at[remedies[0]] + limit(READING_TIME):
             self._read_at = {}
             remedy, subject = remedies[0]
             self.say(f'    operator: {remedy}')

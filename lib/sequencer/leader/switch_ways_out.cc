@@ -67,12 +67,27 @@ void SwitchDesk::drop_overtaken(const ClaimedApplication& application, Attendanc
 
 health::Troubles SwitchDesk::troubles_of(const ClaimedApplication& application) const {
     health::Troubles troubles = faults_of(application).troubles;
-    if (!term_ || !retention_.knows_replicas() || (troubles.empty() && !application.is_untried)) {
+    if (!term_ || !retention_.knows_replicas() || application.rules.last_switch() == nullptr) {
         return troubles;
     }
     const SwitchFacts facts = facts_of(application);
-    const std::optional<std::uint32_t> former = advised_version(way_out_facts(facts));
+    const auto lacks_snapshot = [](const Attendance* each) { return each->build.lacks_snapshot; };
+    if (troubles.empty() && !facts.running.empty() && std::ranges::all_of(facts.running, lacks_snapshot)) {
+        troubles.emplace_back(health::Trouble{health::Kind::kAway, application.name})
+            .when("unswitched", true)
+            .when("mild", application.rules.is_optional());
+    }
+    if (troubles.empty() && !application.is_untried) {
+        return troubles;
+    }
+    const WayOutFacts ways = way_out_facts(facts);
+    const std::optional<std::uint32_t> former = advised_version(ways);
     if (!former) {
+        // The event may be sound, so the status advises no skip while going back is about to become possible.
+        const bool must_park = stopped_at(application) != 0 && could_go_back_if_parked(ways);
+        for (health::Trouble& each : troubles) {
+            each.when("absent", must_park);
+        }
         return troubles;
     }
     // A build that ends before it attends reports no fault.

@@ -22,5 +22,7 @@ struct WayOutFacts {
 [[nodiscard]] std::optional<Result<RuleChange>> find_way_out(const WayOutFacts& facts, std::uint32_t to);
 /// Returns the former version if going back is possible now, and is worth an operator's try.
 [[nodiscard]] std::optional<std::uint32_t> advised_version(const WayOutFacts& facts);
+/// Whether the former version is at hand, while no replica has parked yet.
+[[nodiscard]] bool could_go_back_if_parked(const WayOutFacts& facts);
 
 }  // namespace fulmar::sequencer

@@ -98,6 +98,26 @@ class WaysBack(BookTest):
         self.hand_over(back, *folder, '--build', 'corrected')
         self.assert_position(8)
 
+    def test_no_skip_is_advised_while_the_way_back_only_lacks_a_parked_replica(self):
+        new = self.hand_over(self.serve(), bug='throws')
+        self.assert_position(5)
+        self.waiting('back')
+        self.poison(new)
+        await_that(lambda: 'start a replica again' in self.await_trouble('throws')['text'], 'the advice to start one')
+        self.parked(version=2, bug='throws')
+        self.await_advice(1)
+
+    def test_the_status_names_the_build_that_can_replay_a_switch(self):
+        self.serve().stop()
+        both = self.live('both', version=2, oldest=1)
+        self.assertEqual(self.switch(2), 'in place')
+        self.assert_position(5)
+        both.kill()
+        alone = self.begin('alone', version=2)
+        await_that(lambda: 'ran during its last switch' in str(self.troubles()), 'the advice', 30)
+        self.live('both', version=2, oldest=1)
+        alone.await_line('live at index')
+
     def test_inherited_outputs_do_not_count_even_for_a_new_leader(self):
         writer = self.serve()
         standby = self.live('standby', '--standby')
