@@ -3,6 +3,7 @@
 #include <chrono>
 #include <csignal>
 #include <map>
+#include <stdexcept>
 #include <string>
 #include <unistd.h>
 #include <utility>
@@ -45,6 +46,23 @@ int print_error(const Error& error) {
     drivers::print_error_line(error.message);
     return 1;
 }
+
+/// Stands for an application whose constructor has thrown, so that its replica tells the leader.
+class Unconstructed final : public Application {
+  public:
+    explicit Unconstructed(std::string why) : why_(std::move(why)) {}
+
+    [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { refuse(); }
+    void on_message(const Sequenced&, Turn&) override { refuse(); }
+    bool take_snapshot(SnapshotWriter&, std::size_t) override { refuse(); }
+    Status load_snapshot(std::span<const std::byte>, std::uint32_t) override { refuse(); }
+    [[nodiscard]] std::uint64_t state_hash() const override { refuse(); }
+
+  private:
+    [[noreturn]] void refuse() const { throw std::runtime_error(why_); }
+
+    const std::string why_;
+};
 
 int exit_status(EndReason reason, int halt_status) {
     if (reason == EndReason::kOtherHistory || reason == EndReason::kMustRestart) {
@@ -231,8 +249,15 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     return run_program(group, version, application, argc, argv, {});
 }
 
-int follow(std::string_view group, std::uint32_t version, std::unique_ptr<Application> application, int argc,
-    char** argv) {
+int follow(std::string_view group, std::uint32_t version,
+    const std::function<std::unique_ptr<Application>()>& make, int argc, char** argv) {
+    std::unique_ptr<Application> application;
+    try {
+        application = make();
+    } catch (const std::exception& thrown) {
+        drivers::print_error_line("the constructor of '" + std::string(group) + "' threw: " + thrown.what());
+        application = std::make_unique<Unconstructed>(thrown.what());
+    }
     if (application == nullptr) {
         return print_error({ErrorCode::kGeneric, "follow() has got a null pointer: give it an application"});
     }

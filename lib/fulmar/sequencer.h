@@ -240,13 +240,16 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
 
 /// The same, and it checks each snapshot unless `--no-check-snapshots` is given. A check runs the program
 /// again in a child process, where follow() loads the snapshot, compares state_hash(), and ends the process.
-int follow(std::string_view group, std::uint32_t version, std::unique_ptr<Application> application, int argc,
-    char** argv);
+/// Each process calls `make` once. If that throws, the cluster's status says so.
+int follow(std::string_view group, std::uint32_t version,
+    const std::function<std::unique_ptr<Application>()>& make, int argc, char** argv);
 
 /// The same, for an `App` that it constructs from `arguments`.
 template <class App, class... Arguments>
 int follow(std::string_view group, std::uint32_t version, int argc, char** argv, Arguments&&... arguments) {
-    return follow(group, version, std::make_unique<App>(std::forward<Arguments>(arguments)...), argc, argv);
+    return follow(
+        group, version, [&] { return std::make_unique<App>(std::forward<Arguments>(arguments)...); }, argc,
+        argv);
 }
 
 /// Whether this process only checks a snapshot. If so, main() and the application's constructor must leave

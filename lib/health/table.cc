@@ -151,9 +151,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarApplicationThrows",
         "{it} [[{fault}|{?version}throws outside on_message at index {index}|throws at index {index}]]"
         "[[{?survived}, so a replica runs without snapshots]]",
-        "[[{?undecided}wait for the live replica that has yet to get there|{?absent}start a replica again|"
+        "[[{?undecided}wait for the live replica that has yet to get there|{?absent}start a replica again, which parks there|"
         "{?untried}let it try again with <sequencer continue {subject}>, since it may have lacked memory|"
         "go back with <sequencer switch {subject} --to {former}>, or correct the build|"
+        "let the waiting version handle that with <sequencer switch {subject} --to {next}>, or correct the build|"
         "start a corrected build of version {version}|"
         "{?skippable}pass that event with <sequencer skip {subject} {index}>, or correct the build|"
         "<sequencer status> says what helps]]"},
@@ -165,6 +166,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?replica}replace it with a corrected build|<sequencer status> says what helps]]"},
     {Kind::kHangs, "hangs", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "[[replica '{replica}' of {it}|{it} has a replica that]] [[{fault}|hangs in a handler]]",
+        "[[{?passed}that event has been handled before, so wait for it; otherwise|unless it is only slow,]] "
         "end it[[ with `kill -9 {process}`]] on [[{host}|its machine]], and start it again"},
     {Kind::kHandingOver, "handing_over", kNotice, kApplication, "fulmar_sequencer_handing_over",
         "FulmarHandOverSlow", "{it} is handing over to [[version {version}|another version]]",

@@ -169,18 +169,18 @@ Result<bool> HostSnapshot::write_application() {
     Application& application = replica().application_;
     const auto older = stage_ == Stage::kApplication ? older_reader() : std::nullopt;
     Result<bool> taken = false;
-    const Status called = replica().try_marked(
-        Callback::kTakeSnapshot, host_.index(), older ? "take_older_snapshot" : "take_snapshot", [&] {
-            taken = older ? application.take_older_snapshot(*older, writer, kStepBytes)
-                          : Result<bool>(application.take_snapshot(writer, kStepBytes));
-        });
+    const Callback callback = older ? Callback::kTakeOlderSnapshot : Callback::kTakeSnapshot;
+    const Status called = replica().try_marked(callback, host_.index(), name_of(callback), [&] {
+        taken = older ? application.take_older_snapshot(*older, writer, kStepBytes)
+                      : Result<bool>(application.take_snapshot(writer, kStepBytes));
+    });
     const bool is_complete = taken && *taken;
     replica().has_unfinished_snapshot_ = !is_complete;
     if (!taken) {
         return failure(taken.error().message);
     }
     if (!called) {
-        is_stub_ = may_be_stub() && !replica().snapshot_calls_.is_barred;
+        is_stub_ = may_be_stub() && !replica().state_calls(callback).is_barred;
         return failure(called.error().message + kCorrectIt);
     }
     if (!is_complete && empty_calls_ >= kEmptyCallsMax && may_be_stub()) {

@@ -157,7 +157,7 @@ class Replica final : private Turn {
     [[nodiscard]] EventMark::Scope marked(Callback callback, std::uint64_t index) {
         return {*mark_, EventMark::tag(number_, callback) + index};
     }
-    /// While Callback::kTakeSnapshot or kStateHash is barred, it fails without being called.
+    /// While a call for a snapshot or for the hash is barred, it fails without being called.
     void bar(Callback callback, bool is_barred) { state_calls(callback).is_barred = is_barred; }
     /// reach() does not make a call that is among these. The owner must then apply no further entry.
     void bar_switches(const std::vector<Fault>& calls) { barred_switches_ = calls; }
@@ -313,6 +313,9 @@ class Replica final : private Turn {
     [[nodiscard]] Status try_marked(
         Callback callback, std::uint64_t index, std::string_view name, const std::function<void()>& call);
     [[nodiscard]] StateCalls& state_calls(Callback callback) {
+        if (callback == Callback::kTakeOlderSnapshot) {
+            return older_calls_;
+        }
         return callback == Callback::kStateHash ? hash_calls_ : snapshot_calls_;
     }
     void report(const std::string& what) const;
@@ -364,6 +367,8 @@ class Replica final : private Turn {
     std::size_t number_ = 0;
     std::uint64_t message_tag_ = EventMark::tag(0, Callback::kMessage);
     StateCalls hash_calls_;
+    StateCalls older_calls_;
+    std::string unconstructed_;  // why the application cannot begin; it ends when a leader can hear of that
     StateCalls snapshot_calls_;
     std::vector<Fault> barred_switches_;
 };

@@ -8,10 +8,10 @@ namespace fulmar::sequencer {
 
 Replica::Replica(std::string_view group, std::uint32_t version, Application& application)
     : group_(group), version_(version), application_(application), versions_{version, version} {
-    const Status asked = try_call("oldest_version",
+    const Status asked = try_call(name_of(Callback::kConstruction),
         [&] { versions_.oldest = std::min(application.oldest_version().value_or(version), version); });
     if (!asked) {
-        stop(EndReason::kApplicationFailed, 0, asked.error().message);
+        unconstructed_ = asked.error().message;
     }
 }
 
@@ -20,6 +20,11 @@ void Replica::begin_under(const Rules& rules, std::uint32_t version, std::int64_
     begin_accepted(rules, position);
     skipped_ = rules.skipped();
     guard_next_skip(0);
+    if (!unconstructed_.empty()) {
+        const EventMark::Scope scope = marked(Callback::kConstruction, 0);
+        note_throw(unconstructed_);
+        stop(EndReason::kApplicationFailed, 0, unconstructed_);
+    }
     act_as(versions_.has(version) ? version : versions_.newest, 0);
     for (const RuleChange& each : rules.changes()) {
         const bool is_open =

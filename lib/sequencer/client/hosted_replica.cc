@@ -63,7 +63,7 @@ int HostedReplica::load(Instant now, SnapshotTaker& taker, ClusterWait& wait) {
         wait.reset();
     }
     if (start_->error()) {
-        if (const auto snapshot = start_->loading()) {
+        if (const auto snapshot = start_->loading(); snapshot && !replica_.thrown().fault) {
             parking_.on_load_failed(*snapshot, start_->rejection());
         }
         fail_load(*start_->error());

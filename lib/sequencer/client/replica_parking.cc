@@ -26,7 +26,8 @@ void ReplicaParking::on_answer(const AttendAnswer& answer) {
     }
     page.forget_if(number, [this](const Fault& each) { return is_over(each); });
     witnessed_ = is_heeded_ ? page.witnessed(number) : std::vector<Fault>();
-    for (const Callback callback : {Callback::kTakeSnapshot, Callback::kStateHash}) {
+    for (const Callback callback :
+        {Callback::kTakeSnapshot, Callback::kStateHash, Callback::kTakeOlderSnapshot}) {
         replica_.bar(callback, std::ranges::count(witnessed_, callback, &Fault::callback) > 0);
     }
     replica_.bar_switches(witnessed_);
@@ -39,6 +40,9 @@ void ReplicaParking::on_answer(const AttendAnswer& answer) {
 bool ReplicaParking::is_over(const Fault& fault) const {
     if (fault.is_in_entry()) {
         return replica_.skips(fault) || (shared_.max_length != 0 && shared_.host.index() >= fault.index);
+    }
+    if (fault.callback == Callback::kTakeOlderSnapshot) {
+        return registration_.rules.hand_over() == nullptr;
     }
     return fault.is_survived() ? replica_.has_completed(fault) : shared_.host.is_live();
 }

@@ -83,6 +83,7 @@ class FaultJudge {
             .with("replica", replica.replica)
             .with("process", fault.process == 0 ? "" : std::to_string(fault.process))
             .with("host", fault.text)
+            .when("passed", fault.is_in_entry() && facts_.thrown.passed >= fault.index)
             .when("mild", find_beyond(fault) != nullptr);
     }
 

@@ -16,6 +16,14 @@ std::string why_stuck(const ClaimedApplication& application, std::uint64_t index
            " throws at index " + std::to_string(index);
 }
 
+/// A replica that hangs seems absent, but starting another one would not help.
+Error with_hang(const FaultVerdict& verdict, const Error& why) {
+    return verdict.signs.hung_process == 0 || why.code != ErrorCode::kResourceTemporarilyUnavailable
+               ? why
+               : Error{why.code,
+                     "a replica still hangs, and may yet answer: end it as `fulmar sequencer status` says, and it parks after the second time"};
+}
+
 }  // namespace
 
 std::optional<Status> SwitchDesk::advance(Command& command) {
@@ -116,7 +124,7 @@ Result<RuleChange> SwitchDesk::find_way(const ClaimedApplication& application, c
         return fail(way.error().code,
             "a change of leader has cancelled the last hand-over, and " + way.error().message);
     }
-    return Unexpected{way.error()};
+    return Unexpected{with_hang(faults_of(application), way.error())};
 }
 
 /// The switch is committed. The operator also wants to know whether on_version has ended the replicas.
@@ -162,7 +170,7 @@ std::optional<Status> SwitchDesk::advance_skip(const ClaimedApplication& applica
     const std::uint64_t outputs = facts.source == nullptr ? 0 : leader_.last_taken(*facts.source);
     if (const Status allowed = check_skip(facts, memories_[application.id].thrown, command.number, outputs);
         !allowed) {
-        return refuse(command, allowed.error());
+        return refuse(command, with_hang(faults_of(application), allowed.error()));
     }
     RuleChange change = change_now(ChangeKind::kSkipped);
     change.index = command.number;

@@ -126,7 +126,8 @@ FaultVerdict SwitchDesk::faults_of(const ClaimedApplication& application) const 
             hanging.push_back(&replica.said);
         }
     }
-    const ThrowFacts thrown = stopped_at(application) != 0 ? memory.thrown : ThrowFacts{};
+    const ThrowFacts thrown =
+        stopped_at(application) != 0 ? memory.thrown : ThrowFacts{.passed = memory.thrown.passed};
     const bool keeps_restarting = silent_ends >= kSilentEndsMax;
     if (thrown.index == 0 && faulty.empty() && hanging.empty() && !keeps_restarting) {
         return {};

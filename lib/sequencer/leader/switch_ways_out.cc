@@ -67,7 +67,8 @@ void SwitchDesk::drop_overtaken(const ClaimedApplication& application, Attendanc
 
 health::Troubles SwitchDesk::troubles_of(const ClaimedApplication& application) const {
     health::Troubles troubles = faults_of(application).troubles;
-    if (!term_ || !retention_.knows_replicas() || application.rules.last_switch() == nullptr) {
+    if (!term_ || !retention_.knows_replicas() ||
+        (troubles.empty() && application.rules.last_switch() == nullptr)) {
         return troubles;
     }
     const SwitchFacts facts = facts_of(application);
@@ -83,10 +84,12 @@ health::Troubles SwitchDesk::troubles_of(const ClaimedApplication& application) 
     const WayOutFacts ways = way_out_facts(facts);
     const std::optional<std::uint32_t> former = advised_version(ways);
     if (!former) {
-        // The event may be sound, so the status advises no skip while going back is about to become possible.
-        const bool must_park = stopped_at(application) != 0 && could_go_back_if_parked(ways);
+        // The event may be sound, so the status advises no skip while a switch is about to become possible.
+        const bool must_park = stopped_at(application) != 0 && thrown_by(application).is_skippable() &&
+                               could_switch_if_parked(ways);
+        const std::optional<std::uint32_t> next = untried_successor(ways);
         for (health::Trouble& each : troubles) {
-            each.when("absent", must_park);
+            each.when("absent", must_park).with("next", next ? std::to_string(*next) : "");
         }
         return troubles;
     }

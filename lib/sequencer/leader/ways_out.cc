@@ -94,13 +94,29 @@ std::optional<Result<RuleChange>> find_way_out(const WayOutFacts& facts, std::ui
     return facts.parked.empty() ? std::nullopt : std::optional(switch_where_parked(facts, to));
 }
 
-bool could_go_back_if_parked(const WayOutFacts& facts) {
+bool could_switch_if_parked(const WayOutFacts& facts) {
     const std::optional<RuleChange> undoing = undoing_of(facts.usual.application.rules);
-    const auto is_former = [&](const Attendance* each) { return each->build.versions.has(undoing->to); };
+    const auto is_former = [&](const Attendance* each) {
+        return undoing && undoing->to < undoing->from && each->build.versions.has(undoing->to);
+    };
     const auto can_park = [](const Attendance* each) { return each->build.knows_repairs; };
-    return undoing && undoing->to < undoing->from && facts.parked.empty() &&
-           facts.usual.level >= cluster::Level::kRepair && std::ranges::any_of(facts.heard, is_former) &&
+    return facts.parked.empty() && facts.usual.level >= cluster::Level::kRepair &&
+           (!facts.usual.waiting.empty() || std::ranges::any_of(facts.heard, is_former)) &&
            std::ranges::all_of(facts.heard, can_park);
+}
+
+std::optional<std::uint32_t> untried_successor(const WayOutFacts& facts) {
+    const ClaimedApplication& application = facts.usual.application;
+    for (const Attendance* each : facts.usual.waiting) {
+        const std::uint32_t version = each->build.versions.newest;
+        if (version > application.active_version() &&
+            std::ranges::count(application.rules.changes(), version, &RuleChange::to) == 0) {
+            if (const auto way = find_way_out(facts, version); way && *way) {
+                return version;
+            }
+        }
+    }
+    return std::nullopt;
 }
 
 std::optional<std::uint32_t> advised_version(const WayOutFacts& facts) {

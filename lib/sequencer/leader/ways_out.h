@@ -22,7 +22,9 @@ struct WayOutFacts {
 [[nodiscard]] std::optional<Result<RuleChange>> find_way_out(const WayOutFacts& facts, std::uint32_t to);
 /// Returns the former version if going back is possible now, and is worth an operator's try.
 [[nodiscard]] std::optional<std::uint32_t> advised_version(const WayOutFacts& facts);
-/// Whether the former version is at hand, while no replica has parked yet.
-[[nodiscard]] bool could_go_back_if_parked(const WayOutFacts& facts);
+/// Whether another version is at hand, while no replica has parked yet.
+[[nodiscard]] bool could_switch_if_parked(const WayOutFacts& facts);
+/// Returns a newer version that waits, has never had its turn, and can take over from a parked replica.
+[[nodiscard]] std::optional<std::uint32_t> untried_successor(const WayOutFacts& facts);
 
 }  // namespace fulmar::sequencer

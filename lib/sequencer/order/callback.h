@@ -20,6 +20,8 @@ enum class Callback : std::uint8_t {
     kLoadSnapshot = 8,
     kTakeSnapshot = 9,
     kStateHash = 10,
+    kTakeOlderSnapshot = 11,
+    kConstruction = 12,
 };
 
 /// Returns an empty text for kNone and for an unknown number.
@@ -36,6 +38,8 @@ enum class Callback : std::uint8_t {
         case Callback::kLoadSnapshot: return "load_snapshot";
         case Callback::kTakeSnapshot: return "take_snapshot";
         case Callback::kStateHash: return "state_hash";
+        case Callback::kTakeOlderSnapshot: return "take_older_snapshot";
+        case Callback::kConstruction: return "its constructor or oldest_version";
     }
     return {};
 }

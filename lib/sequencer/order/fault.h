@@ -31,12 +31,13 @@ struct Fault {
     explicit operator bool() const { return callback != Callback::kNone; }
     /// The replica runs on without these calls.
     [[nodiscard]] bool is_survived() const {
-        return callback == Callback::kTakeSnapshot || callback == Callback::kStateHash;
+        return callback >= Callback::kTakeSnapshot && callback <= Callback::kTakeOlderSnapshot;
     }
     /// Whether one entry of the log causes the call.
     [[nodiscard]] bool is_in_entry() const { return *this && callback <= Callback::kVersion && index != 0; }
     [[nodiscard]] bool is_at_start() const {
-        return callback == Callback::kLoadSnapshot || (*this && callback <= Callback::kVersion && index == 0);
+        return callback == Callback::kLoadSnapshot || callback == Callback::kConstruction ||
+               (*this && callback <= Callback::kVersion && index == 0);
     }
     [[nodiscard]] bool is_switch_after(std::uint64_t last) const {
         return callback == Callback::kVersion && index == last + 1;

@@ -8,7 +8,7 @@
 //   BUG      HOW or HOW-WHERE, such as "aborts" or "throws-timer"
 //     HOW    throws, aborts, segfaults, hangs, or exhausts (its memory). It spoils the position first.
 //     WHERE  nothing: at "odd"; always: at each request; timer; source: when a gateway named "odd" opens;
-//            skipped; load; take; v1, v2: at "odd" while it acts as that version;
+//            skipped; load; take; older; new; v1, v2: at "odd" while it acts as that version;
 //            check: only in the load that checks a snapshot
 //   or one of these:
 //     forgets  Its snapshots lack the position.
@@ -74,6 +74,8 @@ void exhaust_memory() {
 
 class Book final : public Application {
   public:
+    Book() { fail_at("-new"); }
+
     void on_message(const Sequenced& message, Turn& turn) override {
         if (message.is_refused || (message.cause != 0 && bug_ != "chatty")) {
             return;
@@ -118,6 +120,7 @@ class Book final : public Application {
         return true;
     }
     Result<bool> take_older_snapshot(std::uint32_t, SnapshotWriter& writer, std::size_t wanted) override {
+        fail_at("-older");
         return take_snapshot(writer, wanted);
     }
     Status load_snapshot(std::span<const std::byte> record, std::uint32_t) override {

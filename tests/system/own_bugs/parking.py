@@ -127,10 +127,20 @@ class Parking(BookTest):
         odd = self.desk.post('odd')
         self.told('hangs', f'at index {self.desk.index(odd)} in on_message', f'`kill -9 {hung.pid}`')
         self.shows(f'kill -9 {hung.pid}', 'top', '--once', '--json')
+        self.assertIn('still hangs', self.tool('skip', 'book', self.desk.index(odd)).stderr)
         hung.kill()
         self.assertEqual(self.tool('skip', 'book', self.desk.index(odd), '--timeout', 1).returncode, 1)
         self.live('next', '--build', 'same')
         self.assertIn('rejected', self.desk.answer(odd))
+
+    def test_a_constructor_that_throws_shows_in_the_status(self):
+        first = self.serve('')
+        self.do('snapshot', 'book')
+        first.stop()
+        self.assertEqual(self.begin('broken', bug='throws-new').wait(), 1)
+        self.told('throws', 'its constructor', 'bad request', 'corrected build')
+        self.live('corrected')
+        self.assertEqual(self.desk.ask(1), 'position 6')
 
     def test_two_kills_for_a_hang_are_not_blamed_on_memory(self):
         hung = self.serve('hangs')

@@ -118,6 +118,25 @@ class WaysBack(BookTest):
         self.live('both', version=2, oldest=1)
         alone.await_line('live at index')
 
+    def test_a_waiting_version_is_advised_before_a_skip(self):
+        self.poison(self.serve(bug='throws'))
+        self.waiting('new', version=2)
+        self.parked(bug='throws')
+        self.await_advice(2)
+
+    def test_deaths_in_take_older_snapshot_cancel_only_the_hand_over(self):
+        build = {'version': 2, 'bug': 'aborts-older'}
+        first = self.serve(**build)
+        self.waiting('old')
+        switch = self.start([FULMAR, 'sequencer', 'switch', 'book', '--to', 1, '--timeout', 60, '--dir', self.leader.driver_dir])
+        self.assertLess(first.wait(), 0)
+        self.assertLess(self.begin('first', **build).wait(), 0)
+        self.live('first', **build)
+        self.assertEqual(switch.wait(), 1)
+        self.assertIn('take_older_snapshot', switch.stderr)
+        self.assert_position(5)
+        self.do('snapshot', 'book')
+
     def test_inherited_outputs_do_not_count_even_for_a_new_leader(self):
         writer = self.serve()
         standby = self.live('standby', '--standby')
