@@ -68,6 +68,13 @@ class HostedReplica {
     void on_max_length();
     void on_rules_changed();
     void on_retired();
+    /// The leader refuses a request from between a cut and the next history, however often it is repeated.
+    void on_new_history() {
+        if (attendant_) {
+            attendant_->pause();
+            attendant_->hurry();
+        }
+    }
     /// Obeys the switches that the leader has told of. Call it between snapshots, and before the next entry.
     void learn_switches();
     [[nodiscard]] bool approaches_hand_over() const { return switches_.approaches_hand_over(); }
