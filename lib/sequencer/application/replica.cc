@@ -118,9 +118,6 @@ void Replica::on_throw() {
 }
 
 void Replica::note_throw(const std::string& what) {
-    if (!reports_throws()) {
-        return;
-    }
     Fault fault = mark_->call();
     std::uint64_t last = outbox_.next() - 1;
     while (last >= outbox_.first() && outbox_.at(last).cause >= fault.index) {
@@ -130,6 +127,10 @@ void Replica::note_throw(const std::string& what) {
     fault.outputs_before = last;
     const std::size_t colon = what.find(": ");
     fault.text = colon == std::string::npos ? "no std::exception" : what.substr(colon + 2);
+    if (!reports_throws()) {
+        thrown_ = {.fault = fault};  // The status shows it, but it justifies no skip.
+        return;
+    }
     thrown_ = {fault.index, fault.callback == Callback::kMessage ? last : kUnskippable, fault};
 }
 

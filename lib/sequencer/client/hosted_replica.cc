@@ -236,7 +236,7 @@ Ending HostedReplica::ending() const {
     Ending ending = *replica_.error();
     if (ending.reason == EndReason::kApplicationFailed && registration_.active && !shared_.options.canary) {
         const std::uint64_t index = replica_.thrown().index;
-        ending.message += !replica_.thrown().fault.is_skippable()
+        ending.message += index == 0 || !replica_.thrown().fault.is_skippable()
                               ? "; this cannot be skipped, and needs a corrected build"
                               : "; if all replicas do that, correct the build, or run " +
                                     advise({"sequencer skip", {replica_.group(), std::to_string(index)}},

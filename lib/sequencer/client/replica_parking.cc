@@ -45,7 +45,8 @@ bool ReplicaParking::is_over(const Fault& fault) const {
 
 void ReplicaParking::on_stopped() {
     // A start that throws has no state to keep alive, and each process tells the leader of it.
-    if (const Fault& fault = replica_.thrown().fault; fault && !fault.is_at_start()) {
+    if (const Fault& fault = replica_.thrown().fault;
+        fault && !fault.is_at_start() && !replica_.divergence()) {
         shared_.page->note_throw(replica_.number(), fault);
     }
 }

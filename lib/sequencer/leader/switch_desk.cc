@@ -131,6 +131,11 @@ void SwitchDesk::remember(const ClaimedApplication& application, const Attendanc
         memory.failure.empty()) {
         memory.failure = "replica " + quote(attendance.replica) + " " + build.fault.sentence();
     }
+    // A replica that diverges and then throws in its replay is never live, so the log learns of neither.
+    if (attendance.version == application.active_version() && attendance.diverged_at != 0 && build.fault &&
+        !build.can_retry) {
+        memory.ended = Attendee{.said = attendance, .heard = now_};
+    }
     if (attendance.version != application.active_version() || attendance.diverged_at != 0) {
         return;
     }
