@@ -406,13 +406,17 @@ void HistoryOracle::on_survived(
     const cluster::HistoryId of_bookmark{bookmark.history_high, bookmark.history_low};
     // A cut may follow the opening and the answer. The new run's bookmark then names the old history too, so
     // the next run learns of the cut.
-    const bool is_told_later = !survived.is_history_changed &&
-                               cluster::HistoryId{opened.history_high, opened.history_low} == of_bookmark;
+    const cluster::HistoryId of_opening{opened.history_high, opened.history_low};
+    bool has_opened_after_upgrade = false;  // and before the cut
     // The first cut after the bookmark's history counts.
     std::optional<std::uint64_t> cut_index;
     for (std::size_t at = branches().size(); at-- > 0 && branches()[at].id != of_bookmark;) {
         cut_index = branches()[at].has_cut() ? log_.branch_indexes[at] : cut_index;
+        has_opened_after_upgrade =
+            !branches()[at].has_cut() && (has_opened_after_upgrade || branches()[at].id == of_opening);
     }
+    const bool is_told_later =
+        !survived.is_history_changed && (of_opening == of_bookmark || has_opened_after_upgrade);
     const bool is_cut = cut_index && !is_told_later;
     if (is_cut) {
         count(HistoryCount::kBookmarkCut);
