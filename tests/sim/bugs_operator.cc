@@ -13,6 +13,8 @@ namespace {
 
 constexpr Duration kReadingTime = milliseconds(50);
 constexpr Duration kAfterCommand = milliseconds(150);
+/// It turns to the next line of the status meanwhile.
+constexpr Duration kAfterRefusal = milliseconds(400);
 constexpr Duration kAfterDeployment = milliseconds(500);
 /// The leader shows a replica that has ended for two seconds more.
 constexpr Duration kBeforeRestart = seconds(3);
@@ -89,16 +91,18 @@ bool ObedientOperator::paste(const std::string& command, ClusterHost& leading) {
         verb += std::exchange(argument, {});
         words >> argument;
     }
-    if (!verbs.contains(verb)) {
+    if (!verbs.contains(verb) || time_.now < refused_[command]) {
         return false;
     }
     verdict_.note("the operator runs: " + command);
     commanded_ = leading.member();
     layer_of(leading).obey(sequencer_command(verbs.at(verb), application, argument, kCommandTimeout),
-        leading.id(), leading.node().clock().now(), [this, verb](const cluster::CommandOutcome& outcome) {
+        leading.id(), leading.node().clock().now(),
+        [this, verb, command](const cluster::CommandOutcome& outcome) {
             verdict_.note(
                 "the operator hears: " + std::string(outcome.refusal.empty() ? "done" : outcome.refusal));
             counts_.add(BugCount::kContinued, verb == "continue" && outcome.refusal.empty() ? 1 : 0);
+            refused_[command] = outcome.refusal.empty() ? Instant{} : time_.now + kAfterRefusal;
             commanded_ = nullptr;
             idle_until_ = std::max(idle_until_, time_.now + kAfterCommand);
         });

@@ -43,7 +43,8 @@ class ObedientOperator {
     Verdict& verdict_;
     BugCounts& counts_;
     const Means means_;
-    std::map<std::string, Instant> seen_;  // the lines of the last status, and since when each stands
+    std::map<std::string, Instant> seen_;     // the lines of the last status, and since when each stands
+    std::map<std::string, Instant> refused_;  // commands, and when each is worth another try
     std::string planned_;
     Instant idle_until_;
     const cluster::Member* commanded_ = nullptr;  // It has yet to answer.
