@@ -132,6 +132,16 @@ class Parking(BookTest):
         self.live('next', '--build', 'same')
         self.assertIn('rejected', self.desk.answer(odd))
 
+    def test_two_kills_for_a_hang_are_not_blamed_on_memory(self):
+        hung = self.serve('hangs')
+        odd = self.desk.post('odd')
+        for _ in range(2):
+            self.told('hangs', f'`kill -9 {hung.pid}`')
+            hung.kill()
+            hung = self.begin(next(NAMES), bug='hangs')
+        self.paste('throws', f'hangs at index {self.desk.index(odd)} in on_message: pass that event')
+        self.assertEqual(self.desk.answer(odd), 'skipped')
+
     def test_a_crash_in_one_of_two_replicas_is_not_skipped(self):
         first = self.serve('aborts')
         self.live('sound')
@@ -172,6 +182,17 @@ class Parking(BookTest):
         self.live('b', bug='aborts-load')
         self.assertEqual(self.desk.ask(0), 'position 5')
         self.assertNotIn('cannot_load', self.troubles())
+
+    def test_a_build_that_loads_nothing_costs_only_one_snapshot(self):
+        first = self.serve('')
+        for _ in range(2):
+            self.desk.ask(1)
+            self.do('snapshot', 'book')
+        first.stop()
+        self.assertEqual(self.begin('a', bug='throws-load').wait(), 1)
+        self.paste('cannot_load', ': begin elsewhere')
+        self.assertEqual(self.begin('a', bug='throws-load').wait(), 1)
+        self.told('cannot_load', ': start a corrected build')
 
     def test_a_replica_serves_without_the_snapshots_that_have_ended_it(self):
         self.serve('').stop()
