@@ -68,9 +68,10 @@ health::Troubles order_troubles(const OrderStatus& status, health::Troubles foun
         return {{Kind::kSuperseded}};  // Its applications have left, and the member's status has the advice.
     }
     if (status.inputs != InputVerdict::kTaken) {
+        const bool stops_all = std::ranges::count(found, Kind::kLogFull, &health::Trouble::kind) > 0;
         found.push_back(
             health::Trouble{status.inputs == InputVerdict::kHeld ? Kind::kInputsHeld : Kind::kInputsRefused}
-                .with("application", status.awaited));
+                .with("application", stops_all ? "" : status.awaited));
     }
     for (const SourceStatus& source : status.sources) {
         if (!source.is_group) {

@@ -281,7 +281,7 @@ void ReplicaStart::load() {
         stage_ = piece->empty() ? Stage::kDone : Stage::kLoad;
         return;
     }
-    rejection_ = loaded.error().message;
+    rejection_ = (candidate_.file.empty() ? "" : describe(candidate_) + ": ") + loaded.error().message;
     const std::string advice =
         parts_.options.canary ? "correct the program, or run the canary with --from-start"
         : takes_over()        ? "correct its load_snapshot"
