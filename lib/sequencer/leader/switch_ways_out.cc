@@ -33,7 +33,7 @@ std::optional<Result<RuleChange>> SwitchDesk::try_way_out(
     // Without a known fault, the active version may be about to become live.
     const bool is_early =
         now_ < earlier(command.given + kReplicasPatience - kAttendInterval, command.deadline) &&
-        faults_of(usual.application).stop.empty();
+        faults_of(usual.application).stop.empty() && !is_active_served(usual);
     // An entry that is not applied yet may release log, or keep or drop a snapshot.
     if (way && (is_early || !retention_.knows_replicas() || !retention_.is_settled())) {
         return fail(ErrorCode::kResourceTemporarilyUnavailable,

@@ -76,16 +76,33 @@ Result<RuleChange> switch_where_parked(const WayOutFacts& facts, std::uint32_t t
         .is_parked = true};
 }
 
+/// A hand-over may have damaged the state, and another one would bring that damage back.
+bool prefers_undoing(const SwitchFacts& facts, const RuleChange& undoing) {
+    const auto is_heir = [&](const Attendance* each) {
+        return each->role == ReplicaRole::kWriter && !each->from_start &&
+               each->build.versions.has(undoing.to);
+    };
+    return facts.application.is_untried && facts.application.rules.last_switch()->kind == ChangeKind::kDone &&
+           undoing.to < undoing.from && facts.source != nullptr && facts.source->sequence > 0 &&
+           std::ranges::any_of(facts.waiting, is_heir);
+}
+
 }  // namespace
+
+bool is_active_served(const SwitchFacts& facts) {
+    return std::ranges::any_of(facts.running, [&](const Attendance* each) {
+        return each->version == facts.application.active_version() && is_serving(*each);
+    });
+}
 
 std::optional<Result<RuleChange>> find_way_out(const WayOutFacts& facts, std::uint32_t to) {
     const ClaimedApplication& application = facts.usual.application;
-    if (std::ranges::any_of(facts.usual.running, [&](const Attendance* each) {
-            return each->version == application.active_version() && is_serving(*each);
-        })) {
-        return std::nullopt;
-    }
     const std::optional<RuleChange> undoing = undoing_of(application.rules);
+    if (is_active_served(facts.usual)) {
+        const bool undoes = undoing && undoing->to == to && prefers_undoing(facts.usual, *undoing) &&
+                            undo_switch(facts, *undoing);
+        return undoes ? std::optional(Result<RuleChange>(*undoing)) : std::nullopt;
+    }
     if (undoing && undoing->to == to && (application.is_untried || facts.usual.source == nullptr)) {
         if (Result<RuleChange> undone = undo_switch(facts, *undoing); undone || facts.parked.empty()) {
             return undone;
@@ -107,7 +124,7 @@ std::optional<std::uint32_t> advised_version(const WayOutFacts& facts) {
     const Rules& rules = facts.usual.application.rules;
     const std::optional<RuleChange> undoing = undoing_of(rules);
     const auto way = undoing ? find_way_out(facts, undoing->to) : std::nullopt;
-    if (!way || !*way) {
+    if (!way || !*way || is_active_served(facts.usual)) {
         return std::nullopt;
     }
     // An operator who follows the advice must not go round in circles.

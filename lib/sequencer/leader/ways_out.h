@@ -17,6 +17,7 @@ struct WayOutFacts {
     Stock stock{};
 };
 
+[[nodiscard]] bool is_active_served(const SwitchFacts& facts);
 /// Returns the change that makes `to` active, but for its `logged_at`. Returns nothing if only a usual switch
 /// could.
 [[nodiscard]] std::optional<Result<RuleChange>> find_way_out(const WayOutFacts& facts, std::uint32_t to);

@@ -93,6 +93,7 @@ class CheckedSnapshots(BookTest):
         self.waiting('new', version=2)
         self.assertNotIn('not checked', self.do('status'))
         self.assertIsNone(switch(2))
+        self.desk.ask(0)
         self.waiting('back', UNCHECKED)
         self.assertIn("older layout is not compared, and replica 'back' checks no snapshots", switch(1))
         self.assertEqual(self.desk.ask(0), 'position -40')
