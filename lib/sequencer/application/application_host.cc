@@ -8,6 +8,7 @@
 #include "base/plant.h"
 #include "sequencer/order/batch.h"
 #include "sequencer/order/keeping_schema.h"
+#include "sequencer/order/kept_snapshot_fields.h"
 #include "sequencer/order/refusal.h"
 #include "sequencer/order/sequenced.h"
 
@@ -125,6 +126,10 @@ void ApplicationHost::on_unindexed(std::span<const std::byte> entry) {
         for (Replica* replica : running_) {
             replica->on_change(changed->get<"application">(), change_of(*changed), index());
         }
+    } else if (const auto kept = sbe::Decoder<SnapshotKept>::decode(entry)) {
+        for (Replica* replica : running_) {
+            replica->on_kept(snapshot_of(*kept), order_);
+        }
     }
 }
 
@@ -202,6 +207,9 @@ Status ApplicationHost::on(const sbe::Decoder<Opened>& event, std::span<const st
     FULMAR_TRY_VOID(order_.apply(event, source));
     if (source == nullptr || (source->epoch == epoch && !was_gone)) {
         notify([](Replica&) {});  // no room for another source, or one more replica of a group
+        if (source != nullptr) {
+            std::ranges::for_each(running_, [&](Replica* each) { each->on_joined(*source, index()); });
+        }
     } else {
         FULMAR_SIM_ASSERT(source->epoch == epoch || source->epoch == epoch + 1, "no epoch is skipped");
         notify_source(*source, epoch == 0 ? SourceEvent::kOpened : SourceEvent::kAgain);

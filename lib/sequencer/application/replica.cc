@@ -352,14 +352,18 @@ void Replica::on_state_hash(const StateAt& state) {
     // The first hash in the log for an index counts as the group's, like the first copy of a message.
     const auto own = std::ranges::find(states_, state.index, &StateAt::index);
     if (state.index <= last_compared_ || own == states_.end() || own->version != state.version ||
-        foresight_.covers(state.index) || divergence_ || is_yielding()) {
+        foresight_.covers(state.index) || divergence_) {
         return;
     }
     last_compared_ = state.index;
-    if (comparison_ != nullptr) {
+    if (is_yielding()) {
+        trust_.is_overruled |= own->hash != state.hash;
+    } else if (comparison_ != nullptr) {
         comparison_->on_state(state.index, own->hash, state.hash);
     } else if (own->hash != state.hash) {
         diverge({.index = state.index, .own_digest = own->hash, .logged_digest = state.hash});
+    } else {
+        trust_.on_equal(state.index);
     }
 }
 

@@ -223,6 +223,10 @@ class Replica final : private Turn {
     /// From now on it takes part in comparisons by time. The clock measures what a hash costs.
     void compare_by_time(std::function<Instant()> clock) { timed_.clock = std::move(clock); }
     void on_period(std::uint64_t period, std::uint64_t index);
+    /// Replicas also compare after each kept snapshot, and when one joins after an acceptance.
+    void on_kept(const KeptSnapshot& snapshot, const OrderState& order);
+    void on_joined(const SourceState& source, std::uint64_t index);
+    [[nodiscard]] const StateTrust& trust() const { return trust_; }
 
   private:
     friend class BenchGroup;
@@ -271,6 +275,8 @@ class Replica final : private Turn {
         return hash_with(of_application, outbox_.next());
     }
     [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application, std::uint64_t next_output) const;
+    /// Records the state's hash if that is cheap enough, and returns whether it has.
+    [[nodiscard]] bool record_cheaply(std::uint64_t period, std::uint64_t index);
     void deliver(Sequenced& message);
     /// Delivers a message that may be skipped, or nothing if the replica has ended.
     [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);
@@ -365,6 +371,7 @@ class Replica final : private Turn {
     std::uint64_t message_tag_ = EventMark::tag(0, Callback::kMessage);
     StateCalls hash_calls_;
     StateCalls snapshot_calls_;
+    StateTrust trust_;
     std::vector<Fault> barred_switches_;
 };
 

@@ -8,6 +8,7 @@ namespace fulmar::sequencer {
 
 void Replica::begin_accepted(const Rules& rules, std::int64_t position) {
     const RuleChange* last = rules.last(ChangeKind::kAccepted);
+    trust_.has_acceptance = last != nullptr && comparison_ == nullptr;
     if (last != nullptr && position <= last->logged_at && comparison_ == nullptr) {
         yielding_.until = *last;
         set_yielding(true);
@@ -34,9 +35,14 @@ void Replica::on_accepted(const RuleChange& change) {
         }
         return;
     }
+    trust_.has_acceptance = true;
     last_compared_ = std::max(last_compared_, change.index);
     if (!is_yielding() || (yielding_.until ? yielding_.until != change : !change.revives())) {
         return;
+    }
+    // A revived replica's state is the group's from here on.
+    if (divergence_) {
+        trust_.on_equal(change.index);
     }
     take_logged_numbers();
     yielding_.until.reset();
@@ -52,6 +58,8 @@ void Replica::yield_to(const Sequenced& logged) {
         ++number;
     }
     const bool has_own = number < outbox_.next() && outbox_.at(number).cause == logged.cause;
+    trust_.is_overruled |= !has_own || number != outbox_.first() || outbox_.at(number).to != logged.to ||
+                           !has_same_bytes(outbox_.at(number).bytes, logged.bytes);
     outbox_.release(has_own ? number : number - 1);
 }
 

@@ -14,6 +14,19 @@
 
 namespace fulmar::sequencer {
 
+/// What a replica knows about whether its state is the group's (lib/decisions/0089).
+struct StateTrust {
+    bool has_acceptance = false;
+    bool is_overruled = false;    ///< It has yielded over a difference, and no state has been equal since.
+    std::uint64_t equal_at = 0;   ///< the index of its last equal comparison
+    std::uint64_t last_kept = 0;  ///< the index of its last snapshot that the members have kept
+
+    void on_equal(std::uint64_t index) {
+        equal_at = std::max(equal_at, index);
+        is_overruled = false;
+    }
+};
+
 struct TimedStates {
     static constexpr Duration kPeriod = seconds(15);
     /// A hash may take this long for each period since the last one.

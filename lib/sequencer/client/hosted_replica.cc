@@ -290,6 +290,8 @@ Duration HostedReplica::attend_interval() const {
 Attendance HostedReplica::attendance(const Progress& progress) const {
     const FollowerOptions& options = shared_.options;
     const ReplicaRole reader = options.replica.empty() ? ReplicaRole::kObserver : ReplicaRole::kStandby;
+    const StateTrust& trust = replica_.trust();
+    const bool has_other_hash = replica_.divergence() && replica_.divergence()->sequence == 0;
     Attendance told{.name = replica_.group(),
         .replica = shared_.replica_name(),
         .instance = shared_.seed,
@@ -310,7 +312,11 @@ Attendance HostedReplica::attendance(const Progress& progress) const {
             .is_optional = options.is_optional,
             .threw_at = replica_.thrown().index,
             .outputs_before = replica_.thrown().outputs_before,
-            .knows_repairs = true},
+            .knows_repairs = true,
+            .is_overruled = trust.is_overruled,
+            .begun_at = begun_.snapshot.index,
+            .doubted_from = has_other_hash ? trust.equal_at + 1 : 0,
+            .last_kept = trust.last_kept},
         .history_high = progress.read.history.high,
         .history_low = progress.read.history.low,
         .read_until = progress.read.position};

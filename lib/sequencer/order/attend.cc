@@ -42,7 +42,11 @@ void append_repairs(const BuildReport& build, std::vector<std::byte>& message) {
         to.set<"parkedPosition">(parked.position)
             .set<"parkedIndex">(parked.index)
             .set<"parkedTime">(parked.time_ns)
-            .set<"checksSnapshots">(build.checks_snapshots ? 1 : 0);
+            .set<"checksSnapshots">(build.checks_snapshots ? 1 : 0)
+            .set<"isOverruled">(build.is_overruled ? 1 : 0)
+            .set<"begunAt">(build.begun_at)
+            .set<"doubtedFrom">(build.doubted_from)
+            .set<"lastKept">(build.last_kept);
     });
     message.insert(message.end(), tail.begin(), tail.end());
 }
@@ -108,6 +112,10 @@ void take_repairs(std::span<const std::byte> tail, BuildReport& build) {
     build.knows_repairs = true;
     take_fault(tail.subspan(from->encoded_length()), build);
     build.checks_snapshots = from->get<"checksSnapshots">() != 0;
+    build.is_overruled = from->get<"isOverruled">() != 0;
+    build.begun_at = from->get<"begunAt">();
+    build.doubted_from = from->get<"doubtedFrom">();
+    build.last_kept = from->get<"lastKept">();
     if (from->get<"parkedPosition">() >= 0) {
         build.parked = Place{.position = from->get<"parkedPosition">(),
             .index = from->get<"parkedIndex">(),

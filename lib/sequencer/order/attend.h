@@ -41,7 +41,11 @@ struct BuildReport {
     /// It is empty if the replica is parked only for another application of its process. With
     /// Failure::kHangs, the attendance has nothing else but its names and its instance.
     Fault fault{};
-    bool can_retry = false;  ///< It lives, and avoids the fault's call until an operator's `continue`.
+    bool can_retry = false;      ///< It lives, and avoids the fault's call until an operator's `continue`.
+    bool is_overruled = false;   ///< It has yielded over a difference, and no state has been equal since.
+    std::uint64_t begun_at = 0;  ///< the index of the snapshot that it has loaded, or 0
+    std::uint64_t doubted_from = 0;  ///< If its hash has diverged, this follows its last equal comparison.
+    std::uint64_t last_kept = 0;     ///< the index of its last snapshot that the members have kept, or 0
 
     bool operator==(const BuildReport&) const = default;
 };

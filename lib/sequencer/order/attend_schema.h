@@ -61,7 +61,9 @@ struct AttendTrace
 struct AttendRepairs
     : sbe::Message<AttendSchema, "AttendRepairs", 7, sbe::Field<"parkedPosition", 1, std::int64_t>,
           sbe::Field<"parkedIndex", 2, std::uint64_t>, sbe::Field<"parkedTime", 3, std::int64_t>,
-          sbe::Field<"checksSnapshots", 4, std::uint8_t>> {};
+          sbe::Field<"checksSnapshots", 4, std::uint8_t>, sbe::Field<"isOverruled", 5, std::uint8_t>,
+          sbe::Field<"begunAt", 6, std::uint64_t>, sbe::Field<"doubtedFrom", 7, std::uint64_t>,
+          sbe::Field<"lastKept", 8, std::uint64_t>> {};
 
 /// It follows an AttendRepairs or a HangReport if there is a Fault.
 struct AttendFault : sbe::Message<AttendSchema, "AttendFault", 8, sbe::Field<"index", 1, std::uint64_t>,

@@ -222,13 +222,7 @@ Result<AttendAnswer> Retention::attend(Attendance attendance, Principal principa
             "4,096 replicas already attend this cluster, which is its limit: stop some of them");
     }
     replica->joined_at = replica->joined_at < 0 ? at.end : replica->joined_at;
-    // A replica learns of its divergence only when the order's output arrives, which may be after its
-    // snapshot.
-    for (Sender& sender : senders_) {
-        sender.has_diverged |=
-            sender.instance == attendance.instance && sender.snapshot.application == application->id &&
-            attendance.diverged_at != 0 && attendance.diverged_at <= sender.snapshot.place.index;
-    }
+    doubt_snapshots(*application, attendance);
     record(*application, *replica, principal);
     if (knows_replicas() || at.end >= plan_.full_at) {
         asks_.update(at, *application);
@@ -342,10 +336,42 @@ AttendAnswer Retention::answer_about(const ClaimedApplication& application) cons
     return answer;
 }
 
+/// A replica may learn of its divergence only after its snapshot.
+void Retention::doubt_snapshots(const ClaimedApplication& application, const Attendance& replica) {
+    if (replica.diverged_at == 0) {
+        return;
+    }
+    // A former leader may have taken that one.
+    const KeptSnapshot* last = application.find_snapshot(replica.version, replica.build.last_kept);
+    if (last != nullptr && senders_.size() < kSendersMax &&
+        std::ranges::count(senders_, *last, &Sender::snapshot) == 0) {
+        senders_.push_back({*last, replica.instance});
+    }
+    for (Sender& sender : senders_) {
+        if (sender.instance == replica.instance && sender.snapshot.application == application.id) {
+            const std::uint64_t index = sender.snapshot.place.index;
+            sender.has_diverged |= replica.diverged_at <= index;
+            sender.is_doubted |= replica.build.doubted_from != 0 && replica.build.doubted_from <= index;
+        }
+    }
+}
+
 bool Retention::is_suspect(const KeptSnapshot& snapshot) const {
-    const auto is_its = [&snapshot](
-                            const Sender& each) { return each.has_diverged && each.snapshot == snapshot; };
-    return std::ranges::any_of(senders_, is_its) && !FULMAR_PLANTED(kDivergedKept);
+    const auto sender = std::ranges::find(senders_, snapshot, &Sender::snapshot);
+    if (sender == senders_.end() || !(sender->has_diverged || sender->is_doubted) ||
+        FULMAR_PLANTED(kDivergedKept)) {
+        return false;
+    }
+    // A mere doubt does not cost the last start.
+    const Situation at = situation();
+    const auto is_trusted = [&](const KeptSnapshot& kept) {
+        const auto its = std::ranges::find(senders_, kept, &Sender::snapshot);
+        return kept.version == snapshot.version && !at.is_lost(kept) &&
+               (its == senders_.end() || !(its->has_diverged || its->is_doubted));
+    };
+    return sender->has_diverged || !find_starts(*claims_.find(snapshot.application),
+                                       {.log_begin = at.safe_from(), .holds = is_trusted})
+                                        .empty();
 }
 
 Status Retention::may_keep(const KeptSnapshot& snapshot, std::string_view replica, Principal principal) {
@@ -394,8 +420,9 @@ void Retention::want_snapshot(const ClaimedApplication& application) {
         last != nullptr &&
         (application.snapshots.empty() || application.snapshots.back().place.position <= last->position);
     const std::span<Attendee> replicas = attendees_.of(application.id);
-    const auto able = std::ranges::find_if(
-        replicas, [this](const Attendee& each) { return each.is_sound(now_) && now_ >= each.spared_until; });
+    const auto able = std::ranges::find_if(replicas, [this](const Attendee& each) {
+        return each.is_sound(now_) && now_ >= each.spared_until && !is_outranked(situation(), each.said);
+    });
     if (is_needed && asks_.ask_of(application.id) == nullptr && able != replicas.end()) {
         able->is_wanted = true;
         asks_.update(situation(), application);
@@ -441,6 +468,9 @@ std::optional<std::string> Retention::demand_snapshot(
     }
     if (at.is_disputed(*application)) {
         return "the replicas differ, so " + dispute_advice(application->name);
+    }
+    if (!is_asked && is_outranked(at, replica->said)) {
+        return "it has computed other answers than the accepted ones, so name a replica that agrees with them";
     }
     if (!is_asked && !replica->is_present(now_)) {
         return "it has been silent for seconds, so see whether it hangs or is cut off";

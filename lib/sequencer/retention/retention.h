@@ -129,6 +129,7 @@ class Retention {
         KeptSnapshot snapshot;
         std::uint64_t instance = 0;
         bool has_diverged = false;  ///< before the snapshot's index
+        bool is_doubted = false;    ///< Its hash has diverged, and was last equal before that index.
     };
 
     void follow_leadership();
@@ -140,6 +141,7 @@ class Retention {
     [[nodiscard]] AttendAnswer answer_about(const ClaimedApplication& application) const;
     [[nodiscard]] bool is_retired_id(ApplicationId id) const;
     [[nodiscard]] Status check_history(const Attendance& attendance) const;
+    void doubt_snapshots(const ClaimedApplication& application, const Attendance& replica);
     [[nodiscard]] bool is_suspect(const KeptSnapshot& snapshot) const;
 
     // Each of these three returns whether it has appended an entry.

@@ -109,6 +109,14 @@ bool has_diverged(const Situation& at, const ClaimedApplication& application, st
            !FULMAR_PLANTED(kDivergedKept);
 }
 
+bool is_outranked(const Situation& at, const Attendance& replica) {
+    return replica.build.is_overruled &&
+           std::ranges::any_of(at.attendees.of(replica.application), [&](const Attendee& each) {
+               return each.is_sound(at.now) && !each.said.build.is_overruled && !each.said.build.parked &&
+                      each.said.version == replica.version && each.failures == 0;
+           });
+}
+
 void SnapshotAsks::update(const Situation& at, const ClaimedApplication& application) {
     State& state = states_[application.id];
     if ((state.ask && !settle(at, application, state)) || at.is_disputed(application) ||
@@ -181,6 +189,7 @@ Attendee* SnapshotAsks::choose(const Situation& at, const ClaimedApplication& ap
         }
         const bool is_able = is_current(application, replica) && at.now - replica.heard <= kFreshMax &&
                              !replica.said.from_start && !replica.said.is_taking &&
+                             !is_outranked(at, replica.said) &&
                              !has_diverged(at, application, replica.said.replica);
         const bool is_due =
             replica.said.is_live && (is_snapshot_due(at, application, replica) ||

@@ -62,6 +62,8 @@ class SnapshotAsks {
 [[nodiscard]] bool has_last_chance(
     const Situation& at, const ClaimedApplication& application, const Attendee& replica);
 
+/// Whether the replica has yielded over a difference, while one that has not can take the snapshot.
+[[nodiscard]] bool is_outranked(const Situation& at, const Attendance& replica);
 /// Whether the replica's own report or the log says that it has diverged.
 [[nodiscard]] bool has_diverged(
     const Situation& at, const ClaimedApplication& application, std::string_view replica);
