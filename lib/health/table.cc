@@ -184,7 +184,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "see whether its replicas hang or have died, and start another one"},
     {Kind::kAway, "away", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationAway", "{it} has no live replica",
-        "[[{?diverged}<sequencer continue {subject}> accepts the order and lets the diverged ones write|"
+        "[[{?spare}its replicas have diverged after loading a snapshot that may lack state, so let them begin "
+        "earlier with <sequencer snapshot {subject} --drop {snapshot}>|"
+        "<sequencer continue {subject}> accepts the order and lets the diverged ones write; if their snapshot "
+        "lacks state too, withdraw it instead with <sequencer snapshot {subject} --drop {snapshot}>|"
+        "{?diverged}<sequencer continue {subject}> accepts the order and lets the diverged ones write|"
         "{?unswitched}start the build that ran during its last switch, which then takes the snapshot that the "
         "others wait for|"
         "{?standby}let a standby write with <sequencer promote {subject}>|"

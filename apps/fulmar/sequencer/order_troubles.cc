@@ -100,6 +100,14 @@ health::Troubles order_troubles(const OrderStatus& status, health::Troubles foun
     }
     sequencer::drop_explained(found);
     add_unlisted_alarms(status.retention, found);
+    for (const health::Trouble& each : health::Troubles(found)) {
+        if (each.kind == Kind::kAway && each.figures.contains("snapshot")) {
+            // That advice to continue would accept the damaged state.
+            std::erase_if(found, [&](const auto& other) {
+                return other.kind == Kind::kSnapshotsDisputed && other.subject == each.subject;
+            });
+        }
+    }
     return found;
 }
 

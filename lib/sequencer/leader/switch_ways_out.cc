@@ -7,6 +7,34 @@
 #include "sequencer/retention/wording.h"
 
 namespace fulmar::sequencer {
+namespace {
+
+/// If all replicas have diverged after loading the newest snapshot, that may lack a part of the state.
+health::Troubles blame_snapshot(const SwitchFacts& facts, const Retention& retention) {
+    const ClaimedApplication& application = facts.application;
+    const KeptSnapshot& newest = application.snapshots.back();
+    const std::uint64_t index = newest.place.index;
+    const auto blames = [&](const Attendance* replica) {
+        const auto is_earlier = [&](const RebuildStart& each) {
+            return each.place.index < index && each.suits(replica->version) &&
+                   application.rules.can_replay(replica->build.versions, each.place.position);
+        };
+        return replica->diverged_at != 0 && replica->build.begun_at == index &&
+               replica->version == application.active_version() &&
+               std::ranges::any_of(find_starts(application, {.log_begin = facts.log_begin}), is_earlier);
+    };
+    if (facts.running.empty() || !facts.unheard.empty() || !std::ranges::all_of(facts.running, blames) ||
+        !retention.may_withdraw(application.name, index)) {
+        return {};
+    }
+    // A build that answers differently must not cost one sound snapshot after another.
+    return {health::Trouble{health::Kind::kAway, application.name}
+                .with("snapshot", index)
+                .when("spare", application.withdrawn_at < index || retention.repeats_withdrawn(newest))
+                .when("mild", application.rules.is_optional())};
+}
+
+}  // namespace
 
 WayOutFacts SwitchDesk::way_out_facts(const SwitchFacts& usual) const {
     const ClaimedApplication& application = usual.application;
@@ -67,6 +95,9 @@ void SwitchDesk::drop_overtaken(const ClaimedApplication& application, Attendanc
 
 health::Troubles SwitchDesk::troubles_of(const ClaimedApplication& application) const {
     health::Troubles troubles = faults_of(application).troubles;
+    if (troubles.empty() && term_ && retention_.knows_replicas() && !application.snapshots.empty()) {
+        troubles = blame_snapshot(facts_of(application), retention_);
+    }
     if (!term_ || !retention_.knows_replicas() || application.rules.last_switch() == nullptr) {
         return troubles;
     }

@@ -31,7 +31,8 @@ Error try_again(std::string why) {
 
 std::vector<std::byte> checked_drop(const Situation& at, const EntryStamp& stamp,
     const ClaimedApplication& application, const KeptSnapshot& snapshot, DropCause cause) {
-    FULMAR_ASSERT(!at.is_disputed(application), "all snapshots stay while replicas differ");
+    FULMAR_ASSERT(cause == DropCause::kWithdrawn || !at.is_disputed(application),
+        "nothing is thinned while replicas differ");
     const std::optional<std::uint32_t> required = required_version(at, application);
     const bool is_needed =
         required && !at.is_lost(snapshot) && snapshot.place.position == start_of(at, application, *required);
@@ -439,6 +440,7 @@ Status Retention::withdraw(std::string_view name, std::uint64_t index) {
         return Unexpected{try_again("the command waits for the log")};
     }
     FULMAR_TRY(snapshot, check_withdrawal(situation(), name, index));
+    withdrawn_hash_ = snapshot.state_hash;
     return append(
                checked_drop(situation(), host_.stamp(), *claims_.find(name), snapshot, DropCause::kWithdrawn))
                ? Status(Done{})

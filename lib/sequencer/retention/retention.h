@@ -109,6 +109,10 @@ class Retention {
     [[nodiscard]] Status withdraw(std::string_view name, std::uint64_t index);
     [[nodiscard]] bool may_withdraw(std::string_view name, std::uint64_t index) const;
 
+    /// Whether it has the same state as the snapshot that an operator has last withdrawn here.
+    [[nodiscard]] bool repeats_withdrawn(const KeptSnapshot& snapshot) const {
+        return withdrawn_hash_ == snapshot.state_hash;
+    }
     /// Whether every running replica has had the time to attend this leader.
     [[nodiscard]] bool knows_replicas() const;
     /// Whether the claims show every entry that this leader has appended.
@@ -174,6 +178,7 @@ class Retention {
     SnapshotAsks asks_;
     AlarmPrinter printer_;
     std::vector<Sender> senders_;
+    std::optional<std::uint64_t> withdrawn_hash_;
     std::int64_t appended_until_ = 0;
     std::int64_t released_ = 0;  ///< by this leader, applied or not
     Instant released_at_;
