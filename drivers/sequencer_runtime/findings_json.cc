@@ -144,7 +144,8 @@ std::string counts_json(const Findings& findings) {
            (caveat.empty() ? "" : R"(,"caveat":")" + caveat + '"');
 }
 
-std::string outcome_json(const ReplayOutcome& outcome, const Decoding& decoding) {
+std::string outcome_json(
+    const ReplayOutcome& outcome, const Decoding& decoding, const std::string& migration) {
     constexpr std::array kVerdicts{"equal", "different", "unknown"};
     std::string json = std::string(R"({"verdict":")") +
                        kVerdicts.at(static_cast<std::size_t>(outcome.verdict)) + R"(","from":)" +
@@ -154,6 +155,7 @@ std::string outcome_json(const ReplayOutcome& outcome, const Decoding& decoding)
     std::ranges::transform(
         outcome.versions, versions.begin(), [](std::uint32_t each) { return std::to_string(each); });
     json += R"(,"versions":)" + json_list(versions);
+    json += migration.empty() ? "" : R"(,"migration":")" + migration + '"';
     if (outcome.error) {
         json += R"(,"error":)";
         append_json_string(outcome.error->message, json);

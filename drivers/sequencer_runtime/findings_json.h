@@ -26,6 +26,7 @@ struct Decoding {
 [[nodiscard]] std::string caveat_of(const Findings& findings);
 /// Returns the counts as keys of an object, each after a comma.
 [[nodiscard]] std::string counts_json(const Findings& findings);
-[[nodiscard]] std::string outcome_json(const ReplayOutcome& outcome, const Decoding& decoding);
+[[nodiscard]] std::string outcome_json(
+    const ReplayOutcome& outcome, const Decoding& decoding, const std::string& migration = "");
 
 }  // namespace fulmar::drivers

@@ -21,6 +21,8 @@ namespace {
 
 /// Marks the copy, and has the version as which it acts.
 constexpr const char* kCheckVariable = "FULMAR_SNAPSHOT_CHECK";
+/// It has Request::migrated_hash as a signed number.
+constexpr const char* kMigratedVariable = "FULMAR_SNAPSHOT_CHECK_HASH";
 /// The copy reports a mark for each piece of the file, and then one line, which is empty after success.
 constexpr char kProgressMark = '\t';
 /// The copy gets a quarter of a core that it shares with a busy process. The lowest priority would starve it.
@@ -94,6 +96,10 @@ Status watch_check(ProgramCopy& copy, const CheckJob& job) {
 
 Status run_check(CheckJob& job) {
     job.invocation.environment.push_back(kCheckVariable + ("=" + std::to_string(job.request.acts_as)));
+    if (const auto hash = job.request.migrated_hash) {
+        job.invocation.environment.push_back(
+            kMigratedVariable + ("=" + std::to_string(static_cast<std::int64_t>(*hash))));
+    }
     ProgramCopy copy;
     const Status started = copy.start(std::move(job.invocation),
         std::static_pointer_cast<const DiskFile>(job.request.file)->descriptor(),
@@ -151,10 +157,13 @@ std::unique_ptr<sequencer::SnapshotChecker::Check> ProcessChecker::begin(Request
 void serve_check(std::string_view group, std::uint32_t version, Application& fresh) {
     (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);  // A binary with capabilities has lost it.
     (void)::prctl(PR_SET_NAME, "fulmar-check");
-    const sequencer::SnapshotChecker::Request request{
+    sequencer::SnapshotChecker::Request request{
         .file = std::make_shared<DiskFile>(ProgramCopy::kFile, "the snapshot", 0, false),
         .group = std::string(group),
         .acts_as = static_cast<std::uint32_t>(config::parse_int64(checked_version()).value_or(version))};
+    if (const char* hash = std::getenv(kMigratedVariable)) {  // NOLINT(concurrency-mt-unsafe)
+        request.migrated_hash = static_cast<std::uint64_t>(config::parse_int64(hash).value_or(0));
+    }
     const Status loaded =
         sequencer::load_and_compare(request, version, fresh, [] { tell_replica({kProgressMark}); });
     tell_replica((loaded ? "" : loaded.error().message) + "\n");

@@ -27,6 +27,7 @@ class ProcessChecker final : public sequencer::SnapshotChecker {
 [[nodiscard]] Result<std::unique_ptr<Follower>> join_checked(Client& client, FollowerOptions options,
     EndReason& reason, std::unique_ptr<sequencer::SnapshotChecker> checker);
 [[nodiscard]] ReplayOutcome replay_checked(std::string_view group, std::uint32_t version,
-    Application& application, const ReplayOptions& options, sequencer::SnapshotChecker* checker);
+    Application& application, const ReplayOptions& options, sequencer::SnapshotChecker* checker,
+    std::string* migration = nullptr);
 
 }  // namespace fulmar::drivers

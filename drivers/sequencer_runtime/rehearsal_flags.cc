@@ -51,13 +51,15 @@ RehearsalFlags::RehearsalFlags(Flags& command) {
 int RehearsalFlags::run_replay(std::string_view group, std::uint32_t version, Application& application,
     sequencer::SnapshotChecker* checker) const {
     const Status can_decode = decoding().check();
-    const ReplayOutcome outcome = can_decode ? replay_checked(group, version, application, replay_, checker)
-                                             : ReplayOutcome{.error = can_decode.error()};
+    std::string migration;
+    const ReplayOutcome outcome =
+        can_decode ? replay_checked(group, version, application, replay_, checker, &migration)
+                   : ReplayOutcome{.error = can_decode.error()};
     if (outcome.error) {
         print_error_line(outcome.error->message);
     }
     // print_line() would drop a long line rather than wait for its reader.
-    if (std::puts(outcome_json(outcome, decoding()).c_str()) < 0 || std::fflush(stdout) != 0) {
+    if (std::puts(outcome_json(outcome, decoding(), migration).c_str()) < 0 || std::fflush(stdout) != 0) {
         print_error_line("the replay's result cannot be written: check where standard output goes");
         return static_cast<int>(ReplayOutcome::Verdict::kUnknown);
     }

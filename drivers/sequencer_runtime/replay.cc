@@ -5,6 +5,7 @@
 #include <string>
 #include <unistd.h>
 
+#include "drivers/sequencer_runtime/migration.h"
 #include "drivers/sequencer_runtime/process_checker.h"
 #include "drivers/sequencer_runtime/snapshot_folder.h"
 #include "drivers/sequencer_runtime/tool_process.h"
@@ -59,7 +60,7 @@ ReplayOutcome replay(
 }
 
 ReplayOutcome drivers::replay_checked(std::string_view group, std::uint32_t version, Application& application,
-    const ReplayOptions& options, sequencer::SnapshotChecker* checker) {
+    const ReplayOptions& options, sequencer::SnapshotChecker* checker, std::string* migration) {
     sequencer::TapePlayer player(group, version, application, options);
     player.rehearsal().replica().compare_by_time([] {
         return Instant{std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count()};
@@ -69,6 +70,10 @@ ReplayOutcome drivers::replay_checked(std::string_view group, std::uint32_t vers
     }
     if (options.break_at != 0) {
         player.rehearsal().break_at(options.break_at, stop_for_debugger);
+    }
+    std::optional<Migration> trial;
+    if (migration != nullptr) {
+        trial.emplace(player, application, options, checker);
     }
     const auto tool = drivers::ToolProcess::start(
         {options.tool, "sequencer", "tape", "--from", std::to_string(options.from), "--", options.dir,
@@ -88,6 +93,9 @@ ReplayOutcome drivers::replay_checked(std::string_view group, std::uint32_t vers
     }
     if (checker != nullptr && !player.outcome().error) {
         rehearse_snapshot(player, *checker);
+    }
+    if (trial) {
+        *migration = trial->result();
     }
     return player.outcome();
 }

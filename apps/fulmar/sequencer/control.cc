@@ -273,6 +273,10 @@ Status switch_version(const ControlOptions& options, bool is_dry_run) {
         way == ways::kNone
             ? fmt::format("version {} of '{}' is {}", options.replica, options.name, way)
             : outcome_text(options, switches ? ControlVerb::kSwitch : ControlVerb::kPlanSwitch) + " " + way;
+    if (way == ways::kByHandOver) {
+        text +=
+            "; a hand-over does not compare the migrated state with the former one, but the new build's --replay does";
+    }
     if (way == ways::kByUndoing) {
         text += "; the other version has written nothing, but its effects outside the order are not undone";
     }

@@ -82,6 +82,9 @@ Status TapePlayer::apply(std::span<const std::byte> entry) {
     if (replica.cause() != handled) {
         acted_as_.insert(replica.version());
     }
+    if (host_.index() == look_at_ && look_at_ > begin_.index && look_ && !replica.error()) {
+        std::exchange(look_, nullptr)();
+    }
     return Done{};
 }
 

@@ -27,6 +27,11 @@ class TapePlayer {
     /// Call it before take() if a snapshot of the host is to follow.
     void expect_snapshot() { expects_snapshot_ = true; }
 
+    /// Calls `look` once if the build computes the state after this index.
+    void look_at(std::uint64_t index, std::function<void()> look) {
+        look_at_ = index;
+        look_ = std::move(look);
+    }
     /// Plays the next bytes of the tape, in pieces of any length.
     void take(std::span<const std::byte> bytes);
     [[nodiscard]] bool wants_more() const {
@@ -63,6 +68,8 @@ class TapePlayer {
     bool is_loaded_ = false;
     std::vector<std::byte> unread_;
     bool has_ended_ = false;
+    std::uint64_t look_at_ = 0;
+    std::function<void()> look_;
     std::optional<Error> error_;
 };
 

@@ -43,6 +43,10 @@ Status load_and_compare(const SnapshotChecker::Request& request, std::uint32_t v
         if (const Status taken = count == 0 ? load.end() : load.take(std::span(piece).first(count)); !taken) {
             return fail(ErrorCode::kGeneric, why_not_loaded(load, taken.error().message));
         }
+        if (count == 0 && request.migrated_hash && request.migrated_hash != fresh.state_hash()) {
+            return fail(ErrorCode::kGeneric,
+                "loading the older version's snapshot gives another state than replaying the log; correct load_snapshot for that layout");
+        }
         if (count == 0) {
             return Done{};
         }

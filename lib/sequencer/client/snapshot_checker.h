@@ -17,6 +17,8 @@ class SnapshotChecker {
         std::string group;
         std::uint32_t acts_as = 0;  ///< the version that has written the file
         bool is_urgent = false;     ///< Gateways wait for the result.
+        /// For an older version's file, this is what Application::state_hash() must return after the load.
+        std::optional<std::uint64_t> migrated_hash{};
     };
     /// The destructor abandons the check, and does not block.
     class Check {

@@ -85,12 +85,21 @@ class ClaimFinder {
             covered = claim.holder.is_lost ? covered : std::min(covered, claim.holder.position);
         }
         add_readers(application, covered);
-        if (required && application.is_untried) {
+        if (required && (application.is_untried || has_recent_hand_over(application))) {
             add_way_back(application, covered);
         }
     }
 
-    /// The former version keeps its start until its successor has written.
+    [[nodiscard]] bool has_recent_hand_over(const ClaimedApplication& application) const {
+        const RuleChange* last = application.rules.last_switch();
+        const VersionUse* former = last != nullptr && last->kind == ChangeKind::kDone
+                                       ? application.find_version(last->from)
+                                       : nullptr;
+        return former != nullptr && at_.is_recent(former->seen_ns);
+    }
+
+    /// The former version keeps its start until its successor has written, and for `retention` after a
+    /// hand-over, which may have damaged the state.
     void add_way_back(const ClaimedApplication& application, std::int64_t covered) {
         const std::optional<RuleChange> undoing = undoing_of(application.rules);
         const auto start =
