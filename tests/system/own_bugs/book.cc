@@ -12,6 +12,8 @@
 //            check: only in the load that checks a snapshot
 //   or one of these:
 //     forgets  Its snapshots lack the position.
+//     hides    Its snapshots and its hash lack the position.
+//     migrates It loses the position when it loads a snapshot of version 1.
 //     clock    It answers "odd" with the wall clock.
 //     drifts   At "odd" it adds its process id to a field that only "state" shows.
 //     unswitchable  It throws at "odd", and in on_version for version 2.
@@ -113,14 +115,14 @@ class Book final : public Application {
         }
         fail_at("-take");
         State saved = state_;
-        saved.position = bug_ == "forgets" ? 0 : saved.position;
+        saved.position = bug_ == "forgets" || bug_ == "hides" ? 0 : saved.position;
         writer.write(bytes_of(saved));
         return true;
     }
     Result<bool> take_older_snapshot(std::uint32_t, SnapshotWriter& writer, std::size_t wanted) override {
         return take_snapshot(writer, wanted);
     }
-    Status load_snapshot(std::span<const std::byte> record, std::uint32_t) override {
+    Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override {
         fail_at("-load");
         if (!variable("FULMAR_SNAPSHOT_CHECK").empty()) {
             fail_at("-check");
@@ -129,10 +131,13 @@ class Book final : public Application {
             return fail(ErrorCode::kGeneric, "the record is not a book");
         }
         std::memcpy(&state_, record.data(), sizeof state_);
+        state_.position = bug_ == "migrates" && version == 1 ? 0 : state_.position;
         return Done{};
     }
     [[nodiscard]] std::uint64_t state_hash() const override {
-        return std::hash<std::string_view>{}(as_text(bytes_of(state_)));
+        State hashed = state_;
+        hashed.position = bug_ == "hides" ? 0 : hashed.position;
+        return std::hash<std::string_view>{}(as_text(bytes_of(hashed)));
     }
     void on_version(std::uint32_t version) override {
         if (bug_ == "unswitchable" && version == 2) {

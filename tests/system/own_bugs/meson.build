@@ -9,6 +9,7 @@ foreach name : [
     'checked_snapshots',
     'accepted',
     'authors',
+    'damaged_states',
     'parking',
     'ways_back',
 ]
