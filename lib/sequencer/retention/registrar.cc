@@ -181,17 +181,19 @@ Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name
                     (application->withdrawn_at >= index ? ", or it is withdrawn already" : "") +
                     ": `fulmar sequencer status` lists its snapshots");
     }
-    if (at.is_disputed(*application)) {
+    const auto agrees = [&at](const Attendee& each) { return each.is_sound(at.now); };
+    if (at.is_disputed(*application) && std::ranges::any_of(at.attendees.of(application->id), agrees)) {
         return deny(why_disputed(*application));
     }
     if (const auto required = required_version(at, *application)) {
         ClaimedApplication without = *application;
         std::erase(without.snapshots, *found);
         if (start_of(at, without, *required) < at.safe_from()) {
-            return deny(
-                quote(name) + " could not start again without that snapshot: first take another with " +
-                config::advised({"sequencer snapshot", {std::string(name)}}) +
-                ", or give up its state with " + config::advised({"sequencer retire", {std::string(name)}}));
+            return deny(quote(name) +
+                        " could not start again without that snapshot: first take another with " +
+                        config::advised({"sequencer snapshot", {std::string(name)}}) +
+                        ", or give up its state with " +
+                        config::advised({"sequencer retire", {std::string(name)}, {"--give-up"}}));
         }
     }
     return *found;
