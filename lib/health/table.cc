@@ -18,7 +18,7 @@ constexpr std::string_view kClaimRemedy =
     "{?lost}{?idle}only a replica with a later snapshot in its folder can still run|"
     "{?lost}keep its replicas running until one has taken a snapshot|"
     "{?unregistered}run a replica that takes snapshots|see that a replica runs and can take a snapshot]]"
-    "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject} --give-up>]]";
+    "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]";
 
 constexpr auto kTable = std::to_array<KindRow>({
     // A cluster as a whole
@@ -175,7 +175,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarApplicationHalted", "{it} is halted, so gateways' messages get no answer from it",
         "to go on, [[{?standby}let a standby write with <sequencer promote {subject}>|"
         "start one of its replicas again with the same command line]]"
-        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject} --give-up>]]"},
+        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
     {Kind::kStarting, "starting", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has no replica that has caught up yet"},
     {Kind::kApplicationBehind, "application_behind", kWarning, kApplication, "fulmar_troubles",
@@ -253,7 +253,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "the log is full until {it} has a new snapshot[[, since it has reached {limit}]]; gateways' "
         "messages are held, and then refused",
         "see that a replica runs and can take one, or start a corrected build if that fails; if it is gone "
-        "for good, give up its state with <sequencer retire {subject} --give-up>"},
+        "for good, give up its state with <sequencer retire {subject}>"},
     {Kind::kSnapshotsUnusable, "snapshots_unusable", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept",
         "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it cannot start again once"
@@ -280,7 +280,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?file}start the members that are down, or remove those that are gone for good|"
         "{?position}run <sequencer snapshot> twice, which moves the applications' claims|"
         "{?member}that member's output says why|see <sequencer status>]]"
-        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject} --give-up>]]"},
+        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
 
     // A process or a device, which only its driver's counters show
     {Kind::kSilent, "silent", kCritical, kProcess, "fulmar_client_up", "FulmarClientSilent",

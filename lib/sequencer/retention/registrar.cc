@@ -189,11 +189,10 @@ Result<KeptSnapshot> check_withdrawal(const Situation& at, std::string_view name
         ClaimedApplication without = *application;
         std::erase(without.snapshots, *found);
         if (start_of(at, without, *required) < at.safe_from()) {
-            return deny(quote(name) +
-                        " could not start again without that snapshot: first take another with " +
-                        config::advised({"sequencer snapshot", {std::string(name)}}) +
-                        ", or give up its state with " +
-                        config::advised({"sequencer retire", {std::string(name)}, {"--give-up"}}));
+            return deny(
+                quote(name) + " could not start again without that snapshot: first take another with " +
+                config::advised({"sequencer snapshot", {std::string(name)}}) +
+                ", or give up its state with " + config::advised({"sequencer retire", {std::string(name)}}));
         }
     }
     return *found;

@@ -84,7 +84,7 @@ class Claims(SystemTest):
         self.assertGreaterEqual(retention['holders'][0]['bytes'], LOG_MAX)
         self.assertIn(('full', 'audit'), [(alarm['kind'], alarm['name']) for alarm in retention['alarms']])
         self.assertRegex(self.command('status'),
-                         r'(?s)audit holds the log.*at index \d+: version.*`fulmar sequencer retire audit --give-up --dir')
+                         r'(?s)audit holds the log.*at index \d+: version.*`fulmar sequencer retire audit --dir')
         self.assertIn('claim state: audit', run([FULMAR, 'stat', '--dir', self.leader.driver_dir]).stdout)
 
         # It still has all that it needs, and its next snapshot lets the gateways go on.

@@ -84,7 +84,7 @@ TEST_CASE("cluster watch: it names who holds the log, and whose snapshots are mi
     CHECK(about_audit(of_order::kClaimState, 0).empty());
     CHECK(about_audit(of_order::kClaimState, 2)
               .starts_with("'audit' holds 900 B of log, over four fifths of the limit"));
-    CHECK(about_audit(of_order::kClaimState, 4).ends_with("`fulmar sequencer retire audit --give-up`"));
+    CHECK(about_audit(of_order::kClaimState, 4).ends_with("`fulmar sequencer retire audit`"));
     CHECK(about_audit(cluster::counter_type::kBackupClaimState, 1)
               .starts_with("backup 'audit' holds 0 B of log, over half of the limit"));
     CHECK(about_audit(cluster::counter_type::kBackupClaimState, 3)

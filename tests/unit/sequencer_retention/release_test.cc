@@ -210,7 +210,7 @@ TEST_CASE("retention: an optional application that is down keeps its claim until
     CHECK(at.released() <= last.place.position);
     at.grow(60);
     at.run(seconds(60));
-    CHECK(has(at.alarm(Alarm::kLost), "give up its state with `fulmar sequencer retire feed --give-up`"));
+    CHECK(has(at.alarm(Alarm::kLost), "give up its state with `fulmar sequencer retire feed`"));
 }
 
 TEST_CASE("retention: an upgraded log does not say when it began") {
