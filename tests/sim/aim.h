@@ -36,4 +36,9 @@ namespace fulmar::sim {
     return seed % 3 == 0;
 }
 
+/// A lone replica answers wrongly and then throws, so each replay diverges before it ends.
+[[nodiscard]] constexpr bool aims_at_diverged_throw(std::uint64_t seed) {
+    return seed % 512 == 0;
+}
+
 }  // namespace fulmar::sim

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "tests/sim/aim.h"
+
 namespace fulmar::sim {
 
 using sequencer::Callback;
@@ -16,6 +18,7 @@ BugsWorld::BugsWorld(std::uint64_t seed, bool verbose)
               .thinning = 3,
               .has_tallies = false,
               .patience = seconds(30)}),
+      aims_at_diverged_throw_(aims_at_diverged_throw(seed)),
       obedient_(time_, verdict_, counts_,
           {std::bind_front(&BugsWorld::kill_hung, this), [this] { return correct_build(); },
               [this] { return restart_replicas(); }}) {
@@ -24,7 +27,7 @@ BugsWorld::BugsWorld(std::uint64_t seed, bool verbose)
     has_second_version_ = !hands_over_;
     const sequencer::VersionRange versions{1, hands_over_ ? 1U : 2U};
     add_faulty("a", versions, true);
-    if (draws_.chance(0.6)) {
+    if (draws_.chance(0.6) && !aims_at_diverged_throw_) {
         add_faulty("b", versions, draws_.chance(0.8));
     }
 }
@@ -57,6 +60,13 @@ void BugsWorld::live() {
     operator_->die(kForEver);  // It has only raised the level.
     if (draws_.chance(0.2)) {
         await_purge();
+    }
+    if (aims_at_diverged_throw_) {
+        faulty_.front().home.files.has_folder = false;
+        bugs_.add({.harm = Harm::kAnswersOtherwise});
+        await_answers();
+        bugs_.add({.harm = Harm::kThrows, .spares = 5, .victims = 3});
+        endure();
     }
     for (int left = 2; left > 0 && !verdict_.failed(); --left) {
         draws_.chance(0.3) ? deploy_bad_version() : suffer(draw_bug());

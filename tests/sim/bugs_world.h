@@ -52,6 +52,7 @@ class BugsWorld final : public TogetherWorld {
     bool kill_hung(std::uint32_t process);
     bool correct_build();
 
+    const bool aims_at_diverged_throw_;
     BugCounts counts_;
     Bugs bugs_;
     ChainModel model_{verdict_, bugs_, counts_};

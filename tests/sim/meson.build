@@ -90,7 +90,7 @@ foreach name, world : {'transport late_receiver': ['transport', '7700461'], 'tra
     'sequencer read_past_fence': ['sequencer', '415'], 'sequencer answered_unapplied': ['sequencer', '62594331'],
     'sequencer apart_after_promotion': ['sequencer', '920'], 'together skip_after_restore': ['together', '261'],
     'sequencer stream_dropped_while_connecting': ['sequencer', '354'],
-    'bugs diverged_heir': ['bugs', '77'], 'bugs diverged_then_threw': ['bugs', '379'],
+    'bugs diverged_heir': ['bugs', '77'], 'bugs diverged_then_threw': ['bugs', '1024'],
     'log unsynced_purge': ['log', '567'], 'sequencer joins_at_term': ['sequencer', '953'], 'sequencer cut_while_opening': ['sequencer', '985']}
     test('sim ' + name, simulate, args: ['--profile', world[0], '--seed', world[1], '--count', '1'], suite: 'sim')
 endforeach
