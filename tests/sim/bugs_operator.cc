@@ -38,7 +38,7 @@ void ObedientOperator::look(ClusterHost& leading) {
             }
         }
     }
-    if (time_.now < idle_until_ || commanded_ == leading.member()) {
+    if (time_.now < idle_until_ || (commanded_ == leading.member() && time_.now < answer_due_)) {
         return;
     }
     for (const std::string& line : lines) {
@@ -96,6 +96,7 @@ bool ObedientOperator::paste(const std::string& command, ClusterHost& leading) {
     }
     verdict_.note("the operator runs: " + command);
     commanded_ = leading.member();
+    answer_due_ = time_.now + kCommandTimeout * 2;
     layer_of(leading).obey(sequencer_command(verbs.at(verb), application, argument, kCommandTimeout),
         leading.id(), leading.node().clock().now(),
         [this, verb, command](const cluster::CommandOutcome& outcome) {

@@ -47,6 +47,7 @@ class ObedientOperator {
     std::map<std::string, Instant> refused_;  // commands, and when each is worth another try
     std::string planned_;
     Instant idle_until_;
+    Instant answer_due_;
     const cluster::Member* commanded_ = nullptr;  // It has yet to answer.
 };
 
