@@ -18,7 +18,7 @@ constexpr std::string_view kClaimRemedy =
     "{?lost}{?idle}only a replica with a later snapshot in its folder can still run|"
     "{?lost}keep its replicas running until one has taken a snapshot|"
     "{?unregistered}run a replica that takes snapshots|see that a replica runs and can take a snapshot]]"
-    "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]";
+    "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject} --give-up>]]";
 
 constexpr auto kTable = std::to_array<KindRow>({
     // A cluster as a whole
@@ -151,9 +151,10 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarApplicationThrows",
         "{it} [[{fault}|{?version}throws outside on_message at index {index}|throws at index {index}]]"
         "[[{?survived}, so a replica runs without snapshots]]",
-        "[[{?undecided}wait for the live replica that has yet to get there|{?absent}start a replica again|"
+        "[[{?undecided}wait for the live replica that has yet to get there|{?absent}start a replica again, which parks there|"
         "{?untried}let it try again with <sequencer continue {subject}>, since it may have lacked memory|"
         "go back with <sequencer switch {subject} --to {former}>, or correct the build|"
+        "let the waiting version handle that with <sequencer switch {subject} --to {next}>, or correct the build|"
         "start a corrected build of version {version}|"
         "{?skippable}pass that event with <sequencer skip {subject} {index}>, or correct the build|"
         "<sequencer status> says what helps]]"},
@@ -165,6 +166,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?replica}replace it with a corrected build|<sequencer status> says what helps]]"},
     {Kind::kHangs, "hangs", kCritical, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "[[replica '{replica}' of {it}|{it} has a replica that]] [[{fault}|hangs in a handler]]",
+        "[[{?passed}that event has been handled before, so wait for it; otherwise|unless it is only slow,]] "
         "end it[[ with `kill -9 {process}`]] on [[{host}|its machine]], and start it again"},
     {Kind::kHandingOver, "handing_over", kNotice, kApplication, "fulmar_sequencer_handing_over",
         "FulmarHandOverSlow", "{it} is handing over to [[version {version}|another version]]",
@@ -173,7 +175,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "FulmarApplicationHalted", "{it} is halted, so gateways' messages get no answer from it",
         "to go on, [[{?standby}let a standby write with <sequencer promote {subject}>|"
         "start one of its replicas again with the same command line]]"
-        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
+        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject} --give-up>]]"},
     {Kind::kStarting, "starting", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} has no replica that has caught up yet"},
     {Kind::kApplicationBehind, "application_behind", kWarning, kApplication, "fulmar_troubles",
@@ -184,7 +186,11 @@ constexpr auto kTable = std::to_array<KindRow>({
         "see whether its replicas hang or have died, and start another one"},
     {Kind::kAway, "away", kCritical, kApplication, "fulmar_sequencer_application_state",
         "FulmarApplicationAway", "{it} has no live replica",
-        "[[{?diverged}<sequencer continue {subject}> accepts the order and lets the diverged ones write|"
+        "[[{?spare}its replicas have diverged after loading a snapshot that may lack state, so let them begin "
+        "earlier with <sequencer snapshot {subject} --drop {snapshot}>|"
+        "<sequencer continue {subject}> accepts the order and lets the diverged ones write; if their snapshot "
+        "lacks state too, withdraw it instead with <sequencer snapshot {subject} --drop {snapshot}>|"
+        "{?diverged}<sequencer continue {subject}> accepts the order and lets the diverged ones write|"
         "{?unswitched}start the build that ran during its last switch, which then takes the snapshot that the "
         "others wait for|"
         "{?standby}let a standby write with <sequencer promote {subject}>|"
@@ -202,7 +208,8 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{version}>|start a corrected build in its place; <sequencer status> names it]]"},
     {Kind::kAnswerLoop, "answer_loop", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} and [['{other}'|another application]] answer each other without end",
-        "end that with <sequencer halt {subject}>, and start a corrected build"},
+        "replace its replicas with a corrected build; until then, stop their supervisor and run "
+        "<sequencer halt {subject}>"},
     {Kind::kUnlisted, "unlisted", kWarning, kApplication, "fulmar_troubles", "FulmarTroubleLasts",
         "{it} is not in `sequencer.applications`, and may write only because it was there before",
         "shut it out with <sequencer halt {subject}>, or add it to the list on all members"},
@@ -245,8 +252,8 @@ constexpr auto kTable = std::to_array<KindRow>({
     {Kind::kLogFull, "log_full", kCritical, kApplication, "fulmar_sequencer_claim", "FulmarClaimNearLimit",
         "the log is full until {it} has a new snapshot[[, since it has reached {limit}]]; gateways' "
         "messages are held, and then refused",
-        "see that a replica runs and can take one; if it is gone for good, give up its state with "
-        "<sequencer retire {subject}>"},
+        "see that a replica runs and can take one, or start a corrected build if that fails; if it is gone "
+        "for good, give up its state with <sequencer retire {subject} --give-up>"},
     {Kind::kSnapshotsUnusable, "snapshots_unusable", kWarning, kApplication, "fulmar_sequencer_snapshots",
         "FulmarSnapshotsNotKept",
         "{it} [[(version {version}) ]]has no usable snapshots[[ ({reason})]], so it cannot start again once"
@@ -273,7 +280,7 @@ constexpr auto kTable = std::to_array<KindRow>({
         "{?file}start the members that are down, or remove those that are gone for good|"
         "{?position}run <sequencer snapshot> twice, which moves the applications' claims|"
         "{?member}that member's output says why|see <sequencer status>]]"
-        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject}>]]"},
+        "[[{?idle}; if it is gone for good, give up its state with <sequencer retire {subject} --give-up>]]"},
 
     // A process or a device, which only its driver's counters show
     {Kind::kSilent, "silent", kCritical, kProcess, "fulmar_client_up", "FulmarClientSilent",

@@ -157,7 +157,7 @@ class Replica final : private Turn {
     [[nodiscard]] EventMark::Scope marked(Callback callback, std::uint64_t index) {
         return {*mark_, EventMark::tag(number_, callback) + index};
     }
-    /// While Callback::kTakeSnapshot or kStateHash is barred, it fails without being called.
+    /// While a call for a snapshot or for the hash is barred, it fails without being called.
     void bar(Callback callback, bool is_barred) { state_calls(callback).is_barred = is_barred; }
     /// reach() does not make a call that is among these. The owner must then apply no further entry.
     void bar_switches(const std::vector<Fault>& calls) { barred_switches_ = calls; }
@@ -223,6 +223,10 @@ class Replica final : private Turn {
     /// From now on it takes part in comparisons by time. The clock measures what a hash costs.
     void compare_by_time(std::function<Instant()> clock) { timed_.clock = std::move(clock); }
     void on_period(std::uint64_t period, std::uint64_t index);
+    /// Replicas also compare after each kept snapshot, and when one joins after an acceptance.
+    void on_kept(const KeptSnapshot& snapshot, const OrderState& order);
+    void on_joined(const SourceState& source, std::uint64_t index);
+    [[nodiscard]] const StateTrust& trust() const { return trust_; }
 
   private:
     friend class BenchGroup;
@@ -271,6 +275,8 @@ class Replica final : private Turn {
         return hash_with(of_application, outbox_.next());
     }
     [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application, std::uint64_t next_output) const;
+    /// Records the state's hash if that is cheap enough, and returns whether it has.
+    [[nodiscard]] bool record_cheaply(std::uint64_t period, std::uint64_t index);
     void deliver(Sequenced& message);
     /// Delivers a message that may be skipped, or nothing if the replica has ended.
     [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);
@@ -313,6 +319,9 @@ class Replica final : private Turn {
     [[nodiscard]] Status try_marked(
         Callback callback, std::uint64_t index, std::string_view name, const std::function<void()>& call);
     [[nodiscard]] StateCalls& state_calls(Callback callback) {
+        if (callback == Callback::kTakeOlderSnapshot) {
+            return older_calls_;
+        }
         return callback == Callback::kStateHash ? hash_calls_ : snapshot_calls_;
     }
     void report(const std::string& what) const;
@@ -364,7 +373,10 @@ class Replica final : private Turn {
     std::size_t number_ = 0;
     std::uint64_t message_tag_ = EventMark::tag(0, Callback::kMessage);
     StateCalls hash_calls_;
+    StateCalls older_calls_;
+    std::string unconstructed_;  // why the application cannot begin; it ends when a leader can hear of that
     StateCalls snapshot_calls_;
+    StateTrust trust_;
     std::vector<Fault> barred_switches_;
 };
 

@@ -63,7 +63,7 @@ int HostedReplica::load(Instant now, SnapshotTaker& taker, ClusterWait& wait) {
         wait.reset();
     }
     if (start_->error()) {
-        if (const auto snapshot = start_->loading()) {
+        if (const auto snapshot = start_->loading(); snapshot && !replica_.thrown().fault) {
             parking_.on_load_failed(*snapshot, start_->rejection());
         }
         fail_load(*start_->error());
@@ -290,6 +290,8 @@ Duration HostedReplica::attend_interval() const {
 Attendance HostedReplica::attendance(const Progress& progress) const {
     const FollowerOptions& options = shared_.options;
     const ReplicaRole reader = options.replica.empty() ? ReplicaRole::kObserver : ReplicaRole::kStandby;
+    const StateTrust& trust = replica_.trust();
+    const bool has_other_hash = replica_.divergence() && replica_.divergence()->sequence == 0;
     Attendance told{.name = replica_.group(),
         .replica = shared_.replica_name(),
         .instance = shared_.seed,
@@ -310,7 +312,11 @@ Attendance HostedReplica::attendance(const Progress& progress) const {
             .is_optional = options.is_optional,
             .threw_at = replica_.thrown().index,
             .outputs_before = replica_.thrown().outputs_before,
-            .knows_repairs = true},
+            .knows_repairs = true,
+            .is_overruled = trust.is_overruled,
+            .begun_at = begun_.snapshot.index,
+            .doubted_from = has_other_hash ? trust.equal_at + 1 : 0,
+            .last_kept = trust.last_kept},
         .history_high = progress.read.history.high,
         .history_low = progress.read.history.low,
         .read_until = progress.read.position};
@@ -364,6 +370,13 @@ void HostedReplica::on_answer(AttendAnswer answer) {
     }
     if (was_answered && answer.withdrawn_at != known.withdrawn_at) {
         snapshots_.doubt();
+        const auto is_start = [this](const KeptSnapshot& each) { return each.place == begun_.snapshot; };
+        if (replica_.divergence() && std::ranges::any_of(known.kept, is_start) &&
+            std::ranges::none_of(answer.snapshots, is_start)) {
+            return shared_.end({EndReason::kMustRestart,
+                "this diverged replica of '" + group +
+                    "' has begun with a snapshot that is now withdrawn; start it again"});
+        }
     }
     if (answer.active && !known.active && state_ == State::kWriting) {
         writer_->on_rules();

@@ -8,10 +8,12 @@
 //   BUG      HOW or HOW-WHERE, such as "aborts" or "throws-timer"
 //     HOW    throws, aborts, segfaults, hangs, or exhausts (its memory). It spoils the position first.
 //     WHERE  nothing: at "odd"; always: at each request; timer; source: when a gateway named "odd" opens;
-//            skipped; load; take; v1, v2: at "odd" while it acts as that version;
+//            skipped; load; take; older; new; v1, v2: at "odd" while it acts as that version;
 //            check: only in the load that checks a snapshot
 //   or one of these:
 //     forgets  Its snapshots lack the position.
+//     hides    Its snapshots and its hash lack the position.
+//     migrates It loses the position when it loads a snapshot of version 1.
 //     clock    It answers "odd" with the wall clock.
 //     drifts   At "odd" it adds its process id to a field that only "state" shows.
 //     unswitchable  It throws at "odd", and in on_version for version 2.
@@ -74,6 +76,8 @@ void exhaust_memory() {
 
 class Book final : public Application {
   public:
+    Book() { fail_at("-new"); }
+
     void on_message(const Sequenced& message, Turn& turn) override {
         if (message.is_refused || (message.cause != 0 && bug_ != "chatty")) {
             return;
@@ -113,14 +117,15 @@ class Book final : public Application {
         }
         fail_at("-take");
         State saved = state_;
-        saved.position = bug_ == "forgets" ? 0 : saved.position;
+        saved.position = bug_ == "forgets" || bug_ == "hides" ? 0 : saved.position;
         writer.write(bytes_of(saved));
         return true;
     }
     Result<bool> take_older_snapshot(std::uint32_t, SnapshotWriter& writer, std::size_t wanted) override {
+        fail_at("-older");
         return take_snapshot(writer, wanted);
     }
-    Status load_snapshot(std::span<const std::byte> record, std::uint32_t) override {
+    Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override {
         fail_at("-load");
         if (!variable("FULMAR_SNAPSHOT_CHECK").empty()) {
             fail_at("-check");
@@ -129,10 +134,13 @@ class Book final : public Application {
             return fail(ErrorCode::kGeneric, "the record is not a book");
         }
         std::memcpy(&state_, record.data(), sizeof state_);
+        state_.position = bug_ == "migrates" && version == 1 ? 0 : state_.position;
         return Done{};
     }
     [[nodiscard]] std::uint64_t state_hash() const override {
-        return std::hash<std::string_view>{}(as_text(bytes_of(state_)));
+        State hashed = state_;
+        hashed.position = bug_ == "hides" ? 0 : hashed.position;
+        return std::hash<std::string_view>{}(as_text(bytes_of(hashed)));
     }
     void on_version(std::uint32_t version) override {
         if (bug_ == "unswitchable" && version == 2) {
