@@ -49,7 +49,8 @@ void Replica::on_kept(const KeptSnapshot& snapshot, const OrderState& order) {
         trust_.on_equal(order.index());
     }
     // The first hash in the log counts, so a majority must not leave the word to the one that differs.
-    if (timed_.periods_live && (!is_equal || order.find(source_)->writers.size() > 2)) {
+    if (timed_.periods_live && !trust_.is_overruled &&
+        (!is_equal || order.find(source_)->writers.size() > 2)) {
         told_state_ = states_[newest_state_];
     }
 }

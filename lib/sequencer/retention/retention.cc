@@ -339,7 +339,9 @@ AttendAnswer Retention::answer_about(const ClaimedApplication& application) cons
 
 /// A replica may learn of its divergence only after its snapshot.
 void Retention::doubt_snapshots(const ClaimedApplication& application, const Attendance& replica) {
-    if (replica.diverged_at == 0) {
+    const RuleChange* accepted = application.rules.last(ChangeKind::kAccepted);
+    if (replica.diverged_at == 0 ||
+        (accepted != nullptr && accepted->revives() && replica.diverged_at <= accepted->index)) {
         return;
     }
     // A former leader may have taken that one.
@@ -370,9 +372,13 @@ bool Retention::is_suspect(const KeptSnapshot& snapshot) const {
         return kept.version == snapshot.version && !at.is_lost(kept) &&
                (its == senders_.end() || !(its->has_diverged || its->is_doubted));
     };
-    return sender->has_diverged || !find_starts(*claims_.find(snapshot.application),
-                                       {.log_begin = at.safe_from(), .holds = is_trusted})
-                                        .empty();
+    const ClaimedApplication& application = *claims_.find(snapshot.application);
+    const auto suits = [&](const RebuildStart& each) {
+        return application.rules.can_replay({snapshot.version, snapshot.version}, each.place.position);
+    };
+    return sender->has_diverged ||
+           std::ranges::any_of(
+               find_starts(application, {.log_begin = at.safe_from(), .holds = is_trusted}), suits);
 }
 
 Status Retention::may_keep(const KeptSnapshot& snapshot, std::string_view replica, Principal principal) {
@@ -412,6 +418,10 @@ bool Retention::log_change(
     const ClaimedApplication& application, const RuleChange& change, std::string_view reason) {
     follow_leadership();
     FULMAR_ASSERT(claims_.find(application.name) != nullptr, "only a registered application has rules");
+    // The revived replicas have the only state that is left.
+    for (Sender& sender : senders_) {
+        sender.is_doubted &= !change.revives() || sender.snapshot.application != application.id;
+    }
     return append(rule_entry(host_.stamp(), application.id, application.name, change, reason));
 }
 
@@ -440,6 +450,9 @@ Status Retention::withdraw(std::string_view name, std::uint64_t index) {
         return Unexpected{try_again("the command waits for the log")};
     }
     FULMAR_TRY(snapshot, check_withdrawal(situation(), name, index));
+    if (!knows_replicas() && situation().is_disputed(*claims_.find(name))) {
+        return Unexpected{try_again("the command waits for the replicas")};
+    }
     withdrawn_hash_ = snapshot.state_hash;
     return append(
                checked_drop(situation(), host_.stamp(), *claims_.find(name), snapshot, DropCause::kWithdrawn))
