@@ -50,6 +50,9 @@ int print_error(const Error& error) {
 /// Stands for an application whose constructor has thrown, so that its replica tells the leader.
 class Unconstructed final : public Application {
   public:
+    /// It ends after so long even if its version is not active, so that a supervisor tries again.
+    static constexpr Duration kLife = seconds(3);
+
     explicit Unconstructed(std::string why) : why_(std::move(why)) {}
 
     [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { refuse(); }
@@ -96,7 +99,7 @@ struct CheckFlags {
 };
 
 int run_program(std::string_view group, std::uint32_t version, Application& application, int argc,
-    char** argv, CheckFlags checks) {
+    char** argv, CheckFlags checks, bool is_unconstructed = false) {
     if (is_snapshot_check()) {
         drivers::serve_check(group, version, application);
     }
@@ -224,8 +227,12 @@ int run_program(std::string_view group, std::uint32_t version, Application& appl
     drivers::StatusLines lines(**follower, group, is_json, rehearsal.decoding());
     Waiter waiter(**client);
     drivers::Idle idle(strategies.at(idle_word), microseconds(100));
+    const Instant end_at = is_unconstructed ? (*client)->now() + Unconstructed::kLife : Instant::never();
     while (!must_end.load(std::memory_order_relaxed)) {
         const Instant now = (*client)->now();
+        if (now >= end_at) {
+            return 1;
+        }
         const int work = (*follower)->poll(now);
         if ((*follower)->error()) {
             lines.finish();
@@ -256,7 +263,8 @@ int follow(std::string_view group, std::uint32_t version,
         application = make();
     } catch (const std::exception& thrown) {
         drivers::print_error_line("the constructor of '" + std::string(group) + "' threw: " + thrown.what());
-        application = std::make_unique<Unconstructed>(thrown.what());
+        Unconstructed stand_in(thrown.what());
+        return run_program(group, version, stand_in, argc, argv, {.is_on = true}, true);
     }
     if (application == nullptr) {
         return print_error({ErrorCode::kGeneric, "follow() has got a null pointer: give it an application"});

@@ -98,6 +98,12 @@ health::Troubles SwitchDesk::troubles_of(const ClaimedApplication& application) 
     if (troubles.empty() && term_ && retention_.knows_replicas() && !application.snapshots.empty()) {
         troubles = blame_snapshot(facts_of(application), retention_);
     }
+    // A new leader does not know yet whether there is a way back.
+    if (!retention_.knows_replicas() && application.rules.last_switch() != nullptr) {
+        for (health::Trouble& each : troubles) {
+            each.figures.erase("skippable");
+        }
+    }
     if (!term_ || !retention_.knows_replicas() ||
         (troubles.empty() && application.rules.last_switch() == nullptr)) {
         return troubles;

@@ -139,6 +139,7 @@ class Parking(BookTest):
         first.stop()
         self.assertEqual(self.begin('broken', bug='throws-new').wait(), 1)
         self.told('throws', 'its constructor', 'bad request', 'corrected build')
+        self.assertEqual(self.begin('next', '--await-switch', version=2, bug='throws-new').wait(), 1)
         self.live('corrected')
         self.assertEqual(self.desk.ask(1), 'position 6')
 
@@ -217,6 +218,15 @@ class Parking(BookTest):
         self.do('retire', 'book', '--give-up')
         serving.wait()
         self.assertEqual(self.begin('a', *folder, bug='aborts-take').wait(), -signal.SIGABRT)
+
+    def test_deaths_in_take_snapshot_are_no_sign_of_a_stub(self):
+        replica = self.serve('aborts-take')
+        for _ in range(2):
+            await_that(lambda: self.tool('snapshot', 'book', '--timeout', 1) and replica.poll() is not None, 'its death', 30)
+            replica = self.begin('a', bug='aborts-take')
+        await_that(lambda: 'have died in it' in self.tool('snapshot', 'book', '--timeout', 5).stderr, 'a failure', 30)
+        self.assertEqual(self.desk.ask(0), 'position 5')
+        self.assertNotIn('snapshots_unusable', self.troubles())
 
     def test_the_log_goes_on_and_is_purged_while_a_replica_is_parked(self):
         def fill():
