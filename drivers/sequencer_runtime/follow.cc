@@ -256,7 +256,7 @@ int follow(std::string_view group, std::uint32_t version, Application& applicati
     return run_program(group, version, application, argc, argv, {});
 }
 
-int follow(std::string_view group, std::uint32_t version,
+int follow_checked(std::string_view group, std::uint32_t version,
     const std::function<std::unique_ptr<Application>()>& make, int argc, char** argv) {
     std::unique_ptr<Application> application;
     try {
@@ -267,7 +267,8 @@ int follow(std::string_view group, std::uint32_t version,
         return run_program(group, version, stand_in, argc, argv, {.is_on = true}, true);
     }
     if (application == nullptr) {
-        return print_error({ErrorCode::kGeneric, "follow() has got a null pointer: give it an application"});
+        return print_error(
+            {ErrorCode::kGeneric, "follow_checked() has got a null pointer: give it an application"});
     }
     return run_program(group, version, *application, argc, argv, {.is_on = true});
 }

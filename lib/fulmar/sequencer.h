@@ -239,15 +239,16 @@ inline constexpr int kRestartStatus = 75;
 int follow(std::string_view group, std::uint32_t version, Application& application, int argc, char** argv);
 
 /// The same, and it checks each snapshot unless `--no-check-snapshots` is given. A check runs the program
-/// again in a child process, where follow() loads the snapshot, compares state_hash(), and ends the process.
+/// again in a child process, where this call loads the snapshot, compares state_hash(), and ends the process.
 /// Each process calls `make` once. If that throws, the cluster's status says so.
-int follow(std::string_view group, std::uint32_t version,
+int follow_checked(std::string_view group, std::uint32_t version,
     const std::function<std::unique_ptr<Application>()>& make, int argc, char** argv);
 
 /// The same, for an `App` that it constructs from `arguments`.
 template <class App, class... Arguments>
-int follow(std::string_view group, std::uint32_t version, int argc, char** argv, Arguments&&... arguments) {
-    return follow(
+int follow_checked(
+    std::string_view group, std::uint32_t version, int argc, char** argv, Arguments&&... arguments) {
+    return follow_checked(
         group, version, [&] { return std::make_unique<App>(std::forward<Arguments>(arguments)...); }, argc,
         argv);
 }

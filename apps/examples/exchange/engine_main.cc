@@ -3,5 +3,5 @@
 #include "fulmar/sequencer.h"
 
 int main(int argc, char** argv) {
-    return fulmar::follow<exchange::Engine>("engine", 1, argc, argv);
+    return fulmar::follow_checked<exchange::Engine>("engine", 1, argc, argv);
 }

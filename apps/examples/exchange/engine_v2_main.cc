@@ -3,6 +3,6 @@
 #include "fulmar/sequencer.h"
 
 int main(int argc, char** argv) {
-    return fulmar::follow<exchange::EngineV2>(
+    return fulmar::follow_checked<exchange::EngineV2>(
         "engine", exchange::EngineV2::kVersion, argc, argv, /*oldest=*/2U);
 }

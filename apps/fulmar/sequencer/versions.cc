@@ -41,7 +41,8 @@ void print_versions(const VersionStatus& versions) {
         unchecked += (unchecked.empty() ? "" : ", ") + base::printable(replica.name);
     }
     if (!unchecked.empty()) {
-        fmt::print("    snapshots are not checked by {}; follow<App>() and --check-snapshots check them\n",
+        fmt::print(
+            "    snapshots are not checked by {}; follow_checked<App>() and --check-snapshots check them\n",
             unchecked);
     }
     if (!versions.changes.empty() || !versions.waiting.empty()) {

@@ -62,7 +62,7 @@ Status plan_checks(const SwitchFacts& facts, std::uint32_t to) {
     if (const auto found = unchecked_in(facts, to); !found.empty()) {
         why += (why.empty() ? "replica " : ", and replica ") + quote(found.front().name) +
                (found.size() > 1 ? " and " + std::to_string(found.size() - 1) + " more check" : " checks") +
-               " no snapshots; follow<App>() and --check-snapshots do";
+               " no snapshots; follow_checked<App>() and --check-snapshots do";
     }
     return why.empty() ? Status(Done{})
                        : fail(ErrorCode::kGeneric, std::string(switch_way::kUnchecked) + why);

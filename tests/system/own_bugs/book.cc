@@ -281,6 +281,6 @@ int main(int argc, char** argv) {
     if (argc > 1 && std::string_view(argv[1]) == "gateway") {
         return run_gateway(argc - 1, argv + 1);
     }
-    return follow<Book>(
+    return follow_checked<Book>(
         variable("APP", "book"), leading_number<std::uint32_t>(variable("VERSION", "1")), argc, argv);
 }
