@@ -2,8 +2,8 @@
 /// same turn, so it costs no trip through the log.
 ///
 ///     const fulmar::Pipeline::Stages stages{std::make_shared<RiskCheck>()};
-///     return fulmar::follow_checked<fulmar::Pipeline>("engine", 2, argc, argv, stages,
-///     std::make_shared<Engine>());
+///     return fulmar::follow_checked<fulmar::Pipeline>(
+///         "engine", 2, argc, argv, stages, std::make_shared<Engine>());
 ///
 /// The first stage receives the order's messages. Every stage, from the first to the last, receives
 /// on_source(), on_live(), and the refusals of what any stage has written. Each stage has its own timers, and

@@ -1,7 +1,7 @@
 /// Runs a cluster's service as an application of a sequencer, unchanged:
 ///
-///     return fulmar::follow_checked<fulmar::ServiceApplication>("shop", 1, argc, argv,
-///     std::make_unique<Shop>());
+///     return fulmar::follow_checked<fulmar::ServiceApplication>(
+///         "shop", 1, argc, argv, std::make_unique<Shop>());
 ///
 /// Each source appears as a session whose id is the source's id. A message's position is its index.
 /// These features of a cluster have no counterpart in a sequencer:
