@@ -541,7 +541,7 @@ tests:
           - exp_labels: {severity: critical, cluster: "0", name: engine}
             exp_annotations:
               summary: Application engine has no live replica.
-              description: Start a replica or promote a standby. If the application is gone for good, `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` gives up its state.
+              description: Start a replica or promote a standby, unless `fulmar sequencer status --dir DRIVER-DIR` names a fault of the build. If the application is gone for good, `fulmar sequencer retire APPLICATION --dir DRIVER-DIR` gives up its state.
   - interval: 5s
     input_series:
       - {series: 'fulmar_sequencer_application_state{instance="a",cluster="0",member="1",name="engine",state="stalled"}', values: '0x12 1x24'}
