@@ -146,7 +146,9 @@ class DamagedStates(BookTest):
         await_that(lambda: self.desk.ask(*['x' * 8000] * 6).startswith('refused: the log is full'), 'a full log', 120)
         advice = self.await_trouble('log_full')['text']
         self.assertNotIn("for 'book'", self.await_trouble('inputs_refused')['text'])
-        self.do(*re.search(r'sequencer (retire.*?) --dir', advice)[1].split())
+        retire = re.search(r'sequencer (retire.*?) --dir', advice)[1].split()
+        self.assert_refused(self.tool(*retire), 1, 'add --give-up')
+        self.do(*retire, '--give-up')
 
 
 if __name__ == '__main__':

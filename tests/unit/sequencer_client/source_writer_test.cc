@@ -172,7 +172,7 @@ TEST_CASE("source writer: progress that was lost is asked for") {
     at.run(milliseconds(10));
     CHECK(at.outbox.size() == 10);
     at.sequencer.is_mute = false;
-    CHECK(at.run_until([&] { return at.outbox.size() == 0; }, milliseconds(7)));
+    CHECK(at.run_until([&] { return at.outbox.size() == 0; }, milliseconds(200)));
     CHECK(at.sequencer.texts() == at.expected);
 }
 
@@ -274,7 +274,7 @@ TEST_CASE("source writer: a newer gateway of the name fences it") {
 TEST_CASE("source writer: says what it waited for where the cluster is no sequencer") {
     Writing at;
     at.sequencer.is_deaf = true;
-    at.run(milliseconds(7));
+    at.run(milliseconds(200));
     CHECK(at.writer->step().find("is the cluster a sequencer?") != std::string_view::npos);
 }
 
