@@ -125,6 +125,13 @@ Result<bool> carry_out(OperatorLine& line, const Verb& known, const MemberStatus
     if (may_be_done && known.has_effect(before, member)) {
         return true;
     }
+    // Such a leader would answer that it is done, because it knows no higher level.
+    const std::string old_leader = fmt::format("member {} runs an older version", before->get<"leaderId">());
+    if (known.verb == OperatorVerb::kUpgrade &&
+        before->data<"upgradeObstacles">().find(old_leader) != std::string_view::npos) {
+        return fail(ErrorCode::kGeneric,
+            "the level stays as it is, since " + old_leader + ": run this version on every member");
+    }
     const Instant end = line.now() + timeout_of(options.timeout_s);
     FULMAR_TRY_VOID(line.command(known.verb, member, wanted_seat(options)));
     // A member may never hear that it was removed.
