@@ -115,11 +115,16 @@ def check_logins(cluster: Cluster, old: OldPrograms) -> None:
 
 def check_tool(old: OldPrograms) -> None:
     """The tool of a release with levels shows the status, and exports a log that has entries of a higher one."""
-    old.start_engine('a')
-    for verb in ('status', 'log'):
-        done = run([old.programs['fulmar'], 'sequencer', verb, '--dir', f'{old.directory}/driver',
+    def tool(*words: object) -> str:
+        done = run([old.programs['fulmar'], 'sequencer', *words, '--dir', f'{old.directory}/driver',
                     '--members', old.cluster.ingress()], 60)
-        assert done.returncode == 0 and 'engine' in done.stdout, done.output()
+        assert done.returncode == 0, done.output()
+        return done.stdout
+    old.start_engine('a')
+    index = json.loads(tool('status', '--json'))['index']
+    halted = order(old.cluster, 'sequencer', 'halt', 'engine')
+    assert halted.returncode == 0, halted.output()
+    assert 'halted' in tool('log', '--from', index), 'the export ends at the record of a command'
 
 
 def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms, knows_rules: bool) -> dict[str, int]:
