@@ -124,7 +124,7 @@ def check_tool(old: OldPrograms) -> None:
     index = json.loads(tool('status', '--json'))['index']
     halted = order(old.cluster, 'sequencer', 'halt', 'engine')
     assert halted.returncode == 0, halted.output()
-    assert 'halted' in tool('log', '--from', index), 'the export ends at the record of a command'
+    assert 'halted' in tool('log', '--from', index, '--end'), 'the export ends at the record of a command'
 
 
 def play_steps(say, programs: dict[str, str], cluster: Cluster, old: OldPrograms, knows_rules: bool) -> dict[str, int]:
