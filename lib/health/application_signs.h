@@ -28,7 +28,7 @@ enum class LogClaim : std::uint8_t {
     kLost = 2,      ///< The log that it needs is removed. Only a new snapshot lets it start again.
 };
 
-/// What the leader's counters say of the faults in an application's own code. Its status says more.
+/// The leader's counters show these faults of an application's own code. Its status says more.
 struct FaultSigns {
     std::uint64_t stopped_at = 0;
     std::uint64_t parked = 0;  ///< replicas

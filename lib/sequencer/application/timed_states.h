@@ -14,7 +14,7 @@
 
 namespace fulmar::sequencer {
 
-/// What a replica knows about whether its state is the group's (lib/decisions/0089).
+/// A replica tracks here whether its state equals the group's (lib/decisions/0089).
 struct StateTrust {
     bool has_acceptance = false;
     bool is_overruled = false;    ///< It has yielded over a difference, and no state has been equal since.

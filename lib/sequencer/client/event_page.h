@@ -1,4 +1,4 @@
-/// What a follower leaves to the next process of its build: the call under way, and the calls that have
+/// A follower leaves this to the next process of its build: the call under way, and the calls that have
 /// failed (lib/decisions/0086). It is plain bytes, and may hold anything before recover().
 /// threads: the follower's.  bounds: kRecordsMax failed calls; a further one displaces the oldest.
 #pragma once

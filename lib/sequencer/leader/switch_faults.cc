@@ -1,4 +1,4 @@
-// What a SwitchDesk does with the faults that replicas report (lib/decisions/0086).
+// A SwitchDesk judges the faults that replicas report (lib/decisions/0086).
 #include <algorithm>
 
 #include "sequencer/leader/leader.h"
