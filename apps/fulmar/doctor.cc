@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "apps/fulmar/command.h"
+#include "apps/fulmar/host_check.h"
 #include "apps/watch/driver_view.h"
 #include "drivers/memory_map/file_memory_map.h"
 #include "drivers/memory_map/system_clock.h"
@@ -36,6 +37,11 @@ class Findings {
             print_json({{"check", what}, {"verdict", word}, {"text", text}});
         } else {
             fmt::print("{:>5}  {:<12} {}\n", word, what, text);
+        }
+    }
+    void add(std::string_view what, const std::optional<HostFinding>& found) {
+        if (found) {
+            add(found->is_ok ? Health::kOk : Health::kNote, what, found->text);
         }
     }
     [[nodiscard]] int status() const { return worst_ == Health::kBad ? kExitFailed : kExitPass; }
@@ -141,11 +147,12 @@ bool stands_still(const watch::DriverView& driver) {
                [&] { return std::optional(commands->consumer_heartbeat_ms()); }, driver.dir(), {});
 }
 
-void check_driver(Findings& findings, const std::string& dir) {
+/// Returns the process of a driver that runs.
+std::optional<std::int64_t> check_driver(Findings& findings, const std::string& dir) {
     auto driver = watch::DriverView::open(dir);
     if (!driver) {
         findings.add(Health::kNote, "driver", driver.error().message);
-        return;
+        return std::nullopt;
     }
     const std::int64_t age = driver->heartbeat_age_ms();
     if (age < 0) {
@@ -157,10 +164,30 @@ void check_driver(Findings& findings, const std::string& dir) {
     } else {
         findings.add(Health::kOk, "driver",
             fmt::format("pid {} in {}, alive {} ms ago", driver->cnc().pid(), dir, age));
+        return driver->cnc().pid();
+    }
+    return std::nullopt;
+}
+
+/// Looks at the driver's process if there is one, and else at this one.
+void check_host(
+    Findings& findings, std::optional<std::int64_t> driver, const std::vector<std::string>& named) {
+    const HostCheck host(driver);
+    findings.add("stolen time", host.stolen_time());
+    findings.add("throttling", host.throttling());
+    for (const std::filesystem::path& directory : host.data_directories()) {
+        findings.add("file system", host.file_system(directory));
+    }
+    for (const std::string& name : named) {
+        std::error_code failed;
+        const std::filesystem::path directory = std::filesystem::canonical(name, failed);
+        findings.add("file system",
+            failed ? HostFinding{false, name + ": " + failed.message() + "; name a directory that exists"}
+                   : HostCheck(std::nullopt).file_system(directory));
     }
 }
 
-int examine(const Common& common) {
+int examine(const Common& common, const std::vector<std::string>& data_directories) {
     Findings findings(common.json);
     check_cores(findings);
     check_isolation(findings);
@@ -173,7 +200,7 @@ int examine(const Common& common) {
         geteuid() == 0
             ? "root: every device"
             : "not root: memif and udp, and pci where a udev rule grants the device; af_packet, af_xdp and tap need capabilities");
-    check_driver(findings, common.dir);
+    check_host(findings, check_driver(findings, common.dir), data_directories);
     return findings.status();
 }
 
@@ -183,7 +210,10 @@ Run add_doctor(CLI::App& app) {
     auto common = std::make_shared<Common>();
     auto* verb = app.add_subcommand("doctor", "check whether this machine is ready to run a driver");
     add_common(*verb, *common);
-    return [common] { return examine(*common); };
+    auto directories = std::make_shared<std::vector<std::string>>();
+    verb->add_option("--data-dir", *directories,
+        "also check the file system of this directory; that of a member or an archive which runs the driver is checked anyway");
+    return [common, directories] { return examine(*common, *directories); };
 }
 
 }  // namespace fulmar::cli

@@ -1,0 +1,117 @@
+#include "apps/fulmar/host_check.h"
+
+#include <cstdlib>
+#include <fstream>
+
+#include <doctest/doctest.h>
+
+using fulmar::cli::HostCheck;
+using fulmar::cli::HostFinding;
+
+namespace {
+
+/// A folder that stands in for /proc and /sys. Process 7 is the one that is checked.
+class StandInHost {
+  public:
+    StandInHost() { REQUIRE(::mkdtemp(root_.data()) != nullptr); }
+    ~StandInHost() { std::filesystem::remove_all(root_); }
+    StandInHost(const StandInHost&) = delete;
+    StandInHost& operator=(const StandInHost&) = delete;
+
+    void write(const std::string& name, const std::string& text) const { std::ofstream(place(name)) << text; }
+    void link(const std::string& name, const std::string& to) const {
+        std::filesystem::create_symlink(to, place(name));
+    }
+    [[nodiscard]] HostCheck check() const { return HostCheck(7, root_); }
+
+  private:
+    [[nodiscard]] std::filesystem::path place(const std::string& name) const {
+        const std::filesystem::path path = root_ + "/" + name;
+        std::filesystem::create_directories(path.parent_path());
+        return path;
+    }
+
+    std::string root_ = std::filesystem::temp_directory_path() / "fulmar-host-XXXXXX";
+};
+
+bool is_ok_with(const std::optional<HostFinding>& found, const std::string& words) {
+    return found && found->is_ok && found->text.find(words) != std::string::npos;
+}
+
+bool warns_with(const std::optional<HostFinding>& found, const std::string& words) {
+    return found && !found->is_ok && found->text.find(words) != std::string::npos;
+}
+
+}  // namespace
+
+TEST_CASE("host check: stolen time is a share of the time with work, however long the machine was idle") {
+    const StandInHost host;
+    host.write("proc/stat", "cpu  600 100 100 9000000 5000 20 30 150 0 0\ncpu0 1 1 1 1 1 1 1 1 0 0\n");
+    CHECK(warns_with(host.check().stolen_time(), "15.0 %"));
+    host.write("proc/stat", "cpu  995 0 0 0 0 0 0 5 0 0\n");
+    CHECK(is_ok_with(host.check().stolen_time(), "0.5 %"));
+    host.write("proc/stat", "cpu  0 0 0 0 0 0 0 0 0 0\n");
+    CHECK(is_ok_with(host.check().stolen_time(), "0.0 %"));
+}
+
+TEST_CASE("host check: the quota of a cgroup above the process's own counts too") {
+    const StandInHost host;
+    host.write("proc/7/cgroup", "0::/pods/member\n");
+    host.write("sys/fs/cgroup/pods/member/cpu.max", "max 100000\n");
+    CHECK(is_ok_with(host.check().throttling(), "/pods/member has no processor quota"));
+
+    host.write("sys/fs/cgroup/pods/member/cpu.max", "400000 100000\n");
+    host.write("sys/fs/cgroup/pods/member/cpu.stat", "usage_usec 5\nnr_periods 90\nnr_throttled 0\n");
+    CHECK(is_ok_with(host.check().throttling(), "/pods/member has a quota of 400 %"));
+
+    host.write("sys/fs/cgroup/pods/cpu.max", "75000 50000\n");
+    host.write("sys/fs/cgroup/pods/cpu.stat", "usage_usec 5\nnr_periods 90\nnr_throttled 12\n");
+    CHECK(warns_with(host.check().throttling(), "/pods has a quota of 150 %"));
+    CHECK(warns_with(host.check().throttling(), "in 12 of 90 periods"));
+}
+
+TEST_CASE("host check: a container with cgroups of version 1 sees its own group as the topmost") {
+    const StandInHost host;
+    host.write("proc/7/cgroup", "5:cpuset:/other\n4:cpu,cpuacct:/docker/abc\n0::/unified\n");
+    host.write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
+    host.write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
+    CHECK(is_ok_with(host.check().throttling(), "/docker/abc has no processor quota"));
+    host.write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "50000\n");
+    host.write("sys/fs/cgroup/cpu/cpu.stat", "nr_periods 8\nnr_throttled 3\nthrottled_time 1000\n");
+    CHECK(warns_with(host.check().throttling(), "50 % of a processor, and was throttled in 3 of 8"));
+}
+
+TEST_CASE("host check: btrfs is found by the mount that is nearest to the directory") {
+    const StandInHost host;
+    host.write("proc/7/mounts",
+        "/dev/a / btrfs rw 0 0\n/dev/b /data ext4 rw 0 0\n/dev/c /data/my\\040logs xfs rw 0 0\n"
+        "/dev/d /data/my\\040logs btrfs rw 0 0\n");
+    CHECK(warns_with(host.check().file_system("/var/lib/member"), "/var/lib/member is on btrfs"));
+    CHECK(is_ok_with(host.check().file_system("/data"), "is on ext4"));
+    CHECK(is_ok_with(host.check().file_system("/data/member"), "is on ext4"));
+    CHECK(warns_with(host.check().file_system("/database"), "is on btrfs"));
+    CHECK(warns_with(host.check().file_system("/data/my logs/0"), "is on btrfs"));
+}
+
+TEST_CASE("host check: a process's data directories are those whose lock file it has open") {
+    const StandInHost host;
+    host.link("proc/7/fd/0", "/dev/null");
+    host.link("proc/7/fd/3", "/data/member/archive.lock");
+    host.link("proc/7/fd/4", "/data/member/member.ring");
+    CHECK(host.check().data_directories() == std::vector<std::filesystem::path>{"/data/member"});
+}
+
+TEST_CASE("host check: files that are missing or make no sense give no finding") {
+    const StandInHost host;
+    for (const bool has_files : {false, true}) {
+        for (const char* name : {"proc/stat", "proc/7/cgroup", "proc/7/mounts"}) {
+            if (has_files) {
+                host.write(name, "cpu 1\n\n");
+            }
+        }
+        CHECK_FALSE(host.check().stolen_time());
+        CHECK_FALSE(host.check().throttling());
+        CHECK_FALSE(host.check().file_system("/data"));
+        CHECK(host.check().data_directories().empty());
+    }
+}
