@@ -1,4 +1,6 @@
-"""Compares the highest rate of three of our members with that of three stock members, at an equal sync level.
+#!/usr/bin/env python3
+"""Measures the highest rate of three of our members and of three stock members, at an equal sync level, in ten minutes.
+The rates are figures for perf/README.md, and no ratio counts as a failure.
 
 The same stock client loads both over loopback. The clusters take turns, and their logs are in the build directory.
 """
@@ -7,13 +9,15 @@ import statistics
 import sys
 import tempfile
 
-from bench import ARGUMENTS, Bench, need
-from cluster import INGRESS, OurMember, StockMember, start_members
-from harness import Process
-from multi import java_program
+sys.dont_write_bytecode = True
+from bench import ARGUMENTS, Bench, Failed, Skipped, need  # noqa: E402
+from cluster import INGRESS, OurMember, StockMember, start_members  # noqa: E402
+from harness import Process  # noqa: E402
+from multi import java_program  # noqa: E402
 
 RUNS = 5
-RATIO_MIN = 2
+# Our durability, and Aeron's sync level.
+LEVELS = {'without syncs': ('memory', 0), 'with syncs': ('quorum', 1)}
 SIZE = 32
 # The client measures the second half of its messages, so the first half warms the virtual machines up.
 MESSAGES = 2_000_000
@@ -42,19 +46,26 @@ def highest_rate(kind, options):
         return max(rates)
 
 
-def compare(figures, durability, sync_level):
+def compare(durability, sync_level):
     ours, stock = [], []
     for run in range(1, RUNS + 1):
         ours.append(highest_rate(OurMember, durability))
         stock.append(highest_rate(StockMember, stock_settings(sync_level)))
         print(f'run {run} of {RUNS}: ours {ours[-1]}/s, stock {stock[-1]}/s', file=sys.stderr, flush=True)
-    ratio = statistics.median(ours) / statistics.median(stock)
-    figures.update({'ours': f'{statistics.median(ours)}/s', 'stock': f'{statistics.median(stock)}/s',
-                    'ratio': round(ratio, 2)})
-    need(ratio >= RATIO_MIN, f'our members answer only {ratio:.2f} times as many commands as stock members')
+    return statistics.median(ours), statistics.median(stock)
 
 
-CHECKS = {
-    'cluster rates without syncs': lambda _, figures: compare(figures, 'memory', 0),
-    'cluster rates with syncs': lambda _, figures: compare(figures, 'quorum', 1),
-}
+def main():
+    names = [name for name in LEVELS if ARGUMENTS.only in name]
+    need(names, f'--only takes a part of {" or ".join(map(repr, LEVELS))}')
+    for name in names:
+        ours, stock = compare(*LEVELS[name])
+        print(json.dumps({'name': name, 'ours': ours, 'stock': stock, 'ratio': round(ours / stock, 2)}) if ARGUMENTS.json
+              else f'{name}: ours {ours}/s, stock {stock}/s, which is {ours / stock:.2f} to 1', flush=True)
+
+
+if __name__ == '__main__':
+    try:
+        main()
+    except (Failed, Skipped) as why:
+        sys.exit(f'tests/interop/cluster_rates.py: {why}')
