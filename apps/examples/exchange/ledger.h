@@ -33,6 +33,7 @@ class Ledger {
 
     [[nodiscard]] std::uint64_t unanswered() const { return unanswered_.size(); }
     [[nodiscard]] std::uint64_t open_orders() const { return open_.size(); }
+    [[nodiscard]] bool is_open(std::uint64_t order) const { return open_.contains(order); }
     /// Answers to what was not asked, or was answered before.
     [[nodiscard]] std::uint64_t surplus_answers() const { return surplus_answers_; }
     /// Executions and cancels that do not fit what was known of their orders: one was lost or came twice.

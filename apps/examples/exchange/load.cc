@@ -1,5 +1,7 @@
 #include "apps/examples/exchange/load.h"
 
+#include <algorithm>
+
 namespace exchange {
 
 int Load::send_due(fulmar::Instant now, const Send& send) {
@@ -10,7 +12,7 @@ int Load::send_due(fulmar::Instant now, const Send& send) {
             return count;
         }
         if (request_.empty()) {
-            request_ = flow_.next();
+            request_ = next_request();
         }
         const fulmar::SendResult result = send(request_);
         if (!result) {
@@ -33,7 +35,13 @@ void Load::hear(const fulmar::Sequenced& message, fulmar::Instant now) {
     if (!answer) {
         return;
     }
-    round_trips_.record((now - answer->asked).ns);
+    if (is_filling()) {
+        ++filled_;
+        start_ = now;
+    } else {
+        round_trips_.record((now - answer->asked).ns);
+        longest_pause_ = std::max(longest_pause_, now - std::max(last_answer_, answer->asked));
+    }
     last_answer_ = now;
     if (message.is_refused) {
         ++refused_;
@@ -42,14 +50,33 @@ void Load::hear(const fulmar::Sequenced& message, fulmar::Instant now) {
     if (answer->accepted != 0) {
         flow_.accepted(answer->accepted);
         ++accepted_;
+        if (options_.open > 0) {
+            by_age_.push_back(answer->accepted);
+        }
     }
 }
 
+std::span<const std::byte> Load::next_request() {
+    if (is_filling()) {
+        return flow_.next_resting();
+    }
+    // The ledger lags by the unanswered requests, so cancels alone would overshoot far.
+    const bool may_cancel = sent_ % 2 == 0 && ledger_.open_orders() > options_.open;
+    while (may_cancel && !by_age_.empty()) {
+        const std::uint64_t oldest = by_age_.front();
+        by_age_.pop_front();
+        if (ledger_.is_open(oldest)) {
+            return flow_.cancel(oldest);
+        }
+    }
+    return flow_.next();
+}
+
 fulmar::Instant Load::due(fulmar::Instant now) const {
-    if (options_.rate == 0) {
+    if (options_.rate == 0 || is_filling()) {
         return now;
     }
-    const double seconds = static_cast<double>(sent_) / static_cast<double>(options_.rate);
+    const double seconds = static_cast<double>(sent_ - options_.open) / static_cast<double>(options_.rate);
     return start_ + fulmar::nanoseconds(static_cast<std::int64_t>(seconds * 1e9));
 }
 

@@ -20,7 +20,8 @@ nlohmann::ordered_json result_of(const exchange::Load& load) {
     const auto& rtt = load.round_trips();
     return {{"pass", load.has_passed()}, {"requests", load.sent()}, {"accepted", load.accepted()},
         {"refused", load.refused()}, {"lost", ledger.unanswered()}, {"duplicated", ledger.surplus_answers()},
-        {"contradictions", ledger.contradictions()}, {"seconds", seconds},
+        {"contradictions", ledger.contradictions()}, {"open_orders", ledger.open_orders()},
+        {"seconds", seconds}, {"longest_pause_ns", load.longest_pause().ns},
         {"rate", seconds > 0 ? static_cast<double>(rtt.total()) / seconds : 0},
         {"rtt_ns", {{"p50", rtt.value_at_percentile(50)}, {"p90", rtt.value_at_percentile(90)},
                        {"p99", rtt.value_at_percentile(99)}, {"p999", rtt.value_at_percentile(99.9)},
@@ -40,6 +41,8 @@ int main(int argc, char** argv) {
     command.add("--name", name, "Of this gateway; a later one of the same name takes its place");
     command.add("--rate", options.rate, "Requests a second; 0: as many as the exchange takes");
     command.add("--count", options.count, "How many requests");
+    command.add(
+        "--open", options.open, "Fills the books with so many orders first, and keeps that number open");
     command.add("--seed", options.seed, "Seed of the random orders");
     command.add_time(
         "--patience", patience_s, fulmar::seconds(1), "Seconds without an answer after which it gives up");

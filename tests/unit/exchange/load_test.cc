@@ -80,6 +80,37 @@ TEST_CASE("load: what an engine says of thousands of orders adds up") {
     CHECK(load.ledger().open_orders() == venue.engine.open_orders());
 }
 
+TEST_CASE("load: it fills the books unmeasured, and then keeps that many orders open") {
+    Load load({.rate = 0, .count = 10'000, .open = 500}, 0, kStart);
+    Venue venue;
+    const auto filled = kStart + fulmar::seconds(3);
+    while (load.send_due(kStart, [&](auto request) { return venue.take(request); }) > 0) {
+    }
+    CHECK(venue.engine.open_orders() == 500);
+    venue.tell(load, filled);
+    while (load.send_due(filled, [&](auto request) { return venue.take(request); }) > 0) {
+        venue.tell(load, filled);
+        CHECK(venue.engine.open_orders() > 500 - 64);
+        CHECK(venue.engine.open_orders() < 500 + 64);
+    }
+    CHECK(load.has_passed());
+    CHECK(load.round_trips().total() == 10'000);
+    CHECK(load.duration().ns == 0);
+    CHECK(load.longest_pause().ns == 0);
+}
+
+TEST_CASE("load: a pause counts only while a request waits and no answer comes") {
+    Load load({.rate = 1, .count = 3}, 0, kStart);
+    Venue venue;
+    const Load::Send send = [&](auto request) { return venue.take(request); };
+    for (const int second : {0, 1, 2}) {
+        const auto asked = kStart + fulmar::seconds(second);
+        CHECK(load.send_due(asked, send) == 1);
+        venue.tell(load, asked + fulmar::milliseconds(second == 1 ? 70 : 2));
+    }
+    CHECK(load.longest_pause().ns == 70'000'000);
+}
+
 TEST_CASE("load: an answer that is lost and one that comes twice are found") {
     for (const bool is_lost : {true, false}) {
         CAPTURE(is_lost);
