@@ -9,9 +9,11 @@ one machine run on the first. For example:
 from __future__ import annotations
 
 import argparse
+import dataclasses
 import json
 import os
 import pathlib
+import re
 import shlex
 import statistics
 import sys
@@ -22,42 +24,63 @@ sys.dont_write_bytecode = True
 import rows as catalogue  # noqa: E402
 import wires  # noqa: E402
 from hosts import Failed, Host, through_ssh  # noqa: E402
-from page import PERCENTILES, duration, page, rate  # noqa: E402
+from page import PERCENTILES, duration, page, rate, remarks  # noqa: E402
 from programs import Figures, Programs  # noqa: E402
 from published import publish  # noqa: E402
-from rows import Row  # noqa: E402
+from rows import Ratio, Row  # noqa: E402
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 RATE_REACHED = 0.95
+RUNS = 5
 
 
 def median_of(runs: list[Figures]) -> Figures:
-    """Of each figure by itself."""
+    """Of each figure by itself. The longest pause is that of all runs."""
     middle: Figures = {'rate_msgs_per_s': statistics.median(run['rate_msgs_per_s'] for run in runs)}
     if all('rtt_ns' in run for run in runs):
         middle['rtt_ns'] = {name: statistics.median(run['rtt_ns'][name] for run in runs) for name in PERCENTILES}
+    if 'longest_pause_ns' in runs[0]:
+        middle['longest_pause_ns'] = max(run['longest_pause_ns'] for run in runs)
     wanted = runs[0]['rate_target']
     middle['is_late'] = wanted != 'max' and middle['rate_msgs_per_s'] < RATE_REACHED * wanted
     middle['runs'] = runs
     return middle
 
 
-def measure(row: Row, runs: int) -> dict[str, Any]:
+def median_ratio(ratio: Ratio, found: dict[str, list[Figures]]) -> float:
+    def of(run: Figures) -> float:
+        return float(run['rate_msgs_per_s'] if ratio.figure == 'rate' else run['rtt_ns'][ratio.figure])
+    return statistics.median(of(run) / of(other) for run, other in zip(found[ratio.side], found[ratio.other]))
+
+
+def measure(row: Row, runs: int, host: Host) -> dict[str, Any]:
     found: dict[str, list[Figures]] = {name: [] for name in row.sides}
+    before = host.ticks()
     for _ in range(runs):
         for name, side in row.sides.items():
             found[name].append(side())
+    stolen, worked = (now - then for now, then in zip(host.ticks(), before))
     return {'subject': row.subject, 'name': row.name, 'command': row.command, 'is_latency': row.is_latency,
-            'picture': row.picture, 'sides': {name: median_of(figures) for name, figures in found.items()}}
+            'picture': row.picture, 'sides': {name: median_of(figures) for name, figures in found.items()},
+            'ratios': [{**dataclasses.asdict(ratio), 'value': median_ratio(ratio, found)} for ratio in row.ratios],
+            'runs': runs, 'stolen_percent': 100 * stolen / max(worked, 1)}
 
 
 def describe(row: dict[str, Any]) -> str:
     told = []
     for name, figures in row['sides'].items():
-        value = duration(figures['rtt_ns']['p50']) + ', 99 %: ' + duration(figures['rtt_ns']['p99']) \
-            if row['is_latency'] else rate(figures['rate_msgs_per_s'])
-        told.append(f'{name} {value}' + (' (rate not reached)' if figures['is_late'] else ''))
-    return '; '.join(told)
+        values = [rate(figures['rate_msgs_per_s'])] if 'longest_pause_ns' in figures or not row['is_latency'] else []
+        values += [f'{PERCENTILES[at]:g} %: {duration(figures["rtt_ns"][at])}' for at in ('p50', 'p99', 'p999')
+                   if row['is_latency']]
+        told.append(f'{name} {", ".join(values)}' + (' (rate not reached)' if figures['is_late'] else ''))
+    return '; '.join(told + remarks(row))
+
+
+def pattern(text: str) -> re.Pattern[str]:
+    try:
+        return re.compile(text)
+    except re.error as why:
+        raise argparse.ArgumentTypeError(f'{text!r} is no regular expression: {why}') from None
 
 
 def pair(text: str) -> tuple[str, str]:
@@ -72,11 +95,13 @@ def parse() -> argparse.Namespace:
                                         formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument('--quick', action='store_true', help='fewer rows and shorter runs, within 10 minutes')
     arguments.add_argument('--peer', type=pathlib.Path, metavar='DIR', help='where a stock Aeron was built: its aeronmd')
-    arguments.add_argument('--runs', type=int, help='runs of each side; default: 5, or 3 with --quick')
+    arguments.add_argument('--runs', type=int, help='runs of each side; default: 3 with --quick, and else 5 for most rows')
     arguments.add_argument('--seconds', type=float, help='of one run; default: 3, or 1 with --quick')
-    arguments.add_argument('--only', default='', metavar='TEXT', help='rows whose subject or name contains this')
+    arguments.add_argument('--only', action='append', default=[], type=pattern, metavar='REGEX',
+                           help='rows whose "subject: name" contains this; give it several times for more rows')
+    arguments.add_argument('--list', action='store_true', help='name the rows, and measure nothing')
     arguments.add_argument('--out', type=pathlib.Path, default=pathlib.Path('bench'), metavar='DIR', help='default: bench')
-    arguments.add_argument('--publish', action='store_true', help='also rewrite the tables and pictures of perf/README.md')
+    arguments.add_argument('--publish', action='store_true', help='also rewrite the measured rows in perf/README.md')
     arguments.add_argument('--json', action='store_true', help='print only the result, as JSON')
     two = arguments.add_argument_group('two machines')
     two.add_argument('--hosts', type=pair, metavar='A,B', help='as ssh takes them; A sends, and B answers')
@@ -86,12 +111,12 @@ def parse() -> argparse.Namespace:
     two.add_argument('--top', type=pathlib.Path, default=TOP, metavar='DIR', help='the checkout on both; default: as here')
     two.add_argument('--ssh', type=shlex.split, default=['ssh'], metavar='COMMAND', help='such as "ssh -F config"')
     options = arguments.parse_args()
-    options.runs = options.runs if options.runs is not None else (3 if options.quick else 5)
+    options.runs = 3 if options.runs is None and options.quick else options.runs
     options.seconds = options.seconds if options.seconds is not None else (1.0 if options.quick else 3.0)
     for is_wrong, why in (
-            (options.runs < 1, '--runs: at least 1'),
+            (options.runs is not None and options.runs < 1, '--runs: at least 1'),
             (not 0 < options.seconds <= 600, '--seconds: more than 0, and at most 600'),
-            (options.publish and (options.only or options.quick), '--publish needs all rows; leave out --only and --quick'),
+            (options.publish and options.quick, '--publish needs whole runs; leave out --quick, and choose rows with --only'),
             (not options.hosts and (options.port or options.addresses), '--port and --addresses need --hosts A,B'),
             (len(options.port) > 2, "--port: give one for both machines, or A's and then B's"),
             (len(options.port) == 1 and wires.address_of(options.port[0]),
@@ -104,24 +129,25 @@ def parse() -> argparse.Namespace:
 def rows_of_one_machine(programs: Programs) -> list[Row]:
     loopback = wires.sockets((programs.here, programs.here), ('127.0.0.1', '127.0.0.1'))
     return [*catalogue.relay_rows(programs, loopback), *catalogue.ipc_rows(programs), *catalogue.archive_rows(programs),
-            *catalogue.cluster_rows(programs), *catalogue.sequencer_rows(programs), *catalogue.separate_process_rows(programs)]
+            *catalogue.cluster_rows(programs), *catalogue.sequencer_rows(programs), *catalogue.separate_process_rows(programs),
+            *catalogue.full_book_rows(programs)]
 
 
-def rows_here(options: argparse.Namespace) -> list[Row]:
+def rows_here(options: argparse.Namespace) -> tuple[Programs, list[Row]]:
     here = Host(TOP, options.out.resolve())
     programs = Programs(here, options.seconds, options.peer and options.peer.resolve())
     if options.peer:
         programs.stock_driver(here)
     rows = []
     if len(os.sched_getaffinity(0)) > 1:  # two that poll on one core would wait for each other
-        rows += catalogue.device_rows(programs, wires.memif(here))
+        rows += catalogue.device_rows(programs, wires.memif(here), wires.memif(here, is_as_card=True))
         for device in ('af_packet', 'af_xdp') if wires.can_make_veth() else ():
             rows += catalogue.second_device_rows(programs, wires.veth(here, device))
-    return rows + catalogue.socket_rows(programs, wires.sockets((here, here), ('127.0.0.1', '127.0.0.1'))) + \
+    return programs, rows + catalogue.socket_rows(programs, wires.sockets((here, here), ('127.0.0.1', '127.0.0.1'))) + \
         rows_of_one_machine(programs)
 
 
-def rows_between_hosts(options: argparse.Namespace) -> list[Row]:
+def rows_between_hosts(options: argparse.Namespace) -> tuple[Programs, list[Row]]:
     first, second = (through_ssh(name, options.ssh, options.top) for name in options.hosts)
     programs = Programs(first, options.seconds, options.peer)
     for host in (first, second) if options.peer else ():
@@ -129,24 +155,27 @@ def rows_between_hosts(options: argparse.Namespace) -> list[Row]:
     addresses = options.addresses or (first.address(), second.address())
     rows = catalogue.device_rows(programs, wires.cards((first, second), (options.port[0], options.port[-1]))) \
         if options.port else []
-    return rows + catalogue.socket_rows(programs, wires.sockets((first, second), addresses)) + rows_of_one_machine(programs)
+    return programs, rows + catalogue.socket_rows(programs, wires.sockets((first, second), addresses)) + \
+        rows_of_one_machine(programs)
 
 
 def title(row: Row) -> str:
     return f'{row.subject}: {row.name}'
 
 
-def measure_all(rows: list[Row], options: argparse.Namespace) -> dict[str, Any]:
+def measure_all(rows: list[Row], host: Host, env: dict[str, str], options: argparse.Namespace) -> dict[str, Any]:
     begin = time.monotonic()
-    result: dict[str, Any] = {'test': 'bench', 'runs': options.runs, 'hosts': options.hosts, 'env': {}, 'rows': [], 'failed': {}}
+    result: dict[str, Any] = {'test': 'bench', 'runs': options.runs or RUNS, 'seconds': options.seconds, 'hosts': options.hosts,
+                              'env': env, 'rows': [], 'failed': {}}
     for number, row in enumerate(rows, 1):
         try:
-            found = measure(row, options.runs)
+            found = measure(row, options.runs or row.runs or RUNS, host)
         except Failed as why:
             told = result['failed'][title(row)] = str(why)
         else:
             result['rows'].append(found)
-            result['env'] = result['env'] or next(iter(found['sides'].values()))['runs'][0].get('env', {})
+            if options.publish:
+                publish(found, result, TOP / 'perf/README.md')
             told = describe(found)
         if not options.json:
             print(f'{time.monotonic() - begin:5.0f} s  {number}/{len(rows)}  {title(row)}: {told}', flush=True)
@@ -158,22 +187,27 @@ def main() -> int:
     options = parse()
     try:
         options.out.mkdir(parents=True, exist_ok=True)
-        rows = rows_between_hosts(options) if options.hosts else rows_here(options)
+        programs, rows = rows_between_hosts(options) if options.hosts else rows_here(options)
+        env = {} if options.list else programs.environment()
     except (Failed, OSError) as why:
         print(f'scripts/bench: {why}', file=sys.stderr)
         return 2
-    rows = [row for row in rows if options.only in title(row) and (row.is_quick or not options.quick)]
-    if not rows:
-        print(f'scripts/bench: no row has {options.only!r} in its subject or name', file=sys.stderr)
-        return 2
     subjects = list(dict.fromkeys(row.subject for row in rows))
-    result = measure_all(sorted(rows, key=lambda row: subjects.index(row.subject)), options)
+    rows = sorted((row for row in rows if row.is_quick or not options.quick), key=lambda row: subjects.index(row.subject))
+    for only in options.only:
+        if not any(only.search(title(row)) for row in rows):
+            print(f'scripts/bench: no row has {only.pattern!r} in its subject or name; --list names them', file=sys.stderr)
+            return 2
+    rows = [row for row in rows if not options.only or any(only.search(title(row)) for only in options.only)]
+    if options.list:
+        print(json.dumps([title(row) for row in rows]) if options.json else '\n'.join(map(title, rows)))
+        return 0
+    result = measure_all(rows, programs.here, env, options)
     (options.out / 'results.json').write_text(json.dumps(result, indent=1) + '\n', encoding='utf-8')
     (options.out / 'index.html').write_text(page(result), encoding='utf-8')
-    if options.publish and result['pass']:
-        publish(result, TOP / 'perf/README.md')
-    elif options.publish:
-        print('scripts/bench: perf/README.md is unchanged, because rows have failed; fix them and run it again', file=sys.stderr)
+    if options.publish and not result['pass']:
+        print('scripts/bench: the rows that failed are unchanged in perf/README.md; fix them, and repeat them with --only',
+              file=sys.stderr)
     print(json.dumps(result) if options.json else f'{options.out}/index.html has the curves, {options.out}/results.json each run')
     return 0 if result['pass'] else 1
 

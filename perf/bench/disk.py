@@ -1,9 +1,11 @@
 """Measures the disk of the working directory alone: how long a short write takes to become durable.
 
-usage: disk.py SECONDS"""
+usage: disk.py SECONDS [--spin]
+  --spin  keeps another processor busy meanwhile, as a member that polls does. Some hosts then pause the whole machine."""
 from __future__ import annotations
 
 import json
+import multiprocessing
 import os
 import sys
 import tempfile
@@ -35,5 +37,13 @@ def write_and_sync(seconds: float) -> Figures:
             'rtt_ns': {name: times[int(percent / 100 * (len(times) - 1))] for name, percent in PERCENTILES.items()}}
 
 
+def spin(parent: int) -> None:
+    while os.getppid() == parent:
+        sum(range(10_000))
+
+
 if __name__ == '__main__':
+    if sys.argv[2:] == ['--spin']:
+        # A thread of this process would hold the interpreter's lock.
+        multiprocessing.get_context('fork').Process(target=spin, args=(os.getpid(),), daemon=True).start()
     print(json.dumps(write_and_sync(float(sys.argv[1]))))

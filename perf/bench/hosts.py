@@ -91,6 +91,11 @@ class Host:
             raise Failed((errors.strip().splitlines() or [f'{command[0]} ended with {program.status}'])[-1])
         return said.strip()
 
+    def ticks(self) -> tuple[int, int]:
+        """The time that a hypervisor has stolen from its processors, and all the time in which they had work."""
+        user, nice, system, _, _, interrupts, soft, stolen = map(int, self.ask('head', '-n', '1', '/proc/stat').split()[1:9])
+        return stolen, user + nice + system + interrupts + soft + stolen
+
     def address(self) -> str:
         """The IP address at which ssh has reached it."""
         words = self.ask('sh', '-c', 'echo "$SSH_CONNECTION"').split()

@@ -8,7 +8,7 @@ from typing import Any
 from programs import Figures
 
 PERCENTILES = {'p50': 50.0, 'p90': 90.0, 'p99': 99.0, 'p999': 99.9, 'p9999': 99.99}
-COLOURS = ('#0b6e99', '#c0562b', '#6b7f2a', '#8a4f9e')
+COLOURS = ('#0b6e99', '#c0562b', '#6b7f2a', '#8a4f9e', '#b8860b', '#2f8f83')
 WIDTH, HEIGHT, LEFT, BOTTOM = 560, 220, 60, 28
 STYLE = '''body{font:15px/1.5 system-ui,sans-serif;max-width:76em;margin:2em auto;padding:0 1em;color:#222;background:#fff}
 h1{font-size:1.6em}h2{font-size:1.1em;margin:2.2em 0 .4em}table{border-collapse:collapse;margin:.6em 0}
@@ -35,6 +35,23 @@ def power_of_ten(exponent: int) -> str:
 
 def rate(per_s: float) -> str:
     return f'{per_s / 1e6:,.2f} M/s' if per_s >= 1e6 else f'{per_s / 1e3:,.1f} k/s'
+
+
+def stolen(row: dict[str, Any]) -> str:
+    return f'{row["stolen_percent"]:.1f} %'
+
+
+def ratio_name(ratio: dict[str, Any]) -> str:
+    limit = '' if ratio['limit'] is None else \
+        f', {"within" if ratio["value"] <= ratio["limit"] else "above"} its limit of {ratio["limit"]:g}'
+    return f'{ratio["name"]}{limit}'
+
+
+def remarks(row: dict[str, Any]) -> list[str]:
+    """What a row has besides its sides' rates and percentiles."""
+    return [*(f'longest pause {duration(figures["longest_pause_ns"])}' for figures in row['sides'].values()
+              if 'longest_pause_ns' in figures),
+            *(f'{ratio_name(ratio)}: {ratio["value"]:.2f}' for ratio in row['ratios']), f'stolen time {stolen(row)}']
 
 
 def _place(percentile: float) -> float:
@@ -103,22 +120,23 @@ def _table(row: dict[str, Any]) -> str:
     return '<table>' + ''.join(f'<tr>{line}</tr>' for line in lines) + '</table>'
 
 
-def stamp(result: dict[str, Any]) -> str:
+def machine(result: dict[str, Any]) -> str:
     """Where and how it was measured."""
-    facts = ', '.join(f'{name} {value}' for name, value in result['env'].items())
-    hosts = ' The ends ran on {} and {}.'.format(*result['hosts']) if result.get('hosts') else ''
-    runs = f'medians of {result["runs"]} runs, in which the sides took turns' if result['runs'] > 1 else 'from one run'
-    return f'Measured with {facts}.{hosts} The figures are {runs}.'
+    hosts = ['the ends on {} and {}'.format(*result['hosts'])] if result.get('hosts') else []
+    return ', '.join([*(f'{name} {value}' for name, value in result['env'].items()), *hosts, f'--seconds {result["seconds"]:g}'])
 
 
 def page(result: dict[str, Any]) -> str:
     parts = ['<!doctype html><html lang="en"><head><meta charset="utf-8"><title>How fast Fulmar is here</title>',
              f'<meta name="viewport" content="width=device-width"><style>{STYLE}</style></head><body>',
-             f'<h1>How fast Fulmar is here</h1><p>{html.escape(stamp(result))}</p>']
+             f'<h1>How fast Fulmar is here</h1><p>Measured with {html.escape(machine(result))}. '
+             'The figures are medians of runs in which the sides took turns.</p>']
     for row in result['rows']:
         drawn = curves(row['sides']) if row['is_latency'] else bars(row['sides'])
         parts.append(f'<h2>{html.escape(row["subject"].capitalize())}: {html.escape(row["name"])}</h2>'
-                     f'<div class="row">{drawn}{_table(row)}</div><code>{html.escape(row["command"])}</code>')
+                     f'<div class="row">{drawn}{_table(row)}</div>'
+                     f'<p>Runs: {row["runs"]}; {html.escape("; ".join(remarks(row)))}.</p>'
+                     f'<code>{html.escape(row["command"])}</code>')
     for name, why in result['failed'].items():
         parts.append(f'<h2>{html.escape(name)}</h2><p class="late">{html.escape(why)}</p>')
     return ''.join([*parts, '</body></html>\n'])

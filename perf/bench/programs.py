@@ -43,9 +43,15 @@ class Programs:
             figures = self._figures(begun if '--role=sub' in other_end else measuring)
         return figures
 
-    def run(self, command: Sequence[str]) -> Figures:
-        """Runs another program, whose last line is JSON."""
-        return self._figures(self.here.start(command))
+    def environment(self) -> dict[str, str]:
+        """The machine and the build, as fulmar-perf reports them after the shortest of runs."""
+        found: dict[str, str] = self.measure(['cluster', '--members', '1', '--durability', 'memory', '--logs', '/dev/shm',
+                                              '--warmup', '0', '--duration', '0.1'])['env']
+        return found
+
+    def run(self, command: Sequence[str], more_seconds: float = 0) -> Figures:
+        """Runs another program, whose last line is JSON. It may take `more_seconds` longer than others."""
+        return self._figures(self.here.start(command), more_seconds)
 
     @contextlib.contextmanager
     def driver(self, host: Host, is_peer: bool) -> Iterator[str]:
@@ -75,11 +81,11 @@ class Programs:
                 return str(folder / 'aeronmd')
         raise Failed(f'{self.peer} has no program aeronmd; name the directory where a stock Aeron was built')
 
-    def _figures(self, program: Program) -> Figures:
-        said, errors = program.output(self.seconds * 10 + 120)
+    def _figures(self, program: Program, more_seconds: float = 0) -> Figures:
+        said, errors = program.output(self.seconds * 10 + 120 + more_seconds)
         lines = [json.loads(line) for line in said.splitlines() if line.startswith('{')]
         if not lines or not lines[-1].get('pass', True):
-            why = errors.strip().splitlines()
+            why = (lines and lines[-1].get('why') or errors).strip().splitlines()
             raise Failed(why[-1] if why else 'it has lost or mixed up messages')
         figures: Figures = lines[-1]
         return figures

@@ -1,40 +1,118 @@
-"""Puts a run's figures into perf/README.md: a table for each subject, and pictures of the percentile curves."""
+"""Puts measured rows into perf/README.md: a table for each subject, the summary, and pictures of the percentile curves.
+
+A row replaces the one of its name, and all others stay. So each row names its machine by a letter, which the page explains."""
 from __future__ import annotations
 
 import pathlib
 import re
+import string
+from collections.abc import Callable
 from typing import Any
 
-from page import duration, picture, rate, stamp
+from page import duration, machine, picture, rate, ratio_name, stolen
 
-COLUMNS = {'p50': 'p50', 'p99': 'p99', 'p999': 'p99.9', 'p9999': 'p99.99'}
+TIMES = {'p50': 'p50', 'p99': 'p99', 'p999': 'p99.9', 'p9999': 'p99.99'}
+COLUMNS = ('row', 'side', 'figure', *TIMES.values(), 'messages', 'longest pause', 'stolen', 'runs')
 # The text between the two comments is written here.
-BLOCK = re.compile(r'(<!-- scripts/bench: (?P<subject>[a-z ]+) -->\n).*?(<!-- end -->\n)', re.DOTALL)
+BLOCK = re.compile(r'(<!-- scripts/bench: (?P<subject>[a-z ]+) -->\n)(?P<text>.*?)(<!-- end -->\n)', re.DOTALL)
+
+ROUND_TRIP = '{p50}, and {p999} at p99.9'
+ONE_ANSWER = 'sequencer: one message and its answer at a time'
+# The lines of the summary, each with the row and the side that it shows. A rate here is one that was counted against the clock.
+SUMMARY = {
+    'a round trip of 32 B between two processes over memif': ('round trips: 32 B over memif', 'Fulmar', ROUND_TRIP),
+    'the same without the shortcuts that no card gets':
+        ('round trips: 32 B over memif', 'Fulmar, as on a card', ROUND_TRIP),
+    'the same over kernel sockets': ('round trips: 32 B over kernel sockets on loopback', 'Fulmar', ROUND_TRIP),
+    'a stream of 32 B over memif': ('streams: 32 B over memif', 'Fulmar', '{rate}'),
+    'a request and its answer through a sequencer on one thread, without syncs': (ONE_ANSWER, 'memory, memif', ROUND_TRIP),
+    'the same, synced to one disk': (ONE_ANSWER, 'quorum, memif', ROUND_TRIP),
+    'the same, synced, with an eager replica': (ONE_ANSWER, 'quorum, memif, eager', ROUND_TRIP),
+    'requests through that sequencer, synced, 4,000 at a time': ('sequencer: 4,000 at a time', 'quorum, memif', '{rate}'),
+    'an order to the exchange as six processes, synced': ('separate processes: 200 orders/s, quorum', 'Fulmar', ROUND_TRIP),
+    'the exchange at full load with a million open orders, snapshots and a backup':
+        ('full books: ten million orders', 'Fulmar', '{rate}, {p999} at p99.9, and a longest pause of {pause}'),
+}
+
+Line = dict[str, str]  # its cells, by column
+Table = dict[str, list[Line]]  # the lines of each row, by its name
 
 
-def table(rows: list[dict[str, Any]]) -> str:
-    times = COLUMNS if any(row['is_latency'] for row in rows) else {}
-    has_rates = not all(row['is_latency'] for row in rows)
-    lines = [['', '', *times.values(), *(['messages'] if has_rates else [])]]
-    lines.append(['---'] * 2 + ['--:'] * (len(lines[0]) - 2))
-    for row in rows:
-        for number, (side, figures) in enumerate(row['sides'].items()):
-            cells = ['' if number else row['name'], side + (' (rate not reached)' if figures['is_late'] else '')]
-            cells += [duration(figures['rtt_ns'][name]) if row['is_latency'] else '' for name in times]
-            lines.append(cells + (['' if row['is_latency'] else rate(figures['rate_msgs_per_s'])] if has_rates else []))
-    return ''.join(f'| {" | ".join(cells)} |\n' for cells in lines)
+def _heading(column: str) -> str:
+    return '' if column in ('row', 'side') else column
 
 
-def publish(result: dict[str, Any], readme: pathlib.Path) -> None:
-    def fill(block: re.Match[str]) -> str:
-        if block['subject'] == 'machine':
-            return f'{block[1]}{stamp(result)}\n{block[3]}'
-        rows = [row for row in result['rows'] if row['subject'] == block['subject']]
-        pictures = ''.join(f'\n![Percentiles: {row["name"]}](curves/{row["picture"]}.svg)\n' for row in rows if row['picture'])
-        return f'{block[1]}\n{table(rows)}{pictures}\n{block[3]}'
+def _parse(text: str) -> Table:
+    cells = [[cell.strip() for cell in line[1:-1].split('|')] for line in text.splitlines() if line.startswith('|')]
+    table: Table = {}
+    name = ''
+    for each in cells[2:]:
+        line = {heading or COLUMNS[number]: cell for number, (heading, cell) in enumerate(zip(cells[0], each))}
+        name = line['row'] or name
+        table.setdefault(name, []).append(line)
+    return table
 
-    (readme.parent / 'curves').mkdir(exist_ok=True)
-    for row in result['rows']:
-        if row['picture']:
-            (readme.parent / 'curves' / f'{row["picture"]}.svg').write_text(picture(row), encoding='utf-8')
-    readme.write_text(BLOCK.sub(fill, readme.read_text(encoding='utf-8')), encoding='utf-8')
+
+def _format(table: Table) -> str:
+    lines = [line for row in table.values() for line in row]
+    columns = [column for column in COLUMNS if any(line.get(column) for line in lines)]
+    cells = [[_heading(column) for column in columns], ['---' if column in COLUMNS[:3] else '--:' for column in columns],
+             *([line.get(column, '') for column in columns] for line in lines)]
+    return ''.join(f'| {" | ".join(each)} |\n' for each in cells)
+
+
+def _texts(figures: dict[str, Any]) -> dict[str, str]:
+    pause = {'pause': duration(figures['longest_pause_ns'])} if 'longest_pause_ns' in figures else {}
+    return {'rate': rate(figures['rate_msgs_per_s']), **pause,
+            **{name: duration(ns) for name, ns in figures.get('rtt_ns', {}).items()}}
+
+
+def _lines(row: dict[str, Any], runs: str) -> list[Line]:
+    lines = []
+    for side, figures in row['sides'].items():
+        texts = _texts(figures)
+        lines.append({'side': side + (' (rate not reached)' if figures['is_late'] else ''),
+                      **{column: texts[name] for name, column in TIMES.items() if row['is_latency']},
+                      'messages': texts['rate'] if 'pause' in texts or not row['is_latency'] else '',
+                      'longest pause': texts.get('pause', '')})
+    lines += [{'side': f'*{ratio_name(ratio)}*', TIMES.get(ratio['figure'], 'messages'): f'*{ratio["value"]:.2f}*'}
+              for ratio in row['ratios']]
+    lines[0].update({'row': row['name'], 'stolen': stolen(row), 'runs': runs})
+    return lines
+
+
+def _rewrite(text: str, subject: str, change: Callable[[str], str]) -> str:
+    return BLOCK.sub(lambda block: f'{block[1]}\n{change(block["text"])}\n{block[4]}' if block['subject'] == subject
+                     else block[0], text)
+
+
+def _put_row(block: str, row: dict[str, Any], runs: str) -> str:
+    pictures = {line for line in block.splitlines() if line.startswith('![')}
+    if row['picture']:
+        pictures.add(f'![Percentiles: {row["name"]}](curves/{row["picture"]}.svg)')
+    return _format({**_parse(block), row['name']: _lines(row, runs)}) + ''.join(f'\n{line}\n' for line in sorted(pictures))
+
+
+def _put_summary(block: str, row: dict[str, Any], runs: str) -> str:
+    table = _parse(block)
+    for name, (title, side, form) in SUMMARY.items():
+        if title == f'{row["subject"]}: {row["name"]}' and side in row['sides']:
+            table[name] = [{'row': name, 'figure': form.format(**_texts(row['sides'][side])), 'runs': runs}]
+    # Lines that were written by hand come last.
+    return _format({name: table[name] for name in [*SUMMARY, *table] if name in table})
+
+
+def publish(row: dict[str, Any], result: dict[str, Any], readme: pathlib.Path) -> None:
+    """`result` is that of the run to which the row belongs."""
+    text = readme.read_text(encoding='utf-8')
+    letters = {facts: letter for letter, facts in re.findall(r'^- \*\*([A-Z])\*\*: (.*)$', text, re.MULTILINE)}
+    letter = letters.setdefault(machine(result), min(set(string.ascii_uppercase) - set(letters.values())))
+    runs = f'{row["runs"]} on {letter}'
+    text = _rewrite(text, row['subject'], lambda block: _put_row(block, row, runs))
+    text = _rewrite(text, 'summary', lambda block: _put_summary(block, row, runs))
+    # Text that was written by hand keeps a machine in the list, too.
+    used = sorted(f'- **{each}**: {facts}\n' for facts, each in letters.items() if re.search(rf'\bon {each}\b', text))
+    readme.write_text(_rewrite(text, 'machines', lambda _: ''.join(used)), encoding='utf-8')
+    if row['picture']:
+        (readme.parent / 'curves').mkdir(exist_ok=True)
+        (readme.parent / 'curves' / f'{row["picture"]}.svg').write_text(picture(row), encoding='utf-8')

@@ -19,8 +19,19 @@ Side = Callable[[], Figures]
 
 
 @dataclasses.dataclass(frozen=True)
+class Ratio:
+    """Of one side's figure to another's in the same turn. `figure` is a percentile, or 'rate'."""
+    name: str
+    side: str
+    other: str
+    figure: str
+    limit: float | None = None
+
+
+@dataclasses.dataclass(frozen=True)
 class Row:
-    """`is_latency`: round trips are compared, else messages a second. `picture` names the file that gets its curves."""
+    """`is_latency`: round trips are compared, else messages a second. `picture` names the file that gets its curves. `runs` is
+    for a row that needs another number of them than the others."""
     subject: str
     name: str
     command: str
@@ -28,6 +39,8 @@ class Row:
     sides: Mapping[str, Side]
     is_quick: bool = True
     picture: str | None = None
+    ratios: Sequence[Ratio] = ()
+    runs: int | None = None
 
 
 def _perf(*arguments: str) -> str:
@@ -80,9 +93,12 @@ def _attached(programs: Programs, wire: Wire, is_peer: bool, test: str, roles: t
     return figures
 
 
-def _echo(programs: Programs, wire: Wire, size: int, rate: int | None = None, picture: str | None = None) -> Row:
+def _echo(programs: Programs, wire: Wire, size: int, rate: int | None = None, picture: str | None = None,
+          as_card: Wire | None = None) -> Row:
     arguments = ['--size', str(size), *([] if rate is None else ['--rate', str(rate)])]
-    sides = {FULMAR: _inline(programs, wire, 'echo', ECHO, arguments), DEVICE: _inline(programs, wire, 'raw', ECHO, arguments)}
+    sides = {FULMAR: _inline(programs, wire, 'echo', ECHO, arguments),
+             **({f'{FULMAR}, as on a card': _inline(programs, as_card, 'echo', ECHO, arguments)} if as_card else {}),
+             DEVICE: _inline(programs, wire, 'raw', ECHO, arguments)}
     return Row('round trips', f'{size} B over {wire.name}' + ('' if rate is None else f', {rate:,}/s'),
                _perf('echo', *arguments), True, sides, picture=picture)
 
@@ -109,8 +125,10 @@ def _lossy_stream(programs: Programs, wire: Wire) -> Row:
         'none lost': _inline(programs, wire, 'stream', STREAM, arguments)}, is_quick=False)
 
 
-def device_rows(programs: Programs, wire: Wire) -> list[Row]:
-    return [_echo(programs, wire, 32, picture='round-trip'), _echo(programs, wire, 288), _echo(programs, wire, 32, 50_000),
+def device_rows(programs: Programs, wire: Wire, as_card: Wire | None = None) -> list[Row]:
+    """`as_card` is the same wire without the shortcuts that no card gets."""
+    return [_echo(programs, wire, 32, picture='round-trip', as_card=as_card),
+            _echo(programs, wire, 288), _echo(programs, wire, 32, 50_000),
             _among_idle(programs, wire, 'a busy stream of 32 B', []),
             # At this rate the measured stream rests between two messages, too.
             _among_idle(programs, wire, 'a first message of 32 B', ['--rate', '200']),
@@ -160,9 +178,12 @@ def ipc_rows(programs: Programs) -> list[Row]:
         arguments = ['--size', str(size), '--check', 'header']
         return Row('streams', f'{size} B over IPC{name}', _perf('ipc', *arguments, *offers), False,
                    _with_peer(programs, functools.partial(run, STREAM, arguments, offers)))
+    # Single runs differ by more than the two drivers do.
+    small = stream(32) if programs.peer is None else \
+        dataclasses.replace(stream(32), runs=15, ratios=[Ratio("Fulmar's rate to the stock driver's", FULMAR, PEER, 'rate')])
     return [Row('round trips', '32 B over IPC', _perf('ipc --size 32'), True,
                 _with_peer(programs, functools.partial(run, None, ['--size', '32'], []))),
-            stream(32), stream(32, ', 32 in one offer', '--batch', '32'), stream(1024)]
+            small, stream(32, ', 32 in one offer', '--batch', '32'), stream(1024)]
 
 
 def archive_rows(programs: Programs) -> list[Row]:
@@ -171,7 +192,7 @@ def archive_rows(programs: Programs) -> list[Row]:
 
         def run() -> tuple[Figures, Figures]:
             found = programs.measure(arguments)
-            recorded = {'rate_msgs_per_s': found['record_msgs_s'], 'rate_target': 'max', 'env': found['environment']}
+            recorded = {'rate_msgs_per_s': found['record_msgs_s'], 'rate_target': 'max'}
             return recorded, {**recorded, 'rate_msgs_per_s': found['record_msgs_s'] / found['ratio']}
         return Row('archive', f'recording 288 B with --sync {sync}', _perf(*arguments), False,
                    dict(zip((FULMAR, 'a plain writer'), _of_one_run(run))), is_quick=sync == 'batch')
@@ -184,26 +205,30 @@ def _members(programs: Programs, test: str, count: int, medium: str, durability:
             *(['--logs', '/dev/shm'] if durability == 'memory' else []), *more, '--duration', str(programs.seconds)]
 
 
-def _disk(programs: Programs) -> Side:
-    return functools.partial(programs.run, ['python3', str(programs.here.top / 'perf/bench/disk.py'), str(programs.seconds)])
+def _disk(programs: Programs, *more: str) -> Side:
+    return functools.partial(programs.run,
+                             ['python3', str(programs.here.top / 'perf/bench/disk.py'), str(programs.seconds), *more])
 
 
 def _of_members(programs: Programs, subject: str, name: str, commands: Mapping[str, list[str]], is_latency: bool,
-                floor: Mapping[str, Side] | None = None, picture: str | None = None) -> Row:
+                floor: Mapping[str, Side] | None = None, picture: str | None = None, ratios: Sequence[Ratio] = ()) -> Row:
     sides = {side: functools.partial(programs.measure, command) for side, command in commands.items()}
-    return Row(subject, name, _perf(*next(iter(commands.values()))), is_latency, {**sides, **(floor or {})}, picture=picture)
+    return Row(subject, name, _perf(*next(iter(commands.values()))), is_latency, {**sides, **(floor or {})},
+               picture=picture, ratios=ratios)
 
 
 def cluster_rows(programs: Programs) -> list[Row]:
     def command(count: int, medium: str, durability: str, *more: str) -> list[str]:
         return _members(programs, 'cluster', count, medium, durability, *more)
     many = ['--in-flight', '500']
+    floor = 'one write and sync beside a spinning thread'
     return [
         _of_members(programs, 'cluster', 'one command at a time, three members in memory',
                     {medium: command(3, medium, 'memory') for medium in ('memif', 'udp')}, True),
         _of_members(programs, 'cluster', 'one command at a time, at quorum over memif',
                     {'one member': command(1, 'memif', 'quorum'), 'three members on one disk': command(3, 'memif', 'quorum')},
-                    True, {'one write and sync of the disk': _disk(programs)}, picture='durable-command'),
+                    True, {'one write and sync of the disk': _disk(programs), floor: _disk(programs, '--spin')},
+                    'durable-command', [Ratio("one member's p99.9 to that floor's", 'one member', floor, 'p999', 1.5)]),
         _of_members(programs, 'cluster', '500 commands at a time, three members',
                     {'memory, memif': command(3, 'memif', 'memory', *many), 'memory, udp': command(3, 'udp', 'memory', *many),
                      'quorum, memif': command(3, 'memif', 'quorum', *many)}, False)]
@@ -215,9 +240,18 @@ def sequencer_rows(programs: Programs) -> list[Row]:
                 for durability in ('memory', 'quorum') for medium in ('memif', 'udp')}
     many = ['--in-flight', '4000']
     jumbo = {name: command for name, command in commands(*many, '--mtu', '8192').items() if 'memif' in name}
-    return [_of_members(programs, 'sequencer', 'one message and its answer at a time', commands(), True, picture='sequencer'),
+    plain = 'quorum, memif'
+    beside, eager = f'{plain}, beside the leader', f'{plain}, eager'
+    single = {**commands(), beside: commands('--beside')[plain], eager: commands('--eager')[plain]}
+    return [_of_members(programs, 'sequencer', 'one message and its answer at a time', single, True, picture='sequencer',
+                        ratios=[Ratio(f'eager to "{other}" at p50', eager, other, 'p50') for other in (plain, beside)]),
             _of_members(programs, 'sequencer', '4,000 at a time', commands(*many), False),
             _of_members(programs, 'sequencer', '4,000 at a time, with an MTU of 8,192', jumbo, False)]
+
+
+def _lab(programs: Programs, script: str, *arguments: str, more_seconds: float = 0) -> Figures:
+    return programs.run(['env', '-C', str(programs.here.top), 'python3', '-B', f'tests/lab/{script}', *arguments, '--json'],
+                        more_seconds)
 
 
 def separate_process_rows(programs: Programs) -> list[Row]:
@@ -225,8 +259,7 @@ def separate_process_rows(programs: Programs) -> list[Row]:
         arguments = ['--durability', durability, '--rates', str(rate), '--seconds', f'{2 * programs.seconds:g}']
 
         def run() -> tuple[Figures, Figures]:
-            found = programs.run(['env', '-C', str(programs.here.top), 'python3', '-B', 'tests/lab/separate_processes.py',
-                                  *arguments, '--idle-seconds', '1', '--json'])
+            found = _lab(programs, 'separate_processes.py', *arguments, '--idle-seconds', '1')
             paced = {'rate_msgs_per_s': rate, 'rate_target': rate}
             return ({**paced, 'rtt_ns': found['rows'][0]['rtt_ns'], 'idle': found['idle'][durability]},
                     {**paced, 'rtt_ns': found['rows'][0]['chain_ns']})
@@ -235,3 +268,10 @@ def separate_process_rows(programs: Programs) -> list[Row]:
                    dict(zip((FULMAR, 'a bare chain of relays'), _of_one_run(run))), is_quick=rate == 200,
                    picture='separate-processes' if (durability, rate) == ('memory', 200) else None)
     return [row(durability, rate) for durability in ('memory', 'quorum') for rate in (200, 4000)]
+
+
+def full_book_rows(programs: Programs) -> list[Row]:
+    def run() -> Figures:
+        found = _lab(programs, 'full_books.py', more_seconds=1800)
+        return {**found, 'rate_msgs_per_s': found['rate'], 'rate_target': 'max'}
+    return [Row('full books', 'ten million orders', 'scripts/lab full-books', True, {FULMAR: run}, is_quick=False, runs=1)]

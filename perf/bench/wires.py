@@ -41,12 +41,18 @@ def with_fault(wire: Wire, fault: str) -> Wire:
     return Wire(wire.name, ends)
 
 
-def memif(here: Host) -> Wire:
+def memif(here: Host, is_as_card: bool = False) -> Wire:
+    """`is_as_card`: Fulmar opens it as any device of DPDK, and so takes none of its shortcuts for memif."""
+    def device(role: str, socket: str) -> str:
+        # A card would compute the checksums.
+        return f'vdev:[net_memif0,role={role},socket={socket},socket-abstract=no,bsize=1600],csum=off' if is_as_card \
+            else f'memif:{role}:{socket}'
+
     @contextlib.contextmanager
     def ends() -> Iterator[Ends]:
         folder = here.ask('mktemp', '-d', '-t', 'fulmar-bench-XXXXXX')
         try:
-            yield _end(here, f'memif:client:{folder}/s.sock', 2), _end(here, f'memif:server:{folder}/s.sock', 1)
+            yield _end(here, device('client', f'{folder}/s.sock'), 2), _end(here, device('server', f'{folder}/s.sock'), 1)
         finally:
             here.ask('rm', '-rf', '--', folder)
     return Wire('memif', ends)
