@@ -61,7 +61,7 @@ class Comparison {
     bool count(Findings::Difference difference);
 
     Outbox& own_;
-    Outbox inputs_{false};  // `to` is the writer, and `cause` is the index
+    Outbox inputs_;  // `to` is the writer, and `cause` is the index
     std::uint64_t from_ = 0;
     const std::uint64_t to_;
     Findings findings_;

@@ -57,7 +57,7 @@ class Gateway::Core {
 
     Client& client_;
     const GatewayOptions options_;
-    sequencer::Outbox outbox_{false};
+    sequencer::Outbox outbox_;
     std::size_t unsent_bytes_ = 0;  ///< added since the writer last sent
     std::uint64_t first_unflushed_ = 1;
     sequencer::SourceWriter writer_;

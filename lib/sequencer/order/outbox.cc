@@ -32,10 +32,8 @@ std::uint64_t Outbox::add(std::span<const std::byte> bytes, SourceId to, std::ui
     FULMAR_SIM_ASSERT(size() == 0 || end_ > entry(first_).at || end_ + length < entry(first_).at,
         "the message does not reach the oldest one in the ring");
     const std::uint64_t number = next_++;
-    const Total total{
-        added_.bytes + bytes.size(), sums_ ? added_.sum + output_sum(number, bytes, to, cause) : 0};
-    added_ = total;
-    entries_[number & mask_] = {end_, cause, total};
+    added_bytes_ += bytes.size();
+    entries_[number & mask_] = {end_, cause, {added_bytes_}};
     // The bytes come last: the compiler has to assume that storing them changes any member.
     std::byte* const place = buffer_.data() + std::exchange(end_, end_ + length);
     base::store_le(place, length - kMessageAlignment, std::uint64_t{0});  // with the padding
@@ -99,13 +97,27 @@ bool Outbox::equals(const Run& run, std::span<const std::byte> batch) const {
     return batch.empty();
 }
 
+void Outbox::sum_until(std::uint64_t number) const {
+    FULMAR_ASSERT(number < next_, "the message has been added");
+    std::uint64_t each = std::max(summed_, first_ - 1);
+    std::uint32_t total = each < first_ ? released_.sum : entry(each).total.sum;
+    while (each < number) {
+        const Entry& next = entry(++each);
+        const Message message = message_of(next);
+        total += output_sum(each, message.bytes, message.to, message.cause);
+        next.total.sum = total;
+    }
+    summed_ = each;
+}
+
 void Outbox::restart(std::uint64_t last) {
     first_ = next_ = last + 1;
-    released_ = added_;
+    summed_ = last;
+    released_ = {added_bytes_};
 }
 
 void Outbox::renumber(std::uint64_t last) {
-    // The checksums depend on the numbers.
+    // The entries' places depend on the numbers.
     const Outbox before = *this;
     restart(last);
     for (std::uint64_t number = before.first_; number < before.next_; ++number) {

@@ -31,9 +31,6 @@ class Outbox {
         std::size_t length = 0;  ///< with headers and padding.  units: bytes
     };
 
-    /// If `sums` is true, it keeps a running checksum of its messages, which replicas need.
-    explicit Outbox(bool sums = true) : sums_(sums) {}
-
     /// Returns the message's sequence number. The first one after restart(n) is n + 1.
     std::uint64_t add(std::span<const std::byte> bytes, SourceId to, std::uint64_t cause);
     /// The oldest sequence number that is kept, and the next one to be assigned. They are equal when the
@@ -41,14 +38,11 @@ class Outbox {
     [[nodiscard]] std::uint64_t first() const { return first_; }
     [[nodiscard]] std::uint64_t next() const { return next_; }
     [[nodiscard]] std::uint64_t size() const { return next_ - first_; }
-    [[nodiscard]] std::size_t bytes() const { return added_.bytes - released_.bytes; }
+    [[nodiscard]] std::size_t bytes() const { return added_bytes_ - released_.bytes; }
     /// The message must be in the outbox.
     [[nodiscard]] Message at(std::uint64_t number) const {
         FULMAR_ASSERT(number >= first_ && number < next_, "the message is in the outbox");
-        const Entry& found = entry(number);
-        const auto head = base::load_le<std::uint64_t>(buffer_.data(), found.at);
-        return {{buffer_.data() + found.at + kMessageHeader, head & kMessageLengthMax},
-            static_cast<SourceId>(head >> kToShift), found.cause};
+        return message_of(entry(number));
     }
     /// Extends the run with the messages after it, and returns true if the run is full. It is full if the
     /// next message would make it longer than `length_max`, is not adjacent in memory, or has a cause too far
@@ -62,8 +56,12 @@ class Outbox {
     /// malformed.
     [[nodiscard]] bool equals(const Run& run, std::span<const std::byte> batch) const;
     /// The running checksum (output_sum.h) up to and including this message. `number` is in the outbox, or is
-    /// first() - 1. Only the difference of two sums has a meaning.
+    /// first() - 1. Only the difference of two sums has a meaning, and only without a release() between them.
+    /// A message is summed when it is first asked for, so a replica that sends nothing pays nothing.
     [[nodiscard]] std::uint32_t sum(std::uint64_t number) const {
+        if (number > summed_) {
+            sum_until(number);
+        }
         return number < first_ ? released_.sum : entry(number).total.sum;
     }
     /// Drops the messages up to and including `number`, which are now in the order.
@@ -86,7 +84,7 @@ class Outbox {
     /// Running totals over all messages up to some point.
     struct Total {
         std::size_t bytes = 0;
-        std::uint32_t sum = 0;
+        mutable std::uint32_t sum = 0;  // valid up to summed_
     };
     struct Entry {
         std::size_t at = 0;  // in buffer_
@@ -94,14 +92,19 @@ class Outbox {
         Total total;  // including this message
     };
     [[nodiscard]] const Entry& entry(std::uint64_t number) const { return entries_[number & mask_]; }
+    [[nodiscard]] Message message_of(const Entry& found) const {
+        const auto head = base::load_le<std::uint64_t>(buffer_.data(), found.at);
+        return {{buffer_.data() + found.at + kMessageHeader, head & kMessageLengthMax},
+            static_cast<SourceId>(head >> kToShift), found.cause};
+    }
+    void sum_until(std::uint64_t number) const;
     void grow_entries();
     /// Makes room for one more entry, and for `length` bytes between end_ and room_end_.
     void make_room(std::size_t length);
     void grow_buffer(std::size_t length);
 
-    bool sums_;
     Total released_;                                       // before first_
-    Total added_;                                          // before next_
+    std::size_t added_bytes_ = 0;                          // before next_
     std::vector<Entry> entries_ = std::vector<Entry>(64);  // by number; a power of two
     std::vector<std::byte> buffer_;                        // a ring; no message wraps around
     std::size_t end_ = 0;                                  // the end of the newest message
@@ -109,6 +112,7 @@ class Outbox {
     std::size_t mask_ = entries_.size() - 1;
     std::uint64_t first_ = 1;
     std::uint64_t next_ = 1;
+    mutable std::uint64_t summed_ = 0;
 };
 
 }  // namespace fulmar::sequencer

@@ -137,6 +137,29 @@ TEST_CASE("group copies: who has compared nothing for long has to read first") {
     CHECK(leader.offer(slow, 5'001, 1));
 }
 
+TEST_CASE("group copies: the sums are right whichever messages were summed before") {
+    CopyReplica a;
+    const auto check = [&a](std::uint64_t first, std::uint16_t count) {
+        const CopySums sums = CopySums::of(a.outbox, first, count);
+        CHECK(sums.before == a.sum_of(a.outbox.first(), first - 1));
+        CHECK(sums.after == a.sum_of(a.outbox.first(), first + count - 1));
+    };
+    for (std::size_t i = 0; i < 200; ++i) {
+        a.write(std::string(i, 'x'));
+    }
+    check(1, 3);
+    a.outbox.release(10);
+    check(15, 5);
+    check(11, 2);
+    a.outbox.release(12);
+    check(18, 100);
+    a.outbox.renumber(3);
+    check(6, 150);
+    a.outbox.restart(0);
+    a.write("again");
+    check(1, 1);
+}
+
 TEST_CASE("group copies: programs that say nothing are taken as they come") {
     CopyReplica a;
     a.write("one");
