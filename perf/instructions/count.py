@@ -30,11 +30,16 @@ STREAMS = {
     'rings': {'spsc_bytes': 'ring, SPSC, any length', 'mpsc_bytes': 'ring, MPSC, any length',
               'spsc_fixed': 'ring, SPSC, fixed size', 'mpsc_fixed': 'ring, MPSC, fixed size'},
     'cluster': {'total': 'cluster command', 'leader': 'cluster command, leader'},
-    'sequencer': {'total': 'sequenced message', 'leader': 'sequenced message, leader'},
-    'sequencer-16': {'leader': 'sequenced message, leader, 16 followers'},
+    'sequencer': {'total': 'sequenced message', 'leader': 'sequenced message, leader',
+                  'gateway': 'sequenced message, gateway', 'other_member': 'sequenced message, follower',
+                  'application': 'sequenced message, replica'},
+    'sequencer-16': {'leader': 'sequenced message, leader, 16 followers', 'observer': 'sequenced message, standby'},
     'sequencer-backup': {'leader': 'sequenced message, leader, with a backup'},
+    'backup': {'backup': 'sequenced message, backup, without SHA-256'},
     'sequencer-jumbo': {'leader': 'sequenced message, leader, MTU 8192'},
 }
+# These functions are the turns of so many processes, and a figure is their mean.
+PROCESSES = {'other_member': 2, 'observer': 15}
 RECORDED_BYTES = 288
 
 
@@ -55,7 +60,8 @@ def callgrind(look_at: str, command: list[str]) -> tuple[int, dict[str, int]]:
     """How many messages the program says went through, and the instructions inside each function of the pattern."""
     with tempfile.TemporaryDirectory() as scratch:
         out = f'{scratch}/out'
-        messages = run_callgrind([f'--toggle-collect={look_at}'], out, command)
+        # callgrind hides the processor's instructions for SHA-256, and their stand-in would outweigh a backup's own work.
+        messages = run_callgrind([f'--toggle-collect={look_at}', '--toggle-collect=SHA256_Update'], out, command)
         table = subprocess.run(['callgrind_annotate', '--inclusive=yes', '--threshold=100', out],
                                capture_output=True, text=True, check=True).stdout
     functions: dict[str, int] = {}
@@ -73,7 +79,7 @@ def count(hot_paths: str, recording_calls: str) -> dict[str, float]:
     for argument, names in STREAMS.items():
         messages, functions = callgrind('*::measured_*', [hot_paths, argument])
         for function, name in names.items():
-            found[name] = round(functions[function] / messages, 1)
+            found[name] = round(functions[function] / PROCESSES.get(function, 1) / messages, 1)
     messages, functions = callgrind('fulmar::bench::record_blocks(*',
                                     [recording_calls, str(RECORDED_BYTES), str(1 << 20), '16'])
     found['recording'] = round(functions['total'] / messages, 1)

@@ -28,13 +28,15 @@ int main(int argc, char** argv) {
         messages = sequence(what == "sequencer-16" ? 16 : 1, what == "sequencer-backup");
     } else if (what == "sequencer-jumbo") {
         messages = sequence(1, false, 8192);
+    } else if (what == "backup") {
+        messages = back_up();
     } else if (what == "series-2" || what == "series-3") {
         pass_in_series(what.back() - '0');
         return 0;
     } else {
         std::fputs(
             "usage: hot_paths build|exclusive|shared|idle-0|idle-100|idle-1000|rings|cluster|sequencer|sequencer-16|"
-            "sequencer-backup|sequencer-jumbo|series-2|series-3\n",
+            "sequencer-backup|sequencer-jumbo|backup|series-2|series-3\n",
             stderr);
         return 2;
     }

@@ -94,6 +94,10 @@ struct Backup {
     driver.poll_inline(now);
     observer.poll(now);
 }
+[[gnu::noinline]] inline void measured_backup(agent::DriverCore& driver, Instant now, Backup& backup) {
+    driver.poll_inline(now);
+    backup.poll(now);
+}
 /// Sends so many messages. Returns how many answers came.
 [[gnu::noinline]] inline std::uint64_t measured_gateway(
     agent::DriverCore& driver, Instant now, Client& client, Gateway& gateway, std::uint64_t messages) {
@@ -166,8 +170,7 @@ class SequencerRig {
                 machine_.driver(kFirstReader + static_cast<int>(i)), now, *readers_[i]);
         }
         if (backup_ != nullptr) {
-            machine_.driver(backup_driver_).poll_inline(now);
-            backup_->poll(now);
+            measured_backup(machine_.driver(backup_driver_), now, *backup_);
         }
         return measured_gateway(machine_.driver(kGateway), now, *client_, *gateway_, messages);
     }
