@@ -19,6 +19,8 @@ restore_peer = executable('restore_peer', 'restore_peer.cc', dependencies: [exam
 state_peer = executable('state_peer', 'state_peer.cc', dependencies: [example_deps, sequencer_runtime_dep], build_by_default: false)
 place_peer = executable('place_peer', 'place_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, sequencer_client_dep],
     build_by_default: false)
+party_peer = executable('party_peer', 'party_peer.cc', dependencies: [example_deps, sequencer_runtime_dep, driver_runtime_dep],
+    build_by_default: false)
 small_buffers = shared_module('small_buffers', 'small_buffers.cc', name_prefix: '', build_by_default: false)
 # Clusters: tests/lab/cluster_*.py play what scripts/lab offers, here a few rounds of it.
 cluster_env = environment({
@@ -54,6 +56,11 @@ sleeps_env.set('FROZEN_TIMERS', frozen_timers.full_path())
 sleeps_env.set('EXCHANGE_PROGRAMS', meson.project_build_root() / 'apps/examples/exchange')
 test('system no fixed sleeps', isolated, args: files('no_fixed_sleeps.py'), env: sleeps_env,
     depends: [fulmard_exe, fulmar_node_exe, exchange_exes, frozen_timers], timeout: 300, kwargs: side_by_side)
+# Its figures are not judged. It fails if a party loses a message or falls behind for good.
+parties_env = members_env
+parties_env.set('PARTY_PEER', party_peer.full_path())
+test('system parties', isolated, args: [files('parties.py'), '--json', '--inputs', '20000', '--warm-up', '1000'], env: parties_env,
+    depends: [fulmar_exe, fulmar_node_exe, party_peer], timeout: 300, kwargs: side_by_side)
 # A long life, lived by programs that know only what is installed.
 year_programs = []
 year_env = cluster_env
