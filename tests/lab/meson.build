@@ -56,6 +56,9 @@ sleeps_env.set('FROZEN_TIMERS', frozen_timers.full_path())
 sleeps_env.set('EXCHANGE_PROGRAMS', meson.project_build_root() / 'apps/examples/exchange')
 test('system no fixed sleeps', isolated, args: files('no_fixed_sleeps.py'), env: sleeps_env,
     depends: [fulmard_exe, fulmar_node_exe, exchange_exes, frozen_timers], timeout: 300, kwargs: side_by_side)
+# Its figures are not judged. It fails if an order is lost, no snapshot is kept, or the backup falls behind for good.
+test('system full books', isolated, args: [files('full_books.py'), '--json', '--open', '20000', '--orders', '130000', '--log-max', '64m'],
+    env: sleeps_env, depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, exchange_exes], timeout: 300, kwargs: side_by_side)
 # Its figures are not judged. It fails if a party loses a message or falls behind for good.
 parties_env = members_env
 parties_env.set('PARTY_PEER', party_peer.full_path())
