@@ -27,7 +27,8 @@ std::optional<ProcessorGroup> processor_group(const std::filesystem::path& table
     std::string number;
     std::string controllers;
     std::string name;
-    while (std::getline(file, number, ':') && std::getline(file, controllers, ':') && std::getline(file, name)) {
+    while (
+        std::getline(file, number, ':') && std::getline(file, controllers, ':') && std::getline(file, name)) {
         if (("," + controllers + ",").find(",cpu,") != std::string::npos) {
             return ProcessorGroup{"sys/fs/cgroup/cpu", name};
         }
@@ -61,8 +62,9 @@ std::optional<HostFinding> quota_of(const std::filesystem::path& folder, const s
         return HostFinding{true, has + ", and has not been throttled"};
     }
     return HostFinding{false,
-        fmt::format("{}, and was throttled in {} of {} periods, which pauses all its threads: remove the quota "
-                    "(CPUQuota=, or the container's limit), and give it processors of its own instead",
+        fmt::format(
+            "{}, and was throttled in {} of {} periods, which pauses all its threads: remove the quota "
+            "(CPUQuota=, or the container's limit), and give it processors of its own instead",
             has, counts["nr_throttled"], counts["nr_periods"])};
 }
 
@@ -88,8 +90,8 @@ std::optional<HostFinding> HostCheck::stolen_time() const {
     double interrupts = 0;
     double soft_interrupts = 0;
     double stolen = 0;
-    if (!(std::ifstream(root_ / "proc/stat") >> all >> user >> nice >> system >> idle >> waiting >> interrupts >>
-            soft_interrupts >> stolen)) {
+    if (!(std::ifstream(root_ / "proc/stat") >> all >> user >> nice >> system >> idle >> waiting >>
+            interrupts >> soft_interrupts >> stolen)) {
         return std::nullopt;
     }
     const double percent =
@@ -100,7 +102,8 @@ std::optional<HostFinding> HostCheck::stolen_time() const {
         return HostFinding{true, text};
     }
     return HostFinding{false,
-        text + "; the hypervisor pauses this machine, which adds to the longest delays: use dedicated processors"};
+        text +
+            "; the hypervisor pauses this machine, which adds to the longest delays: use dedicated processors"};
 }
 
 std::optional<HostFinding> HostCheck::throttling() const {
@@ -119,7 +122,8 @@ std::optional<HostFinding> HostCheck::throttling() const {
             nearest = std::move(found);
         }
         if (!name.has_relative_path()) {
-            return nearest.value_or(HostFinding{true, "cgroup " + group->name.string() + " has no processor quota"});
+            return nearest.value_or(
+                HostFinding{true, "cgroup " + group->name.string() + " has no processor quota"});
         }
     }
 }

@@ -16,7 +16,7 @@
 /// (fulmar/sequencer_bench.h) finds such dependencies.
 /// threads: all calls come from one thread. A call may take as long as it needs.
 /// errors: an application that throws has lost its state, and is not called again. This does not apply to
-/// take_snapshot and state_hash, which change no state: only that snapshot or that comparison fails.
+/// take_snapshot and the two hashes, which change no state: only that snapshot or that comparison fails.
 #pragma once
 
 #include <cstddef>
@@ -121,7 +121,8 @@ class Application {
     /// wrote them.
     /// errors: return what is wrong with the record.
     [[nodiscard]] virtual Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) = 0;
-    /// A hash of the whole state. Replicas compare their hashes.
+    /// A hash of the whole state, computed afresh. It checks snapshots. Replicas also compare it, unless they
+    /// have a running_hash().
     [[nodiscard]] virtual std::uint64_t state_hash() const = 0;
 
     // ---- for `fulmar sequencer switch` and `skip`
@@ -145,6 +146,16 @@ class Application {
         (void)message;
         (void)turn;
     }
+
+    // ---- for comparing replicas, which all pause at the same index to do so
+
+    /// A hash of the whole state that is updated with each change, load_snapshot() included, so that it takes
+    /// no time here. RunningHash (fulmar/running_hash.h) keeps one. The library adds the timers. Replicas of
+    /// one version that have a running hash must compute it alike.
+    [[nodiscard]] virtual std::optional<std::uint64_t> running_hash() const { return std::nullopt; }
+    /// Replicas compare their states after every so many indexes, 1,048,576 by default. It is asked once, and
+    /// is rounded up to a power of two.  bounds: 1,024 to 2^40; other values count as the nearer bound.
+    [[nodiscard]] virtual std::optional<std::uint64_t> hash_interval() const { return std::nullopt; }
 };
 
 /// A value's bytes, for messages that are plain structs.

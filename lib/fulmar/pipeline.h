@@ -41,6 +41,10 @@ class Pipeline final : public Application {
     /// new version may add stages in front, which begin empty.
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override;
+    /// A pipeline has one if all its stages have one. A stage without a state returns 0.
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override;
+    /// The shortest one that a stage asks for.
+    [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override;
     /// A pipeline acts as the versions that all its stages can act as. The other three calls reach every
     /// stage.
     [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override;

@@ -14,18 +14,31 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 
 #include "fulmar/application.h"
 #include "fulmar/cluster_service.h"
+#include "fulmar/running_hash.h"
 
 namespace fulmar {
 
 class ServiceApplication final : public Application {
   public:
-    explicit ServiceApplication(std::unique_ptr<ClusterService> service) : service_(std::move(service)) {}
+    /// interval: what hash_interval() returns.
+    explicit ServiceApplication(
+        std::unique_ptr<ClusterService> service, std::optional<std::uint64_t> interval = std::nullopt)
+        : service_(std::move(service)), interval_(interval) {}
+    /// For a service that keeps a running hash: `ServiceApplication(std::move(shop), &Shop::running_hash)`.
+    template <class Service, class Owner>
+    ServiceApplication(std::unique_ptr<Service> service, std::uint64_t (Owner::*running)() const,
+        std::optional<std::uint64_t> interval = std::nullopt)
+        : running_([of = service.get(), running] { return (of->*running)(); }),
+          service_(std::move(service)),
+          interval_(interval) {}
 
     void on_message(const Sequenced& message, Turn& turn) override;
     void on_timer(std::uint64_t timer, Turn& turn) override;
@@ -35,6 +48,8 @@ class ServiceApplication final : public Application {
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
     /// Hashes a snapshot, so it takes as long as one.
     [[nodiscard]] std::uint64_t state_hash() const override;
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override;
+    [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override { return interval_; }
 
   private:
     class Context;
@@ -42,7 +57,10 @@ class ServiceApplication final : public Application {
     void write_own(SnapshotWriter& writer) const;
     [[nodiscard]] Status load_own(std::span<const std::byte> record);
 
+    std::function<std::uint64_t()> running_;  ///< empty: the service has no running hash
     std::unique_ptr<ClusterService> service_;
+    std::optional<std::uint64_t> interval_;
+    RunningHash of_sessions_;
     std::set<std::int64_t> sessions_;  ///< the open sessions
     std::set<std::int64_t> timers_;    ///< the timers that have not fired
     bool is_own_written_ = false;      ///< write_own() has run for the snapshot in progress

@@ -23,7 +23,7 @@ CALM = 1.5  # The service is back when it has answered without a trouble for so 
 LOOK_INTERVAL = 0.3
 OTHER_WAIT_MAX = 5  # It includes an election.
 HANG_TIMEOUT = 5
-FIRST_COMPARISON = 45  # A new replica tells its state hash in its third period (lib/sequencer/application/timed_states.h).
+FIRST_COMPARISON = 45  # A new replica tells its state hash in its third period (lib/sequencer/application/state_hashes.h).
 CHECK_TIMEOUT = 2
 
 

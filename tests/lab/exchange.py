@@ -126,7 +126,7 @@ class Judge:
         elif event['event'] == 'diverged':
             self.diverged += 1
         elif event['event'] == 'state':
-            self.diverged += self.states.setdefault(event['at'], event['hash']) != event['hash']
+            self.diverged += self.states.setdefault((event['at'], event.get('function')), event['hash']) != event['hash']
 
     def take_message(self, event):
         self.quiet = 0

@@ -10,6 +10,7 @@
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/refusal.h"
 #include "sequencer/order/sequenced.h"
+#include "sequencer/order/state_at.h"
 
 namespace fulmar::cli {
 
@@ -38,6 +39,18 @@ class OrderEvents::Describer {
             end();
         });
         return true;
+    }
+
+    void describe(const sbe::Decoder<sequencer::StateHash>& event, const sequencer::StateAt& state) {
+        begin(event.get<"index">(), event.get<"time">(), "state");
+        add_writer(event);
+        add("replica", event.data<"replica">());
+        add("at", state.index);
+        add("hash", fmt::format("{:016x}", state.hash));
+        if (state.is_running) {
+            add("function", "running_hash");
+        }
+        end();
     }
 
     template <class M>
@@ -125,11 +138,6 @@ class OrderEvents::Describer {
         }
         return "tick";
     }
-    std::string_view fill(const sbe::Decoder<sequencer::StateHash>& event) {
-        add_replica(event);
-        add("hash", fmt::format("{:016x}", event.get<"hash">()));
-        return "state";
-    }
     std::string_view fill(const sbe::Decoder<sequencer::Diverged>& event) {
         add_replica(event);
         return "diverged";
@@ -179,6 +187,8 @@ Status OrderEvents::take(std::span<const std::byte> message, const Taker& taker)
         sbe::dispatch<sequencer::LogEvents>(message, [&]<class M>(const sbe::Decoder<M>& event) {
             if constexpr (std::is_same_v<M, sequencer::Batch>) {
                 is_sound = describer.describe(event, message.subspan(event.encoded_length()));
+            } else if constexpr (std::is_same_v<M, sequencer::StateHash>) {
+                describer.describe(event, sequencer::state_of(event, message));
             } else {
                 describer.describe(event);
             }

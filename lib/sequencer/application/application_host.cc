@@ -1,6 +1,7 @@
 #include "sequencer/application/application_host.h"
 
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "base/assert.h"
@@ -14,13 +15,15 @@
 
 namespace fulmar::sequencer {
 
-ApplicationHost::ApplicationHost(const Options& options) : compare_mask_(options.compare_interval - 1) {
+ApplicationHost::ApplicationHost(const Options& options)
+    : usual_interval_(options.compare_interval), compare_mask_(options.compare_interval - 1) {
     FULMAR_ASSERT(base::is_power_of_two(options.compare_interval), "compare_interval is a power of two");
 }
 
 Replica& ApplicationHost::add(std::string_view group, std::uint32_t version, Application& application) {
     FULMAR_ASSERT(index() == 0, "applications are added before the first message");
     running_.push_back(replicas_.emplace_back(std::make_unique<Replica>(group, version, application)).get());
+    compare_mask_ &= running_.back()->choose_interval(usual_interval_) - 1;
     return *running_.back();
 }
 
@@ -118,7 +121,7 @@ Status ApplicationHost::apply_as(std::span<const std::byte> message) {
             ErrorCode::kGeneric, "the log's event after index " + std::to_string(index()) +
                                      " cannot be read: " + std::string(sbe::to_string(event.error().fault)));
     }
-    return on(*event, message.subspan(event->encoded_length()));
+    return on(*event, std::is_same_v<M, StateHash> ? message : message.subspan(event->encoded_length()));
 }
 
 void ApplicationHost::on_unindexed(std::span<const std::byte> entry) {
@@ -249,11 +252,11 @@ Status ApplicationHost::on(const sbe::Decoder<Tick>& event, std::span<const std:
     return Done{};
 }
 
-Status ApplicationHost::on(const sbe::Decoder<StateHash>& event, std::span<const std::byte>) {
+Status ApplicationHost::on(const sbe::Decoder<StateHash>& event, std::span<const std::byte> entry) {
     FULMAR_TRY_VOID(order_.apply(event));
     notify([&](Replica& replica) {
         if (replica.source() == event.get<"source">()) {
-            replica.on_state_hash({event.get<"atIndex">(), event.get<"hash">(), event.get<"version">()});
+            replica.on_state_hash(state_of(event, entry));
         }
     });
     return Done{};

@@ -37,8 +37,8 @@ namespace fulmar::sequencer {
 class ApplicationHost {
   public:
     struct Options {
-        /// Replicas compare their states after each index that is a multiple of this. It is a power of two,
-        /// and the same for all replicas.
+        /// Replicas compare their states after each index that is a multiple of this, unless the application
+        /// has a hash_interval(). It is a power of two, and the same for all replicas.
         std::uint64_t compare_interval = std::uint64_t{1} << 20;
     };
 
@@ -113,7 +113,8 @@ class ApplicationHost {
     [[nodiscard]] Status on(const sbe::Decoder<Gone>& event, std::span<const std::byte>);
     [[nodiscard]] Status on(const sbe::Decoder<Refused>& event, std::span<const std::byte>);
     [[nodiscard]] Status on(const sbe::Decoder<Tick>& event, std::span<const std::byte>);
-    [[nodiscard]] Status on(const sbe::Decoder<StateHash>& event, std::span<const std::byte>);
+    /// It gets the whole entry, which may be a RunningStateHash.
+    [[nodiscard]] Status on(const sbe::Decoder<StateHash>& event, std::span<const std::byte> entry);
     [[nodiscard]] Status on(const sbe::Decoder<Diverged>& event, std::span<const std::byte>);
     [[nodiscard]] Status on(const sbe::Decoder<Snapshot>& event, std::span<const std::byte>);
     [[nodiscard]] Status on(const sbe::Decoder<Instruction>& event, std::span<const std::byte>);
@@ -125,7 +126,7 @@ class ApplicationHost {
     template <class M>
     [[gnu::noinline]] void notify_refused(const sbe::Decoder<M>& event, const std::string& why);
     void notify_source(const SourceState& source, SourceEvent event);
-    /// The last entry was the first in its period (timed_states.cc).
+    /// The last entry was the first in its period (replica_states.cc).
     [[gnu::cold, gnu::noinline]] void begin_period();
     void record_state(std::uint64_t index) {
         if ((index & compare_mask_) == 0) [[unlikely]] {
@@ -135,7 +136,8 @@ class ApplicationHost {
         }
     }
 
-    const std::uint64_t compare_mask_;
+    const std::uint64_t usual_interval_;
+    std::uint64_t compare_mask_;  // of the shortest interval
     std::int64_t period_end_ns_ = 0;
     OrderState order_;
     std::int64_t position_ = 0;

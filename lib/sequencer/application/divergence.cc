@@ -42,7 +42,8 @@ std::uint64_t digest_of(const Output& output) {
 std::string Divergence::summary() const {
     if (sequence == 0) {
         return "this replica of '" + group + "' has a different state from its group after index " +
-               std::to_string(index) + ": " + hex(own_digest) + " instead of " + hex(logged_digest);
+               std::to_string(index) + ": " + hex(own_digest) + " instead of " + hex(logged_digest) +
+               (is_running ? " by running_hash" : "");
     }
     const std::string message =
         "message " + std::to_string(sequence) + " of '" + group + "' at index " + std::to_string(index);

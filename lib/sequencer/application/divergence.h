@@ -33,6 +33,7 @@ struct Divergence {
     std::optional<Output> logged{};  ///< empty: the order has a refusal in its place
     std::uint64_t own_digest = 0;
     std::uint64_t logged_digest = 0;
+    bool is_running = false;  ///< The digests are running hashes.
 
     /// In one line, for logs.
     [[nodiscard]] std::string summary() const;

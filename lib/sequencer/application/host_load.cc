@@ -1,5 +1,6 @@
 #include "sequencer/application/host_load.h"
 
+#include <type_traits>
 #include <utility>
 
 #include "base/assert.h"
@@ -54,7 +55,8 @@ Status HostLoad::take_as(std::span<const std::byte> record) {
     if (!message) {
         return refuse(std::string(sbe::to_string(message.error().fault)));
     }
-    return on(*message, record.subspan(message->encoded_length()));
+    return on(
+        *message, std::is_same_v<M, SnapshotGroup> ? record : record.subspan(message->encoded_length()));
 }
 
 Status HostLoad::on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const std::byte>) {
@@ -84,7 +86,7 @@ Status HostLoad::on(const sbe::Decoder<SnapshotWriterOf>& writer, std::span<cons
     return Done{};
 }
 
-Status HostLoad::on(const sbe::Decoder<SnapshotGroup>& group, std::span<const std::byte>) {
+Status HostLoad::on(const sbe::Decoder<SnapshotGroup>& group, std::span<const std::byte> record) {
     FULMAR_TRY_VOID(end_group());
     if (groups_read_ == groups_) {
         return refuse("the file has more applications than it declares");
@@ -117,6 +119,10 @@ Status HostLoad::on(const sbe::Decoder<SnapshotGroup>& group, std::span<const st
     has_found_ = true;
     version_ = group.get<"version">();
     hash_ = group.get<"hash">();
+    running_.reset();
+    if (const auto longer = sbe::Decoder<SnapshotRunningGroup>::decode(record)) {
+        running_ = {longer->get<"runningHash">(), longer->get<"correction">()};
+    }
     return Done{};
 }
 
@@ -194,6 +200,9 @@ Status HostLoad::end_group() {
         return unfit(replica_->group_,
             "has a different state after loading than when the snapshot was taken: "
             "what it writes in take_snapshot, or reads in load_snapshot, is not all of its state");
+    }
+    if (running_) {
+        replica_->continue_running(*running_);
     }
     return Done{};
 }

@@ -39,7 +39,8 @@ class HostLoad {
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotBegin>& begin, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotSource>& source, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotWriterOf>& writer, std::span<const std::byte> payload);
-    [[nodiscard]] Status on(const sbe::Decoder<SnapshotGroup>& group, std::span<const std::byte> payload);
+    /// It gets the whole record, which may be a SnapshotRunningGroup.
+    [[nodiscard]] Status on(const sbe::Decoder<SnapshotGroup>& group, std::span<const std::byte> record);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotTimer>& timer, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotOutput>& output, std::span<const std::byte> payload);
     [[nodiscard]] Status on(const sbe::Decoder<SnapshotRun>& run, std::span<const std::byte> payload);
@@ -61,6 +62,7 @@ class HostLoad {
     Replica* replica_ = nullptr;   // the current group's; null if the group is skipped
     std::uint32_t version_ = 0;    // the application version that wrote the current group
     std::uint64_t hash_ = 0;
+    std::optional<StoredRunningHash> running_;
     bool has_other_state_ = false;
     std::vector<std::byte> output_;  // a message that spans several records, as far as it is read
 };

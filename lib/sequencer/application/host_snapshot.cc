@@ -152,6 +152,8 @@ Result<bool> HostSnapshot::prepare() {
     }
     const auto first = rehearsed_first();
     hashes_.push_back(first ? replica().hash_with(replica().hash_watch_.last, *first) : hash);
+    const auto running = replica().sample_running(host_.index());
+    running_hashes_.push_back(running ? *running : std::nullopt);
     return true;
 }
 
@@ -287,12 +289,20 @@ void HostSnapshot::write_group() {
     FULMAR_SIM_ASSERT(FULMAR_PLANTED(kDivergedKept) || rehearsed_first() ||
                           replica.outbox_.first() == (source == nullptr ? 0 : source->sequence) + 1,
         "the outbox begins where the order ends, or the snapshot could not be loaded");
-    write<SnapshotGroup>([&](auto& to) {
+    const auto fill = [&](auto& to) {
         to.template set<"version">(replica.version_)
             .template set<"first">(rehearsed_first().value_or(replica.outbox_.first()))
             .template set<"hash">(hashes_[group_])
             .template data<"name">(replica.group_);
-    });
+    };
+    if (const std::optional<std::uint64_t> running = running_hashes_[group_]) {
+        write<SnapshotRunningGroup>([&](auto& to) {
+            to.template set<"runningHash">(*running).template set<"correction">(replica.running_.correction);
+            fill(to);
+        });
+    } else {
+        write<SnapshotGroup>(fill);
+    }
     for (const auto& [deadline_ns, timer] : replica.timers_.all()) {
         write<SnapshotTimer>([deadline = deadline_ns, id = timer](auto& to) {
             to.template set<"timer">(id).template set<"deadline">(deadline);

@@ -94,7 +94,8 @@ class HostSnapshot {
 
     ApplicationHost& host_;
     std::vector<Replica*> replicas_;
-    std::vector<std::uint64_t> hashes_;  // of the replicas that are prepared
+    std::vector<std::uint64_t> hashes_;                         // of the replicas that are prepared
+    std::vector<std::optional<std::uint64_t>> running_hashes_;  // the same
     const bool has_head_ = false;
     const bool may_be_stub_ = false;
     KeptSnapshot described_;

@@ -182,6 +182,12 @@ Status Pipeline::load_snapshot(std::span<const std::byte> record, std::uint32_t 
 std::uint64_t Pipeline::state_hash() const {
     return core_->state_hash();
 }
+std::optional<std::uint64_t> Pipeline::running_hash() const {
+    return core_->running_hash();
+}
+std::optional<std::uint64_t> Pipeline::hash_interval() const {
+    return core_->hash_interval();
+}
 
 std::optional<std::uint32_t> Pipeline::oldest_version() const {
     return core_->oldest_version();

@@ -37,6 +37,8 @@ class Pipeline::Core {
         std::uint32_t version, SnapshotWriter& writer, std::size_t bytes_wanted);
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version);
     [[nodiscard]] std::uint64_t state_hash() const;
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const;
+    [[nodiscard]] std::optional<std::uint64_t> hash_interval() const;
 
   private:
     class StageTurn;

@@ -1,4 +1,4 @@
-// A pipeline's snapshot and state hash. The snapshot has these records:
+// A pipeline's snapshot and hashes. The snapshot has these records:
 //
 //     kPipelineMark                          first, unless there is no other record
 //     record  rank:u8                        a stage's record
@@ -140,6 +140,29 @@ std::uint64_t Pipeline::Core::state_hash() const {
         hash = base::digest(bytes_of(AliasRecord{alias, timer.rank, timer.id}), hash);
     }
     return hash;
+}
+
+/// It stays a sum, so that a replica can correct it after a load. An odd factor loses no bit.
+std::optional<std::uint64_t> Pipeline::Core::running_hash() const {
+    std::uint64_t sum = timers_.hash();
+    for (std::size_t rank = 0; rank < size(); ++rank) {
+        const std::optional<std::uint64_t> own = stage(rank).running_hash();
+        if (!own) {
+            return std::nullopt;
+        }
+        sum += *own * (base::digest(rank + 1, 0) | 1);
+    }
+    return sum;
+}
+
+std::optional<std::uint64_t> Pipeline::Core::hash_interval() const {
+    std::optional<std::uint64_t> shortest;
+    for (std::size_t rank = 0; rank < size(); ++rank) {
+        if (const std::optional<std::uint64_t> own = stage(rank).hash_interval()) {
+            shortest = std::min(*own, shortest.value_or(*own));
+        }
+    }
+    return shortest;
 }
 
 }  // namespace fulmar

@@ -68,6 +68,10 @@ class Rehearsal final : private Application {
         return build_.load_snapshot(record, version);
     }
     [[nodiscard]] std::uint64_t state_hash() const override { return build_.state_hash(); }
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override { return build_.running_hash(); }
+    [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override {
+        return build_.hash_interval();
+    }
     [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override {
         return build_.oldest_version();
     }

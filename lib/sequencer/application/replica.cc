@@ -4,7 +4,6 @@
 #include <exception>
 #include <utility>
 
-#include "base/digest.h"
 #include "base/plant.h"
 #include "sequencer/application/comparison.h"
 #include "sequencer/order/batch.h"
@@ -303,69 +302,6 @@ void Replica::on_live(std::uint64_t index) {
     }
     timed_.periods_live = 0;
     invoke(Callback::kLive, index, kEverybody, [&] { application_.on_live(index); });
-}
-
-std::uint64_t Replica::state_hash() const {
-    return hash_with(application_.state_hash());
-}
-
-std::uint64_t Replica::sample_state() {
-    const auto now = [this] { return timed_.clock ? timed_.clock() : Instant{}; };
-    const Instant begun = now();
-    hash_watch_.last = application_.state_hash();
-    timed_.note_cost(now() - begun);
-    hash_watch_.has_changed =
-        hash_watch_.has_changed || hash_watch_.last != hash_watch_.of_empty.value_or(hash_watch_.last);
-    return hash_with(hash_watch_.last);
-}
-
-void Replica::note_empty_state() {
-    // A throw is reported when a snapshot or a comparison needs the hash.
-    has_unfinished_snapshot_ = !try_marked(
-        Callback::kStateHash, 0, "state_hash", [this] { hash_watch_.of_empty = application_.state_hash(); });
-}
-
-std::uint64_t Replica::hash_with(std::uint64_t of_application, std::uint64_t next_output) const {
-    std::uint64_t hash = base::digest(next_output + yielding_.rehearsed_skew, of_application);
-    for (const auto& [deadline_ns, timer] : timers_.all()) {
-        hash = base::digest(timer, base::digest(static_cast<std::uint64_t>(deadline_ns), hash));
-    }
-    return hash;
-}
-
-void Replica::record_state(std::uint64_t index) {
-    if (!may_write()) {
-        return;
-    }
-    FULMAR_SIM_ASSERT(index > compared_state().index, "the state is recorded once for an index");
-    StateAt state{.index = index, .version = version_};
-    if (const Status hashed =
-            try_marked(Callback::kStateHash, index, "state_hash", [&] { state.hash = sample_state(); });
-        !hashed) {
-        return report("is not compared with other replicas at index " + std::to_string(index) + ": " +
-                      hashed.error().message);
-    }
-    newest_state_ = (newest_state_ + 1) % kStatesKept;
-    told_state_ = states_[newest_state_] = state;
-}
-
-void Replica::on_state_hash(const StateAt& state) {
-    // The first hash in the log for an index counts as the group's, like the first copy of a message.
-    const auto own = std::ranges::find(states_, state.index, &StateAt::index);
-    if (state.index <= last_compared_ || own == states_.end() || own->version != state.version ||
-        foresight_.covers(state.index) || divergence_) {
-        return;
-    }
-    last_compared_ = state.index;
-    if (is_yielding()) {
-        trust_.is_overruled |= own->hash != state.hash;
-    } else if (comparison_ != nullptr) {
-        comparison_->on_state(state.index, own->hash, state.hash);
-    } else if (own->hash != state.hash) {
-        diverge({.index = state.index, .own_digest = own->hash, .logged_digest = state.hash});
-    } else {
-        trust_.on_equal(state.index);
-    }
 }
 
 void Replica::diverge(Divergence divergence) {

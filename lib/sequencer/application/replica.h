@@ -8,7 +8,6 @@
 /// errors: once error() is set, it stays, and the application is not called again.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -23,7 +22,7 @@
 #include "sequencer/application/ending.h"
 #include "sequencer/application/event_mark.h"
 #include "sequencer/application/foresight.h"
-#include "sequencer/application/timed_states.h"
+#include "sequencer/application/state_hashes.h"
 #include "sequencer/application/timers.h"
 #include "sequencer/order/order_state.h"
 #include "sequencer/order/outbox.h"
@@ -36,12 +35,7 @@ class Comparison;
 
 class Replica final : private Turn {
   public:
-    /// The hash of the application's state after an index.
-    struct StateAt {
-        std::uint64_t index = 0;
-        std::uint64_t hash = 0;
-        std::uint32_t version = 0;
-    };
+    using StateAt = sequencer::StateAt;
 
     Replica(std::string_view group, std::uint32_t version, Application& application);
     Replica(const Replica&) = delete;
@@ -157,12 +151,15 @@ class Replica final : private Turn {
     [[nodiscard]] EventMark::Scope marked(Callback callback, std::uint64_t index) {
         return {*mark_, EventMark::tag(number_, callback) + index};
     }
-    /// While a call for a snapshot or for the hash is barred, it fails without being called.
+    /// While a call for a snapshot or for a hash is barred, it fails without being called.
     void bar(Callback callback, bool is_barred) { state_calls(callback).is_barred = is_barred; }
     /// reach() does not make a call that is among these. The owner must then apply no further entry.
     void bar_switches(const std::vector<Fault>& calls) { barred_switches_ = calls; }
-    /// Whether take_snapshot or state_hash has since come to its end, at this call's index or later.
+    /// Whether take_snapshot or a hash has since come to its end, at this call's index or later.
     [[nodiscard]] bool has_completed(const Fault& call) const {
+        if (call.callback == Callback::kRunningHash) {
+            return running_calls_.returned_at >= call.index;
+        }
         return call.callback == Callback::kStateHash
                    ? hash_calls_.returned_at >= call.index
                    : snapshot_calls_.returned_at >= call.index && !has_unfinished_snapshot_;
@@ -212,13 +209,20 @@ class Replica final : private Turn {
     /// `count` messages of a source were refused, starting with `first`.
     void on_refused(const Sequenced& first, std::uint16_t count, std::string_view why);
     void on_source(const SourceState& source, SourceEvent event, std::uint64_t index);
-    /// A replica of this group has reported its state hash.
-    void on_state_hash(const StateAt& state);
     void on_live(std::uint64_t index);
     void on_halt(const SourceState& source, std::uint64_t index) {
         halted_at_ = source.id == source_ ? index : halted_at_;
     }
-    /// Records the state hash after an index at which all replicas record theirs.
+
+    // ---- comparing states (replica_states.cc)
+
+    /// Returns the application's interval. `usual` is that of applications which have none.
+    std::uint64_t choose_interval(std::uint64_t usual);
+    /// While the log cannot hold running hashes, the replica tells the hashes that state_hash() gives.
+    void allow_running_hashes(bool is_allowed) { logs_running_ = is_allowed; }
+    /// A replica of this group has reported its state hash.
+    void on_state_hash(const StateAt& state);
+    /// Records the hashes that are due after this index.
     [[gnu::noinline]] void record_state(std::uint64_t index);
     /// From now on it takes part in comparisons by time. The clock measures what a hash costs.
     void compare_by_time(std::function<Instant()> clock) { timed_.clock = std::move(clock); }
@@ -232,9 +236,6 @@ class Replica final : private Turn {
     friend class BenchGroup;
     friend class HostSnapshot;
     friend class HostLoad;
-
-    /// A hash is compared when it appears in the log, some time after its index. So several are kept.
-    static constexpr std::size_t kStatesKept = 4;
 
     struct Yielding {
         bool is_on = false;
@@ -275,8 +276,19 @@ class Replica final : private Turn {
         return hash_with(of_application, outbox_.next());
     }
     [[nodiscard]] std::uint64_t hash_with(std::uint64_t of_application, std::uint64_t next_output) const;
-    /// Records the state's hash if that is cheap enough, and returns whether it has.
-    [[nodiscard]] bool record_cheaply(std::uint64_t period, std::uint64_t index);
+    /// Returns what Application::running_hash() does.
+    [[nodiscard]] Result<std::optional<std::uint64_t>> sample_running(std::uint64_t index);
+    /// The application has loaded a snapshot of its version, whose writer had this running hash.
+    void continue_running(const StoredRunningHash& stored);
+    /// These two record one kind of hash, and return it. They return null if there is none.
+    const StateAt* record_running(std::uint64_t index);
+    const StateAt* record_full_cheaply(std::uint64_t period, std::uint64_t index);
+    /// Records the hashes that are cheap enough. Returns the one that it would tell, or null.
+    [[nodiscard]] const StateAt* record_cheaply(std::uint64_t period, std::uint64_t index);
+    [[nodiscard]] bool tells_running() const { return running_.exists && logs_running_; }
+    void report_uncompared(std::uint64_t index, const Error& why) const;
+    /// Warns once if replicas pause for long to take this kind of hash.
+    void check_cost(HashSeries& series, Callback callback);
     void deliver(Sequenced& message);
     /// Delivers a message that may be skipped, or nothing if the replica has ended.
     [[gnu::cold, gnu::noinline]] void deliver_guarded(Sequenced& message);
@@ -315,12 +327,15 @@ class Replica final : private Turn {
     void invoke(Callback callback, std::uint64_t index, SourceId sender, Call&& call);
     /// Makes a call whose failure does not end the replica. The error says what it threw.
     [[nodiscard]] static Status try_call(std::string_view name, const std::function<void()>& call);
-    /// The same for Callback::kTakeSnapshot and kStateHash, which it marks.
+    /// The same for the calls that take a snapshot or a hash, which it marks.
     [[nodiscard]] Status try_marked(
         Callback callback, std::uint64_t index, std::string_view name, const std::function<void()>& call);
     [[nodiscard]] StateCalls& state_calls(Callback callback) {
         if (callback == Callback::kTakeOlderSnapshot) {
             return older_calls_;
+        }
+        if (callback == Callback::kRunningHash) {
+            return running_calls_;
         }
         return callback == Callback::kStateHash ? hash_calls_ : snapshot_calls_;
     }
@@ -339,9 +354,6 @@ class Replica final : private Turn {
     std::int64_t time_ns_ = 0;
     std::uint64_t cause_ = 0;       // the index of the event that is being handled
     SourceId sender_ = kEverybody;  // that event's source; kEverybody: nobody to reply to
-    std::array<StateAt, kStatesKept> states_{};
-    std::size_t newest_state_ = 0;
-    std::uint64_t last_compared_ = 0;  // the last index whose hash was compared with the log's
     std::uint64_t halted_at_ = 0;
     std::optional<Divergence> divergence_;
     std::optional<Ending> error_;
@@ -373,11 +385,19 @@ class Replica final : private Turn {
     std::size_t number_ = 0;
     std::uint64_t message_tag_ = EventMark::tag(0, Callback::kMessage);
     StateCalls hash_calls_;
+    StateCalls running_calls_;
     StateCalls older_calls_;
     std::string unconstructed_;  // why the application cannot begin; it ends when a leader can hear of that
     StateCalls snapshot_calls_;
     StateTrust trust_;
     std::vector<Fault> barred_switches_;
+
+    std::uint64_t interval_ = 1;
+    std::uint64_t usual_interval_ = 1;
+    bool logs_running_ = true;
+    RunningState running_;
+    HashSeries running_hashes_;
+    HashSeries full_hashes_;
 };
 
 }  // namespace fulmar::sequencer

@@ -36,7 +36,9 @@ void Replica::on_accepted(const RuleChange& change) {
         return;
     }
     trust_.has_acceptance = true;
-    last_compared_ = std::max(last_compared_, change.index);
+    for (HashSeries* series : {&running_hashes_, &full_hashes_}) {
+        series->last_compared = std::max(series->last_compared, change.index);
+    }
     if (!is_yielding() || (yielding_.until ? yielding_.until != change : !change.revives())) {
         return;
     }

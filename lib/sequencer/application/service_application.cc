@@ -74,10 +74,12 @@ void ServiceApplication::on_source(const SequencerSource& source, SourceEvent ev
     Context context(*this, turn);
     // A source that reopens has a new session, although its id is the same.
     if (sessions_.erase(source.id) != 0) {
+        of_sessions_.remove(source.id);
         service_->on_session_close({source.id}, SessionEnd::kTimeout, context);
     }
     if (event == SourceEvent::kOpened || event == SourceEvent::kAgain) {
         sessions_.insert(source.id);
+        of_sessions_.add(source.id);
         service_->on_session_open({source.id}, context);
     }
 }
@@ -124,7 +126,11 @@ Status ServiceApplication::load_own(std::span<const std::byte> record) {
     }
     const std::size_t timers = kHead + static_cast<std::size_t>(number(1));
     for (std::size_t i = kHead; i < numbers; ++i) {
-        (i < timers ? sessions_ : timers_).insert(number(i));
+        if (i >= timers) {
+            timers_.insert(number(i));
+        } else if (sessions_.insert(number(i)).second) {
+            of_sessions_.add(number(i));
+        }
     }
     is_own_loaded_ = number(0) == 0;
     return Done{};
@@ -136,6 +142,11 @@ std::uint64_t ServiceApplication::state_hash() const {
     while (!service_->take_snapshot(writer, SnapshotWriter::kRecordMax)) {
     }
     return writer.hash;
+}
+
+std::optional<std::uint64_t> ServiceApplication::running_hash() const {
+    // The replica adds the timers. The factor keeps a session apart from an equal entry of the service.
+    return running_ ? std::optional(running_() + 3 * of_sessions_.value()) : std::nullopt;
 }
 
 }  // namespace fulmar

@@ -36,6 +36,14 @@ struct SnapshotGroup : sbe::Message<SnapshotSchema, "SnapshotGroup", 4,
                            sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
                            sbe::Field<"hash", 3, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};
 
+/// An application that has a running hash writes this longer form, which earlier builds read as a
+/// SnapshotGroup. The two fields are a StoredRunningHash (state_hashes.h).
+struct SnapshotRunningGroup
+    : sbe::Message<SnapshotSchema, "SnapshotRunningGroup", SnapshotGroup::kId,
+          sbe::Field<"version", 1, std::uint32_t>, sbe::Field<"first", 2, std::uint64_t>,
+          sbe::Field<"hash", 3, std::uint64_t>, sbe::Field<"runningHash", 5, std::uint64_t>,
+          sbe::Field<"correction", 6, std::uint64_t>, sbe::Data<"name", 4, sbe::VarAscii>> {};
+
 struct SnapshotTimer : sbe::Message<SnapshotSchema, "SnapshotTimer", 5, sbe::Field<"timer", 1, std::uint64_t>,
                            sbe::Field<"deadline", 2, std::int64_t>> {};
 

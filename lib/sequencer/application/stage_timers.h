@@ -11,6 +11,8 @@
 #include <memory_resource>
 #include <optional>
 
+#include "fulmar/running_hash.h"
+
 namespace fulmar::sequencer {
 
 class StageTimers {
@@ -49,15 +51,22 @@ class StageTimers {
             return {id >> kRankShift, id & kIdMask};
         }
         aliases_.erase(alias.mapped());
+        hash_.remove(id, alias.mapped().rank, alias.mapped().id);
         return alias.mapped();
     }
 
     /// These two are for snapshots. restore() returns false if add() cannot have made the alias.
     [[nodiscard]] const std::pmr::map<std::uint64_t, Timer>& by_alias() const { return timers_; }
     [[nodiscard]] bool restore(std::uint64_t alias, const Timer& timer) {
-        return alias >> kRankShift == kAliasRank && !find(timer) && timers_.emplace(alias, timer).second &&
-               aliases_.emplace(timer, alias).second;
+        if (alias >> kRankShift != kAliasRank || find(timer) || !timers_.emplace(alias, timer).second) {
+            return false;
+        }
+        aliases_.emplace(timer, alias);
+        hash_.add(alias, timer.rank, timer.id);
+        return true;
     }
+    /// The running hash of the aliases.
+    [[nodiscard]] std::uint64_t hash() const { return hash_.value(); }
 
   private:
     static constexpr int kRankShift = 56;
@@ -66,6 +75,7 @@ class StageTimers {
     std::pmr::unsynchronized_pool_resource memory_;
     std::pmr::map<std::uint64_t, Timer> timers_{&memory_};
     std::pmr::map<Timer, std::uint64_t> aliases_{&memory_};
+    RunningHash hash_;
 };
 
 }  // namespace fulmar::sequencer

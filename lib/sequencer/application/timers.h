@@ -10,6 +10,8 @@
 #include <set>
 #include <utility>
 
+#include "fulmar/running_hash.h"
+
 namespace fulmar::sequencer {
 
 class Timers {
@@ -49,6 +51,8 @@ class Timers {
     /// (deadline, id), in that order.
     using Key = std::pair<std::int64_t, std::uint64_t>;
     [[nodiscard]] const std::pmr::set<Key>& all() const { return by_deadline_; }
+    /// The running hash of all().
+    [[nodiscard]] std::uint64_t hash() const { return hash_.value(); }
 
   private:
     struct Entry {
@@ -66,6 +70,7 @@ class Timers {
     std::int64_t deadline_ = kNever;
     std::int64_t handling_ns_ = kNotFiring;
     std::uint64_t pass_ = 0;
+    RunningHash hash_;
 };
 
 }  // namespace fulmar::sequencer

@@ -23,6 +23,10 @@ constexpr std::string_view kAdvice =
     "a random number, an address, uninitialised memory, the iteration order of a hash table, or state that\n"
     "take_snapshot leaves out.\n";
 
+constexpr std::string_view kRunningAdvice =
+    "\nUpdate running_hash with every change of the state, also in load_snapshot. Remove an entry with the\n"
+    "values with which it was added.\n";
+
 std::string hash_text(std::uint64_t hash) {
     std::array<char, 17> digits;
     std::snprintf(digits.data(), digits.size(), "%016llx", static_cast<unsigned long long>(hash));
@@ -112,6 +116,7 @@ void BenchGroup::launch(std::size_t replica, const Build& build, std::uint32_t v
     process.read = 0;
     process.live_at = log.committed().size();
     process.equal_index = 0;
+    process.hashes = {};
     std::string text = "replica " + std::to_string(replica + 1);
     if (builds_.size() > 1) {
         text += " of build " + std::to_string(build.versions.newest);
@@ -127,6 +132,11 @@ void BenchGroup::launch(std::size_t replica, const Build& build, std::uint32_t v
                            "' cannot restart from the snapshot at index " + std::to_string(snapshot.index) +
                            ", taken by " + label(snapshot.incarnation) + ".\n" + loaded.error().message +
                            "\n");
+        } else if (added.running_.correction != 0) {
+            record_failure("Replica " + std::to_string(replica + 1) + " of '" + name_ +
+                           "' has another running_hash after loading the snapshot at index " +
+                           std::to_string(snapshot.index) + " than " + label(snapshot.incarnation) +
+                           ", had when it took it." + std::string(kRunningAdvice));
         }
         process.read = snapshot.read;
     }
@@ -207,19 +217,29 @@ void BenchGroup::finish(std::size_t replica, const BenchLog& log) {
     if (finding_.empty()) {
         take_snapshot(processes_[replica], log);
     }
+    const auto last = std::ranges::find(snapshots_, processes_[replica].read, &Snapshot::read);
+    if (finding_.empty() && processes_[replica].hashes.running && last != snapshots_.end()) {
+        launch(replica, build_for(version_at(INT64_MAX)), version_at(last->position), &*last, log);
+    }
 }
 
 void BenchGroup::compare_state(Process& process) {
     const Replica& replica = *process.host->replicas().front();
     const std::uint64_t index = process.host->index();
-    std::uint64_t hash = 0;
-    if (const Status hashed = Replica::try_call("state_hash", [&] { hash = replica.state_hash(); });
-        !hashed) {
+    Hashes own{index, replica.version()};
+    Status hashed = Replica::try_call("state_hash", [&] { own.full = process.application->state_hash(); });
+    if (hashed) {
+        hashed =
+            Replica::try_call("running_hash", [&] { own.running = process.application->running_hash(); });
+    }
+    if (!hashed) {
         return record_failure("The state of '" + name_ + "' cannot be compared after index " +
                               std::to_string(index) + ": " + hashed.error().message + "\n(" +
                               label(process.incarnation) + ")\n");
     }
-    const auto [found, is_first] = states_.try_emplace(process.read, State{hash, process.incarnation});
+    const std::uint64_t hash = replica.hash_with(own.full);
+    const auto [found, is_first] =
+        states_.try_emplace(process.read, State{hash, process.incarnation, own.running});
     const State& other = found->second;
     if (other.hash != hash) {
         record_finding(
@@ -231,6 +251,26 @@ void BenchGroup::compare_state(Process& process) {
                     : "States were still equal after index " + std::to_string(process.equal_index) + ".\n"));
     } else if (!is_first) {
         process.equal_index = index;
+    }
+    check_running(process, own, other);
+    process.hashes = own;
+}
+
+void BenchGroup::check_running(const Process& process, const Hashes& hashes, const State& other) {
+    if (!hashes.running) {
+        return;
+    }
+    const Hashes& last = process.hashes;
+    if (other.running && other.running != hashes.running) {
+        record_failure("Two replicas of '" + name_ + "' have the same state_hash after index " +
+                       std::to_string(hashes.index) + ", but another running_hash.\n" +
+                       hash_text(*other.running) + ": " + label(other.incarnation) + "\n" +
+                       hash_text(*hashes.running) + ": " + label(process.incarnation) +
+                       std::string(kRunningAdvice));
+    } else if (last.running == hashes.running && last.version == hashes.version && last.full != hashes.full) {
+        record_failure("The state_hash of '" + name_ + "' has changed between the indexes " +
+                       std::to_string(last.index) + " and " + std::to_string(hashes.index) +
+                       ", but its running_hash has not." + std::string(kRunningAdvice));
     }
 }
 

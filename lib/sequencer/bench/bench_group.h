@@ -51,6 +51,7 @@ class BenchGroup {
     /// Applies up to `entries_max` more entries to the replica.
     void read(std::size_t replica, const BenchLog& log, std::size_t entries_max);
     /// Compares the replica's state and snapshot with those of the others, after it has read the whole log.
+    /// If it has a running hash, it then restarts from that snapshot.
     void finish(std::size_t replica, const BenchLog& log);
     /// The number of messages in the shortest outbox among the replicas that are up.
     [[nodiscard]] std::uint64_t waiting() const;
@@ -65,6 +66,13 @@ class BenchGroup {
         SequencerBench::Factory factory;
         VersionRange versions;
     };
+    /// What an application's two functions have returned after an index.
+    struct Hashes {
+        std::uint64_t index = 0;
+        std::uint32_t version = 0;
+        std::uint64_t full = 0;
+        std::optional<std::uint64_t> running{};
+    };
     struct Process {
         std::unique_ptr<Application> application;
         std::unique_ptr<ApplicationHost> host;
@@ -72,6 +80,7 @@ class BenchGroup {
         std::size_t live_at = 0;        // the number of log entries when it started
         int incarnation = 0;            // in incarnations_, from 1 on
         std::uint64_t equal_index = 0;  // the last index at which its state matched another's
+        Hashes hashes;                  // at its last comparison
     };
     struct Snapshot {
         std::size_t read = 0;
@@ -87,6 +96,7 @@ class BenchGroup {
     struct State {
         std::uint64_t hash = 0;
         int incarnation = 0;
+        std::optional<std::uint64_t> running{};
     };
 
     /// Returns null after it has recorded why the factory made nothing.
@@ -107,6 +117,8 @@ class BenchGroup {
     [[nodiscard]] std::optional<Snapshot> write_snapshot(Process& process);
     /// Compares the state with that of the first replica that read the same number of entries.
     void compare_state(Process& process);
+    /// Checks the new running hash against the process's last one, and against that of an equal state.
+    void check_running(const Process& process, const Hashes& hashes, const State& other);
     void take_snapshot(Process& process, const BenchLog& log);
     void check(const Process& process, const BenchLog& log);
     /// Reports that two replicas computed different messages for this sequence number.

@@ -112,12 +112,16 @@ void ReplicaWriter::report_failed_snapshot() {
 void ReplicaWriter::report_state(Instant now) {
     if (const Replica::StateAt& state = replica_.compared_state(); state.index != reported_hash_index_)
         [[unlikely]] {
-        const bool was_sent = writer_.send_control<StateHash>([&](auto& hash) {
-            hash.template set<"atIndex">(state.index)
-                .template set<"hash">(state.hash)
-                .template set<"version">(state.version);
-            hash.template data<"replica">(name_);
-        });
+        const auto full = [&](auto& hash) {
+            hash.template set<"atIndex">(state.index).template set<"hash">(state.hash);
+            hash.template set<"version">(state.version).template data<"replica">(name_);
+        };
+        const auto running = [&](auto& hash) {
+            hash.template set<"runningIndex">(state.index).template set<"runningHash">(state.hash);
+            hash.template set<"version">(state.version).template data<"replica">(name_);
+        };
+        const bool was_sent = state.is_running ? writer_.send_control<RunningStateHash>(running)
+                                               : writer_.send_control<StateHash>(full);
         reported_hash_index_ = was_sent ? state.index : reported_hash_index_;
     }
     if (replica_.divergence()) [[unlikely]] {

@@ -37,6 +37,7 @@ Result<AttendAnswer> SwitchDesk::attend(Attendance attendance, std::span<const s
         const SourceState* source = leader_.applied().find(attendance.name);
         told.parking = {is_retrying(told.application, attendance), source != nullptr && source->is_halted,
             !leader_.admission().stop_of(attendance.name).empty()};
+        told.level = static_cast<std::uint32_t>(member_.state.history().level);
     }
     return told;
 }

@@ -261,6 +261,9 @@ std::vector<std::byte> encode_attend_answer(const AttendAnswer& answer) {
                     .set<"isStopped">(orders.is_stopped ? 1 : 0);
             });
         message.insert(message.end(), tail.begin(), tail.end());
+        const auto level =
+            encoded<AttendLevel>(0, [&](sbe::Encoder<AttendLevel>& to) { to.set<"level">(answer.level); });
+        message.insert(message.end(), level.begin(), level.end());
     }
     return message;
 }
@@ -292,6 +295,8 @@ std::optional<AttendAnswer> decode_attend_answer(std::span<const std::byte> mess
         if (const auto orders = sbe::Decoder<AttendParking>::decode(rest)) {
             answer.parking = {orders->get<"triesAgain">() != 0, orders->get<"isHalted">() != 0,
                 orders->get<"isStopped">() != 0};
+            const auto level = sbe::Decoder<AttendLevel>::decode(rest.subspan(orders->encoded_length()));
+            answer.level = level ? level->get<"level">() : 0;
         }
     }
     return answer;

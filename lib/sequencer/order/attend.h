@@ -116,6 +116,7 @@ struct AttendAnswer {
     std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
     Rules rules{};
     std::optional<ParkingOrders> parking{};  ///< It is empty below Level::kFast, and from an older leader.
+    std::uint32_t level = 0;                 ///< the cluster::Level; 0 if `parking` is empty
 
     bool operator==(const AttendAnswer&) const = default;
 };

@@ -81,6 +81,9 @@ struct AttendParking
     : sbe::Message<AttendSchema, "AttendParking", 10, sbe::Field<"triesAgain", 1, std::uint8_t>,
           sbe::Field<"isHalted", 2, std::uint8_t>, sbe::Field<"isStopped", 3, std::uint8_t>> {};
 
+/// It follows an AttendParking, and has the cluster's level.
+struct AttendLevel : sbe::Message<AttendSchema, "AttendLevel", 11, sbe::Field<"level", 1, std::uint32_t>> {};
+
 template <class... Fields>
 using AttendChangesWith = sbe::Group<"changes", 6, Fields...>;
 /// It follows an AttendResponse from Level::kFast on, and has the active version.

@@ -22,6 +22,7 @@ enum class Callback : std::uint8_t {
     kStateHash = 10,
     kTakeOlderSnapshot = 11,
     kConstruction = 12,
+    kRunningHash = 13,
 };
 
 /// Returns an empty text for kNone and for an unknown number.
@@ -40,6 +41,7 @@ enum class Callback : std::uint8_t {
         case Callback::kStateHash: return "state_hash";
         case Callback::kTakeOlderSnapshot: return "take_older_snapshot";
         case Callback::kConstruction: return "its constructor or oldest_version";
+        case Callback::kRunningHash: return "running_hash";
     }
     return {};
 }

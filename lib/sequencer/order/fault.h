@@ -31,7 +31,7 @@ struct Fault {
     explicit operator bool() const { return callback != Callback::kNone; }
     /// The replica runs on without these calls.
     [[nodiscard]] bool is_survived() const {
-        return callback >= Callback::kTakeSnapshot && callback <= Callback::kTakeOlderSnapshot;
+        return callback >= Callback::kTakeSnapshot && callback != Callback::kConstruction;
     }
     /// Whether one entry of the log causes the call.
     [[nodiscard]] bool is_in_entry() const { return *this && callback <= Callback::kVersion && index != 0; }

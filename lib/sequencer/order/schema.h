@@ -105,6 +105,15 @@ struct StateHash
           SourceField, sbe::Field<"atIndex", 7, std::uint64_t>, sbe::Field<"hash", 8, std::uint64_t>,
           sbe::Field<"version", 9, std::uint32_t>, sbe::Data<"replica", 10, sbe::VarAscii>> {};
 
+/// A replica that has a running hash logs this longer form, from Level::kRepair on (lib/decisions/0093). Its
+/// atIndex and hash are 0. So earlier builds read it as a StateHash that concerns nobody.
+struct RunningStateHash
+    : sbe::Message<SequencerSchema, "RunningStateHash", StateHash::kId, TermField, IndexField, TimeField,
+          SessionField, SourceField, sbe::Field<"atIndex", 7, std::uint64_t>,
+          sbe::Field<"hash", 8, std::uint64_t>, sbe::Field<"version", 9, std::uint32_t>,
+          sbe::Field<"runningIndex", 11, std::uint64_t>, sbe::Field<"runningHash", 12, std::uint64_t>,
+          sbe::Data<"replica", 10, sbe::VarAscii>> {};
+
 /// A replica's output differs from what the log has from its group.
 struct Diverged
     : sbe::Message<SequencerSchema, "Diverged", 7, TermField, IndexField, TimeField, SessionField,

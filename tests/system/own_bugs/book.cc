@@ -5,6 +5,7 @@
 // with "skipped". "timer" also schedules timer 7. It ignores the outputs of other applications.
 //   APP      its name (default: book)
 //   VERSION  its version (default: 1). With OLDEST it acts as each version from there on.
+//   RUNNING  If it is set, it has a running hash, and compares its state every 1,024 indexes.
 //   BUG      HOW or HOW-WHERE, such as "aborts" or "throws-timer"
 //     HOW    throws, aborts, segfaults, hangs, or exhausts (its memory). It spoils the position first.
 //     WHERE  nothing: at "odd"; always: at each request; timer; source: when a gateway named "odd" opens;
@@ -36,6 +37,7 @@
 #include <vector>
 
 #include "apps/examples/example.h"
+#include "fulmar/running_hash.h"
 #include "fulmar/sequencer.h"
 #include "fulmar/waiter.h"
 
@@ -142,6 +144,14 @@ class Book final : public Application {
         hashed.position = bug_ == "hides" ? 0 : hashed.position;
         return std::hash<std::string_view>{}(as_text(bytes_of(hashed)));
     }
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override {
+        RunningHash hash;
+        hash.add(state_.position, state_.timers, state_.drift);
+        return is_running_ ? std::optional(hash.value()) : std::nullopt;
+    }
+    [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override {
+        return is_running_ ? std::optional(1024U) : std::nullopt;
+    }
     void on_version(std::uint32_t version) override {
         if (bug_ == "unswitchable" && version == 2) {
             throw std::runtime_error("no such version");
@@ -208,6 +218,7 @@ class Book final : public Application {
 
     const std::string bug_ = variable("BUG");
     const std::uint32_t oldest_ = leading_number<std::uint32_t>(variable("OLDEST"));
+    const bool is_running_ = !variable("RUNNING").empty();
     State state_{};
 };
 

@@ -11,6 +11,7 @@ foreach name : [
     'authors',
     'damaged_states',
     'parking',
+    'running_hashes',
     'ways_back',
 ]
     test('system own bugs ' + name.replace('_', ' '), system_python,

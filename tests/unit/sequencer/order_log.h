@@ -76,6 +76,14 @@ class OrderLog {
                 .template set<"version">(1);
         });
     }
+    Bytes running_hash(SourceId source, std::uint64_t at, std::uint64_t hash) {
+        return event<RunningStateHash>([&](auto& to) {
+            to.template set<"source">(source)
+                .template set<"runningIndex">(at)
+                .template set<"runningHash">(hash)
+                .template set<"version">(1);
+        });
+    }
     Bytes diverged(
         SourceId source, std::int64_t session, std::uint64_t at, std::uint64_t own, std::uint64_t logged) {
         return event<Diverged>([&](auto& to) {

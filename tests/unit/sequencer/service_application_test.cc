@@ -24,6 +24,7 @@ class Sums final : public ClusterService {
     void on_message(const ClusterMessage& message, ClusterServiceContext& context) override {
         std::uint64_t& sum = sums_[message.session.id];
         sum += message.bytes.size();
+        total_ += message.bytes.size();
         context.reply(bytes_of(sum));
         context.schedule_timer(message.session.id, context.time_ns() + kPatience_ns);
     }
@@ -36,6 +37,7 @@ class Sums final : public ClusterService {
     }
     void on_session_close(
         const ClusterSession& session, SessionEnd, ClusterServiceContext& context) override {
+        total_ -= sums_.at(session.id);
         CHECK(sums_.erase(session.id) == 1);
         context.cancel_timer(session.id);
         CHECK_FALSE(context.send(session.id, {}));
@@ -53,13 +55,16 @@ class Sums final : public ClusterService {
         std::memcpy(numbers.data(), record.data(), std::min(record.size(), sizeof numbers));
         if (record.size() == sizeof numbers) {
             sums_[static_cast<std::int64_t>(numbers[0])] = numbers[1];
+            total_ += numbers[1];
         } else {
             reminded_ = numbers[0];
         }
         return Done{};
     }
+    [[nodiscard]] std::uint64_t running_hash() const { return total_ + (reminded_ << 32); }
 
   private:
+    std::uint64_t total_ = 0;
     std::map<std::int64_t, std::uint64_t> sums_;
     std::uint64_t reminded_ = 0;
 };
@@ -79,6 +84,21 @@ TEST_CASE(
         CHECK_MESSAGE(outcome.is_equal, outcome.text);
         CHECK(outcome.snapshots > 0);
         CHECK(answers > 500);
+    }
+}
+
+TEST_CASE("service_application: a service's running hash is the application's, with the sessions") {
+    const auto make = [] {
+        return std::make_unique<ServiceApplication>(std::make_unique<Sums>(), &Sums::running_hash, 4096);
+    };
+    CHECK(make()->running_hash());
+    CHECK(make()->hash_interval() == 4096);
+    CHECK_FALSE(ServiceApplication(std::make_unique<Sums>()).running_hash());
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        SequencerBench bench(seed);
+        bench.group("sums", make, {});
+        const auto outcome = bench.run([](std::uint64_t) { return std::vector<std::byte>(3); }, 500);
+        CHECK_MESSAGE(outcome.is_equal, outcome.text);
     }
 }
 

@@ -1,5 +1,3 @@
-#include "sequencer/application/timed_states.h"
-
 #include "order_log.h"
 #include "sequencer/application/application_host.h"
 

@@ -1,0 +1,86 @@
+/// A hash of a collection that is updated with each change, for Application::running_hash().
+///
+///     hash_.remove(account, balance);
+///     balance += amount;
+///     hash_.add(account, balance);
+///
+/// The value depends only on which entries it has, and not on their order. An entry may occur several times.
+/// Begin the entries of different tables with different numbers, and give an entry its rank if that counts.
+///
+/// The value is the same in every build and on every machine. It is the sum of the entries' hashes, modulo
+/// 2^64. An entry's hash begins as kSeed, and takes 64-bit words by mix(). A number is one word, and a
+/// negative one is in two's complement. Bytes are their length, and then little-endian words that zeros fill
+/// up. It finds mistakes, and is no protection against an adversary.
+/// threads: a value. Nothing is allocated.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <type_traits>
+
+namespace fulmar {
+
+class RunningHash {
+  public:
+    /// The arguments form one entry. Each is an integer, an enum, a text or a span of bytes.
+    template <class... Fields>
+    constexpr void add(const Fields&... entry) {
+        sum_ += hash_of(entry...);
+    }
+    /// The arguments must have the values with which the entry was added.
+    template <class... Fields>
+    constexpr void remove(const Fields&... entry) {
+        sum_ -= hash_of(entry...);
+    }
+    /// It is 0 without entries.
+    [[nodiscard]] constexpr std::uint64_t value() const { return sum_; }
+
+  private:
+    static constexpr std::uint64_t kSeed = 0x6a09'e667'f3bc'c908;
+
+    [[nodiscard]] static constexpr std::uint64_t mix(std::uint64_t hash, std::uint64_t word) {
+        hash = (hash ^ word) * 0x9e37'79b9'7f4a'7c15;
+        hash = (hash ^ hash >> 32) * 0xd6e8'feb8'6659'fd93;
+        return hash ^ hash >> 29;
+    }
+    template <class... Fields>
+    [[nodiscard]] static constexpr std::uint64_t hash_of(const Fields&... entry) {
+        std::uint64_t hash = kSeed;
+        ((hash = with(hash, entry)), ...);
+        return hash;
+    }
+    template <class Field>
+    [[nodiscard]] static constexpr std::uint64_t with(std::uint64_t hash, const Field& field) {
+        if constexpr (std::is_enum_v<Field>) {
+            return with(hash, static_cast<std::underlying_type_t<Field>>(field));
+        } else if constexpr (std::is_same_v<Field, char>) {  // Its sign differs between machines.
+            return mix(hash, static_cast<unsigned char>(field));
+        } else if constexpr (std::is_integral_v<Field> && sizeof(Field) <= sizeof hash) {
+            return mix(hash, static_cast<std::uint64_t>(field));
+        } else if constexpr (std::is_convertible_v<const Field&, std::string_view>) {
+            return with_bytes(hash, std::string_view(field));
+        } else {
+            static_assert(std::is_convertible_v<const Field&, std::span<const std::byte>>,
+                "give a struct's fields one by one, and a floating-point number through std::bit_cast");
+            return with_bytes(hash, std::span<const std::byte>(field));
+        }
+    }
+    template <class Bytes>
+    [[nodiscard]] static constexpr std::uint64_t with_bytes(std::uint64_t hash, Bytes bytes) {
+        hash = mix(hash, bytes.size());
+        for (std::size_t at = 0; at < bytes.size(); at += sizeof hash) {
+            std::uint64_t word = 0;
+            for (std::size_t i = 0; i < sizeof word && at + i < bytes.size(); ++i) {
+                word |= std::uint64_t{static_cast<unsigned char>(bytes[at + i])} << 8 * i;
+            }
+            hash = mix(hash, word);
+        }
+        return hash;
+    }
+
+    std::uint64_t sum_ = 0;
+};
+
+}  // namespace fulmar

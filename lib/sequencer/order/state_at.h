@@ -1,0 +1,30 @@
+/// A hash of a replica's state, and how to read both of its forms in the log.
+/// threads: values.
+#pragma once
+
+#include <cstdint>
+#include <span>
+
+#include "fulmar/sbe/decoder.h"
+#include "sequencer/order/schema.h"
+
+namespace fulmar::sequencer {
+
+/// The hash of an application's state after an index.
+struct StateAt {
+    std::uint64_t index = 0;
+    std::uint64_t hash = 0;
+    std::uint32_t version = 0;
+    bool is_running = false;  ///< It is made of Application::running_hash() instead of state_hash().
+};
+
+/// `event` is the decoder of `entry`.
+[[nodiscard]] inline StateAt state_of(
+    const sbe::Decoder<StateHash>& event, std::span<const std::byte> entry) {
+    if (const auto running = sbe::Decoder<RunningStateHash>::decode(entry)) {
+        return {running->get<"runningIndex">(), running->get<"runningHash">(), event.get<"version">(), true};
+    }
+    return {event.get<"atIndex">(), event.get<"hash">(), event.get<"version">()};
+}
+
+}  // namespace fulmar::sequencer
