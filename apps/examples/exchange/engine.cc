@@ -108,6 +108,8 @@ void Engine::on_source(const fulmar::SequencerSource& source, fulmar::SourceEven
 void Engine::match(Order& taker, fulmar::Turn& turn) {
     while (const auto fill = books_[taker.instrument].match(taker)) {
         const Order& maker = orders_[fill->maker];
+        hash_.remove(maker.id, maker.price, maker.account, terms_of(maker), maker.quantity + fill->quantity);
+        hash_.add(maker.id, maker.price, maker.account, terms_of(maker), maker.quantity);
         report_executed(turn, taker, *fill);
         report_executed(turn, maker, *fill);
         publish_trade(turn, taker, maker, *fill);
@@ -131,6 +133,7 @@ std::uint64_t Engine::add(const Order& order) {
     }
     by_gateway_[order.gateway].append(orders_, slot);
     by_age_.append(orders_, slot);
+    hash_.add(order.id, order.price, order.account, terms_of(order), order.quantity);
     return books_[order.instrument].add(slot);
 }
 
@@ -142,6 +145,7 @@ std::uint64_t Engine::remove(Slot slot, fulmar::Turn& turn) {
     const std::uint64_t left = books_[order.instrument].remove(slot);
     by_gateway_[order.gateway].remove(orders_, slot);
     by_age_.remove(orders_, slot);
+    hash_.remove(order.id, order.price, order.account, terms_of(order), order.quantity);
     orders_.remove(slot);
     return left;
 }

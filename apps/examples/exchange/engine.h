@@ -7,12 +7,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "apps/examples/exchange/open_orders.h"
 #include "apps/examples/exchange/order_book.h"
 #include "fulmar/application.h"
+#include "fulmar/running_hash.h"
 #include "fulmar/sbe/decoder.h"
 
 namespace exchange {
@@ -34,6 +36,7 @@ class Engine final : public fulmar::Application {
     [[nodiscard]] fulmar::Status load_snapshot(
         std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override;
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override { return hash_.value(); }
 
     [[nodiscard]] const OrderBook& book(std::uint16_t instrument) const { return books_[instrument]; }
     [[nodiscard]] std::uint32_t open_orders() const { return orders_.size(); }
@@ -54,6 +57,7 @@ class Engine final : public fulmar::Application {
     std::vector<OrderList<&Order::of_gateway>> by_gateway_;  // by its source id
     std::vector<OrderBook> books_;                           // by instrument
     Slot saved_ = kNoSlot;                                   // the last order in the snapshot being taken
+    fulmar::RunningHash hash_;                               // of the open orders, whose ids give their ranks
 };
 
 }  // namespace exchange

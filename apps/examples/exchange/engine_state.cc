@@ -63,8 +63,7 @@ std::uint64_t Engine::state_hash() const {
     for (Slot slot = by_age_.oldest; slot != kNoSlot; slot = orders_[slot].of_all.newer) {
         const Order& order = orders_[slot];
         hash.add(order.id).add(order.price).add(std::uint64_t{order.quantity} << 32 | order.account);
-        hash.add(std::uint64_t{order.gateway} << 32 | std::uint64_t{order.instrument} << 16 |
-                 static_cast<std::uint64_t>(order.side) << 8 | std::uint64_t{order.expires});
+        hash.add(terms_of(order));
     }
     return hash.value();
 }

@@ -51,6 +51,9 @@ class EngineV2 final : public fulmar::Application {
         return active_->load_snapshot(record, version);
     }
     [[nodiscard]] std::uint64_t state_hash() const override { return active_->state_hash(); }
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override {
+        return active_->running_hash();
+    }
 
   private:
     const std::uint32_t oldest_;

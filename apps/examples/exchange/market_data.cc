@@ -53,10 +53,15 @@ void MarketData::set_subscribed(bool is_subscribed) {
 
 void MarketData::apply(const sbe::Decoder<BookChange>& change) {
     const PricePoint point{change.get<"instrument">(), change.get<"side">(), change.get<"price">()};
-    if (const std::uint64_t quantity = change.get<"quantity">(); quantity != 0) {
-        quantities_[point] = quantity;
+    const auto level = quantities_.try_emplace(point).first;
+    if (level->second != 0) {
+        hash_.remove(point.instrument, point.side, point.price, level->second);
+    }
+    level->second = change.get<"quantity">();
+    if (level->second != 0) {
+        hash_.add(point.instrument, point.side, point.price, level->second);
     } else {
-        quantities_.erase(point);
+        quantities_.erase(level);
     }
 }
 

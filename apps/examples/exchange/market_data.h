@@ -13,6 +13,7 @@
 
 #include "apps/examples/exchange/messages.h"
 #include "fulmar/application.h"
+#include "fulmar/running_hash.h"
 #include "fulmar/sbe/decoder.h"
 
 namespace exchange {
@@ -38,6 +39,7 @@ class MarketData final : public fulmar::Application {
     [[nodiscard]] fulmar::Status load_snapshot(
         std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override;
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override { return hash_.value(); }
 
     /// Whether somebody listens. Who begins to do so gets the books.
     void set_subscribed(bool is_subscribed);
@@ -47,6 +49,7 @@ class MarketData final : public fulmar::Application {
 
     const Publish publish_;
     std::map<PricePoint, std::uint64_t> quantities_;
+    fulmar::RunningHash hash_;  // of the quantities
     std::uint64_t index_ = 0;
     bool is_live_ = false;
     bool is_subscribed_ = false;

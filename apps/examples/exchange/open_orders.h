@@ -39,6 +39,12 @@ struct Order {
 };
 static_assert(sizeof(Order) == 64, "a cache line");
 
+/// An order's small fields as one number, for hashes.
+[[nodiscard]] inline std::uint64_t terms_of(const Order& order) {
+    return std::uint64_t{order.gateway} << 32 | std::uint64_t{order.instrument} << 16 |
+           static_cast<std::uint64_t>(order.side) << 8 | std::uint64_t{order.expires};
+}
+
 class OpenOrders {
   public:
     explicit OpenOrders(std::uint32_t orders_max);

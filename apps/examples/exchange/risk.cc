@@ -30,12 +30,21 @@ void Risk::on_live(std::uint64_t) {
 }
 
 void Risk::move(Holder holder, std::int64_t quantity) {
-    std::int64_t& position = positions_[holder];
-    const bool was_beyond = is_beyond(position);
-    position += quantity;
-    if (is_live_ && !was_beyond && is_beyond(position)) {
+    const std::int64_t position = add(holder, quantity);
+    if (is_live_ && !is_beyond(position - quantity) && is_beyond(position)) {
         warn(holder, position);
     }
+}
+
+std::int64_t Risk::add(Holder holder, std::int64_t quantity) {
+    const auto [entry, is_new] = positions_.try_emplace(holder);
+    std::int64_t& position = entry->second;
+    if (!is_new) {
+        hash_.remove(holder.first, holder.second, position);
+    }
+    position += quantity;
+    hash_.add(holder.first, holder.second, position);
+    return position;
 }
 
 void Risk::warn(Holder holder, std::int64_t position) const {
@@ -66,7 +75,7 @@ fulmar::Status Risk::load_snapshot(std::span<const std::byte> bytes, std::uint32
         return fulmar::fail(fulmar::ErrorCode::kGeneric,
             "a record is not a position: " + std::string(sbe::to_string(record.error().fault)));
     }
-    positions_[{record->get<"account">(), record->get<"instrument">()}] = record->get<"position">();
+    add({record->get<"account">(), record->get<"instrument">()}, record->get<"position">());
     return fulmar::Done{};
 }
 

@@ -6,11 +6,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "apps/examples/exchange/messages.h"
 #include "fulmar/application.h"
+#include "fulmar/running_hash.h"
 
 namespace exchange {
 
@@ -28,6 +30,7 @@ class Risk final : public fulmar::Application {
     [[nodiscard]] fulmar::Status load_snapshot(
         std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override;
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override { return hash_.value(); }
 
     /// Moves two positions if the message is a trade.
     void book(std::span<const std::byte> message);
@@ -38,6 +41,8 @@ class Risk final : public fulmar::Application {
     using Holder = std::pair<std::uint32_t, std::uint16_t>;  // account, instrument
 
     void move(Holder holder, std::int64_t quantity);
+    /// Returns the new position.
+    std::int64_t add(Holder holder, std::int64_t quantity);
     [[nodiscard]] bool is_beyond(std::int64_t position) const {
         return position > limit_ || position < -limit_;
     }
@@ -46,6 +51,7 @@ class Risk final : public fulmar::Application {
     const std::int64_t limit_;
     const Warn warn_;
     std::map<Holder, std::int64_t> positions_;
+    fulmar::RunningHash hash_;  // of the positions
     bool is_live_ = false;
 };
 

@@ -27,6 +27,9 @@ class RiskCheck final : public fulmar::Stage {
         return positions_.load_snapshot(record, version);
     }
     [[nodiscard]] std::uint64_t state_hash() const override { return positions_.state_hash(); }
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override {
+        return positions_.running_hash();
+    }
 
   private:
     const std::int64_t limit_;
