@@ -161,6 +161,8 @@ int run_program(std::string_view group, std::uint32_t version, Application& appl
         "While another version is active, stay empty until `fulmar sequencer switch` hands over to this one");
     command.add_flag("--optional", options.is_optional,
         "Gateways neither wait for this application nor are refused because of it; give it to all replicas");
+    command.add_flag("--eager", options.is_eager,
+        "On the leader's driver, answer before the request is committed, which saves one sync; the application must have no effects outside the order");
     command.add_option("--build", options.build,
         "Names this build; another one tries an event again at which this one has ended (default: taken from the binary)");
     std::string idle_word = "wake";

@@ -95,33 +95,36 @@ enum class Plant : int {
     kRingDamageCut,    ///< a bad record that another calls durable is cut like a torn one
     kCacheTrusted,     ///< a start reads cached bytes that a failed sync has lost
     // sequencer
-    kOrderNotRebuilt,     ///< a leader goes on with the order that it had when it led last
-    kProgressToldEarly,   ///< writers are told that the log has what was only appended
-    kOverlapNotCut,       ///< the known head of a batch is appended again
-    kFeedBeyondCommit,    ///< readers follow all that the log holds
-    kQueueNotInSnapshot,  ///< a replica's snapshot lacks what it has written and the log does not have
-    kReplicaFences,       ///< a replica that comes begins a new epoch, as a gateway does
-    kTimeGivenTwice,      ///< what is appended at one time of the clock gets one time
-    kTickOfOldTerm,       ///< a tick says that it is of the term before
-    kMalformedTaken,      ///< a batch goes into the log without a look at its lengths
-    kJoinsFrameLate,      ///< a reader goes on with the live feed when that begins a frame too late
-    kCopiesMixed,         ///< what a replica sends is taken behind messages that it wrote otherwise
-    kHeldWrites,          ///< an application that is held writes on
-    kKeptBeforeQuorum,    ///< an application's snapshot is logged before a quorum has synced it
-    kPromotedWithoutLog,  ///< a member is promoted without the log and the snapshots that claims cover
-    kDivergedKept,        ///< the snapshot of a replica that has diverged is kept
-    kHistoryUnchecked,    ///< a reader goes on although its state is of another history
-    kFoundBatchLate,      ///< an index is found one batch late
-    kSwitchedLate,        ///< a switch is applied one message late
-    kPendingDropped,      ///< a hand-over drops the outputs that the log lacks
-    kWritesBeforeDone,    ///< the new version writes before its hand-over is done
-    kStaleEnd,            ///< a reader takes the end of one member's feed for the order's
-    kRulesMixed,          ///< a starting replica has old rules and the new version
-    kLastSnapshotPruned,  ///< a backup's list and its pruning ignore switches and skips
-    kSingleKillParks,     ///< one death in an event is taken for a witness
-    kParkedHalfWay,       ///< a replica parks after it has handled a part of the entry
-    kUncheckedOffered,    ///< a snapshot that no fresh instance has loaded counts as checked
-    kWrittenTwice,        ///< an output is written again after going back to the former version
+    kOrderNotRebuilt,      ///< a leader goes on with the order that it had when it led last
+    kProgressToldEarly,    ///< writers are told that the log has what was only appended
+    kOverlapNotCut,        ///< the known head of a batch is appended again
+    kFeedBeyondCommit,     ///< readers follow all that the log holds
+    kQueueNotInSnapshot,   ///< a replica's snapshot lacks what it has written and the log does not have
+    kReplicaFences,        ///< a replica that comes begins a new epoch, as a gateway does
+    kTimeGivenTwice,       ///< what is appended at one time of the clock gets one time
+    kTickOfOldTerm,        ///< a tick says that it is of the term before
+    kMalformedTaken,       ///< a batch goes into the log without a look at its lengths
+    kJoinsFrameLate,       ///< a reader goes on with the live feed when that begins a frame too late
+    kCopiesMixed,          ///< what a replica sends is taken behind messages that it wrote otherwise
+    kHeldWrites,           ///< an application that is held writes on
+    kKeptBeforeQuorum,     ///< an application's snapshot is logged before a quorum has synced it
+    kPromotedWithoutLog,   ///< a member is promoted without the log and the snapshots that claims cover
+    kDivergedKept,         ///< the snapshot of a replica that has diverged is kept
+    kHistoryUnchecked,     ///< a reader goes on although its state is of another history
+    kFoundBatchLate,       ///< an index is found one batch late
+    kSwitchedLate,         ///< a switch is applied one message late
+    kPendingDropped,       ///< a hand-over drops the outputs that the log lacks
+    kWritesBeforeDone,     ///< the new version writes before its hand-over is done
+    kStaleEnd,             ///< a reader takes the end of one member's feed for the order's
+    kRulesMixed,           ///< a starting replica has old rules and the new version
+    kLastSnapshotPruned,   ///< a backup's list and its pruning ignore switches and skips
+    kSingleKillParks,      ///< one death in an event is taken for a witness
+    kParkedHalfWay,        ///< a replica parks after it has handled a part of the entry
+    kUncheckedOffered,     ///< a snapshot that no fresh instance has loaded counts as checked
+    kWrittenTwice,         ///< an output is written again after going back to the former version
+    kTakenInLaterTerm,     ///< an eager replica's output is sent to a later leader, which takes it
+    kUncommittedSnapshot,  ///< an eager replica takes a snapshot of an index that is not committed
+    kOutlivesCut,          ///< an eager replica goes on after the entries that it has read were cut
     kCount,
 };
 

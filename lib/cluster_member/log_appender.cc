@@ -18,6 +18,18 @@ bool LogAppender::append_event(std::span<const std::span<const std::byte>> piece
     return takes() && is_taken(client::offer_again([&] { return publication_->offer(pieces); }));
 }
 
+bool LogAppender::defer_event(std::span<const std::span<const std::byte>> pieces) {
+    return (is_open() && !is_held_ && !records_first_ && deferred_.add(pieces, *publication_)) ||
+           append_event(pieces);
+}
+
+bool LogAppender::release() {
+    if (has_deferred() && deferred_.offer(*publication_) > 0) {
+        end_ = publication_->position();
+    }
+    return !has_deferred();
+}
+
 std::size_t LogAppender::payload_max() const {
     constexpr std::size_t kHead =
         std::max(sbe::encoded_length<SessionMessageHeader>, sbe::encoded_length<Command>);

@@ -18,6 +18,7 @@
 #include "cluster/command_schema.h"
 #include "cluster/history.h"
 #include "cluster/messages.h"
+#include "cluster_member/deferred_entries.h"
 #include "fulmar/exclusive_publication.h"
 #include "fulmar/sbe/decoder.h"
 #include "fulmar/sbe/encoder.h"
@@ -36,12 +37,16 @@ class LogAppender {
         owed_.clear();
         records_first_ = false;
     }
-    void close() { publication_ = nullptr; }
+    /// Deferred entries are lost.
+    void close() {
+        publication_ = nullptr;
+        deferred_.clear();
+    }
     [[nodiscard]] bool is_open() const { return publication_ != nullptr; }
     /// While the leadership is handed over nothing is appended, so that the other member can catch up.
     void hold(bool is_held) { is_held_ = is_held; }
-    /// Behind what was appended last.
-    [[nodiscard]] std::int64_t position() const { return publication_->position(); }
+    /// The end of what was appended or deferred last.
+    [[nodiscard]] std::int64_t position() const { return publication_->position() + deferred_.length(); }
     /// Returns the end of this term's last message, or 0. Unlike position() it never includes padding, and it
     /// stays after close().
     [[nodiscard]] std::int64_t end() const { return end_; }
@@ -83,6 +88,13 @@ class LogAppender {
 
     /// Appends a seat or an entry of the layer, given in pieces. A member that does not know it ends there.
     [[nodiscard]] bool append_event(std::span<const std::span<const std::byte>> pieces);
+
+    /// The same, but the entry may stay out of the stream until release(), or until another kind of append.
+    [[nodiscard]] bool defer_event(std::span<const std::span<const std::byte>> pieces);
+    [[nodiscard]] bool has_deferred() const { return !deferred_.is_empty(); }
+    [[nodiscard]] std::int64_t end_with_deferred() const { return has_deferred() ? position() : end_; }
+    /// Gives the deferred entries to the stream. Returns false if some remain.
+    [[gnu::noinline]] bool release();
 
     /// Any other event; `fill(encoder)` sets what is its own.
     template <class M, class Fill>
@@ -137,7 +149,8 @@ class LogAppender {
     }
 
     [[nodiscard]] bool takes() {
-        return publication_ != nullptr && !is_held_ && (!records_first_ || pass_records());
+        return publication_ != nullptr && !is_held_ && (!has_deferred() || release()) &&
+               (!records_first_ || pass_records());
     }
     /// Returns false if a record comes first. The caller's entry may name the log's end, which then has
     /// moved.
@@ -168,6 +181,7 @@ class LogAppender {
     CommandRecord* acting_ = nullptr;
     std::vector<std::vector<std::byte>> owed_;
     std::uint64_t records_ = 0;
+    DeferredEntries deferred_;
     std::array<std::byte, kEventMax> buffer_{};
 };
 

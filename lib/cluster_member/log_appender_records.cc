@@ -42,7 +42,8 @@ void LogAppender::append_owed() {
     const auto offer_oldest = [this] {
         return publication_->offer(std::span<const std::byte>(owed_.front()));
     };
-    while (!owed_.empty() && is_open() && !is_held_ && is_taken(client::offer_again(offer_oldest))) {
+    while (!owed_.empty() && is_open() && !is_held_ && release() &&
+           is_taken(client::offer_again(offer_oldest))) {
         owed_.erase(owed_.begin());
         ++records_;
     }

@@ -291,6 +291,9 @@ void Member::watch_members() {
 
 /// What has come of the log goes to its files, and the consensus hears of it.
 int Member::take_log(bool polls_files) {
+    if (appender_.has_deferred() && node_.transfer_target() != raft::kNobody) [[unlikely]] {
+        (void)appender_.release();  // The next leader must have all that eager replicas have read.
+    }
     int work = streams_.receive(now_);
     if (polls_files || log_->is_urgent()) {
         work += log_->poll(now_);

@@ -177,6 +177,11 @@ struct FollowerOptions {
     /// another build tries that event once. If it is empty, it is taken from the program's binary and
     /// libraries.
     std::string build{};
+    /// If true, a writing replica on the leader's media driver handles messages before they are committed, so
+    /// that a request and its answer share one sync. Its applications must have no effects outside the order.
+    /// It ends with EndReason::kMustRestart if a new leader drops such a message. Elsewhere this has no
+    /// effect.
+    bool is_eager = false;
 };
 
 /// Runs one or more applications on the thread that polls. They are called in the order in which they were
@@ -220,7 +225,7 @@ class Follower {
     /// What a canary has found so far. It is null unless this is a canary of that application, and is valid
     /// until close().
     [[nodiscard]] const Findings* findings(std::string_view group) const;
-    /// Takes a last snapshot if it has a folder, and leaves.
+    /// Leaves. With a folder it first takes a last snapshot, unless it has handled uncommitted messages.
     void close();
 
   private:

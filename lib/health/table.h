@@ -56,6 +56,7 @@ enum class Kind : std::uint8_t {
     kDiverged,
     kAnswerLoop,
     kUnlisted,
+    kOnlyEager,
     kCanaryDiffers,
     kNeedsSnapshot,
     kCannotLoad,

@@ -25,7 +25,7 @@ CounterValues& subject_of(const observe::CounterView& counter, MemberReading& me
         const std::string name(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey));
         return (type == sequencer::counter_type::kGatewayState ? member.gateways : member.applications)[name];
     }
-    if (type == sequencer::counter_type::kAnswerLoop || type == sequencer::counter_type::kIsUnlisted) {
+    if (type >= sequencer::counter_type::kAnswerLoop && type <= sequencer::counter_type::kReplicasEager) {
         return member
             .applications[std::string(layout::channel_in_key(counter.key, sequencer::kNameLengthInKey))];
     }

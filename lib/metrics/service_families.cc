@@ -197,6 +197,11 @@ constexpr std::array kServiceFamilies{
     Typed{of_sequencer::kIsUnlisted,
         source_gauge("fulmar_sequencer_application_unlisted",
             "1 if an application writes although sequencer.applications lacks it.")},
+    Typed{
+        of_sequencer::kIsOnlyEager, source_gauge("fulmar_sequencer_application_only_eager",
+                                        "1 if only eager replicas beside the leader serve an application.")},
+    Typed{of_sequencer::kReplicasEager, source_gauge("fulmar_sequencer_replicas_eager",
+                                            "Replicas that answer before the request is committed.")},
     Typed{of_sequencer::kCanaries,
         source_gauge("fulmar_sequencer_canaries", "Canaries that run beside an application.")},
     Typed{

@@ -70,6 +70,9 @@ SourceRow application_row(
     if (values.is_set(of_source::kIsUnlisted)) {
         add_trouble(row, {health::Kind::kUnlisted, name}, look);
     }
+    if (values.is_set(of_source::kIsOnlyEager)) {
+        add_trouble(row, {health::Kind::kOnlyEager, name}, look);
+    }
     return row;
 }
 

@@ -25,6 +25,7 @@ struct ClusterOptions {
     // Of a sequencer.
     int followers = 1;          ///< the first answers, and the others only follow
     bool is_beside = false;     ///< the applications have the leader's media driver
+    bool is_eager = false;      ///< they also answer before the commit
     std::int64_t replay = 0;    ///< messages in the order before a follower joins; 0: that is not measured
     bool has_commands = false;  ///< a cluster's commands are measured before, for comparison
     bool has_flood = false;     ///< what one gateway's flood does to another's messages is measured instead

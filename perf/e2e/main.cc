@@ -145,6 +145,10 @@ int main(int argc, char** argv) {
         ->add_flag("--beside", cluster_options.is_beside,
             "the applications run on the leader's machine, with its media driver, and read its memory")
         ->needs("--members");
+    sequencer
+        ->add_flag("--eager", cluster_options.is_eager,
+            "the same, and the first one answers before the request is committed")
+        ->needs("--members");
     sequencer->add_flag("--commands", cluster_options.has_commands,
         "measure a cluster's commands first, and compare: of_commands in the figures");
     sequencer
@@ -182,6 +186,7 @@ int main(int argc, char** argv) {
         if (cluster_options.members == 0 && cluster_options.ingress.empty()) {
             return usage("a cluster needs --ingress, or --members 3 to run them in this process");
         }
+        cluster_options.is_beside = cluster_options.is_beside || cluster_options.is_eager;
         for (const std::string& rate : cluster_rates) {
             cluster_options.rates.push_back(rate_of(rate).value_or(-1));
             if (cluster_options.rates.back() < 0) {

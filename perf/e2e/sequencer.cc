@@ -93,7 +93,8 @@ Status SequencerPing::connect() {
         FULMAR_TRY(follower, Follower::join(*client, {.sequencer = options,
                                                          .replica = fmt::format("echo{}", i),
                                                          .writes = i == 0,
-                                                         .snapshots = ""}));
+                                                         .snapshots = "",
+                                                         .is_eager = stage_.cluster.is_eager}));
         follower->add("echo", 1, echo_);
         followers_.push_back(std::move(follower));
     }
@@ -163,6 +164,7 @@ void SequencerPing::describe(nlohmann::ordered_json& extra) {
     }
     extra["followers"] = followers_.size();
     extra["beside"] = stage_.cluster.is_beside;
+    extra["eager"] = stage_.cluster.is_eager;
     extra["sequenced_per_s"] = std::round(sequenced_per_s);
     extra["sequenced_ns"] = {{"p50", at(50)}, {"p99", at(99)}, {"p999", at(99.9)}, {"p9999", at(99.99)}};
     if (stage_.members != nullptr) {

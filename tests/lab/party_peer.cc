@@ -1,6 +1,7 @@
 // A gateway or a replica with its driver inside, so that the process's time is the party's (parties.py).
 //
-//     party_peer gateway FLAGS   reads numbers from its input, sends so many messages for each, and says when all
+//     party_peer gateway FLAGS   reads numbers from its input, sends so many messages for each, and says when
+//     all
 //                                are answered
 //     party_peer replica FLAGS   answers each message with the same bytes, and says when it is live
 #include <cstdint>

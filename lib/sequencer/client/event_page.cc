@@ -25,6 +25,9 @@ void EventPage::recover() {
         records_ = {};
         format_ = kFormat;
     }
+    if (std::exchange(is_uncommitted_, 0) != 0) {
+        mark_.clear();
+    }
     for (Record& record : records_) {
         if (record.checksum != record.sum() || !record.at.call()) {
             record = {};

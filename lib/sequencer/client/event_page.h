@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <functional>
 #include <vector>
 
@@ -16,6 +17,12 @@ class EventPage {
     /// Call it first. It drops what is damaged, and counts a death if the last process has ended in a call.
     void recover();
     [[nodiscard]] EventMark& mark() { return mark_; }
+    /// A death is not counted while this is set, because a new leader may give the index to another message.
+    void set_uncommitted(bool is_uncommitted) {
+        std::atomic_signal_fence(std::memory_order_seq_cst);  // Only this thread's own end can come between.
+        is_uncommitted_ = is_uncommitted ? 1 : 0;
+        std::atomic_signal_fence(std::memory_order_seq_cst);
+    }
     /// Whether the next process would learn nothing from it.
     [[nodiscard]] bool is_blank() const;
 
@@ -29,7 +36,7 @@ class EventPage {
     void forget_if(std::size_t application, const std::function<bool(const Fault&)>& is_over);
 
   private:
-    static constexpr std::uint64_t kFormat = 0x3130'746e'6576'6566;
+    static constexpr std::uint64_t kFormat = 0x3230'746e'6576'6566;
     static constexpr std::size_t kRecordsMax = 8;
     static constexpr std::size_t kTextMax = 208;
 
@@ -55,6 +62,7 @@ class EventPage {
     EventMark mark_;
     std::array<std::uint64_t, EventMark::kApplicationsMax> identities_{};
     std::array<Record, kRecordsMax> records_{};  // the newest comes first
+    std::uint64_t is_uncommitted_ = 0;
 };
 
 }  // namespace fulmar::sequencer

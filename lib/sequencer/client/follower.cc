@@ -205,6 +205,9 @@ void Follower::Core::open_feed(Instant now) {
             .credentials = shared_.options.sequencer.credentials,
             .visitor = &*shared_.visitor},
         shared_.seed);
+    if (shared_.options.is_eager && !shared_.options.canary && !hosted_.empty()) {
+        tail_.emplace(shared_);
+    }
     ask_for_end();
     std::ranges::for_each(hosted_, &Hosted::on_feed_opened);
     taker_->schedule(now);
@@ -215,7 +218,7 @@ bool Follower::Core::awaits_release() const {
 }
 
 Follower::Core::Hosted::Progress Follower::Core::progress() const {
-    return {.position = loading_ != hosted_.begin() ? shared_.host.position() : -1,
+    return {.position = loading_ != hosted_.begin() ? shared_.committed_position() : -1,
         .is_live = is_live(),
         .is_held = feed_ && feed_->is_held() && !taker_->is_taking(),
         .read = feed_ ? feed_->trace() : sequencer::Trace{}};
@@ -244,6 +247,9 @@ int Follower::Core::read(Instant now) {
     const int work = feed_->poll(
         now,
         [this, &applied](std::span<const std::byte> message, std::int64_t position) {
+            if (shared_.ahead_of) [[unlikely]] {
+                return tail_->confirm(message, position);
+            }
             if (!is_prepared_ && !prepare_message()) [[unlikely]] {
                 return false;
             }
@@ -288,7 +294,13 @@ int Follower::Core::read(Instant now) {
     if (is_at_end_ && is_prepared_ && !shared_.error && !(is_wary_ && parks_before(std::nullopt))) {
         shared_.host.on_live();
     }
-    return work;
+    return tail_ && !shared_.error ? work + read_ahead(now) : work;
+}
+
+int Follower::Core::read_ahead(Instant now) {
+    const bool may_apply = shared_.host.is_live() && is_current_ && is_prepared_ && !is_wary_ &&
+                           !feed_->is_held() && std::ranges::all_of(hosted_, &Hosted::may_read_ahead);
+    return tail_->poll(now, feed_->trace().term, may_apply);
 }
 
 void Follower::Core::ask_for_end() {
@@ -426,7 +438,10 @@ int Follower::Core::write(Instant now) {
         is_any_left = is_any_left || !hosted.replica().error();
     }
     counters_->set_waiting(waiting);
-    if (!is_any_left) [[unlikely]] {
+    if (ReplicaWriter* writer = tail_ ? hosted_.back().eager_writer() : nullptr) [[unlikely]] {
+        tail_->report(now, *writer);
+    }
+    if (!is_any_left && !shared_.ahead_of) [[unlikely]] {
         end_with_applications();
     }
     return work;
@@ -469,13 +484,14 @@ Ending Follower::Core::explain(const Ending& of_feed) const {
 }
 
 void Follower::Core::close() {
-    if (feed_ && !shared_.error && shared_.has_folder()) {
+    if (feed_ && !shared_.error && shared_.has_folder() && !shared_.ahead_of) {
         taker_->finish(feed_->trace());
     }
     shared_.end({EndReason::kClosed, "the follower was closed"});
     taker_.reset();
     hosted_.clear();
     end_check_.reset();
+    tail_.reset();
     feed_.reset();
     shared_.bulk_visitor.reset();
     shared_.visitor.reset();

@@ -8,6 +8,7 @@
 #include "sequencer/client/end_check.h"
 #include "sequencer/client/feed_reader.h"
 #include "sequencer/client/hosted_replica.h"
+#include "sequencer/client/tail_reader.h"
 
 namespace fulmar {
 
@@ -35,6 +36,7 @@ class Follower::Core {
     void close();
 
     [[nodiscard]] std::uint64_t index() const { return shared_.host.index(); }
+    [[nodiscard]] const sequencer::FollowerServices& services() const { return shared_; }
     [[nodiscard]] bool is_live() const {
         return !shared_.error && shared_.host.is_live() && is_current_ && !wait_.is_long() &&
                unopened() == nullptr;
@@ -70,6 +72,8 @@ class Follower::Core {
     void review_parking();
 
     int read(Instant now);
+    /// Follows read() in an eager follower.
+    [[gnu::noinline]] int read_ahead(Instant now);
     /// Asks the leader where the order ends now.
     [[gnu::cold]] void ask_for_end();
     [[gnu::cold, gnu::noinline]] void check_end(Instant now, bool is_idle);
@@ -96,6 +100,7 @@ class Follower::Core {
     sequencer::FollowerServices shared_;
     std::list<Hosted> hosted_;
     std::optional<sequencer::FeedReader> feed_;
+    std::optional<sequencer::TailReader> tail_;  ///< only if it is eager
     std::optional<sequencer::ProcessCounters> counters_;
     std::optional<sequencer::SnapshotTaker> taker_;
     bool has_connected_ = false;  ///< the feed has arrived, and all writers have opened once

@@ -45,6 +45,14 @@ struct FollowerServices {
     EventPage* page = &own_page;
     /// While it is set, the host stands at this place and applies nothing.
     std::optional<Place> parked{};
+    /// While it is set, the host has applied entries after this place that may not be committed. Only outputs
+    /// may then tell of them.
+    std::optional<Place> ahead_of{};
+
+    [[nodiscard]] std::uint64_t committed_index() const { return ahead_of ? ahead_of->index : host.index(); }
+    [[nodiscard]] std::int64_t committed_position() const {
+        return ahead_of ? ahead_of->position : host.position();
+    }
 
     /// Ends the follower. Only the first reason is kept.
     void end(const Ending& ending);

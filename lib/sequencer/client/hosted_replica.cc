@@ -1,5 +1,6 @@
 #include "sequencer/client/hosted_replica.h"
 
+#include "cluster/history.h"
 #include "sequencer/order/canary.h"
 #include "sequencer/order/encoded.h"
 
@@ -248,7 +249,8 @@ Ending HostedReplica::ending() const {
 // ---- attending the leader
 
 void HostedReplica::attend(Instant now, const Progress& progress) {
-    if (!attendant_ || shared_.error) {
+    // A throw or a divergence counts only when its index is committed.
+    if (!attendant_ || shared_.error || (shared_.ahead_of && !replica_.may_write())) {
         return;
     }
     if (has_last_words()) {
@@ -301,7 +303,7 @@ Attendance HostedReplica::attendance(const Progress& progress) const {
         .starts_now = options.start == FirstIndex::kNow,
         .has_begun = begun_.is_from_zero,
         .from_start = options.from_start,
-        .applied = shared_.host.index(),
+        .applied = shared_.committed_index(),
         .needs_from = start_ ? start_->position() : progress.position,
         .is_live = progress.is_live,
         .diverged_at = replica_.divergence() ? replica_.divergence()->index : 0,
@@ -352,6 +354,13 @@ void HostedReplica::on_answer(AttendAnswer answer) {
         queue();
     }
     const std::string& group = replica_.group();
+    has_eager_level_ = answer.level >= static_cast<std::uint32_t>(cluster::Level::kRepair);
+    if (shared_.options.is_eager && !has_eager_level_ && !was_answered &&
+        answer.standing != Standing::kRetired) {
+        shared_.report({ErrorCode::kGeneric,
+            "'" + group + "' is not eager yet, because the cluster is below level 4: raise it with " +
+                advise({"cluster upgrade"})});
+    }
     if (answer.standing == Standing::kFirstLevel) {
         return switches_.check_rules(has_feed(), begun_.unseen);
     }

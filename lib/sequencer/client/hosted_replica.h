@@ -84,6 +84,14 @@ class HostedReplica {
     /// Follows each poll of the feed. Returns the work done.
     int write(Instant now, std::int64_t term, bool may_send);
 
+    /// Whether it may apply entries that are not committed. A snapshot and a fault need a committed index.
+    [[nodiscard]] bool may_read_ahead() const {
+        return state_ == State::kWriting && has_eager_level_ && replica_.may_write() &&
+               !replica_.hand_over() && snapshots_.wanted() == ReplicaSnapshots::Due::kNone;
+    }
+    /// It is null unless the replica writes, and the cluster's level has eager replicas.
+    [[nodiscard]] ReplicaWriter* eager_writer() { return has_eager_level_ ? writer_.get() : nullptr; }
+
     [[nodiscard]] State state() const { return state_; }
     [[nodiscard]] const Replica& replica() const { return replica_; }
     [[nodiscard]] const Registration& registration() const { return registration_; }
@@ -162,6 +170,7 @@ class HostedReplica {
     bool is_stopped_ = false;             ///< by the leader's last answer
     std::uint64_t live_attendances_ = 0;  ///< in a row
     bool has_reported_refusal_ = false;
+    bool has_eager_level_ = false;
     std::optional<Instant> last_words_until_;
 
     ReplicaSnapshots snapshots_{shared_, replica_, registration_, [this] { hurry(); }};
@@ -180,7 +189,7 @@ inline int HostedReplica::write(Instant now, std::int64_t term, bool may_send) {
     } else if (state_ == State::kWriting && writer_->is_halted()) [[unlikely]] {
         halt();
     }
-    if (!replica_.may_write()) [[unlikely]] {
+    if (!replica_.may_write() && !shared_.ahead_of) [[unlikely]] {
         report_stop();
     }
     const ApplicationHost& host = shared_.host;
@@ -190,7 +199,7 @@ inline int HostedReplica::write(Instant now, std::int64_t term, bool may_send) {
         }
         return 0;
     }
-    const int work = writer_->poll(now, host.index(), term, may_send && host.is_live());
+    const int work = writer_->poll(now, shared_.committed_index(), term, may_send && host.is_live());
     if (writer_->error()) [[unlikely]] {
         shared_.end({writer_->end_reason(), *writer_->error()});
     }

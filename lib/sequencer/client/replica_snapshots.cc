@@ -28,6 +28,10 @@ void ReplicaSnapshots::describe(Attendance& to) const {
 }
 
 ReplicaSnapshots::Due ReplicaSnapshots::due() const {
+    return shared_.ahead_of && !FULMAR_PLANTED(kUncommittedSnapshot) ? Due::kNone : wanted();
+}
+
+ReplicaSnapshots::Due ReplicaSnapshots::wanted() const {
     if (shared_.options.canary) {
         const bool is_able = shared_.checker && shared_.host.is_live() && shared_.host.may_snapshot(replica_);
         const bool is_due = !taken_after_ || (is_store_due_ && taken_after_ != replica_.cause());

@@ -35,6 +35,8 @@ class ReplicaSnapshots {
     void describe(Attendance& to) const;
 
     [[nodiscard]] Due due() const;
+    /// Returns what would be due if the host's index were committed.
+    [[nodiscard]] Due wanted() const;
     void on_begun(bool is_asked);
     void on_stored(const Place& place);
     /// Returns the index from which the replica would restart.

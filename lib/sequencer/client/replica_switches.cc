@@ -40,7 +40,7 @@ bool ReplicaSwitches::owes_snapshot() const {
     const std::optional<RuleChange>& open = replica_.hand_over();
     return open && open->logged_at != taken_for_ && shared_.uses_members(registration_) &&
            replica_.may_write() && open->hands_over_at({shared_.host.position(), shared_.host.index(), 0}) &&
-           !is_served(*open);
+           !is_served(*open) && !shared_.ahead_of;
 }
 
 bool ReplicaSwitches::approaches_hand_over() const {

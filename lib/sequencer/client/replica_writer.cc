@@ -4,6 +4,7 @@
 
 #include "base/plant.h"
 #include "cluster/used_log.h"
+#include "sequencer/order/eager_schema.h"
 
 namespace fulmar::sequencer {
 
@@ -25,17 +26,24 @@ int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, b
     report_progress(now, replica_.may_write() ? applied : 0);
     // The leader's log may lack the end of what the replica has read. The feed finds that out before it
     // enters the leader's term.
-    if (term < writer_.leader_term()) {
+    const bool is_ahead = applied < order_.index();
+    if (term < writer_.leader_term() && !(is_ahead && FULMAR_PLANTED(kTakenInLaterTerm))) {
         return work;
     }
     if (is_live) {
-        report_state(now);
+        report_state(now, applied);
         report_snapshot();
         report_failed_snapshot();
     }
     // Output is also sent while the replica is catching up again. Otherwise replies would wait for the whole
     // backlog.
-    return work + (replica_.may_write() && !replica_.is_yielding() ? writer_.send(true) : 0);
+    const bool sends = replica_.may_write() && !replica_.is_yielding();
+    return work + (sends ? writer_.send(true, is_ahead ? term : 0) : 0);
+}
+
+bool ReplicaWriter::report_ahead(std::int32_t tail, std::uint64_t handled) {
+    return writer_.send_control<ReadsAhead>(
+        [&](auto& report) { report.template set<"tail">(tail).template set<"handled">(handled); });
 }
 
 void ReplicaWriter::report_progress(Instant now, std::uint64_t applied) {
@@ -108,10 +116,10 @@ void ReplicaWriter::report_failed_snapshot() {
     }
 }
 
-/// Sends each state hash once, and reports a divergence.
-void ReplicaWriter::report_state(Instant now) {
-    if (const Replica::StateAt& state = replica_.compared_state(); state.index != reported_hash_index_)
-        [[unlikely]] {
+/// Sends each state hash once, and reports a divergence. Both wait until their index is committed.
+void ReplicaWriter::report_state(Instant now, std::uint64_t applied) {
+    if (const Replica::StateAt& state = replica_.compared_state();
+        state.index != reported_hash_index_ && state.index <= applied) [[unlikely]] {
         const auto full = [&](auto& hash) {
             hash.template set<"atIndex">(state.index).template set<"hash">(state.hash);
             hash.template set<"version">(state.version).template data<"replica">(name_);
@@ -124,7 +132,7 @@ void ReplicaWriter::report_state(Instant now) {
                                                : writer_.send_control<StateHash>(full);
         reported_hash_index_ = was_sent ? state.index : reported_hash_index_;
     }
-    if (replica_.divergence()) [[unlikely]] {
+    if (replica_.divergence() && replica_.divergence()->index <= applied) [[unlikely]] {
         report_divergence(now);
     }
 }

@@ -28,14 +28,19 @@ class ReplicaWriter {
                   .name = replica.group(),
                   .kind = SourceKind::kGroup,
                   .replica = options.replica,
-                  .waits_for_cluster = true},
+                  .waits_for_cluster = true,
+                  .is_eager = options.is_eager},
               replica.outbox()) {}
 
-    /// applied: the last index that the replica has processed.
+    /// applied: the last committed index that the replica has processed. An eager one may be further.
     /// term: the one that the log is in there. No output is sent to the leader of a later term, because it
     /// may answer messages that this leader's log has lost.
     int poll(Instant now, std::uint64_t applied, std::int64_t term, bool is_live);
     [[nodiscard]] Instant next_due(Instant now) const { return writer_.next_due(now); }
+    /// The term of the leader that it writes to, or -1 before it has caught up and while it has no session.
+    [[nodiscard]] std::int64_t declared_term() const { return declared_term_; }
+    /// Sends a ReadsAhead. Returns false if that cannot be sent now.
+    [[nodiscard]] bool report_ahead(std::int32_t tail, std::uint64_t handled);
     /// The replica can restart from here, so it no longer needs the earlier log.
     void on_snapshot(std::uint64_t index, std::int64_t position) { snapshot_ = SnapshotAt{index, position}; }
     void on_failed_snapshot(std::int64_t position, std::string_view why) {
@@ -79,7 +84,7 @@ class ReplicaWriter {
     static constexpr Duration kVersionInterval = seconds(1);
 
     void report_progress(Instant now, std::uint64_t applied);
-    void report_state(Instant now);
+    void report_state(Instant now, std::uint64_t applied);
     void report_divergence(Instant now);
     void report_snapshot();
     void report_failed_snapshot();

@@ -7,6 +7,7 @@
 #include "base/prng.h"
 #include "fulmar/sbe/dispatch.h"
 #include "sequencer/client/ends.h"
+#include "sequencer/order/eager_schema.h"
 #include "sequencer/order/group_copies.h"
 
 namespace fulmar::sequencer {
@@ -15,6 +16,7 @@ namespace {
 /// The open request is repeated, because a dying leader may lose it. The log records every copy that arrives.
 constexpr Duration kOpenResendInterval = milliseconds(250);
 constexpr std::size_t kNameMax = 255;
+constexpr std::size_t kEagerPrefix = sbe::encoded_length<EagerBatch>;
 /// The time that a replica gets to catch up before it sends to a new leader.
 constexpr Duration kCatchUpTimeout = milliseconds(100);
 
@@ -273,7 +275,7 @@ void SourceWriter::on_answer(const sbe::Decoder<OpenAnswer>& answer) {
     if (max_length_ == 0) {
         max_length_ = session_->message_length() - length_in_batch(0) - kBatchHeader;
     }
-    sender_.emplace(outbox_, session_->frame_length());
+    sender_.emplace(outbox_, session_->frame_length() - (options_.is_eager ? kEagerPrefix : 0));
     sender_->on_progress(sequence + 1, sequence, now_);
     catch_up_to_ = sequence;
     catch_up_deadline_ = now_ + kCatchUpTimeout;
@@ -327,13 +329,14 @@ void SourceWriter::on_new_leader() {
     }
 }
 
-int SourceWriter::send(bool is_last_call) {
+int SourceWriter::send(bool is_last_call, std::int64_t only_in_term) {
     if (!is_open() || must_catch_up()) {
         return 0;
     }
     int sent = 0;
     while (const auto batch = sender_->next(is_last_call)) {
-        std::array<std::byte, kBatchHeader> head;
+        std::array<std::byte, kEagerPrefix + kBatchHeader> prefixed;
+        std::span<std::byte> head = std::span(prefixed).last(kBatchHeader);
         sbe::Encoder<BatchRequest> encoder(head);
         const CopySums copies = options_.kind == SourceKind::kGroup
                                     ? CopySums::of(outbox_, batch->sequence, batch->count)
@@ -345,7 +348,11 @@ int SourceWriter::send(bool is_last_call) {
             .set<"source">(opening_->id)
             .set<"count">(batch->count)
             .set<"epoch">(opening_->epoch);
-        const std::array<std::span<const std::byte>, 2> pieces{*encoder.finish(), batch->messages};
+        if (only_in_term != 0) [[unlikely]] {
+            head = prefixed;
+            sbe::Encoder<EagerBatch>(head).set<"leadershipTerm">(only_in_term);
+        }
+        const std::array<std::span<const std::byte>, 2> pieces{head, batch->messages};
         OfferResult result = session_->offer_as_is(pieces);
         if (result.is_bad_length()) [[unlikely]] {
             result = offer_long(pieces[0], pieces[1]);

@@ -39,6 +39,7 @@ class SourceWriter final : private cluster_client::Companion {
         /// A gateway's opening stays on trial until confirm(), as schema.h describes.
         bool needs_confirmation = false;
         std::string application{};  ///< the only recipient of a gateway's messages, if there is one
+        bool is_eager = false;      ///< Its batches leave room for an EagerBatch.
     };
     /// The leader's answer to the first open request.
     struct Opening {
@@ -66,7 +67,8 @@ class SourceWriter final : private cluster_client::Companion {
         return is_open() ? session_->next_due(now) : now + base::kUnsteadyLook;
     }
     /// Sends all full batches. With is_last_call it also sends a partial one. Returns the number sent.
-    int send(bool is_last_call);
+    /// only_in_term: if it is not 0, no other term's leader takes them.
+    int send(bool is_last_call, std::int64_t only_in_term = 0);
     /// Forgets what it has sent, because the outbox's numbers have changed their meaning.
     void rewind(Instant now) {
         if (sender_) {

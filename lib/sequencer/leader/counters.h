@@ -75,6 +75,8 @@ inline constexpr std::int32_t kFault = 7483;
 // The leader has these counters for an application from the first time that they are not 0.
 inline constexpr std::int32_t kAnswerLoop = 7495;  ///< a number that all applications of one loop share, or 0
 inline constexpr std::int32_t kIsUnlisted = 7496;  ///< 1 if `sequencer.applications` lacks it
+inline constexpr std::int32_t kIsOnlyEager = 7497;    ///< 1 if all replicas that serve it read ahead
+inline constexpr std::int32_t kReplicasEager = 7498;  ///< those that read ahead now
 
 // Every member has these counters at level 2.
 inline constexpr std::int32_t kOldestIndex = 7300;  ///< the first index that this member can find

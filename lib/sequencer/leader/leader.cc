@@ -15,6 +15,7 @@ constexpr std::size_t kTermAt = kBlockAt + sbe::offset_of<Batch, "leadershipTerm
 constexpr std::size_t kIndexAt = kBlockAt + sbe::offset_of<Batch, "index">;
 constexpr std::size_t kTimeAt = kBlockAt + sbe::offset_of<Batch, "time">;
 constexpr std::size_t kStampEnd = kTimeAt + sizeof(std::int64_t);
+constexpr std::size_t kSourceAt = kBlockAt + sbe::offset_of<Batch, "source">;
 
 /// A busy writer gets at most one Progress in this time.
 constexpr Duration kProgressInterval = milliseconds(1);
@@ -30,6 +31,7 @@ cluster::SessionId sender_of(std::span<const std::byte> message) {
         case BatchRequest::kId: at = kBlockAt + sbe::offset_of<BatchRequest, "clusterSessionId">; break;
         case Report::kId:
         case ActsAs::kId:
+        case ReadsAhead::kId:
         case Recipient::kId:
         case SnapshotFailed::kId:
         case ReplicaVersion::kId: at = kBlockAt; break;
@@ -89,6 +91,7 @@ ControlledAction Leader::dispatch(std::span<const std::byte> message, Instant no
         case Diverged::kId: return on_replica_event<Diverged>(message);
         case Snapshot::kId: return on_replica_event<Snapshot>(message);
         case Report::kId: return on_report(message);
+        case ReadsAhead::kId: return on_reads_ahead(message);
         case ReplicaVersion::kId: return on_version(message);
         case SnapshotFailed::kId: return on_failed_snapshot(message);
         case ActsAs::kId: return on_acts_as(message);
@@ -107,13 +110,18 @@ bool Leader::append(std::span<std::byte> head, std::span<const std::byte> rest, 
     }
     FULMAR_SIM_ASSERT(stamp.index > applied_.index() && stamp.time_ns > applied_.time_ns(),
         "an event follows everything that is applied");
-    const bool is_tick = base::load_le<std::uint16_t>(head.data(), cluster::kTemplateIdAt) == Tick::kId;
-    const bool is_of_old_term = FULMAR_PLANTED(kTickOfOldTerm) && is_tick;
+    const auto kind = [head] { return base::load_le<std::uint16_t>(head.data(), cluster::kTemplateIdAt); };
+    const bool is_of_old_term = FULMAR_PLANTED(kTickOfOldTerm) && kind() == Tick::kId;
     base::store_le(head.data(), kTermAt, is_of_old_term ? log_.term() - 1 : log_.term());
     base::store_le(head.data(), kIndexAt, stamp.index);
     base::store_le(head.data(), kTimeAt, stamp.time_ns);
-    const std::array<std::span<const std::byte>, 2> pieces{head, rest};
-    if (!log_.append_event(pieces)) {
+    if (eager_.has_tails() && (kind() == Batch::kId || kind() == Tick::kId)) [[unlikely]] {
+        const SourceId from =
+            kind() == Batch::kId ? base::load_le<SourceId>(head.data(), kSourceAt) : kEverybody;
+        if (!eager_.append(head, rest, from, stamp.index + count - 1, now_)) {
+            return false;
+        }
+    } else if (!log_.append_event(std::array<std::span<const std::byte>, 2>{head, rest})) {
         return false;
     }
     order_->on_appended(stamp, count);
@@ -208,6 +216,16 @@ ControlledAction Leader::on_report(std::span<const std::byte> message) {
     return refuse();
 }
 
+ControlledAction Leader::on_reads_ahead(std::span<const std::byte> message) {
+    const auto request = sbe::Decoder<ReadsAhead>::decode(message);
+    if (!request || open_session(sender_of(message)) == nullptr || !is_from_writer(*request) ||
+        applied_.find(request->get<"source">())->kind != SourceKind::kGroup) {
+        return refuse();
+    }
+    eager_.on_request(*request, order_->index());
+    return ControlledAction::kContinue;
+}
+
 ControlledAction Leader::on_version(std::span<const std::byte> message) {
     const auto version = sbe::Decoder<ReplicaVersion>::decode(message);
     if (!version || !is_from_writer(*version)) {
@@ -265,6 +283,7 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
         reports_.clear();
         roster_.clear();
         instructions_.clear();
+        eager_.clear();
         return 0;
     }
     if (!order_) {
@@ -279,6 +298,7 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
     if (now >= removal_due_) {
         removal_due_ = now + kRemovalInterval;
         remove_disconnected();
+        eager_.maintain();
         loops_.check(now);
         absences_.clear();
     }
@@ -298,14 +318,14 @@ int Leader::poll(Instant now, const cluster::Leadership& leadership) {
         });
     }
     tick();
-    return 0;
+    return eager_.poll(now);
 }
 
 Instant Leader::next_due(Instant now) const {
     if (!order_) {
         return Instant::never();
     }
-    Instant due = scheduled_.empty() ? Instant::never() : progress_due_;
+    Instant due = earlier(eager_.next_due(), scheduled_.empty() ? Instant::never() : progress_due_);
     if (has_left_) {
         due = earlier(due, admission_.next_due());
     }

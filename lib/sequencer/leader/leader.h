@@ -22,6 +22,7 @@
 #include "fulmar/controlled_action.h"
 #include "sequencer/leader/admission_control.h"
 #include "sequencer/leader/dispute_warnings.h"
+#include "sequencer/leader/eager_replicas.h"
 #include "sequencer/leader/loop_watch.h"
 #include "sequencer/leader/openings.h"
 #include "sequencer/leader/options.h"
@@ -71,12 +72,17 @@ class Leader {
     /// writers can still open and replicas can still report.
     [[nodiscard]] ControlledAction on_batch(
         std::span<const std::byte> message, bool is_suspended, Instant now);
+    /// The same for an EagerBatch.
+    [[nodiscard]] ControlledAction on_eager_batch(
+        std::span<const std::byte> message, bool is_suspended, Instant now);
     /// Handles any other message from a writer.
     [[nodiscard]] ControlledAction on_message(std::span<const std::byte> message, Instant now);
 
     /// This member has applied an opening. source: null if there was no room for another one.
     void on_opened(
         cluster::SessionId session, std::uint64_t open_id, const SourceState* source, std::int64_t position);
+
+    [[nodiscard]] EagerReplicas& eager() { return eager_; }
 
     /// Gateways are told this history when they open.
     void set_history(const cluster::History& history) { history_ = &history; }
@@ -127,7 +133,11 @@ class Leader {
     [[nodiscard]] const LoopWatch& loops() const { return loops_; }
     /// Whether this application writes only because it was there before the list.
     [[nodiscard]] bool is_unlisted(const SourceState& source) const;
-    /// Returns the loops and the unlisted applications, while this member leads.
+    /// How many of its replicas read this member's log before it is committed.
+    [[nodiscard]] std::int64_t eager_replicas(const SourceState& source) const;
+    /// Whether each replica that serves this application would have to restart if this member's log were cut.
+    [[nodiscard]] bool is_only_eager(const SourceState& source) const;
+    /// Returns the troubles of applications that only a leader knows.
     [[nodiscard]] health::Troubles troubles() const;
     /// The source's last message in the log, committed or not. A follower knows only what it has applied.
     [[nodiscard]] std::uint64_t last_taken(const SourceState& source) const {
@@ -148,6 +158,7 @@ class Leader {
     [[nodiscard]] ControlledAction dispatch(std::span<const std::byte> message, Instant now);
     [[nodiscard]] ControlledAction on_opening(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_report(std::span<const std::byte> message);
+    [[nodiscard]] ControlledAction on_reads_ahead(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_version(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_failed_snapshot(std::span<const std::byte> message);
     [[nodiscard]] ControlledAction on_standby(std::span<const std::byte> message, Instant now);
@@ -245,6 +256,7 @@ class Leader {
     const cluster::History* history_ = nullptr;
     const Claims* claims_ = nullptr;
     bool is_superseded_ = false;
+    bool is_batch_eager_ = false;             ///< only during on_eager_batch()
     bool owes_tick_ = false;                  ///< An entry without an index waits for its Tick.
     bool has_left_ = false;                   ///< A message has stayed in its stream since the last poll.
     std::uint64_t ticked_records_ = 0;        ///< So many records of commands have their Tick.
@@ -258,6 +270,7 @@ class Leader {
     StallWatch stalls_;
     LoopWatch loops_{applied_, reports_};
     std::map<SourceId, std::string> absences_;  ///< what awaited_text() has returned in the last milliseconds
+    EagerReplicas eager_{sessions_, log_, applied_};
     Openings openings_;
     ReplicaInstructions instructions_;
     Instant now_;  ///< of the last poll

@@ -25,6 +25,19 @@ bool Leader::is_unlisted(const SourceState& source) const {
     return source.kind == SourceKind::kGroup && !source.is_halted && !options_.lists(source.name);
 }
 
+std::int64_t Leader::eager_replicas(const SourceState& source) const {
+    return std::ranges::count_if(
+        source.writers, [this](const Writer& each) { return eager_.reads_ahead(each.session); });
+}
+
+bool Leader::is_only_eager(const SourceState& source) const {
+    const auto could_serve = [&](const Writer& each) {
+        const ReplicaReport* report = reports_.find(each.session);
+        return !eager_.reads_ahead(each.session) && (report == nullptr || report->applied != 0);
+    };
+    return eager_replicas(source) > 0 && std::ranges::none_of(source.writers, could_serve);
+}
+
 Status Leader::admit_application(const sbe::Decoder<Opened>& opening, std::span<const std::byte> tail) {
     if (opening.get<"kind">() == SourceKind::kGroup) {
         return check_listed(opening.data<"name">());
@@ -87,6 +100,9 @@ health::Troubles Leader::troubles() const {
         }
         if (is_unlisted(source)) {
             found.push_back({health::Kind::kUnlisted, source.name});
+        }
+        if (is_only_eager(source)) {
+            found.push_back({health::Kind::kOnlyEager, source.name});
         }
     }
     return found;

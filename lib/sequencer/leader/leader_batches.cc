@@ -44,6 +44,22 @@ ControlledAction Leader::on_batch(std::span<const std::byte> message, bool is_su
     return finish(batch ? check_batch(*batch, message, source) : refuse(), message, now);
 }
 
+ControlledAction Leader::on_eager_batch(std::span<const std::byte> message, bool is_suspended, Instant now) {
+    const auto eager = sbe::Decoder<EagerBatch>::decode(message);
+    const auto batch = eager ? message.subspan(eager->encoded_length()) : std::span<const std::byte>();
+    if (!Request::decode(batch)) {
+        return refuse();
+    }
+    if (eager->get<"leadershipTerm">() != log_.term() && !FULMAR_PLANTED(kTakenInLaterTerm)) {
+        return finish(
+            ControlledAction::kContinue, batch, now);  // The replica resends when it knows this term.
+    }
+    is_batch_eager_ = true;
+    const ControlledAction action = on_batch(batch, is_suspended, now);
+    is_batch_eager_ = false;
+    return action;
+}
+
 inline ControlledAction Leader::check_batch(
     const Request& batch, std::span<const std::byte> message, const SourceState* source) {
     using Numbers = LeaderOrder::Verdict;
@@ -99,7 +115,7 @@ inline ControlledAction Leader::append_batch(const Request& batch, std::span<con
     const std::optional<std::uint16_t> last_offset = last_cause(messages, count);
     const std::uint64_t answered = batch.get<"cause">() + last_offset.value_or(0);
     if (is_replica && answered > applied_.index() && answered <= order_->index() &&
-        !FULMAR_PLANTED(kHeldWrites)) {
+        !(is_batch_eager_ && eager_.are_only_messages_open()) && !FULMAR_PLANTED(kHeldWrites)) {
         // The replica has read events that this member has not applied yet. One of them may hold the
         // application.
         return ControlledAction::kAbort;

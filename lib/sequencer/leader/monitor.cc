@@ -250,6 +250,8 @@ void Monitor::update_application(Subject& subject, const SourceState& applicatio
     };
     show_if_ever_set(counter_type::kAnswerLoop, "answer loop", leader_.loops().loop_of(application.id).id);
     show_if_ever_set(counter_type::kIsUnlisted, "unlisted", leader_.is_unlisted(application) ? 1 : 0);
+    show_if_ever_set(counter_type::kIsOnlyEager, "only eager", leader_.is_only_eager(application) ? 1 : 0);
+    show_if_ever_set(counter_type::kReplicasEager, "replicas eager", leader_.eager_replicas(application));
     show(counter_type::kReplicasLive, "replicas live", health.live);
     show(counter_type::kReplicasDiverged, "replicas diverged", health.diverged);
     show(counter_type::kStandbys, "standbys", health.standbys);

@@ -49,6 +49,7 @@ class SequencerLayer final : public OrderLayer {
           monitor_(member.options, member.client, applied(), leader_) {
         leader_.set_history(member.state.history());
         leader_.set_claims(claims());
+        leader_.eager().enable(member.client, member.state);
         leader_.instructions().set_acceptances(acceptances_);
         leader_.instructions().set_retention(desk_.retention());
         leader_.instructions().on_continue(
@@ -82,6 +83,8 @@ class SequencerLayer final : public OrderLayer {
         switch (base::load_le<std::uint16_t>(message.data(), cluster::kTemplateIdAt)) {
             case BatchRequest::kId:
                 return leader_.on_batch(message, member_.state.is_suspended() && leads(), now);
+            case EagerBatch::kId:
+                return leader_.on_eager_batch(message, member_.state.is_suspended() && leads(), now);
             case ReplayRequest::kId:
             case ReplayStop::kId: return on_replay(message);
             case ControlRequest::kId:

@@ -74,6 +74,7 @@ Values symptoms_of(Kind kind) {
         case Kind::kDiverged: return {{order::kReplicasDiverged, 1}};
         case Kind::kAnswerLoop: return {{order::kAnswerLoop, 1}};
         case Kind::kUnlisted: return {{order::kIsUnlisted, 1}};
+        case Kind::kOnlyEager: return {{order::kIsOnlyEager, 1}};
         case Kind::kCanaryDiffers: return {{order::kCanaries, 1}, {order::kCanaryDifferences, 1}};
         case Kind::kNeedsSnapshot: return {{order::kApplicationLog, 1}, {order::kLogNeeded, 1}};
         case Kind::kCannotRestart: return {{order::kApplicationLog, 2}};

@@ -1,0 +1,80 @@
+/// Entries that a leader has put in order, and has not yet given to the log's stream. They enter it in one
+/// step, so that members receive and sync them together.
+/// threads: the member's. It allocates only for its first entry.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "fulmar/exclusive_publication.h"
+#include "wire/frame.h"
+
+namespace fulmar::cluster {
+
+class DeferredEntries {
+  public:
+    [[nodiscard]] bool is_empty() const { return length_ == 0; }
+    /// The room that they will take in the log.  units: bytes
+    [[nodiscard]] std::int64_t length() const { return length_; }
+
+    /// Returns false unless the entry fits here, and into one frame of the stream's present term and window.
+    /// So its position is known before it is offered.
+    [[nodiscard]] bool add(term::Buffers pieces, const ExclusivePublication& log) {
+        const std::int32_t size = client::gathered_length(pieces);
+        if (size > log.max_payload_length()) {
+            return false;
+        }
+        const std::int64_t length = length_ + framed(static_cast<std::size_t>(size));
+        const std::int64_t in_term = log.term_length() - log.position() % log.term_length();
+        if (length > std::min({kLengthMax, log.available_window(), in_term})) {
+            return false;
+        }
+        if (bytes_.empty()) {
+            bytes_.resize(kLengthMax);
+            entries_.reserve(kLengthMax / wire::kDataHeaderLength);
+        }
+        const std::byte* const end =
+            entries_.empty() ? bytes_.data() : entries_.back().data() + entries_.back().size();
+        const auto room = std::span(bytes_).subspan(static_cast<std::size_t>(end - bytes_.data()));
+        if (std::ssize(room) < size) {
+            return false;  // Only some of the earlier ones have left.
+        }
+        for (auto at = room.begin(); const std::span<const std::byte> piece : pieces) {
+            at = std::ranges::copy(piece, at).out;
+        }
+        entries_.push_back(room.first(static_cast<std::size_t>(size)));
+        length_ = length;
+        return true;
+    }
+
+    /// Returns how many the stream has taken. The others stay.
+    std::size_t offer(ExclusivePublication& log) {
+        const auto taken = static_cast<std::ptrdiff_t>(log.offer_many(entries_).count);
+        for (const std::span<const std::byte> entry : std::span(entries_.begin(), entries_.begin() + taken)) {
+            length_ -= framed(entry.size());
+        }
+        entries_.erase(entries_.begin(), entries_.begin() + taken);
+        return static_cast<std::size_t>(taken);
+    }
+
+    void clear() {
+        entries_.clear();
+        length_ = 0;
+    }
+
+  private:
+    static constexpr std::int64_t kLengthMax = 16 * 1024;
+
+    [[nodiscard]] static std::int64_t framed(std::size_t size) {
+        return wire::align_frame(wire::kDataHeaderLength + static_cast<std::int32_t>(size));
+    }
+
+    std::int64_t length_ = 0;
+    std::vector<std::span<const std::byte>> entries_;  // in bytes_
+    std::vector<std::byte> bytes_;
+};
+
+}  // namespace fulmar::cluster
