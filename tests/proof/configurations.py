@@ -87,7 +87,7 @@ def derived_for_sequencer(b):
     return {'ENTRIES': 2 * b['GATEWAYS'] + (2 if b['REPLICAS'] else 1) * b['GATEWAYS'] * b['MESSAGES'] + b['RESTARTS'] + 3}
 
 
-SEQUENCER = Model(('sequencer/order.m', 'sequencer/writers.m', 'sequencer/ways_back.m'), {
+SEQUENCER = Model(('sequencer/order.m', 'sequencer/writers.m', 'sequencer/ways_back.m', 'sequencer/eager.m'), {
     'GATEWAYS': 1,  # processes that open one name; a single one is open from the start
     'MESSAGES': 2,  # of each
     'LEADERS': 2,  # in turn
@@ -95,6 +95,7 @@ SEQUENCER = Model(('sequencer/order.m', 'sequencer/writers.m', 'sequencer/ways_b
     'MISTAKES': 0,  # outputs that replica 2 computes wrongly
     'RESTARTS': 0,  # of a replica, from a snapshot of either
     'REFUSALS': False,  # the leader may refuse one batch in the log
+    'EAGER': False,  # replica 1 reads messages before they are committed
     'WAY': 'NoSwitch',  # in which the active version changes
 }, derived_for_sequencer)
 
@@ -114,6 +115,8 @@ DROPPED = 'a tail is dropped'
 OVERLAP = 'a batch overlaps the log'
 NEW_VERSION = 'the new version writes'
 INHERITED = 'the new version sends an output of the old one'
+EAGERLY = (DROPPED, 'an output is taken before its cause is committed', 'a replica restarts after a cut',
+           'a later leader has kept what was read ahead')
 IN_MEMORY = ('WARM', 'FOLLOWERS_COMMIT', 'SLOW_RECORD', 'SLOW_STOP')
 
 SEARCHES = [
@@ -128,6 +131,8 @@ SEARCHES = [
     Search('replicas-quick', 'quick', SEQUENCER, on(MISTAKES=1, RESTARTS=1),
            (DROPPED, OVERLAP, 'a replica diverges', 'a snapshot has outputs that the log may lack'),
            ('FeedBeyondCommit', 'QueueNotInSnapshot', 'ReplicaFences', 'CopiesMixed')),
+    Search('eager-quick', 'quick', SEQUENCER, on('EAGER', 'REFUSALS', REPLICAS=1, RESTARTS=1), EAGERLY,
+           ('TakenInLaterTerm', 'UncommittedSnapshot', 'OutlivesCut')),
     Search('hand-over-quick', 'quick', SEQUENCER, on(WAY='ByHandOver'), (DROPPED, NEW_VERSION, INHERITED),
            ('PendingDropped', 'WritesBeforeDone')),
     Search('parked-quick', 'quick', SEQUENCER, on(WAY='FromParked'),
@@ -158,6 +163,8 @@ SEARCHES = [
            (LAST_TERM, CUT)),
     Search('gateways', 'full', SEQUENCER, on('REFUSALS', GATEWAYS=2, MESSAGES=3, LEADERS=3, REPLICAS=0), (DROPPED, OVERLAP)),
     Search('replicas', 'full', SEQUENCER, on(MESSAGES=3, MISTAKES=1, RESTARTS=1), (DROPPED, OVERLAP, 'a replica diverges')),
+    Search('eager', 'full', SEQUENCER, on('EAGER', 'REFUSALS', LEADERS=3, MISTAKES=1, RESTARTS=1), EAGERLY),
+    Search('eager-in-place', 'full', SEQUENCER, on('EAGER', WAY='InPlace'), (*EAGERLY, NEW_VERSION)),
     Search('in-place', 'full', SEQUENCER, on(MESSAGES=3, RESTARTS=1, WAY='InPlace'), (DROPPED, NEW_VERSION),
            ('AnyVersionWrites', 'SwitchedLate', 'AnySnapshotLoads')),
     Search('hand-over', 'full', SEQUENCER, on(MESSAGES=3, RESTARTS=1, WAY='ByHandOver'), (DROPPED, NEW_VERSION, INHERITED)),

@@ -10,7 +10,7 @@ type
   Plant: enum {
     NoPlant, OrderNotRebuilt, ProgressToldEarly, OverlapNotCut, FeedBeyondCommit, QueueNotInSnapshot, ReplicaFences, CopiesMixed,
     OpeningNotAwaited, AnyVersionWrites, SwitchedLate, AnySnapshotLoads, PendingDropped, WritesBeforeDone, OutputsUnchecked,
-    TailUnchecked
+    TailUnchecked, TakenInLaterTerm, UncommittedSnapshot, OutlivesCut
   };
   Way: enum { NoSwitch, InPlace, ByHandOver, FromParked, AndBack };
 

@@ -29,7 +29,13 @@ var
     sender: 0..2;          -- 0 without a switch, where it does not matter
     compared: Number;
     outputs: Outputs;
+    term: 0..LEADERS;      -- not 0: only this leader may take it (eager.m)
   end;
+  ahead: record            -- replica 1 has read entries that its feed has not confirmed (eager.m)
+    term: 0..LEADERS;      -- of those entries; 0: there are none
+    confirmed: Index;
+  end;
+  term_of: array [Index] of 0..LEADERS;  -- of each entry; 0: the present one. It is kept only with EAGER
   leaders: 1..LEADERS;
   restarts: 0..RESTARTS;
   mistakes: 0..MISTAKES;
@@ -112,11 +118,17 @@ begin
   end;
 end;
 
--- Leader::append_batch waits until it has applied the cause of a replica's last output.
+function is_ahead(r: ReplicaId): boolean; begin return r = 1 & ahead.term != 0; end;
+
+-- Leader::append_batch waits until it has applied the cause of a replica's last output. An eager batch of its own term need not
+-- wait while only messages are unapplied.
 function takes_outputs(): boolean;
 begin
   return batch.first > 0 & takes(OfGroup, applied[OfGroup].epoch, batch.first, batch.last)
-         & batch.outputs[batch.last].cause <= applied_to
+         & (batch.term = 0 | batch.term = leaders | plant = TakenInLaterTerm)
+         & (batch.outputs[batch.last].cause <= applied_to
+            | (batch.term != 0 & batch.outputs[batch.last].cause <= length
+               & forall i: Index do i <= applied_to | i > length | entry[i].kind = Sequenced end))
          & forall number: Number do
              number < batch.first | number > batch.last | may_answer(batch.sender, batch.outputs[number].cause)
            end;
@@ -131,6 +143,8 @@ begin
   clear replica;
   clear snapshot;
   clear batch;
+  clear ahead;
+  clear term_of;
   length := 0;
   applied_to := 0;
   leaders := 1;
@@ -160,7 +174,12 @@ ruleset kept: Index do
   begin
     cover kept < length "a tail is dropped";
     for i: Index do
-      if i > kept then clear entry[i]; end;
+      if i > kept then
+        clear entry[i];
+        term_of[i] := 0;
+      elsif EAGER & i > 0 & term_of[i] = 0 then
+        term_of[i] := leaders;
+      end;
     end;
     length := kept;
     leaders := leaders + 1;
@@ -214,7 +233,7 @@ invariant "a gateway frees only what is committed"
 
 ruleset r: ReplicaId do
   ruleset is_wrong: boolean do
-    rule "read the feed" (replica[r].phase = Running | replica[r].phase = Paused)
+    rule "read the feed" (replica[r].phase = Running | replica[r].phase = Paused) & !is_ahead(r)
       & replica[r].read < (plant = FeedBeyondCommit ? length : commit)
       & (!is_wrong | (r = 2 & mistakes < MISTAKES & uses_number(replica[r].read + 1, OfGateway))) ==>
     begin
@@ -232,13 +251,15 @@ ruleset r: ReplicaId do
       batch.last := last;
       batch.sender := WAY = NoSwitch ? 0 : r;
       batch.compared := replica[r].compared;
+      batch.term := r = 1 ? ahead.term : 0;
       for number: Number do
         if number <= last then batch.outputs[number] := replica[r].outputs[number]; end;
       end;
     end;
   end;
 
-  rule "snapshot" restarts < RESTARTS & replica[r].phase = Running ==> begin take_snapshot(r); end;
+  rule "snapshot" restarts < RESTARTS & replica[r].phase = Running & (!is_ahead(r) | plant = UncommittedSnapshot) ==>
+  begin take_snapshot(r); end;
 
   rule "restart" restarts < RESTARTS & r <= REPLICAS & may_open(OfGroup) & knows(r, snapshot.version)
     & (snapshot.version = active_at(snapshot.read) | plant = AnySnapshotLoads) ==>
@@ -246,6 +267,7 @@ ruleset r: ReplicaId do
     cover snapshot.made > snapshot.compared "a snapshot has outputs that the log may lack";
     restarts := restarts + 1;
     replica[r] := snapshot;
+    if r = 1 then clear ahead; end;
     clear snapshot;
     open(OfGroup, 0);
   end;
@@ -260,6 +282,7 @@ begin
   assert forall i: Index do
       entry[i].kind != Sequenced | entry[i].source != OfGroup | entry[i].output = batch.outputs[entry[i].number]
     end "one replica has computed all outputs that the log has";
+  cover batch.outputs[batch.last].cause > commit "an output is taken before its cause is committed";
   cover batch.outputs[batch.last].version = 1 "the new version writes";
   cover WAY = FromParked & batch.outputs[batch.last].version = 1 & batch.outputs[batch.last].cause < last_of(Begun, length)
     "the other version answers what the parked one has left";
@@ -274,7 +297,7 @@ begin append_batch(Refused, OfGroup, 0, batch.first, batch.last, batch.outputs);
 
 invariant "a replica frees only what is committed"
   forall r: ReplicaId do
-    replica[r].compared = 0 | (place_of_output(replica[r].compared) > 0 & place_of_output(replica[r].compared) <= commit)
+    is_ahead(r) | replica[r].compared = 0 | (place_of_output(replica[r].compared) > 0 & place_of_output(replica[r].compared) <= commit)
   end;
 
 -- Switches ----------------------------------------------------------------------------------------------------------------------
