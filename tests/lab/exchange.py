@@ -11,6 +11,7 @@ import time
 
 import lab
 from cluster import Cluster
+from eager import EagerReplicas
 from harness import FULMAR, FULMARD, Process, await_that, limit
 from network import Loopback
 
@@ -23,7 +24,7 @@ GATEWAYS = ('north', 'south')
 class Exchange:
     """The programs around the members, on a media driver of their own."""
 
-    def __init__(self, cluster, directory, out, rate, seed):
+    def __init__(self, cluster, directory, out, rate, seed, has_eager=False):
         self.cluster = cluster
         self.directory = directory
         self.out = out
@@ -32,6 +33,7 @@ class Exchange:
         self.processes = {}
         self.gateways = 0
         self.files = {}  # of each gateway's name, what the newest was told
+        self.eager = EagerReplicas(cluster, lambda *flags: Process([f'{PROGRAMS}/exchange_engine', *flags])) if has_eager else None
         self.driver = Process([FULMARD, '--dir', f'{directory}/driver'])
         self.driver.await_line('ready')
 
@@ -69,6 +71,8 @@ class Exchange:
         await_that(lambda: self.told(name) > before, f'gateway {name} is answered', 30, self.processes[name])
 
     def close(self):
+        if self.eager:
+            self.eager.close()
         for process in [*self.processes.values(), self.driver]:
             process.finish()
 
@@ -169,6 +173,8 @@ def play_rounds(run_, exchange, cluster, judged):
     for number in range(1, run_.options.rounds + 1):
         kind = kinds[(number - 1) % len(kinds)]
         turn = (number - 1) // len(kinds)
+        if exchange.eager:
+            exchange.eager.revive()
         leader = cluster.leader()
         killed_ns = time.time_ns()
         if kind == 'engine':
@@ -221,7 +227,7 @@ def play(run_):
         with Cluster(Loopback(), run_.out, settings=settings) as cluster:
             cluster.start_all()
             cluster.leader()
-            exchange = Exchange(cluster, directory, run_.out or directory, run_.options.rate, run_.options.seed)
+            exchange = Exchange(cluster, directory, run_.out or directory, run_.options.rate, run_.options.seed, run_.options.eager)
             try:
                 return judge(run_, exchange, cluster)
             finally:
@@ -269,6 +275,7 @@ if __name__ == '__main__':
     arguments = lab.parser(__doc__, rounds=20)
     arguments.add_argument('--rate', type=int, default=2000, help='orders a second, of each gateway')
     arguments.add_argument('--faults', default=','.join(KINDS), help='who dies, in turn (default: %(default)s)')
+    arguments.add_argument('--eager', action='store_true', help='an eager engine also runs beside each member')
     arguments.add_argument('--log-kept', type=int, default=8 << 20,
                            help='bytes of log after which members remove older log; with 0 they keep all of it')
     lab.main(arguments, play)

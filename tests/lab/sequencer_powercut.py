@@ -9,6 +9,7 @@ import tempfile
 import lab
 from cluster import Cluster
 from cluster_powercut import Disks, add_torn
+from eager import EagerReplicas
 from harness import FULMAR, FULMARD, Process, await_that
 from network import Loopback
 
@@ -21,8 +22,10 @@ MORE_ANSWERS = 100
 class Readers:
     """Gateways, an application's replicas and an observer. They outlive the members' power, and keep what they read."""
 
-    def __init__(self, cluster, directory, in_flight):
+    def __init__(self, cluster, directory, in_flight, has_eager=False):
         self.cluster = cluster
+        # They keep no record, since a power cut may take what they have read.
+        self.eager = EagerReplicas(cluster, lambda *flags: Process([PEER, 'count', *flags])) if has_eager else None
         self.directory = directory
         self.client = ['--dir', f'{directory}/driver', '--members', cluster.ingress()]
         self.driver = Process([FULMARD, '--dir', f'{directory}/driver'])
@@ -47,6 +50,8 @@ class Readers:
 
     def await_answers(self):
         """So many more to each gateway."""
+        if self.eager:
+            self.eager.revive()
         before = {name: self.progress(name) for name in GATEWAYS}
         for name, gateway in self.gateways.items():
             await_that(lambda: self.progress(name) >= before[name] + MORE_ANSWERS,
@@ -62,6 +67,8 @@ class Readers:
         return wrong
 
     def close(self):
+        if self.eager:
+            self.eager.close()
         for process in [*self.gateways.values(), *self.replicas.values(), self.observer, self.driver]:
             process.finish()
 
@@ -115,7 +122,7 @@ def judge(readers):
 
 def play_rounds(run, cluster, disks, directory):
     wrong, trouble = 0, []
-    readers = Readers(cluster, directory, run.options.in_flight)
+    readers = Readers(cluster, directory, run.options.in_flight, run.options.eager)
     try:
         try:
             disks.play_rounds(run, cluster, readers.await_answers)
@@ -149,5 +156,6 @@ def play(run):
 if __name__ == '__main__':
     arguments = lab.parser(__doc__, rounds=30)
     arguments.add_argument('--in-flight', type=int, default=32, help='messages of each gateway that have no answer yet')
+    arguments.add_argument('--eager', action='store_true', help='an eager replica also runs beside each member')
     add_torn(arguments)
     lab.main(arguments, play)

@@ -31,6 +31,10 @@ namespace fulmar::sim {
 [[nodiscard]] constexpr bool aims_at_history(std::uint64_t seed) {
     return seed % 4 == 1;
 }
+/// An application's replicas are eager, and run beside the members.
+[[nodiscard]] constexpr bool aims_at_eager_replicas(std::uint64_t seed) {
+    return (seed + 2) % 11 < 3;
+}
 /// A sequencer whose features meet begins with one member (together_world.h).
 [[nodiscard]] constexpr bool aims_at_growth(std::uint64_t seed) {
     return seed % 3 == 0;

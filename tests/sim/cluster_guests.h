@@ -20,6 +20,7 @@ struct ClusterStage {
     Scheduler& scheduler;
     Verdict& verdict;
     Trace& trace;
+    SimNet& net;
     /// The members' machines, and behind them those of clients.
     const std::vector<std::unique_ptr<Node>>& nodes;
     const std::vector<std::unique_ptr<ClusterHost>>& hosts;
@@ -33,6 +34,8 @@ class ClusterGuests {
     virtual void enter(const ClusterStage& stage) = 0;
     /// After each short step of the world, while things go wrong and when they do not any more.
     virtual void look(bool is_quiet) = 0;
+    /// They bring trouble of their own, which needs a leader that has served for a while.
+    [[nodiscard]] virtual bool need_less_trouble() const = 0;
     /// They ask for nothing new. What they asked for is still done.
     virtual void stop() = 0;
     /// All that was asked for is done: there is nothing more to wait for.

@@ -39,8 +39,8 @@ void ClusterHost::start() {
     faults.seed = draws_.next();
     auto faulty = std::make_unique<FailingStorage>(disk_, faults, node_.clock(), seed);
     process_->faults = faulty.get();
-    process_->storage = std::make_unique<StorageCable>(
-        std::make_unique<SlowSync>(std::move(faulty), node_.clock(), options_.sync_most, draws_.next()));
+    process_->storage = std::make_unique<StorageCable>(std::make_unique<SlowSync>(
+        std::move(faulty), node_.clock(), options_.sync_most, draws_.next(), options_.sync_least));
     process_->hub = std::make_unique<archive::StorageHub>(*process_->storage);
     next_connect_ = {};
 }

@@ -27,6 +27,7 @@ struct ClusterHostOptions {
     std::function<std::vector<std::unique_ptr<ClusterService>>()> make_services;
     drivers::StorageFaultSpec faults;
     Duration sync_most{};  ///< the longest that a sync takes
+    Duration sync_least{};
 };
 
 class ClusterHost final : public Actor {

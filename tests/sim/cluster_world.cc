@@ -67,7 +67,7 @@ ClusterWorld::ClusterWorld(std::uint64_t seed, bool verbose, std::unique_ptr<Clu
     is_calm_ = awaits_purge_ || changes_members_ || draws_.chance(0.7);
     oracle_ = std::make_unique<ClusterOracle>(verdict_, hosts_, true);
     if (guests_ != nullptr) {
-        guests_->enter({time_, scheduler_, verdict_, trace_, nodes_, hosts_});
+        guests_->enter({time_, scheduler_, verdict_, trace_, net_, nodes_, hosts_});
     }
 }
 
@@ -206,7 +206,8 @@ void ClusterWorld::advance(Instant until) {
         } else if (!is_quiet_) {
             change_members();
             // A change needs a leader that has heard the members' vitals, so these worlds have less trouble.
-            if (!changes_members_ || draws_.chance(0.25)) {
+            const bool has_less = changes_members_ || (guests_ != nullptr && guests_->need_less_trouble());
+            if (!has_less || draws_.chance(0.25)) {
                 disturb();
             }
         }

@@ -5,6 +5,8 @@
 
 #include <array>
 #include <cstring>
+#include <deque>
+#include <functional>
 #include <stdexcept>
 #include <string>
 
@@ -21,6 +23,15 @@ class SequencerEngine final : public Application {
         std::string who, std::uint64_t differs_from, std::uint32_t oldest, SequencerOracle& oracle)
         : who_(std::move(who)), differs_from_(differs_from), oldest_(oldest), oracle_(oracle) {}
 
+    /// From now on the oracle hears of an index only through confirm().
+    void be_eager(std::function<void()> on_snapshot) { on_snapshot_ = std::move(on_snapshot); }
+    /// The replica takes the order up to this index for committed.
+    void confirm(std::uint64_t index) {
+        for (; !untold_.empty() && untold_.front().first <= index; untold_.pop_front()) {
+            untold_.front().second();
+        }
+    }
+
     [[nodiscard]] std::optional<std::uint32_t> oldest_version() const override { return oldest_; }
     [[nodiscard]] Result<bool> take_older_snapshot(
         std::uint32_t /*version*/, SnapshotWriter& writer, std::size_t bytes_wanted) override {
@@ -34,10 +45,14 @@ class SequencerEngine final : public Application {
     void on_message(const Sequenced& message, Turn& turn) override {
         if (const std::uint64_t from = oracle_.options().poison_from;
             from != 0 && message.index >= from && state_.skipped == 0 && !message.is_refused) {
-            oracle_.versions().on_throw(message.index);
+            tell(message.index, [this, index = message.index] { oracle_.versions().on_throw(index); });
             throw std::runtime_error("poison");
         }
-        oracle_.on_message(who_, message);
+        tell(message.index, [this, copy = message,
+                                bytes = std::vector(message.bytes.begin(), message.bytes.end())]() mutable {
+            copy.bytes = bytes;
+            oracle_.on_message(who_, copy);
+        });
         mix(message.index);
         mix(base::digest(message.bytes));
         if (message.is_refused) {
@@ -54,7 +69,8 @@ class SequencerEngine final : public Application {
         } else if (state_.hash % 16 == 3) {
             turn.cancel(state_.hash >> 8 & 7);
         }
-        oracle_.on_state(who_, message.index, state_.hash);
+        tell(message.index,
+            [this, index = message.index, hash = state_.hash] { oracle_.on_state(who_, index, hash); });
     }
     void on_timer(std::uint64_t timer, Turn& turn) override {
         ++state_.timers;
@@ -68,6 +84,9 @@ class SequencerEngine final : public Application {
     }
 
     [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t /*bytes_wanted*/) override {
+        if (on_snapshot_) {
+            on_snapshot_();
+        }
         writer.write(std::as_bytes(std::span(&state_, 1)));
         return true;
     }
@@ -101,6 +120,10 @@ class SequencerEngine final : public Application {
         const bool differs = differs_from_ != 0 && index >= differs_from_;
         turn.reply(std::span(bytes).first(sizeof state_ + (differs ? 1 : 0)));
     }
+    template <class Call>
+    void tell(std::uint64_t index, Call call) {
+        on_snapshot_ ? void(untold_.emplace_back(index, std::move(call))) : call();
+    }
     void mix(std::uint64_t value) { state_.hash = base::digest(value, state_.hash); }
 
     const std::string who_;
@@ -108,6 +131,8 @@ class SequencerEngine final : public Application {
     const std::uint32_t oldest_;
     SequencerOracle& oracle_;
     State state_;
+    std::function<void()> on_snapshot_;  // only an eager one has it
+    std::deque<std::pair<std::uint64_t, std::function<void()>>> untold_;
 };
 
 }  // namespace fulmar::sim

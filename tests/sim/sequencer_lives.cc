@@ -70,13 +70,21 @@ ReplicaLife::ReplicaLife(Client& client, const std::string& who, FollowerOptions
     SnapshotShelf::Files& files, std::uint64_t differs_from, SequencerOracle& oracle,
     sequencer::VersionRange build)
     : files_(files),
+      oracle_(oracle),
       engine_(who, differs_from, build.oldest, oracle),
       core_(client, std::move(options), std::make_unique<SnapshotShelf>(files)) {
     core_.add("engine", build.newest, engine_);
+    if (core_.services().options.is_eager) {
+        engine_.be_eager([this, who] { oracle_.on_snapshot(who, core_.services().host.position()); });
+    }
 }
 
 int ReplicaLife::poll(Instant now) {
     const int work = core_.poll(now);
+    engine_.confirm(core_.services().committed_index());
+    if (core_.services().host.position() > oracle_.committed()) {
+        oracle_.on_read_ahead();
+    }
     if (!has_loaded_ && core_.origin("engine").starts_with("the snapshot")) {
         has_loaded_ = true;
         ++files_.loaded;

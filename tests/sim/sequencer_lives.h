@@ -67,11 +67,13 @@ class ReplicaLife final : public SimProcess::Life {
     void close() { core_.close(); }
     [[nodiscard]] std::uint64_t index() const { return core_.index(); }
     [[nodiscard]] bool is_live() const { return core_.is_live(); }
+    [[nodiscard]] bool is_ahead() const { return core_.services().ahead_of.has_value(); }
     [[nodiscard]] std::uint64_t timers() const { return engine_.timers(); }
     [[nodiscard]] const Findings* findings() const { return core_.findings("engine"); }
 
   private:
     SnapshotShelf::Files& files_;
+    SequencerOracle& oracle_;
     bool has_loaded_ = false;
     SequencerEngine engine_;
     Follower::Core core_;

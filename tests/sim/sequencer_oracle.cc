@@ -366,6 +366,13 @@ void SequencerOracle::on_state(const std::string& who, std::uint64_t index, std:
     }
 }
 
+void SequencerOracle::on_snapshot(const std::string& who, std::int64_t position) {
+    if (position > committed_()) {
+        verdict_.fail(who + " takes a snapshot at " + std::to_string(position) + ", and " +
+                      std::to_string(committed_()) + " is committed");
+    }
+}
+
 void SequencerOracle::on_sent(
     SourceId source, std::uint32_t epoch, std::uint64_t number, std::span<const std::byte> bytes) {
     std::vector<std::uint64_t>& sent = sent_[{source, epoch}];

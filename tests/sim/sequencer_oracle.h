@@ -66,6 +66,7 @@ class SequencerOracle {
         std::uint64_t answers = 0;
         std::uint64_t published = 0;
         std::uint64_t diverged = 0;
+        std::uint64_t read_ahead = 0;  ///< polls after which a replica was beyond the commit position
         std::uint64_t true_times = 0;  ///< timestamps that were compared with the true time
         std::uint64_t promoted = 0;    ///< operators' commands that were done
         std::uint64_t snapshots = 0;   ///< the same
@@ -79,6 +80,10 @@ class SequencerOracle {
     void on_message(const std::string& who, const Sequenced& message);
     /// An application's state behind an index.
     void on_state(const std::string& who, std::uint64_t index, std::uint64_t state);
+
+    /// A replica takes a snapshot of the log up to this position.
+    void on_snapshot(const std::string& who, std::int64_t position);
+    void on_read_ahead() { ++counts_.read_ahead; }
 
     // ---- what operators do
 

@@ -9,6 +9,7 @@
 #include "sequencer/leader/options.h"
 #include "sequencer/leader/order_layer.h"
 #include "sequencer/order/feed.h"
+#include "tests/sim/aim.h"
 #include "tests/sim/careless_writer.h"
 #include "tests/sim/cluster_world_inside.h"
 #include "tests/sim/sequencer_lives.h"
@@ -19,6 +20,8 @@ namespace fulmar::sim {
 namespace {
 
 constexpr int kIngressPort = 9001;
+constexpr std::uint16_t kConsensusPort = 9002;
+constexpr std::uint16_t kLogPort = 9003;
 /// From its start, a world waits at most this long for a departed gateway to be declared gone. The world has
 /// time to settle after that.
 constexpr Duration kGoneAwaitedFor = milliseconds(2'150);
@@ -50,11 +53,13 @@ class SequencerGuests final : public ClusterGuests {
           has_canary_(seed % 5 == 2),
           switches_(seed % 5 == 3),
           hands_over_(switches_ && seed % 3 != 0),
+          is_eager_(aims_at_eager_replicas(seed)),
           counts_(counts) {}
 
     void configure(cluster::MemberOptions& member) override;
     void enter(const ClusterStage& stage) override;
     void look(bool is_quiet) override;
+    [[nodiscard]] bool need_less_trouble() const override { return is_eager_; }
     void stop() override;
     [[nodiscard]] bool is_done() const override {
         return oracle_->unanswered() == 0 && !awaits_gone() &&
@@ -86,6 +91,9 @@ class SequencerGuests final : public ClusterGuests {
     void add_observer(const std::string& name);
     void add_careless(const std::string& name);
     void disturb();
+    /// The leader goes on taking messages for its eager replica, but no longer reaches the other members'
+    /// logs.
+    void strand_tail();
     /// Most worlds would end before the session of a departed gateway times out. Half of them wait for it.
     [[nodiscard]] bool awaits_gone() const {
         return stage_->time.now < gone_awaited_until_ && oracle_->counts().gone == 0 &&
@@ -104,6 +112,7 @@ class SequencerGuests final : public ClusterGuests {
     const bool has_canary_;
     const bool switches_;
     const bool hands_over_;
+    const bool is_eager_;
     std::array<std::uint64_t, kSequencerCounts>& counts_;
     std::string members_;
     const ClusterStage* stage_ = nullptr;
@@ -113,6 +122,7 @@ class SequencerGuests final : public ClusterGuests {
     std::vector<std::string> replicas_;
     std::vector<std::unique_ptr<Guest>> guests_;
     Instant gone_awaited_until_;
+    Instant strand_at_;
     bool has_trouble_ = false;  // of their own
     bool is_stopping_ = false;  // who comes back now begins nothing new
 };
@@ -130,8 +140,8 @@ void SequencerGuests::configure(cluster::MemberOptions& member) {
     // The log stays whole, for who begins with it.
     member.log_term_length = 256 * 1024;
     member.segment_length = 4 * 1024 * 1024;
-    member.first_level =
-        level_draws_.chance(0.35) && !switches_ ? cluster::Level::kFirst : cluster::kNewestLevel;
+    member.first_level = level_draws_.chance(0.35) && !switches_ && !is_eager_ ? cluster::Level::kFirst
+                                                                               : cluster::kNewestLevel;
     member.authenticator = &names_authenticator();
     member.admins = {std::string(OperatorLife::kName)};
     options_.switches = switches_;
@@ -167,7 +177,7 @@ void SequencerGuests::enter(const ClusterStage& stage) {
     for (std::uint64_t i = 0, gateways = 1 + draws_.below(3); i < gateways; ++i) {
         add_gateway("gateway " + std::to_string(i));
     }
-    const std::uint64_t drawn = 1 + draws_.below(3);
+    const std::uint64_t drawn = is_eager_ ? stage.hosts.size() : 1 + draws_.below(3);
     // Of two there is no majority, of three there is.
     const std::uint64_t replicas = options_.differs_from == 0 ? drawn : std::max<std::uint64_t>(drawn, 2);
     for (std::uint64_t i = 0; i < replicas; ++i) {
@@ -251,8 +261,15 @@ void SequencerGuests::add_replica(const std::string& name, bool is_standby) {
 }
 
 void SequencerGuests::add_build(const std::string& name, bool is_standby, sequencer::VersionRange build) {
-    Node& node = any_node();
+    // The two builds of a hand-over share a machine.
+    const std::size_t member = replicas_.size() / (hands_over_ ? 2 : 1);
+    const bool is_beside = is_eager_ && member < stage_->hosts.size();
+    Node& node = is_beside ? *stage_->nodes[member] : any_node();
     FollowerOptions follower;
+    follower.is_eager = is_beside;
+    if (is_beside && more_draws_.chance(0.5)) {
+        follower.snapshot_interval = milliseconds(more_draws_.between(20, 200));
+    }
     follower.sequencer = options(node, "engine/" + name);
     follower.replica = name;
     follower.writes = !is_standby;
@@ -323,12 +340,45 @@ void SequencerGuests::look(bool is_quiet) {
     for (const auto& guest : guests_) {
         const std::string why = guest->process->take_end();
         guest->lacks_log = guest->lacks_log || why.find("begin with a newer snapshot") != std::string::npos;
+        count(SequencerCount::kTailCut, why.find("this eager replica") != std::string::npos ? 1 : 0);
         if (!why.empty() && stage_->verdict.verbose()) {
             stage_->verdict.note(guest->process->name() + " ended: " + why);
         }
     }
     if (!is_quiet) {
         disturb();
+    }
+    if (!is_quiet && is_eager_) {
+        strand_tail();
+    }
+}
+
+void SequencerGuests::strand_tail() {
+    const auto replica_of = [](const auto& guest) {
+        return dynamic_cast<const ReplicaLife*>(guest->process->life());
+    };
+    const auto eager = std::ranges::find_if(guests_,
+        [&](const auto& guest) { return replica_of(guest) != nullptr && replica_of(guest)->is_ahead(); });
+    const Instant now = stage_->time.now;
+    if (eager == guests_.end() || now < strand_at_ || !more_draws_.chance(0.05)) {
+        return;
+    }
+    const Instant until = now + milliseconds(more_draws_.between(100, 200));
+    strand_at_ = until + milliseconds(100);
+    const int own = (*eager)->process->node().index();
+    for (const auto& host : stage_->hosts) {
+        if (host->id() != own) {
+            stage_->net.cut(own, host->id(), until, kLogPort);
+            stage_->net.cut(host->id(), own, until, kConsensusPort);
+        }
+    }
+    if (more_draws_.chance(0.5)) {
+        // The eager replica wakes first, with a tail to read and with the news of another leader.
+        for (const auto& guest : guests_) {
+            if (replica_of(guest) != nullptr) {
+                stage_->scheduler.pause(guest->id, now + milliseconds(guest == *eager ? 95 : 110));
+            }
+        }
     }
 }
 
@@ -470,6 +520,7 @@ void SequencerGuests::check_end() {
     count(SequencerCount::kOpened, log.opened);
     count(SequencerCount::kGone, log.gone);
     count(SequencerCount::kTick, log.ticks);
+    count(SequencerCount::kReadAhead, log.read_ahead);
     count(SequencerCount::kPromoted, log.promoted);
     count(SequencerCount::kAskedSnapshot, log.snapshots);
     count(SequencerCount::kTrueTime, log.true_times);

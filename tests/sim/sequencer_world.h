@@ -44,6 +44,8 @@ enum class SequencerCount : std::uint8_t {
     kHandedOver,
     kHandOverCancelled,
     kSkipped,
+    kReadAhead,
+    kTailCut,
     kCount,
 };
 inline constexpr std::size_t kSequencerCounts = static_cast<std::size_t>(SequencerCount::kCount);
@@ -52,7 +54,7 @@ inline constexpr std::array<std::string_view, kSequencerCounts> kSequencerCountN
     "gateway_doubled", "replica_killed", "replica_closed", "observer_killed", "lagged",
     "replica_snapshot_loaded", "feed_replay", "feed_left_behind", "promoted", "asked_snapshot",
     "replica_diverged", "application_held", "application_continued", "true_time", "canary_output",
-    "switched_in_place", "handed_over", "hand_over_cancelled", "skipped"};
+    "switched_in_place", "handed_over", "hand_over_cancelled", "skipped", "read_ahead", "tail_cut"};
 
 struct SequencerWorldResult {
     ClusterWorldResult cluster;

@@ -15,8 +15,9 @@ namespace fulmar::sim {
 
 class SlowSync final : public port::Storage {
   public:
-    SlowSync(std::unique_ptr<port::Storage> inner, port::Clock& clock, Duration most, std::uint64_t seed)
-        : inner_(std::move(inner)), clock_(clock), most_(most), draws_(seed) {}
+    SlowSync(std::unique_ptr<port::Storage> inner, port::Clock& clock, Duration most, std::uint64_t seed,
+        Duration least = {})
+        : inner_(std::move(inner)), clock_(clock), least_(least), most_(most), draws_(seed) {}
 
     bool submit(port::StorageRequest& request) override {
         using Op = port::StorageRequest::Op;
@@ -28,7 +29,7 @@ class SlowSync final : public port::Storage {
         if (held_.size() >= kHeldMax) {
             return false;
         }
-        const Duration takes = is_sync ? Duration{draws_.between(0, most_.ns)} : Duration{};
+        const Duration takes = is_sync ? Duration{draws_.between(least_.ns, most_.ns)} : Duration{};
         held_.push_back({std::move(request), clock_.now() + takes});
         return true;
     }
@@ -49,6 +50,7 @@ class SlowSync final : public port::Storage {
 
     std::unique_ptr<port::Storage> inner_;
     port::Clock& clock_;
+    const Duration least_;
     const Duration most_;
     base::Prng draws_;
     std::deque<Held> held_;

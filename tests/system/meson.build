@@ -103,7 +103,7 @@ test('system sequencer upgrade', system_python,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer, exchange_exes],
     timeout: 300, kwargs: side_by_side)
 test('system sequencer powercut', system_python,
-    args: [files('../lab/sequencer_powercut.py'), '--json', '--rounds', '3'], env: system_env,
+    args: [files('../lab/sequencer_powercut.py'), '--json', '--rounds', '3', '--eager'], env: system_env,
     depends: [fulmard_exe, fulmar_exe, fulmar_node_exe, sequencer_peer],
     timeout: 300, kwargs: alone)
 test('system drop in', system_python, args: files('drop_in.py'), env: system_env,

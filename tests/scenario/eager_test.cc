@@ -1,0 +1,269 @@
+// Eager replicas on a sequencer whose syncs take 10 ms.
+#include <algorithm>
+#include <stdexcept>
+
+#include "sequencer/client/follower_core.h"
+#include "sequencer/client/gateway_core.h"
+#include "sequencer/leader/eager_replicas.h"
+#include "tests/scenario/sequencer_stage.h"
+#include "tests/sim/snapshot_shelf.h"
+
+namespace fulmar::scenario {
+namespace {
+
+constexpr Duration kSync = milliseconds(10);
+
+/// Answers each request with as many bytes, which begin with the number of requests so far.
+class Counting final : public Application {
+  public:
+    void on_message(const Sequenced& message, Turn& turn) override {
+        if (throws) {
+            throw std::runtime_error("a bug");
+        }
+        std::vector<std::byte> answer(message.bytes.size());
+        base::store_le(answer.data(), 0, ++count);
+        turn.reply(answer);
+    }
+    [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t /*bytes_wanted*/) override {
+        writer.write(bytes_of(count));
+        return true;
+    }
+    [[nodiscard]] Status load_snapshot(
+        std::span<const std::byte> record, std::uint32_t /*version*/) override {
+        count = base::load_le<std::uint64_t>(record.data(), 0);
+        return Done{};
+    }
+    [[nodiscard]] std::uint64_t state_hash() const override { return count; }
+
+    std::uint64_t count = 0;
+    bool throws = false;
+};
+
+struct CountingReplica final : sim::SimProcess::Life {
+    CountingReplica(Client& client, FollowerOptions options)
+        : core(client, std::move(options), std::make_unique<sim::SnapshotShelf>(files)) {
+        core.add("counter", 1, application);
+    }
+    int poll(Instant now) override { return core.poll(now); }
+    [[nodiscard]] std::string end() const override { return core.error() ? core.error()->message : ""; }
+
+    sim::SnapshotShelf::Files files;
+    Counting application;
+    Follower::Core core;
+};
+
+struct Asker final : sim::SimProcess::Life {
+    Asker(Client& client, GatewayOptions options) : core(client, std::move(options)) {}
+    int poll(Instant now) override {
+        if (!is_open) {
+            is_open = core.begin(now);
+            return 0;
+        }
+        return core.poll(now, [this](const Sequenced& message) {
+            if (message.from == core.writer().opening()->id) {
+                ++sequenced;
+            } else {
+                CHECK(base::load_le<std::uint64_t>(message.bytes.data(), 0) == ++answered);
+            }
+        });
+    }
+    [[nodiscard]] std::string end() const override { return core.error() ? core.error()->message : ""; }
+    void send(std::size_t length = sizeof sent) {
+        REQUIRE(core.send(std::vector<std::byte>(length)));
+        ++sent;
+    }
+
+    Gateway::Core core;
+    bool is_open = false;
+    std::uint64_t sent = 0;
+    std::uint64_t sequenced = 0;
+    std::uint64_t answered = 0;
+};
+
+class EagerScene : public SequencerStage {
+  public:
+    EagerScene() : SequencerStage(kSync) {}
+
+    Started add_replica(int machine, bool is_eager) {
+        const FollowerOptions options{
+            .sequencer = options_at(machine), .replica = "r" + std::to_string(machine), .is_eager = is_eager};
+        const Started started = start(machine,
+            [options](Client& client) { return std::make_unique<CountingReplica>(client, options); });
+        await_live(started);
+        return started;
+    }
+    void await_live(const Started& started) {
+        REQUIRE(
+            run_until([&] { return started.process.life() != nullptr && replica(started).core.is_live(); },
+                seconds(5)));
+        run_for(milliseconds(300));
+    }
+    [[nodiscard]] static CountingReplica& replica(const Started& started) {
+        return static_cast<CountingReplica&>(*started.process.life());
+    }
+    Asker& asker() {
+        if (asker_ == nullptr) {
+            const GatewayOptions options{.sequencer = options_at(kClients), .name = "asker"};
+            (void)start(kClients, [this, options](Client& client) {
+                auto life = std::make_unique<Asker>(client, options);
+                asker_ = life.get();
+                return life;
+            });
+            REQUIRE(run_until([this] { return asker_ != nullptr && asker_->is_open; }, seconds(5)));
+            run_for(milliseconds(100));
+        }
+        return *asker_;
+    }
+    /// Sends a request, and returns how long it took until `reached` counted it.
+    Duration time_until(std::uint64_t Asker::*reached, std::size_t length = 8) {
+        asker().send(length);
+        const Instant sent_at = now();
+        REQUIRE(run_until([&] { return asker().*reached == asker().sent; }, seconds(5)));
+        return now() - sent_at;
+    }
+    Duration median_round_trip() {
+        std::array<Duration, 21> times;
+        std::ranges::generate(times, [this] { return time_until(&Asker::answered); });
+        std::ranges::sort(times);
+        return times[times.size() / 2];
+    }
+    [[nodiscard]] bool warns() const {
+        const health::Troubles troubles = member(leader()).layer()->troubles();
+        return std::ranges::count(troubles, health::Kind::kOnlyEager, &health::Trouble::kind) > 0;
+    }
+    /// The replica beside the leader handles a request that no other member will ever have.
+    void read_lost_request(const Started& eager) {
+        (void)time_until(&Asker::answered);
+        silence(leader(), milliseconds(600));
+        asker().send();
+        REQUIRE(run_until([&] { return replica(eager).core.services().ahead_of.has_value(); }, kSync));
+    }
+    [[nodiscard]] std::string await_end(const Started& started) {
+        std::string why;
+        REQUIRE(run_until([&] { return !(why = started.process.take_end()).empty(); }, seconds(5)));
+        return why;
+    }
+    [[nodiscard]] int follower() const { return (leader() + 1) % kMembers; }
+
+  private:
+    Asker* asker_ = nullptr;
+};
+
+TEST_CASE_FIXTURE(EagerScene, "eager: a request and its answer share one sync") {
+    SUBCASE("beside the leader") {
+        (void)add_replica(leader(), true);
+        const Duration median = median_round_trip();
+        MESSAGE("the median round trip is ", median.ns / 1000, " us");
+        CHECK(median.ns > kSync.ns);
+        CHECK(median.ns < milliseconds(12).ns);
+    }
+    SUBCASE("but not without the option") {
+        (void)add_replica(leader(), false);
+        CHECK(median_round_trip().ns > 2 * kSync.ns);
+    }
+    SUBCASE("and not beside a follower") {
+        (void)add_replica(follower(), true);
+        CHECK(median_round_trip().ns > 2 * kSync.ns);
+        CHECK(!warns());
+    }
+}
+
+TEST_CASE_FIXTURE(EagerScene, "eager: a replica that stands still costs one request the leader's patience") {
+    const Started eager = add_replica(leader(), true);
+    (void)add_replica(follower(), true);
+    (void)time_until(&Asker::answered);
+    pause(eager, milliseconds(100));
+    const Duration first = time_until(&Asker::sequenced);
+    REQUIRE(run_until([this] { return asker().answered == asker().sent; }, kSync * 2));
+    const Duration second = time_until(&Asker::sequenced);
+    CHECK(first.ns > (kSync + sequencer::EagerReplicas::kPatience).ns);
+    CHECK(first.ns < (kSync + sequencer::EagerReplicas::kPatience * 2).ns);
+    CHECK(second.ns < (kSync + sequencer::EagerReplicas::kPatience).ns);
+
+    run_for(milliseconds(300));
+    CHECK(median_round_trip().ns < milliseconds(12).ns);
+}
+
+TEST_CASE_FIXTURE(EagerScene, "eager: messages of every length are answered") {
+    const Started eager = add_replica(leader(), true);
+    const std::size_t longest = replica(eager).core.max_length();
+    for (const std::size_t length : {std::size_t{1'300}, std::size_t{1'400}, std::size_t{9'000}, longest}) {
+        CHECK(time_until(&Asker::answered, length).ns < seconds(1).ns);
+    }
+    CHECK(eager.process.take_end().empty());
+}
+
+TEST_CASE_FIXTURE(EagerScene, "eager: a replica restarts when its tail is cut, and the request counts once") {
+    const Started eager = add_replica(leader(), true);
+    CHECK(warns());
+    (void)add_replica(follower(), true);
+    CHECK(!warns());
+    read_lost_request(eager);
+    const CountingReplica& ended = replica(eager);
+    CHECK(await_end(eager).find("a new leader has dropped the log after index") != std::string::npos);
+    CHECK(ended.core.end_reason() == EndReason::kMustRestart);
+
+    await_live(eager);
+    (void)time_until(&Asker::answered);
+    run_for(kSync * 2);
+    CHECK(replica(eager).application.count == asker().sent);
+}
+
+TEST_CASE_FIXTURE(EagerScene, "eager: a throw is a witness only if its message is committed") {
+    const Started eager = add_replica(leader(), true);
+    (void)add_replica(follower(), false);
+    (void)time_until(&Asker::answered);
+    CountingReplica& faulty = replica(eager);
+    faulty.application.throws = true;
+    const bool is_committed = [this] {
+        bool is = true;
+        SUBCASE("committed") {}
+        SUBCASE("cut") {
+            silence(leader(), milliseconds(600));
+            is = false;
+        }
+        return is;
+    }();
+    asker().send();
+    (void)await_end(eager);
+    CHECK(
+        faulty.core.end_reason() == (is_committed ? EndReason::kApplicationFailed : EndReason::kMustRestart));
+    CHECK(faulty.core.services().page->is_blank() == !is_committed);
+}
+
+TEST_CASE("eager: a death in a message that is not committed is not counted") {
+    for (const bool is_uncommitted : {false, true}) {
+        sequencer::EventPage page;
+        page.set_uncommitted(is_uncommitted);
+        page.mark().set(sequencer::EventMark::tag(0, sequencer::Callback::kMessage) + 7);
+        page.recover();
+        CHECK(page.is_blank() == is_uncommitted);
+    }
+}
+
+TEST_CASE_FIXTURE(EagerScene, "eager: orderly transfers under load cut nothing") {
+    std::vector<Started> replicas;
+    replicas.reserve(kMembers);
+    for (int machine = 0; machine < kMembers; ++machine) {
+        replicas.push_back(add_replica(machine, true));
+    }
+    const auto load_until = [this](const std::function<bool()>& is_done) {
+        return run_until([&] { return asker().send(), is_done(); }, seconds(1));
+    };
+    for (int round = 0; round < 6; ++round) {
+        const Started& eager = replicas[static_cast<std::size_t>(leader())];
+        const Instant from = now() + milliseconds(20) + microseconds(50 * round);
+        REQUIRE(load_until([&] { return now() > from && replica(eager).core.services().ahead_of; }));
+        const int next = follower();
+        REQUIRE(member(leader()).operators().on_verb(cluster::OperatorVerb::kTransfer, next));
+        REQUIRE(load_until([&] { return leader() == next; }));
+        run_for(milliseconds(300));
+    }
+    CHECK(asker().answered == asker().sent);
+    for (const Started& each : replicas) {
+        CHECK(each.process.take_end() == "");
+    }
+}
+
+}  // namespace
+}  // namespace fulmar::scenario

@@ -1,0 +1,147 @@
+/// A whole sequencer in virtual time: three members whose syncs take a fixed time, and a machine for clients.
+/// threads: one.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "sequencer/leader/options.h"
+#include "sequencer/order/feed.h"
+#include "tests/sim/cluster_host.h"
+#include "tests/sim/sim_process.h"
+#include "tests/sim/world.h"
+
+namespace fulmar::scenario {
+
+class SequencerStage {
+  public:
+    static constexpr int kMembers = 3;
+    static constexpr int kClients = kMembers;  ///< the number of their machine
+
+    explicit SequencerStage(Duration sync) {
+        for (int i = 0; i <= kMembers; ++i) {
+            sim::NodeOptions node{.driver = sim::base_plan(1).driver,
+                .threading = sim::Threading::kShared,
+                .clock_origin = seconds(1 + i),
+                .pace = kPace,
+                .seed = 1'000 * (static_cast<std::uint64_t>(i) + 1)};
+            nodes_.push_back(std::make_unique<sim::Node>(i, node, time_, scheduler_, net, verdict_, counts_));
+            nodes_.back()->start();
+        }
+        sim::ClusterHostOptions options{
+            .make_services = [] { return std::vector<std::unique_ptr<ClusterService>>(); },
+            .sync_most = sync,
+            .sync_least = sync};
+        options.member.log_term_length = 256 * 1024;
+        options.member.segment_length = 1024 * 1024;
+        sequencer::install(options.member, {});
+        for (int i = 0; i < kMembers; ++i) {
+            options.member.members.push_back({.id = i,
+                .ingress = endpoint(i, kPort),
+                .consensus = endpoint(i, kPort + 1),
+                .log = endpoint(i, kPort + 2),
+                .catchup = endpoint(i, kPort + 3),
+                .feed = endpoint(i, kPort + sequencer::kFeedPortOffset)});
+            members_ += (i == 0 ? "" : ",") + std::to_string(i) + "=" + endpoint(i, kPort);
+        }
+        for (int i = 0; i < kMembers; ++i) {
+            options.member.id = i;
+            hosts_.push_back(std::make_unique<sim::ClusterHost>(node(i), options, i + 1, verdict_));
+            hosts_.back()->start();
+            (void)scheduler_.add(*hosts_.back(), kPace);
+        }
+        REQUIRE(run_until([this] { return leader() >= 0 && member(leader()).has_ring(); }, seconds(5)));
+    }
+    ~SequencerStage() {
+        processes_.clear();
+        hosts_.clear();
+    }
+    SequencerStage(const SequencerStage&) = delete;
+    SequencerStage& operator=(const SequencerStage&) = delete;
+
+    /// Returns the serving member of the latest term, or -1.
+    [[nodiscard]] int leader() const {
+        int found = -1;
+        for (int i = 0; i < kMembers; ++i) {
+            const cluster::Member* each = hosts_[static_cast<std::size_t>(i)]->member();
+            if (each != nullptr && each->is_serving() &&
+                (found < 0 || each->consensus().term() > member(found).consensus().term())) {
+                found = i;
+            }
+        }
+        return found;
+    }
+    [[nodiscard]] cluster::Member& member(int id) const {
+        return *hosts_[static_cast<std::size_t>(id)]->member();
+    }
+    [[nodiscard]] SequencerOptions options_at(int machine) const {
+        return {.members = members_, .channel = "aeron:udp?endpoint=" + endpoint(machine, 0)};
+    }
+    [[nodiscard]] Instant now() const { return time_.now; }
+
+    struct Started {
+        sim::SimProcess& process;
+        sim::Scheduler::Id id;
+    };
+    Started start(int machine, sim::SimProcess::Begin begin) {
+        processes_.push_back(
+            std::make_unique<sim::SimProcess>(node(machine), time_, "process", std::move(begin)));
+        return {*processes_.back(), scheduler_.add(*processes_.back(), kPace)};
+    }
+    void pause(const Started& started, Duration duration) {
+        scheduler_.pause(started.id, time_.now + duration);
+    }
+    /// The other members hear nothing from this one.
+    void silence(int id, Duration duration) {
+        for (int other = 0; other < kMembers; ++other) {
+            if (other != id) {
+                net.cut(id, other, time_.now + duration);
+            }
+        }
+    }
+
+    void run_for(Duration duration) {
+        (void)run_until([] { return false; }, duration);
+    }
+    bool run_until(const std::function<bool()>& is_done, Duration bound) {
+        for (const Instant end = time_.now + bound; !is_done();) {
+            if (time_.now >= end) {
+                return false;
+            }
+            for (const Instant next = time_.now + microseconds(50); scheduler_.step(next);) {
+            }
+            REQUIRE_MESSAGE(!verdict_.failed(), verdict_.what());
+        }
+        return true;
+    }
+
+  private:
+    static constexpr int kPort = 9001;
+    static constexpr sim::Scheduler::Pace kPace{microseconds(2), microseconds(50)};
+
+    [[nodiscard]] static std::string endpoint(int machine, int port) {
+        return port::to_string(sim::SimNet::address_of(machine)) + ":" + std::to_string(port);
+    }
+    [[nodiscard]] sim::Node& node(int machine) { return *nodes_[static_cast<std::size_t>(machine)]; }
+
+    sim::WorldTime time_;
+    sim::Trace trace_;
+    sim::Counts counts_;
+    sim::Verdict verdict_{time_, false};
+
+  public:
+    sim::SimNet net{{.hosts = kMembers + 1}, 1, time_, trace_, counts_};
+
+  private:
+    sim::Scheduler scheduler_{1, time_, net};
+    std::vector<std::unique_ptr<sim::Node>> nodes_;
+    std::vector<std::unique_ptr<sim::ClusterHost>> hosts_;
+    std::vector<std::unique_ptr<sim::SimProcess>> processes_;
+    std::string members_;
+};
+
+}  // namespace fulmar::scenario
