@@ -10,6 +10,11 @@
 #include <unistd.h>
 
 namespace fulmar::drivers {
+namespace {
+
+constexpr std::uint64_t kFlushLength = std::uint64_t{1} << 20;
+
+}  // namespace
 
 Unexpected<Error> file_error(const std::string& what, const std::string& path) {
     const int code = errno;
@@ -60,15 +65,34 @@ DiskFile::~DiskFile() {
 
 Status DiskFile::append(std::span<const std::byte> bytes) {
     while (!bytes.empty()) {
-        const ssize_t written = ::write(fd_, bytes.data(), bytes.size());
+        const std::uint64_t room = kFlushLength - length_ % kFlushLength;
+        const ssize_t written = ::write(fd_, bytes.data(), std::min<std::uint64_t>(bytes.size(), room));
         if (written < 0 && errno != EINTR) {
             return file_error("write", path_);
         }
         const auto count = static_cast<std::size_t>(std::max<ssize_t>(written, 0));
         length_ += count;
         bytes = bytes.subspan(count);
+        if (count == room) {
+            FULMAR_TRY_VOID(flush());
+        }
     }
     return Done{};
+}
+
+Status DiskFile::flush() const {
+    const auto write_out = [this](std::uint64_t end, unsigned int flags) {
+        // The kernel reports a lost write only once, so publish() would not hear of it. Other errors mean
+        // that the call is not available here.
+        return ::sync_file_range(fd_, static_cast<off_t>(end - kFlushLength), kFlushLength, flags) == 0 ||
+               errno == ENOSYS || errno == EPERM || errno == EINVAL || errno == EOPNOTSUPP;
+    };
+    const bool is_written =
+        write_out(length_, SYNC_FILE_RANGE_WRITE) &&
+        (length_ == kFlushLength ||
+            write_out(length_ - kFlushLength,
+                SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER));
+    return is_written ? Status(Done{}) : file_error("write", path_);
 }
 
 Result<std::size_t> DiskFile::read(std::uint64_t offset, std::span<std::byte> into) const {

@@ -1,4 +1,5 @@
-/// A snapshot's file on this machine's disk.
+/// A snapshot's file on this machine's disk. Each MiB goes to the disk while the next one is appended, and
+/// append() blocks if the disk is further behind (lib/decisions/0094).
 /// threads: the follower's. After its last append(), one other thread may call publish().
 #pragma once
 
@@ -34,6 +35,9 @@ class DiskFile final : public sequencer::SnapshotFile {
     [[nodiscard]] Status publish(const std::string& path);
 
   private:
+    /// Starts to write the MiB that has just been completed, and waits for the one before.
+    [[nodiscard]] Status flush() const;
+
     const int fd_;
     const std::string path_;
     std::uint64_t length_;

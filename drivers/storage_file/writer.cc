@@ -2,6 +2,8 @@
 
 #include <cerrno>
 #include <cstring>
+#include <linux/magic.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 #include <utility>
 
@@ -19,6 +21,12 @@ namespace {
 SystemOutcome not_synced(int error) {
     return {
         Code::kIo, SystemOutcome::failed("cannot sync (this sync or an earlier one failed)", error).detail};
+}
+
+/// An object mount answers a sync by uploading the whole file, and may refuse further writes.
+bool may_be_object_mount(int fd) {
+    struct statfs system {};
+    return ::fstatfs(fd, &system) == 0 && system.f_type == FUSE_SUPER_MAGIC;
 }
 
 }  // namespace
@@ -113,7 +121,12 @@ void Writer::sort_in_on_file(StorageSlot& slot) {
         case Op::kZero: finish(slot, zero_range(file.fd, request.offset, request.length)); break;
         case Op::kResize: finish(slot, resize_file(file.fd, request.length)); break;
         case Op::kEvict: finish(slot, evict_file(file.fd)); break;
-        default: file.sync.asking.push(slot);
+        default:
+            if (request.length != 0 && may_be_object_mount(file.fd)) {
+                finish(slot);
+            } else {
+                file.sync.asking.push(slot);
+            }
     }
 }
 

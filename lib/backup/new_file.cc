@@ -33,6 +33,9 @@ void NewFile::step() {
         case State::kDiscard: return ask({.op = Op::kRemove, .name = temporary_});
         case State::kCreate: return ask({.op = Op::kCreate, .length = length_, .name = temporary_});
         case State::kWrite: return write_next();
+        case State::kFlush:
+            return ask(
+                {.op = Op::kSync, .file = handle_, .length = offset_ - std::exchange(flushed_, offset_)});
         case State::kSync: return ask({.op = Op::kSync, .file = handle_});
         case State::kClose:
         case State::kDiscardClose:
@@ -44,22 +47,20 @@ void NewFile::step() {
 }
 
 void NewFile::write_next() {
-    if (is_abandoned_ || (!name_.empty() && gathered_.empty() && rest_.empty())) {
+    if (is_abandoned_ || (!name_.empty() && left_.empty() && gathered_.empty() && rest_.empty())) {
         state_ = is_abandoned_ ? State::kDiscardClose : State::kSync;
         return;
     }
-    if (name_.empty() && gathered_.size() < kWriteLength) {
-        return;
-    }
-    std::span<const std::byte> bytes;
-    if (gathered_.empty()) {
-        bytes = rest_.first(std::min(rest_.size(), 8 * kWriteLength));
-        rest_ = rest_.subspan(bytes.size());
-    } else {
+    if (left_.empty()) {
+        if (name_.empty() && gathered_.size() < kWriteLength) {
+            return;
+        }
         writing_.clear();
         writing_.swap(gathered_);
-        bytes = writing_;
+        left_ = writing_.empty() ? std::exchange(rest_, {}) : writing_;
     }
+    const auto bytes = left_.first(std::min<std::uint64_t>(left_.size(), flushed_ + kWriteLength - offset_));
+    left_ = left_.subspan(bytes.size());
     ask({.op = port::StorageRequest::Op::kWrite, .file = handle_, .offset = offset_, .data = bytes});
     offset_ += bytes.size();
 }
@@ -93,7 +94,8 @@ NewFile::State NewFile::state_after(const port::StorageCompletion& completion) {
     switch (state_) {
         case State::kClear: return State::kCreate;
         case State::kCreate: handle_ = completion.file; return State::kWrite;
-        case State::kWrite: return State::kWrite;
+        case State::kWrite: return offset_ - flushed_ < kWriteLength ? State::kWrite : State::kFlush;
+        case State::kFlush: return State::kWrite;
         case State::kSync: return State::kClose;
         case State::kClose: return State::kRename;
         case State::kReplace: return completion.ok() ? State::kSyncDirectory : State::kDropCopy;

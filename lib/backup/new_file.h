@@ -1,5 +1,5 @@
 /// Adds a file to a backup. It is written and synced under a temporary name, so that its own name never
-/// stands for a part of it.
+/// stands for a part of it. It is flushed after each MiB, and takes the next one meanwhile.
 /// threads: as StorageTask.  errors: error(), which has the code kStorageSpace if the disk is full. The temporary
 /// file is removed then.
 #pragma once
@@ -40,6 +40,7 @@ class NewFile final : public archive::StorageTask {
         kClear,
         kCreate,
         kWrite,
+        kFlush,
         kSync,
         kClose,
         kRename,
@@ -63,8 +64,10 @@ class NewFile final : public archive::StorageTask {
     State state_ = State::kClear;
     port::FileHandle handle_ = port::FileHandle::kNone;
     std::uint64_t offset_ = 0;
+    std::uint64_t flushed_ = 0;
     std::vector<std::byte> gathered_;
     std::vector<std::byte> writing_;
+    std::span<const std::byte> left_;  // of writing_ or of rest_
     std::span<const std::byte> rest_;
     std::optional<Error> failure_;  // It becomes the task's error when the temporary file is gone.
     bool is_abandoned_ = false;

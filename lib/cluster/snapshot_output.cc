@@ -1,5 +1,6 @@
 #include "cluster/snapshot_output.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace fulmar::cluster {
@@ -36,10 +37,14 @@ void SnapshotOutput::step() {
 }
 
 void SnapshotOutput::write_next() {
-    if (!coming_.empty()) {
+    if (left_.empty()) {
         writing_.clear();
         writing_.swap(coming_);
-        ask({.op = Op::kWrite, .file = file_, .offset = written_, .data = writing_});
+        left_ = writing_;
+    }
+    if (!left_.empty()) {
+        part_ = std::min<std::uint64_t>({left_.size(), kWriteMax, synced_ + kUnsyncedMax - written_});
+        ask({.op = Op::kWrite, .file = file_, .offset = written_, .data = left_.first(part_)});
     } else if (is_ended_) {
         state_ = State::kSync;
         step();
@@ -58,7 +63,8 @@ void SnapshotOutput::on_answer(port::StorageCompletion& completion) {
             state_ = State::kWrite;
             return;
         case State::kWrite:
-            written_ += writing_.size();
+            written_ += completion.ok() ? part_ : 0;
+            left_ = left_.subspan(part_);
             state_ = written_ - synced_ >= kUnsyncedMax ? State::kSyncPart : state_;
             return;
         case State::kSyncPart:

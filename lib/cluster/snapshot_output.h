@@ -1,6 +1,6 @@
 /// A new file that is written from front to back while its bytes come, and is durable when done. Its name is
 /// one that whoever starts next removes. A file that has failed is removed at once, since it may fill the
-/// disk.
+/// disk. It is synced after each MiB, and takes the next one meanwhile (lib/decisions/0094).
 /// threads: as StorageTask.  errors: the storage's, or that of abandon(); what comes then is dropped.
 #pragma once
 
@@ -29,12 +29,15 @@ class SnapshotOutput final : public archive::StorageTask {
     void abandon(Error error);
 
     [[nodiscard]] const std::string& name() const { return name_; }
+    /// Returns how much a reader of the file would get.  units: bytes
+    [[nodiscard]] std::uint64_t written() const { return written_; }
 
   private:
     enum class State : std::uint8_t { kRemoveOlder, kCreate, kWrite, kSyncPart, kSync, kClose, kRemove };
-    static constexpr std::size_t kWaitingMax = 256 * 1024;
-    /// The log shares the disk, and its syncs would wait for one long sync at the end.
-    static constexpr std::uint64_t kUnsyncedMax = 8 * 1024 * 1024;
+    static constexpr std::size_t kWaitingMax = 1024 * 1024;
+    /// The log shares the disk. Its writes wait for a long write, and its syncs for a long sync.
+    static constexpr std::uint64_t kWriteMax = 256 * 1024;
+    static constexpr std::uint64_t kUnsyncedMax = 1024 * 1024;
 
     void step() override;
     void on_answer(port::StorageCompletion& completion) override;
@@ -45,6 +48,8 @@ class SnapshotOutput final : public archive::StorageTask {
     port::FileHandle file_ = port::FileHandle::kNone;
     std::vector<std::byte> coming_;
     std::vector<std::byte> writing_;
+    std::span<const std::byte> left_;  // of writing_
+    std::size_t part_ = 0;             // of left_: it is being written
     std::uint64_t written_ = 0;
     std::uint64_t synced_ = 0;
     bool is_ended_ = false;

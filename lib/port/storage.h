@@ -45,7 +45,7 @@ struct StorageRequest {
         kWrite,  ///< file, offset, data → all of data, or an error; lengthens the file when it goes beyond it
         kZero,           ///< file, offset, length: as a write of that many zero bytes
         kResize,         ///< file, length: cut or zero-extended
-        kSync,           ///< file: its content and length
+        kSync,           ///< file: its content and length. With `length`, a flush that promises nothing.
         kRename,         ///< name, new_name; replaces nothing
         kReplace,        ///< name, new_name, another: as kRename, and whatever has that name loses it at once
         kRemove,         ///< name

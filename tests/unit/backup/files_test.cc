@@ -51,6 +51,33 @@ TEST_CASE("a reader hands out each byte once, also to a sink that makes it wait"
     }
 }
 
+TEST_CASE("a new file is flushed after each MiB, however its bytes come") {
+    Bytes content(5'000'000);
+    std::ranges::generate(content, [at = 0]() mutable { return static_cast<std::byte>(++at % 251); });
+    for (const std::size_t appended : {0U, 2'400'000U, 5'000'000U}) {
+        BackupRig rig;
+        NewFile file(*rig.hub, "file.new", 0, NewFile::IfExists::kKeep);
+        std::uint64_t most_unsynced = 0;
+        const auto turn = [&] {
+            file.poll();
+            rig.hub->poll(1);
+            // The disk counts an appended byte twice: for the length, and for the content.
+            most_unsynced = std::max(most_unsynced, rig.disk.unsynced_bytes() / 2);
+        };
+        for (std::size_t at = 0; at < appended; turn()) {
+            at += file.append(std::span(content).subspan(at, 200'000)) ? 200'000 : 0;
+        }
+        file.complete("file", std::span(content).subspan(appended));
+        while (!file.is_done()) {
+            turn();
+        }
+        CHECK(most_unsynced == 1024 * 1024);
+        FileRead read(*rig.hub, {"file", content.size(), sha256(content)});
+        rig.run(read);
+        CHECK(!read.error());
+    }
+}
+
 TEST_CASE("a reader says how a file differs from its manifest") {
     BackupRig rig;
     rig.write("file", Bytes(7));

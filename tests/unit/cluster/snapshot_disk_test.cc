@@ -283,17 +283,18 @@ TEST_CASE(
     CHECK(after_tidy(600, 8) == std::vector<std::int64_t>{500, 600});
 }
 
-TEST_CASE("snapshot output: a long file is synced in parts") {
+TEST_CASE("snapshot output: it syncs each MiB, and takes the next one meanwhile") {
     MemoryDisk disk;
     Process process(disk, 1);
     SnapshotOutput output(process.hub, unfinished_snapshot_name("taken"));
     const std::vector<std::byte> part(256 * 1024);
     std::uint64_t most_unsynced = 0;
+    std::size_t most_waiting = 0;
     for (int written = 0; written < 48;) {
-        if (output.has_room()) {
+        for (; output.has_room() && written < 48; ++written) {
             output.write(part);
-            ++written;
         }
+        most_waiting = std::max(most_waiting, output.waiting());
         output.poll();
         process.turn();
         // The disk counts an appended byte twice: for the length, and for the content.
@@ -302,7 +303,8 @@ TEST_CASE("snapshot output: a long file is synced in parts") {
     output.end();
     process.run(output);
     CHECK(length_of(disk, output.name()) == 48 * part.size());
-    CHECK(most_unsynced <= 33 * part.size());
+    CHECK(most_unsynced <= 1024 * 1024);
+    CHECK(most_waiting == 1024 * 1024);
 }
 
 TEST_CASE("snapshot search: a directory whose restore has not finished is refused") {

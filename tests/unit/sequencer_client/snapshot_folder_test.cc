@@ -1,5 +1,6 @@
 #include "drivers/sequencer_runtime/snapshot_folder.h"
 
+#include <array>
 #include <fcntl.h>
 #include <filesystem>
 #include <fstream>
@@ -29,6 +30,17 @@ std::string text_in(const sequencer::SnapshotFile& file) {
     std::string text(file.length() + 1, ' ');
     text.resize(file.read(0, std::as_writable_bytes(std::span(text))).value());
     return text;
+}
+
+/// Returns how much of the file is dirty or being written, if the kernel tells that.  units: bytes
+std::optional<std::uint64_t> unflushed_in(int fd) {
+    constexpr long kCachestat = 451;  // Linux 6.5
+    std::array<std::uint64_t, 2> whole_file{};
+    std::array<std::uint64_t, 5> pages{};  // cached, dirty, being written, and two more
+    if (::syscall(kCachestat, fd, whole_file.data(), pages.data(), 0) != 0) {
+        return std::nullopt;
+    }
+    return (pages[1] + pages[2]) * static_cast<std::uint64_t>(::getpagesize());
 }
 
 std::size_t count_files(const std::string& path) {
@@ -105,6 +117,22 @@ TEST_CASE("snapshot folder: a temporary file has no name") {
     REQUIRE(file->append(std::as_bytes(std::span(std::string_view("state")))));
     CHECK(text_in(*file) == "state");
     CHECK(count_files(directory.path()) == 0);
+}
+
+TEST_CASE("snapshot folder: no file has over 2 MiB unflushed") {
+    const fulmar::test::TemporaryDirectory directory;
+    const std::vector<std::byte> piece(300'000, std::byte{1});
+    for (const auto& file : {drivers::DiskFile::create(directory.path() + "/named").value(),
+             drivers::DiskFile::create_unnamed(directory.path()).value()}) {
+        if (!unflushed_in(file->descriptor())) {
+            MESSAGE("not tested: the kernel does not count a file's dirty pages");
+            return;
+        }
+        while (file->length() < 6'000'000) {
+            REQUIRE(file->append(piece));
+            REQUIRE(unflushed_in(file->descriptor()).value() <= 2 * 1024 * 1024);
+        }
+    }
 }
 
 TEST_CASE("snapshot folder: a text's name cannot lead out of it") {
