@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The exchange switches to its second version and back under load, in place and by hand-over, while replicas and leaders die
 inside the switches. No order is lost, refused or answered twice, and each answer is of the version that was active at its cause.
-Then a hand-over's pause is measured for states of two sizes."""
+Then a hand-over's pause is measured for states of two sizes, beside the time until the members keep one snapshot."""
 import collections
 import contextlib
 import json
@@ -174,7 +174,8 @@ def play_switches(run_, exchange, rounds):
 
 
 def measure_pause(exchange, megabytes):
-    """Returns the longest time between two messages of a gateway that always has one question open. units: ms"""
+    """Returns the longest time between two messages of a gateway that always has one question open, and the time of one snapshot.
+    units: ms"""
     where = ['--dir', f'{exchange.directory}/driver', '--members', exchange.cluster.ingress()]
     told = f'{exchange.directory}/told'
     leader = exchange.cluster.leader()
@@ -188,11 +189,15 @@ def measure_pause(exchange, megabytes):
         done = run(switch_command(leader, 'counter', 2), 60)
         assert HAND_OVER in done.stdout, done.output()
         new.await_line('live at index', 60)
+        begin = time.monotonic()
+        asked = run([FULMAR, 'sequencer', 'snapshot', 'counter', '--dir', leader.driver_dir, '--timeout', 60], 90)
+        snapshot_ms = round((time.monotonic() - begin) * 1e3, 1)
+        assert asked.returncode == 0, asked.output()
         assert gateway.stop() == 0 and json.loads(gateway.stdout.split()[-1])['wrong'] == 0, gateway.output()
     run([FULMAR, 'sequencer', 'retire', 'counter', '--give-up', '--dir', leader.driver_dir])
     with open(told, encoding='ascii') as file:
         answers = [int(line.split()[1]) for line in file if ' v' in line]
-    return round(max(later - earlier for earlier, later in zip(answers, answers[1:])) / 1e6, 1)
+    return round(max(later - earlier for earlier, later in zip(answers, answers[1:])) / 1e6, 1), snapshot_ms
 
 
 def play(run_):
@@ -207,9 +212,10 @@ def play(run_):
         figures = play_switches(run_, exchange, 1 if is_short else run_.options.rounds)
         exchange.processes.pop('reader').finish()
         run([FULMAR, 'sequencer', 'retire', 'engine', '--give-up', '--dir', cluster.leader().driver_dir])
-        pauses = {f'{size} MB': measure_pause(exchange, size) for size in ((1,) if is_short else (1, 100))}
+        times = {f'{size} MB': measure_pause(exchange, size) for size in ((1,) if is_short else (1, 100))}
     assert not figures['duplicated'] and not figures['contradictions'], figures
-    return {'test': 'upgrade', 'pass': True, **figures, 'hand_over_pause_ms': pauses}
+    return {'test': 'upgrade', 'pass': True, **figures, 'hand_over_pause_ms': {size: each[0] for size, each in times.items()},
+            'snapshot_ms': {size: each[1] for size, each in times.items()}}
 
 
 if __name__ == '__main__':
