@@ -93,6 +93,9 @@ void FileFetch::take_bytes(std::span<const std::byte> bytes) {
         }
         received_ += std::ssize(bytes);
         output_->write(bytes);
+        if (subject_.on_bytes) {
+            subject_.on_bytes(bytes);
+        }
     }
 }
 

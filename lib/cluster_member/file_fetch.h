@@ -4,8 +4,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "base/prng.h"
@@ -23,6 +25,7 @@ class FileFetch {
         std::string file_name;  ///< the temporary one
         Duration patience;      ///< A transfer that has begun is given up after so long without a byte.
         std::uint64_t seed = 0;
+        std::function<void(std::span<const std::byte>)> on_bytes{};  ///< sees the file as it arrives
     };
     enum class State : std::uint8_t {
         kIdle,

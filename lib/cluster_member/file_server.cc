@@ -21,24 +21,28 @@ constexpr std::size_t kChunkRead = 256 * 1024;
 constexpr std::size_t kMessageLength = 16 * 1024;
 /// In one turn, so that a file holds up no heartbeat.
 constexpr int kChunksPerPoll = 4;
+/// A transfer that waits for its file sends so many empty messages within the patience.
+constexpr std::int64_t kSignsPerPatience = 10;
 
 }  // namespace
 
 class FileServer::Transfer final : public archive::StorageTask {
   public:
     Transfer(archive::StorageHub& hub, raft::MemberId to, std::int32_t session_id, std::string name,
-        Duration patience, client::Requested<ExclusivePublication> publication)
+        std::shared_ptr<const GrowingFile> growing, Duration patience,
+        client::Requested<ExclusivePublication> publication)
         : StorageTask(hub),
           to_(to),
           session_id_(session_id),
           name_(std::move(name)),
+          growing_(std::move(growing)),
           patience_(patience),
           publication_(std::move(publication)) {}
 
     int turn(Instant now) {
         now_ = now;
         moved_ = moved_ == Instant{} ? now : moved_;
-        is_stopping_ = !publication_.look() || is_stopping_;
+        is_stopping_ = !publication_.look() || is_stopping_ || (growing_ != nullptr && growing_->is_given_up);
         const std::uint64_t before = sent_;
         poll();
         return sent_ > before ? 1 : 0;
@@ -52,12 +56,15 @@ class FileServer::Transfer final : public archive::StorageTask {
 
     void step() override;
     void on_answer(port::StorageCompletion& completion) override;
+    void open();
     void send();
     [[nodiscard]] bool offer(std::span<const std::byte> bytes);
 
     const raft::MemberId to_;
     const std::int32_t session_id_;
-    const std::string name_;
+    std::string name_;
+    const std::shared_ptr<const GrowingFile> growing_;  // may be null
+    bool is_renamed_ = false;                           // name_ is gone
     const Duration patience_;
     client::Requested<ExclusivePublication> publication_;
     bool is_stopping_ = false;
@@ -73,11 +80,14 @@ class FileServer::Transfer final : public archive::StorageTask {
 };
 
 void FileServer::Transfer::step() {
-    if (state_ != State::kOpen && state_ != State::kClose && (is_stopping_ || now_ - moved_ > patience_)) {
+    if (is_stopping_ || now_ - moved_ > patience_) {
+        if (state_ == State::kOpen) {
+            return finish();
+        }
         state_ = State::kClose;
     }
     switch (state_) {
-        case State::kOpen: return ask({.op = Op::kOpen, .name = name_});
+        case State::kOpen: return open();
         case State::kGreet: {
             std::array<std::byte, sizeof length_> bytes;
             base::store_le(bytes.data(), 0, length_);
@@ -89,6 +99,16 @@ void FileServer::Transfer::step() {
     }
 }
 
+void FileServer::Transfer::open() {
+    if (growing_ != nullptr) {
+        if (growing_->written == 0 || (is_renamed_ && growing_->name == name_)) {
+            return;
+        }
+        name_ = growing_->name;
+    }
+    ask({.op = Op::kOpen, .name = name_});
+}
+
 void FileServer::Transfer::send() {
     for (int i = 0; i < kChunksPerPoll && !left_.empty(); ++i) {
         const auto message = left_.first(std::min(kMessageLength, left_.size()));
@@ -98,11 +118,15 @@ void FileServer::Transfer::send() {
         sent_ += message.size();
         left_ = left_.subspan(message.size());
     }
+    const std::uint64_t readable = growing_ != nullptr ? growing_->written : length_;
     if (sent_ == length_) {
         state_ = State::kClose;
-    } else if (left_.empty()) {
-        bytes_.resize(std::min<std::uint64_t>(kChunkRead, length_ - read_));
-        ask({.op = Op::kRead, .file = file_, .offset = read_, .into = bytes_});
+    } else if (left_.empty() && read_ < readable) {
+        bytes_.resize(kChunkRead);
+        const auto into = std::span(bytes_).first(std::min<std::uint64_t>(kChunkRead, readable - read_));
+        ask({.op = Op::kRead, .file = file_, .offset = read_, .into = into});
+    } else if (left_.empty() && now_ - moved_ > patience_ / kSignsPerPatience) {
+        (void)offer({});
     }
 }
 
@@ -116,13 +140,17 @@ bool FileServer::Transfer::offer(std::span<const std::byte> bytes) {
 }
 
 void FileServer::Transfer::on_answer(port::StorageCompletion& completion) {
+    is_renamed_ = growing_ != nullptr && completion.code == port::StorageCompletion::Code::kNotFound;
+    if (is_renamed_) {
+        return;
+    }
     if (!completion.ok()) {
         return fail(archive::storage_error(completion, "cannot read " + name_));
     }
     switch (state_) {
         case State::kOpen:
             file_ = completion.file;
-            length_ = completion.value;
+            length_ = growing_ != nullptr ? growing_->length : completion.value;
             state_ = State::kGreet;
             return;
         case State::kSend:
@@ -143,7 +171,8 @@ FileServer::FileServer(const MemberOptions& options, Client& client, archive::St
 
 FileServer::~FileServer() = default;
 
-void FileServer::start(raft::MemberId to, std::int32_t session_id, const std::string& name) {
+void FileServer::start(raft::MemberId to, std::int32_t session_id, const std::string& name,
+    std::shared_ptr<const GrowingFile> growing) {
     const MemberAddress* address = options_.find(to);
     if (address == nullptr) {
         return;
@@ -152,18 +181,24 @@ void FileServer::start(raft::MemberId to, std::int32_t session_id, const std::st
         if (transfer->to() == to && transfer->session_id() == session_id) {
             return;  // asked again
         }
-        if (transfer->to() == to) {
-            transfer->stop();
-        }
     }
+    stop(to);
     client::Requested<ExclusivePublication> publication;
     const Status asked =
         publication.ask(client_, snapshot_channel(options_, address->catchup, session_id), stream_id_);
     if (asked) {
-        transfers_.push_back(
-            std::make_unique<Transfer>(storage_, to, session_id, name, patience_, std::move(publication)));
+        transfers_.push_back(std::make_unique<Transfer>(
+            storage_, to, session_id, name, std::move(growing), patience_, std::move(publication)));
     } else if (options_.on_error) {
         options_.on_error(asked.error());
+    }
+}
+
+void FileServer::stop(raft::MemberId to) {
+    for (const auto& transfer : transfers_) {
+        if (transfer->to() == to) {
+            transfer->stop();
+        }
     }
 }
 

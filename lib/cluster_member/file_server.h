@@ -1,5 +1,6 @@
 /// Sends files of the member's directory to other members that ask. Each file is a stream of its own: the
-/// length (i64) and then the bytes, however they are cut into messages. FileFetch is the other end.
+/// length (i64) and then the bytes, however they are cut into messages. Empty messages fill the wait for a
+/// file that is still being written. FileFetch is the other end.
 /// threads: the member's.  errors: told to on_error; who asked asks again.
 #pragma once
 
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "archive/storage_hub.h"
+#include "cluster/growing_file.h"
 #include "cluster_member/options.h"
 #include "fulmar/client.h"
 
@@ -22,7 +24,10 @@ class FileServer {
     ~FileServer();
 
     /// A member has one transfer at a time, so the one before ends.
-    void start(raft::MemberId to, std::int32_t session_id, const std::string& name);
+    /// With `growing`, it sends that file as far as it is written, and follows its changes of name.
+    void start(raft::MemberId to, std::int32_t session_id, const std::string& name,
+        std::shared_ptr<const GrowingFile> growing = {});
+    void stop(raft::MemberId to);
     int poll(Instant now);
 
   private:

@@ -23,7 +23,8 @@ class ChunkServer::File final : public archive::StorageTask {
         std::int32_t max = 0;
     };
 
-    File(archive::StorageHub& hub, std::string name) : StorageTask(hub), name_(std::move(name)) {}
+    File(archive::StorageHub& hub, std::string name, std::int64_t length)
+        : StorageTask(hub), name_(std::move(name)), is_growing_(length > 0), length_(length) {}
 
     [[nodiscard]] bool serves(std::string_view name) const { return !is_retired_ && name == name_; }
     [[nodiscard]] std::size_t reads() const { return reads_.size(); }
@@ -67,13 +68,15 @@ class ChunkServer::File final : public archive::StorageTask {
         if (completion.op == Op::kClose) {
             finish();
         } else if (completion.code == port::StorageCompletion::Code::kNotFound) {
-            refuse_all(VisitFault::kGone, "the member does not have " + name_);
+            // A growing file has just been renamed or given up, and the next request will show which.
+            refuse_all(
+                is_growing_ ? VisitFault::kAgain : VisitFault::kGone, "the member does not have " + name_);
         } else if (!completion.ok()) {
             refuse_all(VisitFault::kRefused,
                 archive::storage_error(completion, "the member cannot read " + name_).message);
         } else if (completion.op == Op::kOpen) {
             file_ = completion.file;
-            length_ = static_cast<std::int64_t>(completion.value);
+            length_ = is_growing_ ? length_ : static_cast<std::int64_t>(completion.value);
         } else if (completion.value != bytes_.size()) {
             refuse_all(VisitFault::kRefused, "the member's " + name_ + " is shorter than it was");
         } else {
@@ -102,8 +105,9 @@ class ChunkServer::File final : public archive::StorageTask {
     }
 
     const std::string name_;
+    const bool is_growing_;
     port::FileHandle file_ = port::FileHandle::kNone;
-    std::int64_t length_ = 0;
+    std::int64_t length_;
     std::deque<Read> reads_;
     std::vector<std::byte> bytes_;
     std::vector<std::byte> answer_;
@@ -117,6 +121,19 @@ ChunkServer::ChunkServer(archive::StorageHub& hub) : hub_(hub) {}
 ChunkServer::~ChunkServer() = default;
 
 void ChunkServer::serve(Visit& visit, const std::string& name, std::int64_t offset, std::int32_t max) {
+    queue(visit, name, 0, offset, max);
+}
+
+void ChunkServer::serve(Visit& visit, const GrowingFile& file, std::int64_t offset, std::int32_t max) {
+    const auto written = static_cast<std::int64_t>(file.written);
+    if (file.written < file.length && offset > written - std::max(max, 1)) {
+        return visit.refuse(VisitFault::kAgain, "the member is still receiving that part of the file");
+    }
+    queue(visit, file.name, static_cast<std::int64_t>(file.length), offset, max);
+}
+
+void ChunkServer::queue(
+    Visit& visit, const std::string& name, std::int64_t length, std::int64_t offset, std::int32_t max) {
     if (offset < 0 || max <= 0 || max > kVisitChunkMax) {
         return visit.refuse(
             VisitFault::kRefused, "a request for " + name + " has the offset " + std::to_string(offset) +
@@ -133,7 +150,7 @@ void ChunkServer::serve(Visit& visit, const std::string& name, std::int64_t offs
         return visit.refuse(VisitFault::kAgain, "the member is busy with other transfers");
     }
     if (file == nullptr) {
-        file = files_.emplace_back(std::make_unique<File>(hub_, name)).get();
+        file = files_.emplace_back(std::make_unique<File>(hub_, name, length)).get();
     }
     file->add({visit.defer(), offset, max});
 }

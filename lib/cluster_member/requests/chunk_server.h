@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "archive/storage_hub.h"
+#include "cluster/growing_file.h"
 #include "cluster_member/requests/visit.h"
 #include "fulmar/time.h"
 
@@ -31,12 +32,18 @@ class ChunkServer {
 
     /// Takes the visit, and answers it with a FileChunk. It checks `offset` and `max`, but not the login.
     void serve(Visit& visit, const std::string& name, std::int64_t offset, std::int32_t max);
+    /// The same for a file that is being written. The fault is kAgain until it has those bytes.
+    void serve(Visit& visit, const GrowingFile& file, std::int64_t offset, std::int32_t max);
     /// The name now stands for another file or for none, so the next request opens it again.
     void forget(std::string_view name);
     int poll(Instant now);
 
   private:
     class File;
+
+    /// `length` is that of a growing file, or 0.
+    void queue(
+        Visit& visit, const std::string& name, std::int64_t length, std::int64_t offset, std::int32_t max);
 
     archive::StorageHub& hub_;
     std::vector<std::unique_ptr<File>> files_;

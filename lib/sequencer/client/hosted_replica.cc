@@ -60,7 +60,7 @@ int HostedReplica::load(Instant now, SnapshotTaker& taker, ClusterWait& wait) {
     }
     const std::uint64_t before = start_->bytes_done();
     const int work = start_->poll(now);
-    if (start_->bytes_done() != before) {
+    if (start_->bytes_done() != before || start_->follows_sender()) {
         wait.reset();
     }
     if (start_->error()) {
@@ -109,6 +109,7 @@ void HostedReplica::fail_load(const Ending& why) {
 void HostedReplica::finish_load(SnapshotTaker& taker) {
     transit({State::kLoading, State::kAwaiting}, State::kLoaded);
     begun_ = std::move(start_->begun());
+    switches_.on_loaded(begun_.unlisted);
     if (rehearsal_ && begun_.snapshot.index != 0) {
         // The outputs that wait in the snapshot are not this build's.
         rehearsal_->comparison().begin_at(begun_.snapshot.index + 1);

@@ -20,6 +20,18 @@ struct Registration {
     std::optional<std::uint32_t> active{};  ///< the active version; empty below Level::kFast
     Rules rules{};
 
+    [[nodiscard]] bool lists(const KeptSnapshot& snapshot) const {
+        return std::ranges::count(kept, snapshot) > 0;
+    }
+    /// Whether a hand-over is open for which the log may still list this as its first snapshot.
+    [[nodiscard]] bool may_list(const KeptSnapshot& snapshot) const {
+        const RuleChange* open = rules.hand_over();
+        return open != nullptr && open->outgoing() == snapshot.version &&
+               open->hands_over_at(snapshot.place) &&
+               std::ranges::none_of(kept, [&snapshot](const KeptSnapshot& each) {
+                   return each.version == snapshot.version && each.place.index == snapshot.place.index;
+               });
+    }
     /// The position of the members' newest snapshot, or -1.
     [[nodiscard]] std::int64_t kept_until() const {
         const auto position = [](const KeptSnapshot& each) { return each.place.position; };

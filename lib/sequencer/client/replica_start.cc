@@ -19,7 +19,9 @@ int ReplicaStart::poll(Instant now) {
         case Stage::kChoose:
             if (!is_waiting() || now >= choose_at_) {
                 choose_at_ = now + kChooseInterval;
-                choose();
+                const bool may_arrive = is_waiting() && takes_over() && uses_members();
+                choose(may_arrive ? arrival_.poll(now, parts_.registration.application, *rules_.hand_over())
+                                  : std::nullopt);
             }
             return is_waiting() ? 0 : 1;
         case Stage::kHistory:
@@ -132,6 +134,11 @@ bool ReplicaStart::renew_rules() {
     return !FULMAR_PLANTED(kRulesMixed) && std::exchange(rules_, present) != present;
 }
 
+bool ReplicaStart::is_overtaken() const {
+    const Registration& known = parts_.registration;
+    return begun_.unlisted && !known.lists(*begun_.unlisted) && !known.may_list(*begun_.unlisted);
+}
+
 void ReplicaStart::begin_load() {
     // A fetch may outlast a switch or a skip, and this is the last moment at which the application is empty.
     if (renew_rules() &&
@@ -146,7 +153,7 @@ void ReplicaStart::begin_load() {
     stage_ = Stage::kLoad;
 }
 
-void ReplicaStart::choose() {
+void ReplicaStart::choose(const std::optional<KeptSnapshot>& arriving) {
     rules_ = parts_.registration.rules;
     if (awaited_ = why_inactive(); is_waiting()) {
         return;
@@ -157,10 +164,16 @@ void ReplicaStart::choose() {
             candidates.push_back({.snapshot = kept});
         }
     }
-    std::erase_if(candidates, [this](const auto& each) {
+    const auto is_unusable = [this](const SnapshotCandidate& each) {
         return std::ranges::find(rejected_, each) != rejected_.end() ||
                !may_begin_with(each.snapshot.version, each.snapshot.place);
-    });
+    };
+    std::erase_if(candidates, is_unusable);
+    const bool is_early = candidates.empty() && arriving && parts_.registration.may_list(*arriving) &&
+                          !is_unusable({.snapshot = *arriving});
+    if (is_early) {
+        candidates.push_back({.snapshot = *arriving});
+    }
     if (candidates.empty()) {
         if (may_begin_with(0, parts_.registration.first) || (parts_.options.canary && !uses_members())) {
             return begin_empty();
@@ -187,7 +200,8 @@ void ReplicaStart::choose() {
     begun_ = {
         .trace = {{snapshot.history_high, snapshot.history_low}, snapshot.term, snapshot.place.position},
         .snapshot = snapshot.place,
-        .is_from_zero = !candidate_.has_head};
+        .is_from_zero = !candidate_.has_head,
+        .unlisted = is_early ? arriving : std::nullopt};
     history_.emplace(parts_.visitor, begun_.trace);
     stage_ = Stage::kHistory;
 }
@@ -205,6 +219,9 @@ void ReplicaStart::on_history() {
     }
     if (candidate_.file.empty()) {
         download_.emplace(parts_.bulk_visitor, *parts_.store, candidate_.snapshot, parts_.replica.group());
+        if (begun_.unlisted) {
+            download_->try_once();
+        }
         stage_ = Stage::kFetch;
         return;
     }
@@ -220,6 +237,11 @@ void ReplicaStart::on_history() {
 
 int ReplicaStart::fetch(Instant now) {
     const int work = download_->poll(now);
+    if (is_overtaken() || (begun_.unlisted && download_->outcome() == SnapshotDownload::Outcome::kUnusable)) {
+        download_.reset();  // Its sender may have died, and the same snapshot may come from another one.
+        stage_ = Stage::kChoose;
+        return 1;
+    }
     switch (download_->outcome()) {
         case SnapshotDownload::Outcome::kOpen: return work;
         case SnapshotDownload::Outcome::kUnusable: reject(candidate_, download_->error()->message); break;

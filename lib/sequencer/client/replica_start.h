@@ -2,7 +2,8 @@
 ///
 /// That is the newest usable snapshot of the folder or of the members. A snapshot is checked whole, and
 /// against the cluster's history, before the application sees any of it. One that fails is reported, and the
-/// next one is tried. Without a snapshot the application begins empty at its first place.
+/// next one is tried. Without a snapshot the application begins empty at its first place. A replica that
+/// takes over fetches its snapshot while that is reaching the leader, so the log may not list it yet.
 ///
 /// A poll does a bounded amount of work. It waits for as long as no member answers.
 /// threads: one.  errors: error() is permanent.
@@ -21,6 +22,7 @@
 #include "sequencer/application/application_host.h"
 #include "sequencer/application/host_load.h"
 #include "sequencer/client/advice.h"
+#include "sequencer/client/arrival_question.h"
 #include "sequencer/client/end_check.h"
 #include "sequencer/client/history_check.h"
 #include "sequencer/client/locator.h"
@@ -49,9 +51,11 @@ class ReplicaStart {
         bool is_from_zero = false;                ///< the state is known to begin with the order
         std::string origin{};                     ///< for Follower::origin()
         UnseenLog unseen{};
+        std::optional<KeptSnapshot>
+            unlisted{};  ///< the snapshot, if the log did not list it when it was chosen
     };
 
-    explicit ReplicaStart(const Parts& parts) : parts_(parts) {}
+    explicit ReplicaStart(const Parts& parts) : parts_(parts), arrival_(parts.bulk_visitor) {}
 
     /// Returns the work done.
     int poll(Instant now);
@@ -67,6 +71,8 @@ class ReplicaStart {
     [[nodiscard]] bool is_waiting() const { return !awaited_.empty(); }
     /// Says what it waits for then.
     [[nodiscard]] const std::string& awaited() const { return awaited_; }
+    /// It fetches a snapshot that another replica is still sending, which may pause for long.
+    [[nodiscard]] bool follows_sender() const { return stage_ == Stage::kFetch && begun_.unlisted; }
     /// It is valid once is_done().
     [[nodiscard]] Begun& begun() { return begun_; }
     [[nodiscard]] const std::optional<Ending>& error() const { return error_; }
@@ -102,7 +108,8 @@ class ReplicaStart {
 
     void list_folder();
     [[nodiscard]] Result<SnapshotCheck::Head> read_head(const std::string& file);
-    void choose();
+    /// `arriving` is the last choice.
+    void choose(const std::optional<KeptSnapshot>& arriving);
     /// Whether a state of this version at this place leads to the present rules.
     [[nodiscard]] bool may_begin_with(std::uint32_t version, const Place& place) const;
     [[nodiscard]] bool takes_over() const;
@@ -112,6 +119,8 @@ class ReplicaStart {
     [[nodiscard]] std::uint32_t version_at(std::int64_t position) const;
     /// Takes the rules of the leader's last answer. Returns whether they have changed.
     [[nodiscard]] bool renew_rules();
+    /// Whether the chosen snapshot was still arriving, and can no longer be listed.
+    [[nodiscard]] bool is_overtaken() const;
     void begin_load();
     void on_history();
     int fetch(Instant now);
@@ -140,6 +149,7 @@ class ReplicaStart {
     Rules rules_;  // those under which the candidate is usable
     std::string awaited_;
     Instant choose_at_{};
+    ArrivalQuestion arrival_;
     std::optional<HistoryCheck> history_;
     std::optional<SnapshotDownload> download_;
     std::optional<SnapshotCheck> check_;

@@ -5,6 +5,7 @@
 namespace fulmar::sequencer {
 
 void ReplicaSwitches::check_rules(bool has_feed, const UnseenLog& unseen) {
+    review_unlisted();
     const Rules& rules = registration_.rules;
     if (!registration_.active && shared_.options.awaits_switch) {
         shared_.end({EndReason::kRefused,
@@ -28,6 +29,21 @@ void ReplicaSwitches::check_rules(bool has_feed, const UnseenLog& unseen) {
         shared_.end({EndReason::kMustRestart,
             "'" + replica_.group() +
                 "' has had a switch that the leader did not know at this replica's start; start it again"});
+    }
+}
+
+void ReplicaSwitches::on_loaded(const std::optional<KeptSnapshot>& unlisted) {
+    unlisted_ = unlisted;
+    review_unlisted();
+}
+
+void ReplicaSwitches::review_unlisted() {
+    if (unlisted_ && registration_.lists(*unlisted_)) {
+        unlisted_.reset();
+    } else if (unlisted_ && !registration_.may_list(*unlisted_)) {
+        shared_.end({EndReason::kMustRestart,
+            "this replica of '" + replica_.group() +
+                "' has loaded a hand-over's snapshot that the members have not kept; start it again at once"});
     }
 }
 
@@ -77,6 +93,7 @@ int ReplicaSwitches::poll_upload(Instant now) {
         upload_.reset();
         return 0;
     }
+    upload_->hold(is_held_ || awaits_listing());
     const int work = now < upload_at_ ? 0 : upload_->poll(now);
     if (const auto& result = upload_->result()) {
         if (!*result) {

@@ -22,7 +22,12 @@ class ReplicaSwitches {
     void check_rules(bool has_feed, const UnseenLog& unseen);
     void describe(BuildReport& to) const;
 
-    /// No message may be applied while this holds.
+    /// The replica has its state. If that is from an `unlisted` snapshot, nothing counts that the replica
+    /// does until the log lists it, and the follower ends if that can no longer happen.
+    void on_loaded(const std::optional<KeptSnapshot>& unlisted);
+
+    /// No message may be applied while one of these two holds.
+    [[nodiscard]] bool awaits_listing() const { return unlisted_.has_value(); }
     [[nodiscard]] bool owes_snapshot() const;
     /// The follower has begun earlier for another application, and no entry marks where this one will owe it.
     [[nodiscard]] bool approaches_hand_over() const;
@@ -30,13 +35,14 @@ class ReplicaSwitches {
     void upload(std::shared_ptr<SnapshotFile> file, const KeptSnapshot& described, bool stands_by_writer);
     [[nodiscard]] bool is_uploading() const { return upload_.has_value(); }
     /// See SnapshotUpload::hold().
-    void hold_upload(bool is_held) { upload_->hold(is_held); }
+    void hold_upload(bool is_held) { is_held_ = is_held; }
     void drop_upload() { upload_.reset(); }
     int poll_upload(Instant now);
     /// The replica could not take, send or load the snapshot of its open hand-over.
     void on_failed(const Error& why);
 
   private:
+    void review_unlisted();
     /// Whether the hand-over has ended, or has a snapshot of this replica's version already.
     [[nodiscard]] bool is_served(const RuleChange& open) const;
 
@@ -47,6 +53,8 @@ class ReplicaSwitches {
     std::int64_t taken_for_ = 0;  ///< the entry of the last hand-over for which it has begun a snapshot
     std::optional<SnapshotUpload> upload_;  ///< of that snapshot
     Instant upload_at_{};
+    bool is_held_ = false;
+    std::optional<KeptSnapshot> unlisted_;
     std::int64_t failed_in_ = 0;  ///< the entry of the last hand-over in which it has failed
     std::string failure_;
     bool has_told_level_ = false;

@@ -31,6 +31,9 @@ class SnapshotDownload {
     SnapshotDownload(cluster_client::Visitor& visitor, SnapshotStore& store, const KeptSnapshot& snapshot,
         std::string name);
 
+    /// It gives up after the first copy, because the leader is still receiving the snapshot and has the only
+    /// one.
+    void try_once() { untried_.clear(); }
     /// Polls the visitor too. Returns the work done.
     int poll(Instant now);
 

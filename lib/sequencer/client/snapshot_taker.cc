@@ -54,7 +54,8 @@ int SnapshotTaker::poll(Instant now, const Trace& trace) {
 }
 
 bool SnapshotTaker::owes_hand_over() const {
-    return std::ranges::any_of(subjects_, [](const Subject& each) { return each.switches.owes_snapshot(); });
+    return std::ranges::any_of(subjects_,
+        [](const Subject& each) { return each.switches.owes_snapshot() || each.switches.awaits_listing(); });
 }
 
 bool SnapshotTaker::is_uploading() const {

@@ -43,7 +43,7 @@ class SnapshotTaker {
 
     /// No message may be applied while one of these two holds.
     [[nodiscard]] bool is_taking() const { return taking_.has_value(); }
-    [[nodiscard]] bool owes_hand_over() const;
+    [[nodiscard]] bool owes_hand_over() const;  ///< or has loaded a snapshot that is not listed yet
     [[nodiscard]] bool is_storing() const { return storing_.has_value(); }
     [[nodiscard]] bool is_uploading() const;
 

@@ -55,16 +55,27 @@ struct SnapshotProgress
 
 /// Asks any member for at most `max` bytes of a kept snapshot. The answer is a chunk of a file, as for the
 /// cluster's own snapshots. The fault is kGone if this member does not hold the file, and kAgain while it
-/// checks its files after a start.
+/// checks its files after a start. A leader also serves a snapshot that it is receiving, and says kAgain for
+/// bytes that it has not written yet.
 struct SnapshotRead
     : sbe::Message<TransferSchema, "SnapshotRead", 5, TransferApplicationField, TransferVersionField,
           TransferIndexField, sbe::Field<"offset", 4, std::uint64_t>, sbe::Field<"max", 5, std::uint32_t>> {};
 
-/// In the order of their template ids.
-using TransferMessages =
-    sbe::Messages<SnapshotOffer, SnapshotPart, SnapshotFinish, SnapshotProgress, SnapshotRead>;
+/// Asks the leader for a snapshot that a replica is sending, and that the log may never list. The fault is
+/// kGone if there is none, and kUnknown from an older leader.
+struct ArrivalQuery : sbe::Message<TransferSchema, "ArrivalQuery", 6, TransferApplicationField,
+                          TransferVersionField, TransferIndexField> {};
 
-/// Names the snapshot in a SnapshotPart, a SnapshotFinish or a SnapshotRead.
+template <class... Fields>
+using SnapshotArrivingWith = sbe::Message<TransferSchema, "SnapshotArriving", 7, Fields...>;
+/// Answers ArrivalQuery.
+struct SnapshotArriving : WithSnapshotFields<SnapshotArrivingWith> {};
+
+/// In the order of their template ids.
+using TransferMessages = sbe::Messages<SnapshotOffer, SnapshotPart, SnapshotFinish, SnapshotProgress,
+    SnapshotRead, ArrivalQuery, SnapshotArriving>;
+
+/// Names the snapshot in a SnapshotPart, a SnapshotFinish, a SnapshotRead or an ArrivalQuery.
 template <class Encoder>
 void put_snapshot_key(Encoder&& to, const KeptSnapshot& snapshot) {
     to.template set<"application">(snapshot.application)

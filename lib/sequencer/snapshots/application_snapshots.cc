@@ -128,7 +128,7 @@ int ApplicationSnapshots::Parts::poll(Instant now) {
         if (!keeps_snapshots() && pending_term_ == 0) {
             return 0;
         }
-        copies_.emplace(member_, files_, peers_);
+        copies_.emplace(member_, files_, uploads_, peers_);
     }
     follow_leadership();
     files_.poll(now);
@@ -158,7 +158,9 @@ void ApplicationSnapshots::Parts::follow_leadership() {
 void ApplicationSnapshots::Parts::want() {
     wanted_.clear();
     for (const PendingSnapshot& pending : pending_) {
-        wanted_.push_back(pending.snapshot);
+        if (!pending.is_arriving) {
+            wanted_.push_back(pending.snapshot);
+        }
     }
     const std::span<const KeptSnapshot> all = listed().all();
     wanted_.insert(wanted_.end(), all.begin(), all.end());

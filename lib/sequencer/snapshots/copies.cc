@@ -23,15 +23,19 @@ constexpr Duration kLackingMax = seconds(20);
 
 }  // namespace
 
-Copies::Copies(const cluster::LayerPorts& member, KeptFiles& files, const PeerHoldings& peers)
+Copies::Copies(
+    const cluster::LayerPorts& member, KeptFiles& files, const Uploads& uploads, const PeerHoldings& peers)
     : member_(member),
       files_(files),
+      uploads_(uploads),
       peers_(peers),
       server_(member.options, member.client, member.storage, kCopyStreamId, kCopyPatience),
       fetch_(member.options, member.client, member.storage,
-          {kCopyStreamId, unfinished_file_name("fetched"), kCopyPatience, member.seed}) {}
+          {kCopyStreamId, unfinished_file_name("fetched"), kCopyPatience, member.seed,
+              [this](std::span<const std::byte> bytes) { checksum_.add(bytes); }}) {}
 
 int Copies::poll(Instant now) {
+    review_relays();
     const int work = server_.poll(now) + fetch_.poll(now);
     if (fetch_.error() && !std::exchange(has_told_error_, true) && member_.options.on_error) {
         member_.options.on_error(*fetch_.error());
@@ -42,7 +46,7 @@ int Copies::poll(Instant now) {
         end_fetch(false, fetch_.failure(), now);
     } else if (fetch_.state() == FetchState::kWhole) {
         if (arrival_ == nullptr) {
-            arrival_ = files_.take_in(fetch_.file_name(), fetched_);
+            arrival_ = files_.take_in(fetch_.file_name(), fetched_, FileContent::of(checksum_));
         } else if (arrival_->is_done) {
             end_fetch(!arrival_->error, arrival_->error, now);
         }
@@ -100,6 +104,7 @@ void Copies::fetch(std::span<const KeptSnapshot> wanted, std::int64_t room, Inst
         attempts.source = source_ = source;
         attempts.lacks_room = false;
         fetched_ = snapshot;
+        checksum_ = {};
         const std::int32_t session_id = fetch_.start(now, static_cast<std::int64_t>(snapshot.length));
         return member_.links.send<CopyRequest>(source, [&](auto& request) {
             put_snapshot(request, snapshot);
@@ -142,16 +147,38 @@ bool Copies::has_long_lacked(const KeptSnapshot& snapshot, Instant now) const {
 void Copies::on(raft::MemberId from, const sbe::Decoder<CopyRequest>& request, Instant now) {
     const KeptSnapshot snapshot = snapshot_of(request);
     const std::int32_t session_id = request.get<"sessionId">();
+    const SnapshotKey key = SnapshotKey::of(snapshot);
+    relays_.erase(from);
     if (files_.holds(snapshot)) {
         // A member that asks twice may have met damage, so the file is checked again.
         if (std::exchange(last_sent_[from], snapshot) == snapshot) {
-            (void)files_.use(SnapshotKey::of(snapshot), now);
+            (void)files_.use(key, now);
         }
         server_.start(from, session_id, snapshot.file_name());
+    } else if (const auto file = uploads_.arriving(key);
+               file != nullptr && *uploads_.under_way(key) == snapshot && uploads_.may_relay(*file)) {
+        relays_[from] = {session_id, file};
+        server_.start(from, session_id, file->name, file);
     } else {
-        member_.links.send<CopyRefusal>(
-            from, [session_id](auto& refusal) { refusal.template set<"sessionId">(session_id); });
+        refuse(from, session_id);
     }
+}
+
+void Copies::review_relays() {
+    std::erase_if(relays_, [this](const auto& each) {
+        const auto& [to, relay] = each;
+        if (uploads_.may_relay(*relay.file)) {
+            return false;
+        }
+        server_.stop(to);
+        refuse(to, relay.session_id);
+        return true;
+    });
+}
+
+void Copies::refuse(raft::MemberId to, std::int32_t session_id) {
+    member_.links.send<CopyRefusal>(
+        to, [session_id](auto& refusal) { refusal.template set<"sessionId">(session_id); });
 }
 
 void Copies::on(raft::MemberId from, const sbe::Decoder<CopyRefusal>& refusal) {

@@ -19,7 +19,8 @@ template <class... Fields>
 using PendingGroupWith = sbe::Group<"uploads", 6, sbe::Field<"number", 7, std::uint64_t>, Fields...>;
 
 /// Leader to everybody, at intervals: fetch these snapshots, which I will log when a quorum holds them. I log
-/// no other one after `position` unless I name it here first. A number is unique within the term.
+/// no other one after `position` unless I name it here first. A number is unique within the term. I may
+/// still be receiving them.
 struct PendingSnapshots
     : sbe::Message<cluster::FilesSchema, "PendingSnapshots", 10, cluster::ClusterIdField, cluster::FromField,
           cluster::ToField, sbe::Field<"term", 4, std::int64_t>, sbe::Field<"logPosition", 5, std::int64_t>,
@@ -41,7 +42,7 @@ using CopyRequestWith = sbe::Message<cluster::FilesSchema, "CopyRequest", 12, cl
 /// Publish this snapshot to my catch-up address, with this session id.
 struct CopyRequest : WithSnapshotFields<CopyRequestWith> {};
 
-/// I do not hold what that request names.
+/// I do not hold what that request names, or will not send the rest of it.
 struct CopyRefusal : sbe::Message<cluster::FilesSchema, "CopyRefusal", 13, cluster::ClusterIdField,
                          cluster::FromField, cluster::ToField, sbe::Field<"sessionId", 4, std::int32_t>> {};
 

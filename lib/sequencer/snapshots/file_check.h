@@ -18,6 +18,7 @@ struct FileContent {
     [[nodiscard]] static FileContent of(const KeptSnapshot& snapshot) {
         return {snapshot.length, snapshot.checksum};
     }
+    [[nodiscard]] static FileContent of(const FileChecksum& sum) { return {sum.length(), sum.value()}; }
     bool operator==(const FileContent&) const = default;
 };
 

@@ -13,6 +13,8 @@ using FileOp = port::StorageRequest::Op;
 constexpr Duration kListAgain = seconds(1);
 constexpr Duration kLookForChecks = milliseconds(100);
 constexpr Duration kScrubInterval = seconds(3600);
+/// A new file is read back after so long. A hand-over that waits for it is usually over by then.
+constexpr Duration kReadBackAfter = seconds(10);
 /// A file is in use for so long after a read. Then it is checked, since its reader may have met damage.
 constexpr Duration kUseLasts = seconds(1);
 /// Readers delay the removal of a file for at most so long.
@@ -36,7 +38,7 @@ void KeptFiles::poll(Instant now) {
         poll_changes(now);
     }
     if (is_ready_) {
-        poll_coming();
+        name_next();
         poll_check(now);
     }
 }
@@ -100,7 +102,7 @@ void KeptFiles::poll_changes(Instant now) {
     file = {.length = content.length,
         .content = error ? FileContent{} : content,
         .wanted = file.wanted,
-        .check_at = now + kScrubInterval};
+        .check_at = now + kReadBackAfter};
     if (checked_ == SnapshotKey::of(named.snapshot)) {
         checked_.reset();
     }
@@ -112,47 +114,25 @@ void KeptFiles::poll_changes(Instant now) {
 // ---- what arrives
 
 std::shared_ptr<const KeptFiles::Arrival> KeptFiles::take_in(
-    std::string unfinished_name, const KeptSnapshot& snapshot) {
-    auto check = std::make_unique<FileCheck>(hub_, unfinished_name);
-    coming_.push_back({std::move(unfinished_name), snapshot, std::make_shared<Arrival>(), std::move(check)});
-    return coming_.back().arrival;
+    std::string unfinished_name, const KeptSnapshot& snapshot, FileContent arrived) {
+    const auto arrival = std::make_shared<Arrival>();
+    if (arrived != FileContent::of(snapshot)) {
+        arrival->error = Error{ErrorCode::kGeneric, "its bytes do not match its length and its checksum"};
+    }
+    coming_.push_back({std::move(unfinished_name), snapshot, arrival});
+    return arrival;
 }
 
 void KeptFiles::discard(std::string unfinished_name) {
     const Arrival unwanted{.error = Error{ErrorCode::kGeneric, "it was given up"}};
-    coming_.push_back({std::move(unfinished_name), {}, std::make_shared<Arrival>(unwanted), nullptr});
-}
-
-void KeptFiles::poll_coming() {
-    for (Coming& coming : coming_) {
-        if (coming.check == nullptr) {
-            continue;
-        }
-        coming.check->poll();
-        if (!coming.check->is_done()) {
-            continue;
-        }
-        const auto check = std::exchange(coming.check, nullptr);
-        if (!check->error() && check->content() == FileContent::of(coming.snapshot)) {
-            continue;
-        }
-        if (coming.attempts++ < archive::kReadAttempts) {
-            coming.check = std::make_unique<FileCheck>(hub_, coming.name);
-        } else {
-            coming.arrival->error = check->error().value_or(
-                Error{ErrorCode::kGeneric, "its bytes do not match its length and its checksum"});
-        }
-    }
-    if (changes_ == nullptr) {
-        name_next();
-    }
+    coming_.push_back({std::move(unfinished_name), {}, std::make_shared<Arrival>(unwanted)});
 }
 
 void KeptFiles::name_next() {
-    const auto next = std::ranges::find_if(coming_, [](const Coming& each) { return each.check == nullptr; });
-    if (next == coming_.end()) {
+    if (changes_ != nullptr || coming_.empty()) {
         return;
     }
+    const auto next = coming_.begin();
     FULMAR_ASSERT(is_unfinished_file(next->name), "no kept snapshot loses its name");
     std::vector<port::StorageRequest> requests;
     if (next->arrival->error) {

@@ -1,7 +1,8 @@
 /// The applications' snapshots in a member's directory: which are there, and whether they are whole.
 ///
-/// A file counts only after it has been read to its end. That happens when it arrives, after a start, soon
-/// after somebody has read it, and every hour. A file that is damaged stays until a whole one replaces it.
+/// A file counts when its bytes had the right checksum as they arrived, or when it has been read to its end.
+/// It is read soon after its arrival, after a start, soon after somebody has used it, and every hour. A file
+/// that is damaged stays until a whole one replaces it.
 /// threads: one owner, which polls the hub too.  errors: told to Hooks::on_error, and tried again.
 /// owner: it may be destroyed only together with the storage.
 #pragma once
@@ -64,9 +65,10 @@ class KeptFiles {
     /// The same for a reader who does not say the content. It notes that the file is in use.
     [[nodiscard]] Holding use(const SnapshotKey& key, Instant now);
 
-    /// Checks a durable file, and gives it the snapshot's name. The file is removed if that fails.
+    /// Gives a durable file the snapshot's name. The file is removed if `arrived`, the sum of what was
+    /// written to it, is not the snapshot's.
     [[nodiscard]] std::shared_ptr<const Arrival> take_in(
-        std::string unfinished_name, const KeptSnapshot& snapshot);
+        std::string unfinished_name, const KeptSnapshot& snapshot, FileContent arrived);
 
     /// Removes an unfinished file.
     void discard(std::string unfinished_name);
@@ -90,13 +92,10 @@ class KeptFiles {
         std::string name;
         KeptSnapshot snapshot;
         std::shared_ptr<Arrival> arrival;
-        std::unique_ptr<FileCheck> check;
-        int attempts = 1;
     };
 
     void list(Instant now);
     void poll_changes(Instant now);
-    void poll_coming();
     void name_next();
     void poll_check(Instant now);
     void judge(const FileCheck& check, Instant now);

@@ -61,18 +61,34 @@ void on_transfer(
 
 void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<SnapshotRead>& read) {
     const SnapshotKey key = SnapshotKey::in(read);
+    const auto offset = static_cast<std::int64_t>(read.get<"offset">());
+    const auto max = static_cast<std::int32_t>(std::min<std::uint32_t>(read.get<"max">(), INT32_MAX));
+    if (const auto file = desk.uploads.arriving(key)) {
+        return desk.chunks.serve(visit, *file, offset, max);
+    }
     switch (desk.keeps_snapshots ? desk.files.use(key, desk.now) : KeptFiles::Holding::kMissing) {
         case KeptFiles::Holding::kMissing:
             return visit.refuse(cluster::VisitFault::kGone, "the member does not hold " + key.file_name());
         case KeptFiles::Holding::kUnknown:
             return visit.refuse(cluster::VisitFault::kAgain, "the member is checking " + key.file_name());
-        case KeptFiles::Holding::kHeld:
-            return desk.chunks.serve(visit, key.file_name(), static_cast<std::int64_t>(read.get<"offset">()),
-                static_cast<std::int32_t>(std::min<std::uint32_t>(read.get<"max">(), INT32_MAX)));
+        case KeptFiles::Holding::kHeld: return desk.chunks.serve(visit, key.file_name(), offset, max);
     }
 }
 
-/// It is an answer, and no request.
+void on_transfer(cluster::Visit& visit, const TransferDesk& desk, const sbe::Decoder<ArrivalQuery>& query) {
+    if (!takes_uploads(visit, desk)) {
+        return;
+    }
+    const KeptSnapshot* snapshot = desk.uploads.under_way(SnapshotKey::in(query));
+    if (snapshot == nullptr) {
+        return visit.refuse(cluster::VisitFault::kGone, "no replica is sending this snapshot");
+    }
+    visit.defer().answer(encoded<SnapshotArriving>(0, [snapshot](auto& to) { put_snapshot(to, *snapshot); }));
+}
+
+// These two are answers, and no requests.
+void on_transfer(cluster::Visit& /*visit*/, const TransferDesk& /*desk*/,
+    const sbe::Decoder<SnapshotArriving>& /*arriving*/) {}
 void on_transfer(cluster::Visit& /*visit*/, const TransferDesk& /*desk*/,
     const sbe::Decoder<SnapshotProgress>& /*progress*/) {}
 

@@ -49,6 +49,13 @@ Uploads::Upload* Uploads::find(const SnapshotKey& key, const Sender& sender) {
     return found == uploads_.end() ? nullptr : &*found;
 }
 
+const Uploads::Upload* Uploads::find_active(const SnapshotKey& key) const {
+    const auto found = std::ranges::find_if(uploads_, [&key](const Upload& upload) {
+        return upload.is_active() && SnapshotKey::of(upload.snapshot) == key;
+    });
+    return found == uploads_.end() ? nullptr : &*found;
+}
+
 Uploads::Answer Uploads::without_upload(const SnapshotKey& key) const {
     return host_.is_listed(key) ? Answer{.is_kept = true} : unknown_upload();
 }
@@ -74,14 +81,15 @@ Uploads::Answer Uploads::offer(const KeptSnapshot& snapshot, const Sender& sende
         return obstacle;
     }
     const std::uint64_t number = ++last_number_;
+    const std::string name = unfinished_file_name("sent-" + std::to_string(number));
     uploads_.push_front({.number = number,
         .snapshot = snapshot,
         .visitor_id = sender.visitor_id,
         .replica = std::string(sender.replica),
         .principal = {sender.principal.begin(), sender.principal.end()},
         .since = now,
-        .output = std::make_unique<cluster::SnapshotOutput>(
-            hub_, unfinished_file_name("sent-" + std::to_string(number)))});
+        .file = std::make_shared<cluster::GrowingFile>(cluster::GrowingFile{name, snapshot.length}),
+        .output = std::make_unique<cluster::SnapshotOutput>(hub_, name)});
     return {};
 }
 
@@ -90,7 +98,9 @@ Uploads::Answer Uploads::make_way(const KeptSnapshot& snapshot, const Sender& se
     std::size_t active = 0;
     std::int64_t room = host_.room();
     for (Upload& other : uploads_) {
-        if (other.is_active() && other.snapshot.application == snapshot.application) {
+        const bool is_other_side =
+            other.snapshot.place.index == snapshot.place.index && other.snapshot.version != snapshot.version;
+        if (other.is_active() && other.snapshot.application == snapshot.application && !is_other_side) {
             const bool yields =
                 other.visitor_id == sender.visitor_id || now - other.since > kSenderYieldsAfter;
             if (other.stage != Stage::kReceiving || !yields) {
@@ -135,6 +145,13 @@ void Uploads::part(const SnapshotKey& key, const Sender& sender, std::uint64_t o
     if (output.waiting() > 2 * kUploadWindow || upload->waiting.size() >= kWaitingPartsMax) {
         return reply({VisitFault::kAgain, "the leader's disk is behind"});
     }
+    upload->checksum.add(bytes);
+    // The last part of a damaged file is not written, so no reader gets a whole one.
+    if (upload->checksum.length() == upload->snapshot.length &&
+        upload->checksum.value() != upload->snapshot.checksum) {
+        end(*upload, not_kept("its bytes do not match its checksum"));
+        return reply(upload->progress());
+    }
     output.write(bytes);
     upload->received += bytes.size();
     if (upload->received == upload->snapshot.length) {
@@ -158,7 +175,7 @@ Uploads::Answer Uploads::finish(const SnapshotKey& key, const Sender& sender, In
         return upload->progress();
     }
     return {VisitFault::kAgain, upload->stage < Stage::kSpreading
-                                    ? "the leader is checking the snapshot"
+                                    ? "the leader is syncing the snapshot"
                                     : "the leader waits until a quorum of members holds the snapshot"};
 }
 
@@ -180,10 +197,11 @@ void Uploads::advance(Upload& upload, Instant now) {
     }
     if (upload.stage == Stage::kReceiving && now - upload.since > kSenderSilenceMax) {
         end(upload, unknown_upload());
-    } else if (upload.stage == Stage::kChecking && upload.arrival->is_done) {
+    } else if (upload.stage == Stage::kNaming && upload.arrival->is_done) {
         if (const std::optional<Error>& error = upload.arrival->error) {
             return end(upload, not_kept(error->message));
         }
+        upload.file->name = upload.snapshot.file_name();
         upload.stage = Stage::kSpreading;
         upload.since = now;
     } else if (upload.stage == Stage::kSpreading) {
@@ -195,6 +213,7 @@ void Uploads::advance(Upload& upload, Instant now) {
 
 void Uploads::write(Upload& upload, Instant now) {
     upload.output->poll();
+    upload.file->written = upload.output->written();
     if (upload.output->is_done()) {
         const auto output = std::exchange(upload.output, nullptr);
         if (!upload.is_active()) {
@@ -204,8 +223,9 @@ void Uploads::write(Upload& upload, Instant now) {
         } else if (output->error()) {
             end(upload, not_kept("the leader " + output->error()->message));
         } else {
-            upload.arrival = files_.take_in(output->name(), upload.snapshot);
-            upload.stage = Stage::kChecking;
+            upload.arrival =
+                files_.take_in(output->name(), upload.snapshot, FileContent::of(upload.checksum));
+            upload.stage = Stage::kNaming;
         }
     }
     if (upload.output != nullptr && !upload.output->has_room()) {
@@ -231,7 +251,11 @@ void Uploads::log(Upload& upload, Instant now) {
         return end(upload, not_kept("the leader's disk has damaged it"));
     }
     std::string obstacle = "a quorum of members has not fetched it in time: look at their output";
-    if (spread == PeerHoldings::Spread::kQuorum) {
+    // The ledger judges by the applied log, so it must have seen the application's previous entry.
+    const bool is_next = std::ranges::none_of(uploads_, [&upload](const Upload& other) {
+        return other.stage == Stage::kLogged && other.snapshot.application == upload.snapshot.application;
+    });
+    if (spread == PeerHoldings::Spread::kQuorum && is_next) {
         const Status allowed = ledger_.may_keep(upload.snapshot, upload.replica, upload.principal);
         if (!allowed && answer_for(allowed.error()).fault != VisitFault::kAgain) {
             return end(upload, answer_for(allowed.error()));
@@ -250,6 +274,7 @@ void Uploads::log(Upload& upload, Instant now) {
 }
 
 void Uploads::end(Upload& upload, Answer result) {
+    upload.file->is_given_up = upload.stage < Stage::kSpreading;
     upload.stage = Stage::kEnded;
     upload.since = now_;
     upload.result = std::move(result);
@@ -271,10 +296,32 @@ void Uploads::abandon_all() {
 
 // ---- what others want to know
 
+const KeptSnapshot* Uploads::under_way(const SnapshotKey& key) const {
+    const Upload* upload = find_active(key);
+    return upload == nullptr ? nullptr : &upload->snapshot;
+}
+
+std::shared_ptr<const cluster::GrowingFile> Uploads::arriving(const SnapshotKey& key) const {
+    const Upload* upload = find_active(key);
+    return upload != nullptr && upload->stage < Stage::kSpreading ? upload->file : nullptr;
+}
+
+bool Uploads::may_relay(const cluster::GrowingFile& file) const {
+    const auto is_overdue = [this](const Upload& upload) {
+        return upload.stage == Stage::kSpreading && now_ - upload.since > kWholeWaitsMax;
+    };
+    return !file.is_given_up && (file.written == file.length || std::ranges::none_of(uploads_, is_overdue));
+}
+
 void Uploads::list_pending(std::vector<PendingSnapshot>& into) const {
     for (auto upload = uploads_.rbegin(); upload != uploads_.rend(); ++upload) {
         if (upload->stage == Stage::kSpreading || upload->stage == Stage::kLogged) {
             into.push_back({upload->number, upload->snapshot});
+        }
+    }
+    for (auto upload = uploads_.rbegin(); upload != uploads_.rend(); ++upload) {
+        if (upload->stage < Stage::kSpreading && upload->file->written > 0) {
+            into.push_back({upload->number, upload->snapshot, true});
         }
     }
 }

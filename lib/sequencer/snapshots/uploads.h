@@ -1,5 +1,6 @@
 /// A leader's part in keeping a snapshot: it takes the file from a replica, waits until a quorum of voters
-/// holds it, and logs it. There is one upload for each application at a time.
+/// holds it, and logs it. Others may read the file while it arrives (lib/decisions/0094). There is one upload
+/// for each application at a time, or the two of a hand-over.
 /// threads: the member's.  errors: go to the replica.
 /// owner: it may be destroyed only together with the storage.
 #pragma once
@@ -14,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/growing_file.h"
 #include "cluster/snapshot_output.h"
 #include "cluster/visit_schema.h"
 #include "sequencer/snapshots/kept_files.h"
@@ -22,10 +24,11 @@
 
 namespace fulmar::sequencer {
 
-/// A snapshot that the leader holds, and logs when a quorum does.
+/// A snapshot that the leader logs when a quorum holds it.
 struct PendingSnapshot {
     std::uint64_t number = 0;
     KeptSnapshot snapshot;
+    bool is_arriving = false;  ///< This member leads, and does not hold it yet.
 
     bool operator==(const PendingSnapshot&) const = default;
 };
@@ -36,6 +39,9 @@ class Uploads {
     static constexpr Duration kSenderSilenceMax = seconds(10);
     /// Another replica of the application takes its place after so long.
     static constexpr Duration kSenderYieldsAfter = seconds(3);
+    /// Followers fetch one file at a time. When a whole one has waited for so long, they leave those that are
+    /// still arriving.
+    static constexpr Duration kWholeWaitsMax = seconds(2);
 
     /// What it needs of the member.
     class Host {
@@ -79,7 +85,14 @@ class Uploads {
     /// This member leads no more, or leads in another term.
     void abandon_all();
 
-    /// Appends what the followers should fetch.
+    /// Returns the snapshot of an upload that is under way, or null.
+    [[nodiscard]] const KeptSnapshot* under_way(const SnapshotKey& key) const;
+    /// Returns the file of an upload that the leader does not hold yet, or null.
+    [[nodiscard]] std::shared_ptr<const cluster::GrowingFile> arriving(const SnapshotKey& key) const;
+    /// Returns whether followers may fetch a file that arriving() has returned, or go on with it.
+    [[nodiscard]] bool may_relay(const cluster::GrowingFile& file) const;
+    /// Appends what the followers should fetch, with the whole files first. An upload stays in this list
+    /// until it ends, because a follower removes what is not named, and may already have been counted.
     void list_pending(std::vector<PendingSnapshot>& into) const;
     /// Returns whether an entry has been appended, and not been applied yet.
     [[nodiscard]] bool is_logging() const;
@@ -87,7 +100,7 @@ class Uploads {
     [[nodiscard]] std::int64_t unnamed_bytes() const;
 
   private:
-    enum class Stage : std::uint8_t { kReceiving, kSyncing, kChecking, kSpreading, kLogged, kEnded };
+    enum class Stage : std::uint8_t { kReceiving, kSyncing, kNaming, kSpreading, kLogged, kEnded };
     struct Upload {
         std::uint64_t number = 0;
         KeptSnapshot snapshot{};
@@ -97,6 +110,8 @@ class Uploads {
         Stage stage = Stage::kReceiving;
         Instant since{};  // the sender was last heard while it sent, or the stage began
         std::uint64_t received = 0;
+        FileChecksum checksum{};
+        std::shared_ptr<cluster::GrowingFile> file{};
         std::unique_ptr<cluster::SnapshotOutput> output{};
         std::vector<Reply> waiting{};  // for the disk
         std::shared_ptr<const KeptFiles::Arrival> arrival{};
@@ -108,6 +123,7 @@ class Uploads {
     };
 
     [[nodiscard]] Upload* find(const SnapshotKey& key, const Sender& sender);
+    [[nodiscard]] const Upload* find_active(const SnapshotKey& key) const;
     [[nodiscard]] Answer without_upload(const SnapshotKey& key) const;
     [[nodiscard]] Answer make_way(const KeptSnapshot& snapshot, const Sender& sender, Instant now);
     void advance(Upload& upload, Instant now);

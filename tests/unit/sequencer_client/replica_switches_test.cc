@@ -35,6 +35,33 @@ TEST_CASE("replica switches: a standby with unconfirmed output lets the writer u
     CHECK(scene.switches.poll_upload(scene.stage.now() + kOutputConfirmTimeout) > 0);
 }
 
+TEST_CASE("replica switches: a state from an unlisted snapshot counts only when the log lists that one") {
+    ReplicaPartsScene scene;
+    RuleChange change = scene.begin_hand_over();
+    KeptSnapshot loaded{.version = 1, .place = {128, 2, 0}, .checksum = 5};
+    scene.switches.on_loaded(loaded);
+    scene.take_due();
+    scene.switches.check_rules(true, {});
+    CHECK(scene.taker.owes_hand_over());
+    CHECK_FALSE(scene.shared.error);
+    bool counts = false;
+    SUBCASE("it is listed") {
+        scene.registration.kept.push_back(loaded);
+        counts = true;
+    }
+    SUBCASE("another replica's is listed") {
+        loaded.checksum = 6;
+        scene.registration.kept.push_back(loaded);
+    }
+    SUBCASE("the hand-over ends without it") {
+        change.kind = ChangeKind::kCancelled;
+        scene.registration.rules.apply(change);
+    }
+    scene.switches.check_rules(true, {});
+    CHECK(scene.taker.owes_hand_over() != counts);
+    CHECK(scene.shared.end_reason == (counts ? EndReason::kNone : EndReason::kMustRestart));
+}
+
 TEST_CASE("replica switches: the leader hears at once why a hand-over has failed") {
     ReplicaPartsScene scene;
     scene.application.fails_snapshots = true;

@@ -46,11 +46,34 @@ TEST_CASE("kept files: a start checks what is wanted, and removes only leftovers
     CHECK(names_on(disk).back() == "notes.new");
 
     put(disk, unfinished_file_name("fetched"), sample(2).bytes);
-    const auto arrival = scene.files.take_in(unfinished_file_name("fetched"), changed.snapshot);
+    const auto arrival = scene.files.take_in(
+        unfinished_file_name("fetched"), changed.snapshot, FileContent::of(changed.snapshot));
     scene.run();
     CHECK(arrival->is_done);
     CHECK(scene.files.holds(changed.snapshot));
     CHECK(bytes_on(disk, changed.snapshot.file_name()) == sample(2).bytes);
+}
+
+TEST_CASE("kept files: a new file counts by the sum of what has arrived, and is read back later") {
+    MemoryDisk disk;
+    FilesScene scene(disk);
+    scene.run();
+    const Sample one = sample(1);
+    const std::string name = unfinished_file_name("fetched");
+    scene.wanted = {one.snapshot};
+
+    put(disk, name, sample(2).bytes);
+    const auto damaged = scene.files.take_in(name, one.snapshot, FileContent::of(sample(2).snapshot));
+    scene.run();
+    CHECK((damaged->is_done && damaged->error));
+    CHECK(names_on(disk).empty());
+
+    put(disk, name, sample(2).bytes);  // The disk has not stored what it was given.
+    (void)scene.files.take_in(name, one.snapshot, FileContent::of(one.snapshot));
+    scene.run();
+    CHECK(scene.files.holds(one.snapshot));
+    scene.run(10'500);
+    CHECK_FALSE(scene.files.holds(one.snapshot));
 }
 
 TEST_CASE("kept files: damage is found after somebody has read the file") {

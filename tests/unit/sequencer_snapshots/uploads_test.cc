@@ -220,6 +220,25 @@ TEST_CASE("uploads: a half-sent snapshot gives way") {
     CHECK(scene.uploads.unnamed_bytes() == 0);
 }
 
+TEST_CASE("uploads: the two snapshots of a hand-over travel together, and are logged one after the other") {
+    MemoryDisk disk;
+    UploadScene scene(disk);
+    scene.others = PeerHoldings::Spread::kUnderWay;
+    scene.commits = false;
+    const Sample outgoing = sample(1);
+    Sample incoming = outgoing;
+    incoming.snapshot.version = 2;
+    CHECK(scene.upload(outgoing).fault == VisitFault::kAgain);
+    CHECK(scene.offer(sample(2), kSecondSender).fault == VisitFault::kAgain);
+    CHECK(scene.upload(incoming).fault == VisitFault::kAgain);
+    scene.others = PeerHoldings::Spread::kQuorum;
+    scene.run();
+    CHECK(scene.logged.size() == 1);
+    scene.commits = true;
+    scene.run();
+    CHECK(scene.logged.size() == 2);
+}
+
 TEST_CASE("uploads: a sender that ignores the window cannot fill the leader's memory") {
     MemoryDisk disk;
     UploadScene scene(disk);
