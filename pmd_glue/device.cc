@@ -10,12 +10,15 @@
 #include <rte_ethdev.h>
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
+#include <utility>
 
 #include "base/bytes.h"
+#include "pmd_glue/buffer_pool.h"
 #include "pmd_glue/device_args.h"
 #include "pmd_glue/eal.h"
 #include "pmd_glue/interrupt_thread.h"
 #include "pmd_glue/log_capture.h"
+#include "pmd_glue/memif_pages.h"
 #include "pmd_glue/pci_check.h"
 #include "pmd_glue/probe_failure.h"
 #include "pmd_glue/script_path.h"
@@ -188,16 +191,20 @@ Status Device::make_pools(const DeviceOptions& options) {
     const std::uint32_t needed =
         info_.rx_ring + info_.tx_ring + kBuffersInHand + 2 * kPoolCacheBuffers + options.buffers_lent;
     const std::uint32_t count = std::bit_ceil(std::max(needed, options.buffers)) - 1;
+    // Cards and XDP sockets reach only the memory that the library has given them.
+    const bool is_plain = !eal_mode().hugepages && !may_have_firmware() && kind_ != Kind::kAfXdp;
+    const auto room_bytes = static_cast<std::uint16_t>(room_total);
     for (std::uint16_t queue = 0; queue < info_.queue_pairs; ++queue) {
         const auto name = fmt::format("fulmar_{}_{}", port_id_, queue);
-        auto* pool = ::rte_pktmbuf_pool_create(
-            name.c_str(), count, kPoolCacheBuffers, 0, static_cast<std::uint16_t>(room_total), memory_node());
+        auto* pool = is_plain ? make_plain_pool(name, count, kPoolCacheBuffers, room_bytes)
+                              : ::rte_pktmbuf_pool_create(
+                                    name.c_str(), count, kPoolCacheBuffers, 0, room_bytes, memory_node());
         if (pool == nullptr) {
             return fail(ErrorCode::kGeneric,
                 fmt::format("{}: no memory for {} packet buffers of {} bytes ({}): {}", info_.name, count,
                     room_total, ::rte_strerror(rte_errno),
-                    eal_mode().hugepages ? "reserve more: sudo " + script_path("hugepages") + " 1g --apply"
-                                         : "raise the plain memory limit"));
+                    is_plain ? "free some memory, or lower the port's mtu"
+                             : "reserve more hugepages: sudo " + script_path("hugepages") + " 1g --apply"));
         }
         if (spare != 0) {
             align_payloads(*pool);
@@ -240,11 +247,17 @@ bool Device::ask_link() const {
 }
 
 bool Device::retry(Instant now) {
-    if (kind_ != Kind::kMemifClient) {
-        return link_up();
+    const bool is_up = link_up();
+    if (is_memif() && is_up && !std::exchange(was_up_, true)) {
+        touch_memif_pages();
     }
-    if (link_up()) {
-        was_up_ = true;
+    if (kind_ == Kind::kMemifServer) {
+        was_up_ = is_up;
+    }
+    if (kind_ != Kind::kMemifClient) {
+        return is_up;
+    }
+    if (is_up) {
         connect_time_ = kConnectTime;
         link_waits_since_ = Instant::never();
         return true;

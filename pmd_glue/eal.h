@@ -14,8 +14,9 @@ struct EalOptions {
     enum class Hugepages : std::uint8_t { kAuto, kOn, kOff };
 
     Hugepages hugepages = Hugepages::kAuto;
-    /// Memory for ports. Without hugepages: address space, touched on use, and the limit. With them: taken at
-    /// start, so that a later port does not find the pages gone; more is taken as needed.  units: MiB
+    /// Memory for ports. Without hugepages: address space, touched on use, and the limit, though devices that
+    /// copy have their buffers elsewhere. With them: taken at start, so that a later port does not find the
+    /// pages gone; more is taken as needed.  units: MiB
     std::int32_t memory_mib = 256;
     std::int32_t hugepage_memory_mib = 64;
     /// Empty: fulmar-<pid>, so that processes never meet.

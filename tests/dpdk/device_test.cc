@@ -53,6 +53,18 @@ bool is_one_line(const std::string& text) {
 
 }  // namespace
 
+TEST_CASE("dpdk pools: without hugepages, twelve ports with jumbo frames find their memory") {
+    need_eal();
+    pmd_glue::DeviceOptions options;
+    options.mtu = 8220;
+    std::vector<std::unique_ptr<Device>> devices;
+    while (devices.size() < 12) {
+        auto device = Device::open({DeviceSpec::Kind::kNull, ""}, options);
+        REQUIRE_MESSAGE(device, (device ? "" : device.error().message));
+        devices.push_back(std::move(device).value());
+    }
+}
+
 TEST_CASE("dpdk ring: frames come back whole and in order") {
     need_eal();
     auto device = Device::open({DeviceSpec::Kind::kRing, ""}, {});

@@ -1,8 +1,10 @@
 #include <chrono>
 #include <fmt/format.h>
+#include <fstream>
 #include <sched.h>
 #include <thread>
 #include <unistd.h>
+#include <utility>
 
 #include <doctest/doctest.h>
 
@@ -60,7 +62,46 @@ std::vector<std::string> ping_peer(const std::string& path, const char* count) {
     return {"ping", "memif:client:" + path, kClientIpText, kServerIpText, count, "200"};
 }
 
+/// Returns how many regions of memifs this process has mapped with all their pages.
+int regions_with_pages() {
+    int count = 0;
+    std::string size;
+    bool is_region = false;
+    std::ifstream maps("/proc/self/smaps");
+    for (std::string word; maps >> word;) {
+        if (word.starts_with("/memfd:memif_region_")) {
+            is_region = true;
+        } else if (word == "Size:") {
+            maps >> size;
+        } else if (word == "Rss:" && maps >> word) {
+            count += std::exchange(is_region, false) && word == size ? 1 : 0;
+        }
+    }
+    return count;
+}
+
 }  // namespace
+
+TEST_CASE("dpdk memif: both ends have the pages of all buffers, also of a second connection") {
+    const auto server = open_memif(DeviceSpec::Kind::kMemifServer, socket_path("pages"));
+    test::EchoServer echo(*server);
+    for (int life = 0; life < 2; ++life) {
+        const auto deadline = test::monotonic_now() + seconds(20);
+        auto client = open_memif(DeviceSpec::Kind::kMemifClient, socket_path("pages"));
+        {
+            test::EchoServer other(*client);
+            while (regions_with_pages() < 2) {
+                REQUIRE(test::monotonic_now() < deadline);
+                echo.poll(test::monotonic_now());
+                other.poll(test::monotonic_now());
+            }
+        }
+        client.reset();
+        while (regions_with_pages() > 0) {
+            REQUIRE(test::monotonic_now() < deadline);
+        }
+    }
+}
 
 TEST_CASE("dpdk memif: datagrams of every length return unharmed from another process") {
     const auto path = socket_path("lengths");
