@@ -12,6 +12,19 @@ bool is_position_plausible(std::int64_t position, const layout::LogBuffer& log) 
            base::is_aligned<std::int64_t>(position, wire::kFrameAlignment);
 }
 
+/// The limit of a network stream, or of a log that lacks pages, stays near its producer and so moves often.
+constexpr std::int64_t kTellStepNear = 128 * 1024;
+
+/// A limit moves when an eighth of its window was read, and a status message is due after a quarter.
+std::int64_t tell_step(const layout::LogMetadata& log) {
+    const bool is_image = log.type == layout::LogType::kImage;
+    const std::int64_t step = std::max<std::int64_t>(
+        (is_image ? log.receiver_window_length : log.publication_window_length) / 8, wire::kFrameAlignment);
+    // The log that a spy reads describes a socket.
+    const bool is_ipc = !is_image && log.socket_rcvbuf_length == 0;
+    return is_ipc ? step : std::min(step, kTellStepNear);
+}
+
 }  // namespace
 
 namespace client {
@@ -50,18 +63,17 @@ Image::Image(client::ImageInit init)
     if (init_.conductor == nullptr || init_.conductor->bells() == nullptr) {
         return;
     }
-    // A limit moves when an eighth of its window was read, and a status message is due after a quarter.
-    constexpr std::int64_t kStepMax = 128 * 1024;
     const layout::LogMetadata metadata = init_.log.read_metadata();
     is_from_network_ = metadata.type == layout::LogType::kImage;
-    const std::int32_t window =
-        is_from_network_ ? metadata.receiver_window_length : metadata.publication_window_length;
-    tell_step_ = std::clamp<std::int64_t>(window / 8, wire::kFrameAlignment, kStepMax);
-    tell_at_ = join_position_ + tell_step_;
+    tell_step_ = tell_step(metadata);
+    tell_at_ = join_position_ + (metadata.sparse ? std::min(tell_step_, kTellStepNear) : tell_step_);
 }
 
 void Image::tell_driver() {
-    tell_at_ = position() + tell_step_;
+    const bool may_lack_pages =
+        position() - join_position_ < std::int64_t{layout::kPartitionCount} * term_length() &&
+        base::load_relaxed<std::uint8_t>(init_.log.metadata(), layout::log_field::kSparse) != 0;
+    tell_at_ = position() + (may_lack_pages ? std::min(tell_step_, kTellStepNear) : tell_step_);
     init_.conductor->bells()->tell(is_from_network_ ? layout::Topic::kReceiver : layout::Topic::kConductor);
 }
 

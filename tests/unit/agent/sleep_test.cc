@@ -26,7 +26,7 @@ struct SleepingStream {
     };
     SleepingStream(const std::string& channel, const Options& options)
         : near(site.add_driver(options.threading, options.is_poll_mode)),
-          far(channel == kIpc ? near : site.add_driver(options.threading, options.is_poll_mode)),
+          far(channel.starts_with(kIpc) ? near : site.add_driver(options.threading, options.is_poll_mode)),
           writer(site.add_program(near, options.writer_rings)),
           reader(site.add_program(far, options.reader_rings)),
           subscription(reader.client->add_subscription(channel, kStream).value()),
@@ -181,6 +181,27 @@ TEST_CASE("sleep: a spy is woken, and keeps a stream without receivers going") {
             REQUIRE(stream.until_next_message() < kAtOnce);
         }
     }
+}
+
+TEST_CASE("sleep: an IPC reader wakes the driver when the limit can move, and keeps a sparse log going") {
+    constexpr int kMessages = 8 * 1024;
+    const auto count_rings = [](const std::string& channel) {
+        SleepingStream stream(kIpc + channel, {});
+        stream.reader.thread->spins = true;
+        (void)stream.send_one();
+        const Waiter& driver = stream.site.threads.front().waiter;
+        const std::uint64_t before = driver.counts().woken;
+        for (int i = 0; i < kMessages; ++i) {
+            (void)stream.send_one();  // It is never refused.
+            if (i % 64 == 0) {
+                stream.site.run_for(microseconds(200));
+            }
+        }
+        return driver.counts().woken - before;
+    };
+    // The limit moves for each of the 8 MiB.
+    CHECK(count_rings("?term-length=16m") <= 8 + 1);
+    CHECK(count_rings("?term-length=16m|sparse=true") > 32);
 }
 
 TEST_CASE("sleep: a late subscriber does not get what was read while the conductor slept") {
