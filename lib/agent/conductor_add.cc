@@ -264,7 +264,10 @@ Result<AddStep> Conductor::create_publication_log(PendingAdd& add, std::int32_t 
     std::optional<FirstPages> first_pages;
     if (add.params.sparse.value_or(options_.sparse_terms)) {
         const std::int64_t start = start_position(add, term_length);
-        first_pages = {term_length, start, start + transport::claim_room(term_length)};
+        // The conductor takes no pages for the first limit.
+        const std::int64_t limit =
+            start + std::min<std::int64_t>(term_length / 2, layout::LogPages::kAheadMax);
+        first_pages = {term_length, start, limit + transport::claim_room(term_length)};
     }
     add.task_id = services_.logs.create("publications", add.correlation_id, term_length, first_pages);
     return AddStep::kWait;

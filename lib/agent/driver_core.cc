@@ -78,7 +78,7 @@ Status DriverCore::start() {
             {system_[SystemCounter::kNameResolverMaxTime],
                 system_[SystemCounter::kNameResolverTimeThresholdExceeded],
                 parts_.options.name_resolver_threshold},
-            parts_.workers});
+            parts_.workers, files_.bells.get()});
 
     ConductorContext context;
     context.options = &parts_.options;

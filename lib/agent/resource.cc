@@ -87,6 +87,7 @@ Resource::~Resource() {
 }
 
 int Resource::poll(Instant) {
+    pages_.poll();  // It counts as no work, which would wake the conductor.
     int work = (look_ups_.empty() ? 0 : ask_again()) + (files_.empty() ? 0 : take_back_files());
     std::int32_t deleted = 0;
     for (ResourceTask* next = nullptr; context_.requests->try_pop(next);) {
@@ -101,6 +102,9 @@ int Resource::poll(Instant) {
 }
 
 void Resource::take(std::unique_ptr<ResourceTask> task) {
+    if (task->kind == ResourceTask::Kind::kDeleteLog) {
+        pages_.remove(task->mapping.get());
+    }
     if (task->kind == ResourceTask::Kind::kResolve) {
         task->asked = context_.clock->now();
         const auto found = look_up(task->host, task->asked);
@@ -140,6 +144,9 @@ void Resource::await_files() {
 }
 
 void Resource::answer(std::unique_ptr<ResourceTask> task) {
+    if (task->first_pages && task->mapping != nullptr && context_.workers != nullptr) {
+        pages_.add(task->mapping.get(), task->pages);
+    }
     const bool pushed = context_.results->try_push(task.get());
     FULMAR_ASSERT(pushed, "the conductor bounds outstanding tasks by the queue");
     (void)task.release();

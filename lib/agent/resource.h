@@ -1,7 +1,7 @@
 /// The resource agent: everything that may block, done beside the conductor so that it keeps serving images
-/// and limits meanwhile: names, bindings, log files. Tasks are done in turn, but a name that is not known at
-/// once, or a file that takes long, holds up only those who asked for it. threads: one; tasks come and go
-/// over two SPSC queues. Whoever holds a task's pointer owns it.
+/// and limits meanwhile: names, bindings, log files and their pages. Tasks are done in turn, but a name that
+/// is not known at once, or a file that takes long, holds up only those who asked for it. threads: one; tasks
+/// come and go over two SPSC queues. Whoever holds a task's pointer owns it.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,7 @@
 
 #include "agent/cycle_monitor.h"
 #include "agent/driver_options.h"
+#include "agent/page_supplier.h"
 #include "fulmar/error.h"
 #include "fulmar/time.h"
 #include "layout/log_pages.h"
@@ -84,12 +85,15 @@ struct ResourceContext {
     port::Resolver* resolver = nullptr;  ///< none: only literal addresses
     port::Clock* clock = nullptr;        ///< how long a look-up takes, which may block
     TimeMonitor look_up_times;
-    port::Workers* workers = nullptr;  ///< none: the agent makes and deletes files itself, one after another
+    /// None: the agent shares the others' thread. It then makes and deletes files itself, one after another,
+    /// and takes no pages ahead.
+    port::Workers* workers = nullptr;
+    const wake::Bells* bells = nullptr;  ///< none: nobody sleeps on one
 };
 
 class Resource {
   public:
-    explicit Resource(const ResourceContext& context) : context_(context) {}
+    explicit Resource(const ResourceContext& context) : context_(context), pages_(context.bells) {}
     ~Resource();
     Resource(const Resource&) = delete;
     Resource& operator=(const Resource&) = delete;
@@ -120,6 +124,7 @@ class Resource {
     void open_binding(ResourceTask& task);
 
     ResourceContext context_;
+    PageSupplier pages_;
     std::vector<std::unique_ptr<ResourceTask>> look_ups_;  ///< that have no answer yet
     std::vector<FileJob> files_;
     bool is_closing_ = false;

@@ -96,6 +96,41 @@ TEST_CASE(
     CHECK_FALSE(log.pages.lacks_space());
 }
 
+TEST_CASE("log_pages: another thread takes the pages of a log that moves, and an idle log asks for none") {
+    for (const std::int64_t start : {0, 65'504, 5 * kPagedTerm + 96}) {
+        Pages log(start);
+        REQUIRE(log.pages.open(start));
+        int asked = 0;
+        const auto supply = log.pages.share([&] { ++asked; });
+        REQUIRE(log.pages.cover(start + 10'000));
+        CHECK(asked == 0);
+        for (std::int64_t at = start; at < start + 2 * kPagedLap; at += 4064) {
+            const int requests = log.requests;
+            REQUIRE(log.pages.cover(at));
+            REQUIRE(log.requests == requests);
+            REQUIRE(log.has(at + 31));
+            supply->take_wanted();
+        }
+        CHECK(asked <= 6);
+    }
+}
+
+TEST_CASE("log_pages: the owner takes what the other thread has not, and waits when there is no space") {
+    constexpr std::int64_t kClaim = kPagedTerm / 4;
+    Pages log(0);
+    REQUIRE(log.pages.open(kClaim));
+    const auto supply = log.pages.share([] {});
+    REQUIRE(log.pages.cover(kPagedTerm));
+    CHECK(log.has(kPagedTerm));
+    log.is_full = true;
+    supply->take_wanted();
+    CHECK_FALSE(log.pages.lacks_space());
+    const std::int64_t limit = log.pages.limit(2 * kPagedTerm, kPagedTerm, kClaim);
+    CHECK(log.pages.lacks_space());
+    CHECK(log.has(limit + kClaim + 31));
+    CHECK_FALSE(log.has(limit + kClaim + 64));
+}
+
 TEST_CASE("log_pages: a log that has all its pages never asks") {
     layout::LogPages pages;
     CHECK(pages.cover(1'000'000'000'000));
