@@ -31,6 +31,7 @@ class LoopNetwork {
         std::size_t queue_capacity = 1024;  ///< packets waiting or lent out, per queue
         bool separate_queues = false;       ///< a queue per role, as a kernel has, or one for both
         bool drop_when_full = false;
+        std::int32_t rcvbuf_length = 0;  ///< Bindings report it, as sockets do.  units: bytes
     };
 
     LoopNetwork();

@@ -13,6 +13,10 @@ LoopBinding::~LoopBinding() {
     port_.close(*this);
 }
 
+std::int32_t LoopBinding::rcvbuf_length() const {
+    return port_.network().options().rcvbuf_length;
+}
+
 port::Endpoint LoopBinding::source() const {
     return {local_.ip.is_multicast() ? port_.address().ip : local_.ip, local_.port};
 }

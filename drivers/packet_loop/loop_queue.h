@@ -20,6 +20,7 @@ class LoopBinding final : public port::Binding {
         : port_(port), local_(local), remote_(request.remote) {}
     ~LoopBinding() override;
     [[nodiscard]] port::Endpoint local() const override { return local_; }
+    [[nodiscard]] std::int32_t rcvbuf_length() const override;
     void move_remote(const port::Endpoint& remote) override {
         if (remote_.valid()) {
             remote_ = remote;

@@ -24,6 +24,9 @@ constexpr Duration kNakDelayMin = microseconds(1);
 /// default says; behind a device there is none, and half of a small term or this is right.
 constexpr std::int32_t kSocketWindow = 128 * 1024;
 constexpr std::int32_t kDeviceWindow = 2 * 1024 * 1024;
+/// With `cc=cubic` one part of a term in so many may be unread, however short the path is. A cluster's
+/// follower keeps as much in its image while it waits for disks (lib/decisions/0092).
+constexpr std::int32_t kBacklogShare = 8;
 
 /// Several receivers get the stream.
 bool is_group(const wire::Setup& setup, const ReceiveTransport& transport) {
@@ -86,7 +89,8 @@ transport::ReceiveWindow::Options Images::window_rules(
         return {};
     }
     const bool is_alone = !is_group(pending.setup, *pending.transport);
-    if (!is_alone && asked.congestion_control != Kind::kCubic) {
+    const bool is_asked_to_grow = asked.congestion_control == Kind::kCubic;
+    if (!is_alone && !is_asked_to_grow) {
         return {.shrinks = true};
     }
     const std::int32_t chosen = asked.receiver_window_length.value_or(services_.options.initial_window);
@@ -96,7 +100,8 @@ transport::ReceiveWindow::Options Images::window_rules(
     return {.shrinks = true,
         .first = is_alone && chosen == 0 ? kSocketWindow : 0,
         .flight_max = granted > 0 ? std::min(granted, longest) : longest,
-        .backlog_max = longest};
+        .backlog_max = longest,
+        .backlog_min = is_asked_to_grow ? std::min(longest, pending.setup.term_length / kBacklogShare) : 0};
 }
 
 void Images::show_hindrance(Instant now, const ImageState& image) {

@@ -35,7 +35,7 @@ struct LogOptions {
     /// Under Durability::kMemory: how often what was written is synced all the same.
     Duration sync_interval = milliseconds(100);
     /// How far an image may lag behind what is written, so that what is committed can be read out of its
-    /// memory: at most a quarter of its receiver's window, and of a term an eighth.
+    /// memory: at most an eighth of a term. The stream stops when its receiver's window is held.
     std::int32_t memory_lag = 32 * 1024;
 };
 

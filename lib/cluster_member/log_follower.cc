@@ -30,7 +30,8 @@ LogFollower::LogFollower(
 void LogFollower::listen_live() {
     if (!live_.is_listening()) {
         for (const std::string& address : own_addresses(options_, &MemberAddress::log)) {
-            // The window of a distant follower may grow, since the leader waits only for a quorum.
+            // The window of a distant follower may grow, since the leader waits only for a quorum. It also
+            // stays open while the log waits for disks.
             live_.listen_on(listen_channel(address) + "|cc=cubic", options_.log_stream_id, {});
         }
     }

@@ -33,7 +33,7 @@ ReceiveWindow::ReceiveWindow(
       usual_(usual),
       mtu_(mtu),
       first_(options.first > 0 ? std::min(options.first, usual) : usual),
-      backlog_(usual),
+      backlog_(std::max(usual, options.backlog_min)),
       flight_(first_),
       ceiling_(usual),
       arrived_(position),
@@ -57,7 +57,8 @@ void ReceiveWindow::on_progress(Instant now, std::int64_t arrived, Duration roun
         const std::int64_t queued =
             std::clamp(per_round_trip_ * (kQueueingMax.ns / round_trip.ns), first_, usual_);
         ceiling_ = std::max(queued, std::min<std::int64_t>(2 * per_round_trip_, options_.flight_max));
-        backlog_ = std::max(usual_, std::min<std::int64_t>(4 * per_round_trip_, options_.backlog_max));
+        backlog_ = std::max<std::int64_t>({usual_, options_.backlog_min,
+            std::min<std::int64_t>(4 * per_round_trip_, options_.backlog_max)});
     }
     count_arrivals(arrived);
 }

@@ -20,6 +20,7 @@ class ReceiveWindow {
         std::int32_t first = 0;        ///< the first flight; 0: the usual window
         std::int32_t flight_max = 0;   ///< It grows up to this on a long path.
         std::int32_t backlog_max = 0;  ///< likewise
+        std::int32_t backlog_min = 0;  ///< on any path, if that is more than the usual window
     };
     struct Progress {
         std::int64_t consumed = 0;

@@ -100,6 +100,7 @@ struct World {
         parts.memory = &memory;
         parts.clock = &clock;
         parts.resolver = &resolver;
+        parts.workers = workers;
         parts.seed = seed;
         auto created = DriverCore::create(std::move(parts));
         REQUIRE_MESSAGE(created, (created ? "" : created.error().message));
@@ -123,6 +124,7 @@ struct World {
     FakeResolver resolver;
     drivers::HeapMemoryMap memory;
     drivers::LoopNetwork network;
+    port::Workers* workers = nullptr;  ///< of the drivers that are made from now on
 };
 
 struct RawEvent {

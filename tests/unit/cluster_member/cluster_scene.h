@@ -1,5 +1,5 @@
 /// Whole members and one client in virtual time. Each has a driver of its own, the network loses nothing, and
-/// disks take no time.
+/// disks take no time unless a test says so.
 /// threads: one.
 #pragma once
 
@@ -20,6 +20,7 @@
 #include "drivers/storage_memory/memory_storage.h"
 #include "fulmar/cluster_client.h"
 #include "tests/unit/agent/driver_harness.h"
+#include "tests/unit/cluster_member/slow_syncs.h"
 
 namespace fulmar::cluster::test {
 
@@ -31,10 +32,13 @@ class ClusterScene {
     using MakeService = std::function<std::unique_ptr<ClusterService>(int id)>;
 
     /// The `spare` hosts follow the members. They are not started, and only their own configurations name
-    /// them.
+    /// them. With a `socket_buffer`, drivers take their ports for sockets that have so many bytes.
     explicit ClusterScene(int members, raft::Durability durability = raft::Durability::kQuorum,
-        MakeService make_service = {}, int spare = 0)
-        : world_({.port_count = members + spare + 1, .separate_queues = true, .drop_when_full = true}),
+        MakeService make_service = {}, int spare = 0, std::int32_t socket_buffer = 0)
+        : world_({.port_count = members + spare + 1,
+              .separate_queues = true,
+              .drop_when_full = true,
+              .rcvbuf_length = socket_buffer}),
           hosts_(static_cast<std::size_t>(members + spare)),
           make_service_(std::move(make_service)) {
         options.durability = durability;
@@ -49,6 +53,8 @@ class ClusterScene {
     }
 
     MemberOptions options;
+    agent::DriverOptions driver_options = agent::small_options("");
+    Duration sync_time{};  ///< of a file; 0 while a member starts
     /// Everybody has one turn in this time, so a packet takes about as long.
     Duration turn_time = kTurn;
     bool may_end = false;  ///< A member with an error ends, and the test goes on.
@@ -61,8 +67,16 @@ class ClusterScene {
         return {id, at + "0", at + "1", at + "2", at + "3", ""};
     }
 
+    /// Drivers that start from now on have a resource thread, which runs once in `interval`.
+    void run_resources_apart(Duration interval) {
+        resource_interval_ = interval;
+        world_.workers = &workers_;
+    }
+    /// Returns the bytes of shared memory that all other threads have taken.
+    [[nodiscard]] std::int64_t taken_beside_resources() { return taken() - taken_by_resources_; }
+
     void start(int id) {
-        auto process = std::make_unique<Process>(host(id).disk, ++lives_);
+        auto process = std::make_unique<Process>(*this, id);
         make_client(id, process->driver, process->client);
         Member::Init init{.options = options, .services = {}, .draw = {}};
         init.options.id = id;
@@ -104,7 +118,7 @@ class ClusterScene {
     }
     /// Does to a stopped member's directory what `fulmar cluster recover` does.
     void recover(int id, const std::function<void(BranchPlan&)>& amend = {}) {
-        Process tool(host(id).disk, ++lives_);
+        Process tool(*this, id);
         MemberOptions as_tool = options;
         as_tool.id = id;
         as_tool.durability = raft::Durability::kQuorum;
@@ -185,17 +199,22 @@ class ClusterScene {
     [[nodiscard]] Instant now() { return world_.clock.now(); }
 
   private:
+    struct PromptWorkers final : port::Workers {
+        void run(std::function<void()> job) override { job(); }
+    };
     struct Process {
-        Process(drivers::MemoryDisk& disk, std::uint64_t seed)
+        Process(ClusterScene& scene, int id)
             : storage(std::make_unique<drivers::MemoryStorage>(
-                  disk, drivers::MemoryStorage::Options{.seed = seed})) {}
+                  scene.host(id).disk, drivers::MemoryStorage::Options{.seed = ++scene.lives_})),
+              slow(*storage, scene.world_.clock, scene.sync_time) {}
         /// The requests that are under way end before the memory that they use.
         ~Process() { storage.reset(); }
 
         std::unique_ptr<agent::DriverCore> driver;
         std::unique_ptr<Client> client;
         std::unique_ptr<drivers::MemoryStorage> storage;
-        archive::StorageHub hub{*storage};
+        SlowSyncs slow;
+        archive::StorageHub hub{slow};
         std::unique_ptr<Member> member;
         bool is_awake = true;
         bool is_hung = false;
@@ -215,7 +234,8 @@ class ClusterScene {
         ClientOptions wanted;
         wanted.dir = "/driver" + std::to_string(++lives_);
         wanted.own_thread = false;
-        driver = world_.make_driver(world_.network.port(port), agent::small_options(wanted.dir), lives_);
+        driver_options.dir = wanted.dir;
+        driver = world_.make_driver(world_.network.port(port), driver_options, lives_);
         driver->poll_inline(now());
         client = Client::try_connect(std::move(wanted), {&world_.memory, &world_.clock}).value();
     }
@@ -227,8 +247,19 @@ class ClusterScene {
         }
         REQUIRE_MESSAGE(!job.error(), (job.error() ? job.error()->message : ""));
     }
+    [[nodiscard]] std::int64_t taken() { return INT64_MAX - world_.memory.usable_space(""); }
+    int poll_driver(agent::DriverCore& driver) {
+        const bool is_apart = resource_interval_ != Duration{};
+        if (is_apart && now().ns % resource_interval_.ns < turn_time.ns) {
+            const std::int64_t before = taken();
+            while (driver.poll_resource(now()) > 0) {
+            }
+            taken_by_resources_ += taken() - before;
+        }
+        return driver.poll_inline(now(), !is_apart);
+    }
     void poll(Process& process) {
-        const int work = process.driver->poll_inline(now());
+        const int work = poll_driver(*process.driver);
         Member& polled = *process.member;
         if (process.is_hung) {
             process.client->poll(now());
@@ -253,7 +284,7 @@ class ClusterScene {
             }
         }
         if (client_ != nullptr) {
-            client_driver_->poll_inline(now());
+            poll_driver(*client_driver_);
             client_->poll(now());
         }
         if (session_ != nullptr) {
@@ -265,6 +296,9 @@ class ClusterScene {
         }
     }
 
+    PromptWorkers workers_;
+    Duration resource_interval_{};
+    std::int64_t taken_by_resources_ = 0;
     agent::World world_;
     std::vector<Host> hosts_;
     const MakeService make_service_;

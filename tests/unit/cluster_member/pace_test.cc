@@ -1,0 +1,114 @@
+// A sequencer with its default settings on sockets: what a slow disk and a sparse log cost its messages.
+#include "cluster_scene.h"
+#include "sequencer/client/gateway_core.h"
+#include "sequencer/leader/options.h"
+
+namespace fulmar::cluster::test {
+namespace {
+
+/// What the kernel reports with Linux's usual net.core.rmem_max, and with the one that the manual asks for.
+constexpr std::int32_t kUsualSocketBuffer = 2 * 208 * 1024;
+constexpr std::int32_t kLargeSocketBuffer = 2 * 4 * 1024 * 1024;
+
+/// Three members and one gateway.
+struct PacedSequencer {
+    explicit PacedSequencer(std::int32_t socket_buffer)
+        : scene(0, raft::Durability::kQuorum, {}, kMembers, socket_buffer) {
+        scene.options = {};
+        scene.driver_options.term_length = agent::DriverOptions().term_length;
+        scene.driver_options.sparse_terms = true;
+        scene.run_resources_apart(milliseconds(2));
+        GatewayOptions wanted;
+        for (int id = 0; id < kMembers; ++id) {
+            MemberAddress& member = scene.options.members.emplace_back(ClusterScene::address_of(id));
+            member.feed = member.ingress.substr(0, member.ingress.size() - 1) + "4";
+            wanted.sequencer.members += (id == 0 ? "" : ",") + std::to_string(id) + "=" + member.ingress;
+        }
+        sequencer::install(scene.options, {});
+        for (int id = 0; id < kMembers; ++id) {
+            scene.start(id);
+        }
+        leader = scene.await_leader();
+        wanted.name = "gateway";
+        wanted.sequencer.channel = scene.client_channel();
+        gateway.emplace(scene.client(), std::move(wanted));
+        scene.await([&] { return gateway->begin(scene.now()); });
+        scene.turn_time = microseconds(25);
+    }
+
+    /// The gateway sends messages of 256 bytes while fewer than `open_max` are open.
+    void serve(std::uint64_t open_max) {
+        static constexpr std::array<std::byte, 256> kMessage{};
+        for (int i = 0; i < 16 && gateway->open_messages() < open_max && gateway->send(kMessage); ++i) {
+        }
+        gateway->poll(scene.now(), [this](const Sequenced&) { ++sequenced; });
+    }
+    /// Returns the bytes of log that are committed in that time.
+    std::int64_t flood(Duration time) {
+        const std::int64_t before = commit();
+        scene.await([&, end = scene.now() + time] {
+            serve(30'000);
+            return scene.now() >= end;
+        });
+        return commit() - before;
+    }
+    [[nodiscard]] std::int64_t commit() { return scene.member(leader).consensus().commit(); }
+
+    static constexpr int kMembers = 3;
+    ClusterScene scene;
+    int leader = raft::kNobody;
+    std::optional<Gateway::Core> gateway;
+    int sequenced = 0;
+};
+
+}  // namespace
+
+TEST_CASE("pace: with syncs of 10 ms, one sync covers at least 350 KiB") {
+    for (const std::int32_t socket_buffer : {kUsualSocketBuffer, kLargeSocketBuffer}) {
+        PacedSequencer site(socket_buffer);
+        site.scene.sync_time = milliseconds(10);
+        (void)site.flood(milliseconds(50));
+        const std::int64_t kib_a_sync = site.flood(milliseconds(150)) / 15 / 1024;
+        MESSAGE(kib_a_sync << " KiB a sync with a socket buffer of " << socket_buffer);
+        CHECK(kib_a_sync >= 350);
+    }
+}
+
+TEST_CASE("pace: syncs of 2 ms cost less than a tenth of the rate") {
+    PacedSequencer site(kUsualSocketBuffer);
+    (void)site.flood(milliseconds(10));
+    const std::int64_t quick = site.flood(milliseconds(40));
+    site.scene.sync_time = milliseconds(2);
+    (void)site.flood(milliseconds(10));
+    const std::int64_t slow = site.flood(milliseconds(40));
+    MESSAGE(slow << " of " << quick << " bytes");
+    CHECK(slow >= quick * 9 / 10);
+}
+
+TEST_CASE("pace: while no sync ends, the live log stops an eighth of a term ahead") {
+    PacedSequencer site(kLargeSocketBuffer);
+    (void)site.flood(milliseconds(5));
+    site.scene.sync_time = milliseconds(200);
+    (void)site.flood(milliseconds(25));  // After a longer silence it would ask for a catch-up.
+    const std::int64_t eighth = site.scene.options.log_term_length / 8;
+    const std::int64_t taken = site.scene.member((site.leader + 1) % 3).consensus().log_end() - site.commit();
+    CHECK(taken > eighth * 9 / 10);
+    CHECK(taken <= eighth);
+}
+
+TEST_CASE("pace: members take no page in 10,000 paced messages, and go on if the resource thread hangs") {
+    PacedSequencer site(kLargeSocketBuffer);
+    site.scene.turn_time = microseconds(50);
+    const std::int64_t before = site.scene.taken_beside_resources();
+    site.scene.await([&] {
+        site.serve(2);
+        return site.sequenced >= 10'000;
+    });
+    CHECK(site.scene.taken_beside_resources() - before == 0);
+
+    site.scene.run_resources_apart(seconds(1000));
+    CHECK(site.flood(milliseconds(20)) > layout::LogPages::kAheadMax);
+    CHECK(site.scene.taken_beside_resources() > before);
+}
+
+}  // namespace fulmar::cluster::test
