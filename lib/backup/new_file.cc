@@ -37,6 +37,8 @@ void NewFile::step() {
             return ask(
                 {.op = Op::kSync, .file = handle_, .length = offset_ - std::exchange(flushed_, offset_)});
         case State::kSync: return ask({.op = Op::kSync, .file = handle_});
+        // Nobody reads it soon. The next file can use its cached pages, and pushes out no others.
+        case State::kEvict: return ask({.op = Op::kEvict, .file = handle_});
         case State::kClose:
         case State::kDiscardClose:
             return ask({.op = Op::kClose, .file = std::exchange(handle_, port::FileHandle::kNone)});
@@ -81,7 +83,7 @@ NewFile::State NewFile::state_after(const port::StorageCompletion& completion) {
         has_existed_ = true;
         return if_exists_ == IfExists::kKeep ? State::kDropCopy : State::kReplace;
     }
-    const bool may_fail = state_ == State::kClear || state_ == State::kReplace ||
+    const bool may_fail = state_ == State::kClear || state_ == State::kEvict || state_ == State::kReplace ||
                           state_ == State::kDropCopy || state_ == State::kDiscardClose;
     if (!completion.ok() && !may_fail) {
         failure_ = archive::storage_error(completion, "cannot write " + (name_.empty() ? temporary_ : name_));
@@ -96,7 +98,8 @@ NewFile::State NewFile::state_after(const port::StorageCompletion& completion) {
         case State::kCreate: handle_ = completion.file; return State::kWrite;
         case State::kWrite: return offset_ - flushed_ < kWriteLength ? State::kWrite : State::kFlush;
         case State::kFlush: return State::kWrite;
-        case State::kSync: return State::kClose;
+        case State::kSync: return State::kEvict;
+        case State::kEvict: return State::kClose;
         case State::kClose: return State::kRename;
         case State::kReplace: return completion.ok() ? State::kSyncDirectory : State::kDropCopy;
         case State::kRename:

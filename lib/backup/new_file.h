@@ -42,6 +42,7 @@ class NewFile final : public archive::StorageTask {
         kWrite,
         kFlush,
         kSync,
+        kEvict,
         kClose,
         kRename,
         kReplace,
