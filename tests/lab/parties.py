@@ -40,6 +40,7 @@ class Parties(contextlib.ExitStack):
             self.cluster = stack.enter_context(Cluster(Memif() if options.memif else Loopback(), out))
             # The replay needs the whole log.
             self.cluster.settings = {'durability': options.durability, 'snapshot-interval': 0, **PATIENT,
+                                     'log-mtu': options.mtu, 'driver-settings': [f'mtu-length={options.mtu}'],
                                      'sequencer': {'enabled': True}}
             self.cluster.start_all()
             self.leader = self.cluster.leader()
@@ -61,7 +62,7 @@ class Parties(contextlib.ExitStack):
 
     def start_peer(self, stack, party, role, *args, **options):
         command = [PEER, role, '--members', self.cluster.ingress(), '--replica', party, *args]
-        return self.add(stack, party, Process(command, **options))
+        return self.add(stack, party, Process(command, env={'AERON_MTU_LENGTH': str(self.options.mtu)}, **options))
 
     def start_backup(self, stack):
         """No driver runs in that directory, so the tool starts one of its own."""
@@ -107,7 +108,7 @@ def play(run):
     backup_pace = round((end - begin) / seconds['backup'] / 1e6)
     for party, rate in sorted(rates.items(), key=lambda each: each[1]):
         run.say(f'{party:<11} {rate / 1e6:5.2f} M inputs in a second of its processor time')
-    run.say(f'the backup copies {backup_pace} MB in such a second, and an input takes {(end - begin) / options.inputs:.0f} B of log')
+    run.say(f'the backup copies {backup_pace} MB in such a second; an input takes {(end - begin) / options.inputs:.0f} B of log')
     run.say(f'all together on {len(os.sched_getaffinity(0))} cores: {options.inputs / took / 1e6:.2f} M inputs a second')
     return {'test': 'parties', 'pass': True, 'device': 'memif' if options.memif else 'udp', 'durability': options.durability,
             'size': options.length, 'inputs': options.inputs, 'log_bytes': end - begin, 'inputs_per_processor_s': rates,
@@ -125,8 +126,9 @@ if __name__ == '__main__':
     arguments.add_argument('--inputs', type=positive, default=4_000_000, help='that are measured (default: %(default)s)')
     arguments.add_argument('--warm-up', type=positive, default=1_500_000,
                            help='inputs before those, which touch the logs\' memory (default: %(default)s)')
-    arguments.add_argument('--length', type=positive, default=64, help='bytes of an input and of its answer (default: %(default)s)')
+    arguments.add_argument('--length', type=positive, default=64, help='bytes of an input or an answer (default: %(default)s)')
     arguments.add_argument('--open', type=positive, default=16_384, help='inputs that await their answers (default: %(default)s)')
+    arguments.add_argument('--mtu', type=positive, default=1408, help='bytes of the longest frame (default: %(default)s)')
     arguments.add_argument('--durability', choices=['quorum', 'memory'], default='quorum', help='(default: %(default)s)')
     arguments.add_argument('--memif', action='store_true',
                            help='the members reach each other by memif; a feed has one address, so clients stay on sockets')

@@ -37,7 +37,10 @@ class Echo final : public Application {
 /// A driver and its client on this thread.
 class Host {
   public:
-    Host() : driver_(MediaDriver::start({}).value()) {
+    Host() {
+        MediaDriverOptions driver;
+        driver.use_environment = true;
+        driver_ = MediaDriver::start(std::move(driver)).value();
         ClientOptions own;
         own.dir = driver_->dir();
         own.own_thread = false;
