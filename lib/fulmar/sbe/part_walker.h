@@ -97,8 +97,8 @@ bool walk_group(Walk<kMode>& walk, std::uint16_t version) {
         if (count > 0 && length == 0 && LayoutOf<G>::kParts == 0) {
             return walk.fail(Fault::kGroupWithoutBytes, G::kName, count, 0);
         }
-        if (length > 0 && count > (walk.left() - kHead) / length) {
-            return walk.fail(Fault::kGroupPastEnd, G::kName, walk.left() - kHead, count * length);
+        if (std::uint64_t all = 0; __builtin_mul_overflow(count, length, &all) || all > walk.left() - kHead) {
+            return walk.fail(Fault::kGroupPastEnd, G::kName, walk.left() - kHead, all);
         }
     }
     walk.at += kHead;
