@@ -10,6 +10,8 @@ gated_paths_exe = executable('gated_paths', 'batch_calls.cc', 'gates_main.cc', '
     cpp_args: counted_build_args,
     include_directories: [lib_inc, root_inc],
     dependencies: [agent_dep, client_dep, memory_map_dep, packet_loop_dep])
+# The example exchange compares its state.
+comparison_calls_exe = executable('comparison_calls', 'comparison_calls.cc', dependencies: [exchange_dep, sequencer_application_dep])
 # A sanitizer's own instructions would be counted, and cannot run below callgrind.
 if get_option('b_sanitize') == 'none'
     test('instructions in series', find_program('python3'), args: ['-B', files('series.py'), hot_paths_exe],
@@ -17,6 +19,8 @@ if get_option('b_sanitize') == 'none'
     test('instructions', find_program('python3'), args: [files('count.py'), hot_paths_exe, recording_calls_exe],
         suite: 'perf', timeout: 300)
     test('instruction gates', find_program('python3'), args: ['-B', files('gates.py'), gated_paths_exe],
+        suite: 'perf', timeout: 300)
+    test('instructions of a comparison', find_program('python3'), args: ['-B', files('comparison.py'), comparison_calls_exe],
         suite: 'perf', timeout: 300)
 endif
 # An echo over memif through the public interface, against fixed limits.
