@@ -35,6 +35,7 @@ class TallyLife final : public SimProcess::Life, private Application {
         std::uint64_t throws_after = UINT64_MAX;
         SnapshotShelf::Files files{};
         EndReason last_end = EndReason::kNone;
+        bool has_running_hash = false;
     };
 
     TallyLife(Client& client, Home& home, HistoryOracle& oracle, HistoryWorldResult& result);
@@ -57,6 +58,9 @@ class TallyLife final : public SimProcess::Life, private Application {
     [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t bytes_wanted) override;
     [[nodiscard]] Status load_snapshot(std::span<const std::byte> record, std::uint32_t version) override;
     [[nodiscard]] std::uint64_t state_hash() const override { return state_.sum; }
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override {
+        return home_.has_running_hash ? std::optional(~state_.sum) : std::nullopt;
+    }
     void handle(const Sequenced& message, Turn& turn, bool is_skipped);
     [[nodiscard]] std::string name() const { return home_.application + "/" + home_.options.replica; }
 

@@ -99,6 +99,14 @@ class SequencerEngine final : public Application {
         return Done{};
     }
     [[nodiscard]] std::uint64_t state_hash() const override { return state_.hash; }
+    [[nodiscard]] std::optional<std::uint64_t> running_hash() const override {
+        const bool has_one =
+            base::digest(std::as_bytes(std::span(who_))) % 4 < oracle_.options().running_hashes;
+        return has_one ? std::optional(~state_.hash) : std::nullopt;
+    }
+    [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override {
+        return oracle_.options().running_hashes > 0 ? std::optional(1024U) : std::nullopt;
+    }
     [[nodiscard]] std::uint64_t timers() const { return state_.timers; }
 
   private:

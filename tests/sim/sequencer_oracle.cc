@@ -7,6 +7,7 @@
 #include "sequencer/order/batch.h"
 #include "sequencer/order/keeping_schema.h"
 #include "sequencer/order/sequenced.h"
+#include "sequencer/order/state_at.h"
 
 namespace fulmar::sim {
 
@@ -127,7 +128,8 @@ void SequencerOracle::judge_event(std::span<const std::byte> message) {
     }
     ++index_;
     time_ns_ = event->template get<"time">();
-    judge(*event, message.subspan(event->encoded_length()));
+    judge(
+        *event, std::is_same_v<M, sequencer::StateHash> ? message : message.subspan(event->encoded_length()));
 }
 
 bool SequencerOracle::take(SourceId id, std::uint32_t epoch, std::uint64_t sequence, std::uint64_t count) {
@@ -261,13 +263,14 @@ void SequencerOracle::judge(const sbe::Decoder<sequencer::Tick>& /*event*/, std:
     ++counts_.ticks;
 }
 
-void SequencerOracle::judge(const sbe::Decoder<sequencer::StateHash>& event, std::span<const std::byte>) {
+void SequencerOracle::judge(
+    const sbe::Decoder<sequencer::StateHash>& event, std::span<const std::byte> entry) {
     ++counts_.hashes;
-    const std::uint64_t hash = event.get<"hash">();
+    const auto [index, hash, version, is_running] = sequencer::state_of(event, entry);
     if (options_.differs_from == 0 &&
-        hashes_.try_emplace({event.get<"source">(), event.get<"atIndex">()}, hash).first->second != hash) {
+        hashes_.try_emplace({event.get<"source">(), index, is_running}, hash).first->second != hash) {
         fail("replicas of source " + std::to_string(event.get<"source">()) +
-             " have other states behind index " + std::to_string(event.get<"atIndex">()));
+             " have other states behind index " + std::to_string(index));
     }
 }
 

@@ -41,6 +41,8 @@ class SequencerOracle {
         /// skip.
         bool switches = false;
         std::uint64_t poison_from = 0;  ///< Replicas throw at the first input from this index on. 0: never.
+        /// So many of four replicas have a running hash. If any has one, all compare their states often.
+        std::uint64_t running_hashes = 0;
     };
     /// What an operator wants of the application, of one replica or of any.
     struct Command {
@@ -191,10 +193,10 @@ class SequencerOracle {
     std::int64_t time_ns_ = 0;
     std::vector<Source> sources_;          // by id, from 1 on
     std::vector<std::uint64_t> messages_;  // digests by index, 0: nobody was told it
-    std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> states_;  // by index
-    std::map<std::pair<SourceId, std::uint64_t>, std::uint64_t> hashes_;     // that the log has, by index
-    std::map<Tenure, std::vector<std::uint64_t>> sent_;                      // digests of bytes
-    std::map<Tenure, std::vector<std::int64_t>> sent_ns_;                    // the true times of those
+    std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> states_;      // by index
+    std::map<std::tuple<SourceId, std::uint64_t, bool>, std::uint64_t> hashes_;  // by index and kind
+    std::map<Tenure, std::vector<std::uint64_t>> sent_;                          // digests of bytes
+    std::map<Tenure, std::vector<std::int64_t>> sent_ns_;                        // the true times of those
     std::map<Tenure, std::uint64_t> sequenced_;
     std::map<std::uint64_t, bool> inputs_;  // by index: is it answered
     std::deque<Forgotten> forgotten_;

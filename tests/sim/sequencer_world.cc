@@ -142,6 +142,7 @@ void SequencerGuests::configure(cluster::MemberOptions& member) {
     member.segment_length = 4 * 1024 * 1024;
     member.first_level = level_draws_.chance(0.35) && !switches_ && !is_eager_ ? cluster::Level::kFirst
                                                                                : cluster::kNewestLevel;
+    options_.running_hashes = 2 * level_draws_.below(3);
     member.authenticator = &names_authenticator();
     member.admins = {std::string(OperatorLife::kName)};
     options_.switches = switches_;
