@@ -28,6 +28,7 @@ void HostedReplica::prepare(SnapshotTaker& taker) {
     const std::string& group = replica_.group();
     if (attends(shared_.options, group)) {
         attendant_.emplace(*shared_.visitor);
+        replica_.allow_running_hashes(false);
     } else {
         queue();
     }
@@ -356,6 +357,7 @@ void HostedReplica::on_answer(AttendAnswer answer) {
     }
     const std::string& group = replica_.group();
     has_eager_level_ = answer.level >= static_cast<std::uint32_t>(cluster::Level::kRepair);
+    replica_.allow_running_hashes(answer.level >= static_cast<std::uint32_t>(cluster::Level::kRepair));
     if (shared_.options.is_eager && !has_eager_level_ && !was_answered &&
         answer.standing != Standing::kRetired) {
         shared_.report({ErrorCode::kGeneric,

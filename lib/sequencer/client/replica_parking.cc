@@ -2,21 +2,12 @@
 
 #include "base/digest.h"
 #include "base/plant.h"
-#include "cluster/history.h"
 #include "sequencer/client/advice.h"
-#include "sequencer/client/replica_start.h"
 #include "sequencer/order/sequenced.h"
 
 namespace fulmar::sequencer {
 
-ReplicaParking::ReplicaParking(FollowerServices& shared, Replica& replica, const Registration& registration,
-    std::function<void()> on_news)
-    : shared_(shared), replica_(replica), registration_(registration), on_news_(std::move(on_news)) {
-    replica_.allow_running_hashes(!attends(shared_.options, replica_.group()));
-}
-
 void ReplicaParking::on_answer(const AttendAnswer& answer) {
-    replica_.allow_running_hashes(answer.level >= static_cast<std::uint32_t>(cluster::Level::kRepair));
     EventPage& page = *shared_.page;
     const std::size_t number = replica_.number();
     std::uint64_t identity =

@@ -1,7 +1,7 @@
 /// Keeps one replica from the calls that have ended earlier processes of its build (lib/decisions/0086).
 ///
 /// It parks the follower before an entry of the log or before on_live. It holds back a start that has died.
-/// It lets the replica run without take_snapshot or a hash, and without logging a running hash below level 4.
+/// It lets the replica run without take_snapshot or a hash.
 /// threads: the follower's.
 #pragma once
 
@@ -15,7 +15,8 @@ class ReplicaParking {
   public:
     /// `on_news` is called when the leader should hear describe() at once.
     ReplicaParking(FollowerServices& shared, Replica& replica, const Registration& registration,
-        std::function<void()> on_news);
+        std::function<void()> on_news)
+        : shared_(shared), replica_(replica), registration_(registration), on_news_(std::move(on_news)) {}
 
     /// Call it after the registration has taken the answer. It obeys skips and `continue`.
     void on_answer(const AttendAnswer& answer);
