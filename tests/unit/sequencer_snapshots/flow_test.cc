@@ -124,6 +124,13 @@ TEST_CASE("snapshot flow: followers have half of a file before the leader has al
         scene.await([&] { return scene.at_followers() == 0; });
         CHECK(scene.at_followers(one.snapshot.file_name()) == 0);
     }
+    SUBCASE("they leave it for another application's whole file, and fetch it later") {
+        const Sample other = scene.offer("audit", 1'000);
+        REQUIRE(scene.send(other, 0, 1'000));
+        scene.await_kept(other);
+        REQUIRE(scene.send(one, kFlowLength / 2, kFlowLength));
+        scene.await_kept(one);
+    }
     CHECK(scene.errors.empty());
 }
 
