@@ -54,13 +54,15 @@ class ServiceApplication final : public Application {
   private:
     class Context;
 
+    void add_timer(std::int64_t id);
+    [[nodiscard]] bool remove_timer(std::int64_t id);
     void write_own(SnapshotWriter& writer) const;
     [[nodiscard]] Status load_own(std::span<const std::byte> record);
 
     std::function<std::uint64_t()> running_;  ///< empty: the service has no running hash
     std::unique_ptr<ClusterService> service_;
     std::optional<std::uint64_t> interval_;
-    RunningHash of_sessions_;
+    RunningHash own_hash_;
     std::set<std::int64_t> sessions_;  ///< the open sessions
     std::set<std::int64_t> timers_;    ///< the timers that have not fired
     bool is_own_written_ = false;      ///< write_own() has run for the snapshot in progress

@@ -17,10 +17,13 @@ constexpr Duration kSync = milliseconds(10);
 class Counting final : public Application {
   public:
     void on_message(const Sequenced& message, Turn& turn) override {
+        if (on_call) {
+            on_call();
+        }
         if (throws) {
             throw std::runtime_error("a bug");
         }
-        std::vector<std::byte> answer(message.bytes.size());
+        std::vector<std::byte> answer(answers_longest ? turn.max_length() : message.bytes.size());
         base::store_le(answer.data(), 0, ++count);
         turn.reply(answer);
     }
@@ -34,9 +37,12 @@ class Counting final : public Application {
         return Done{};
     }
     [[nodiscard]] std::uint64_t state_hash() const override { return count; }
+    [[nodiscard]] std::optional<std::uint64_t> hash_interval() const override { return 1024; }
 
     std::uint64_t count = 0;
     bool throws = false;
+    bool answers_longest = false;
+    std::function<void()> on_call;
 };
 
 struct CountingReplica final : sim::SimProcess::Life {
@@ -84,9 +90,11 @@ class EagerScene : public SequencerStage {
   public:
     EagerScene() : SequencerStage(kSync) {}
 
-    Started add_replica(int machine, bool is_eager) {
-        const FollowerOptions options{
-            .sequencer = options_at(machine), .replica = "r" + std::to_string(machine), .is_eager = is_eager};
+    Started add_replica(int machine, bool is_eager, bool writes = true) {
+        const FollowerOptions options{.sequencer = options_at(machine),
+            .replica = "r" + std::to_string(machine),
+            .writes = writes,
+            .is_eager = is_eager};
         const Started started = start(machine,
             [options](Client& client) { return std::make_unique<CountingReplica>(client, options); });
         await_live(started);
@@ -190,7 +198,39 @@ TEST_CASE_FIXTURE(EagerScene, "eager: messages of every length are answered") {
     for (const std::size_t length : {std::size_t{1'300}, std::size_t{1'400}, std::size_t{9'000}, longest}) {
         CHECK(time_until(&Asker::answered, length).ns < seconds(1).ns);
     }
+    replica(eager).application.answers_longest = true;
+    CHECK(time_until(&Asker::answered).ns < seconds(1).ns);
     CHECK(eager.process.take_end().empty());
+}
+
+TEST_CASE_FIXTURE(EagerScene, "eager: a replica that has diverged costs no request any time") {
+    const Started eager = add_replica(leader(), true);
+    (void)add_replica(follower(), false);
+    (void)add_replica(kClients, false);
+    (void)time_until(&Asker::answered);
+    ++replica(eager).application.count;
+    pause(eager, kSync * 4);
+    (void)time_until(&Asker::answered);
+    for (int request = 0; request < 3; ++request) {
+        run_for(milliseconds(200));
+        CHECK(time_until(&Asker::sequenced).ns < (kSync + sequencer::EagerReplicas::kPatience).ns);
+    }
+    CHECK(replica(eager).core.services().host.replicas().front()->divergence().has_value());
+}
+
+TEST_CASE_FIXTURE(EagerScene, "eager: a replica that is always ahead still logs its hashes") {
+    (void)add_replica(leader(), true);
+    const Started other = add_replica(kClients, false, false);
+    const auto compared = [&] {
+        return replica(other).core.services().host.replicas().front()->trust().equal_at;
+    };
+    const auto load = [&] {
+        for (int i = 0; i < 4; ++i) {
+            asker().send();
+        }
+        return compared() > 4 * 1024;
+    };
+    CHECK(run_until(load, milliseconds(500)));
 }
 
 TEST_CASE_FIXTURE(EagerScene, "eager: a replica restarts when its tail is cut, and the request counts once") {
@@ -231,13 +271,15 @@ TEST_CASE_FIXTURE(EagerScene, "eager: a throw is a witness only if its message i
     CHECK(faulty.core.services().page->is_blank() == !is_committed);
 }
 
-TEST_CASE("eager: a death in a message that is not committed is not counted") {
-    for (const bool is_uncommitted : {false, true}) {
-        sequencer::EventPage page;
-        page.set_uncommitted(is_uncommitted);
-        page.mark().set(sequencer::EventMark::tag(0, sequencer::Callback::kMessage) + 7);
-        page.recover();
-        CHECK(page.is_blank() == is_uncommitted);
+TEST_CASE_FIXTURE(EagerScene, "eager: a death in a message that is not committed is not counted") {
+    for (const int machine : {leader(), follower()}) {
+        CountingReplica& dying = replica(add_replica(machine, true));
+        std::optional<sequencer::EventPage> left;
+        dying.application.on_call = [&] { left = *dying.core.services().page; };
+        (void)time_until(&Asker::answered);
+        dying.application.on_call = {};
+        left.value().recover();
+        CHECK(left->is_blank() == (machine == leader()));
     }
 }
 

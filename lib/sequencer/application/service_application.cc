@@ -17,6 +17,8 @@ namespace {
 constexpr std::size_t kNumber = sizeof(std::int64_t);
 constexpr std::size_t kHead = 2;
 constexpr std::size_t kIdsMax = SnapshotWriter::kRecordMax / kNumber - kHead;
+/// It keeps a timer apart from a session in the running hash.
+constexpr int kOfTimer = 1;
 
 class HashWriter final : public SnapshotWriter {
   public:
@@ -42,18 +44,32 @@ class ServiceApplication::Context final : public ClusterServiceContext {
     }
     bool close_session(std::int64_t /*session_id*/) override { return false; }
     void schedule_timer(std::int64_t correlation_id, std::int64_t deadline_ns) override {
-        application_.timers_.insert(correlation_id);
+        application_.add_timer(correlation_id);
         turn_.schedule(static_cast<std::uint64_t>(correlation_id), deadline_ns);
     }
     bool cancel_timer(std::int64_t correlation_id) override {
         turn_.cancel(static_cast<std::uint64_t>(correlation_id));
-        return application_.timers_.erase(correlation_id) != 0;
+        return application_.remove_timer(correlation_id);
     }
 
   private:
     ServiceApplication& application_;
     Turn& turn_;
 };
+
+void ServiceApplication::add_timer(std::int64_t id) {
+    if (timers_.insert(id).second) {
+        own_hash_.add(kOfTimer, id);
+    }
+}
+
+bool ServiceApplication::remove_timer(std::int64_t id) {
+    const bool was_set = timers_.erase(id) != 0;
+    if (was_set) {
+        own_hash_.remove(kOfTimer, id);
+    }
+    return was_set;
+}
 
 void ServiceApplication::on_message(const Sequenced& message, Turn& turn) {
     if (message.is_refused) {
@@ -65,7 +81,7 @@ void ServiceApplication::on_message(const Sequenced& message, Turn& turn) {
 
 void ServiceApplication::on_timer(std::uint64_t timer, Turn& turn) {
     const auto correlation_id = static_cast<std::int64_t>(timer);
-    timers_.erase(correlation_id);
+    (void)remove_timer(correlation_id);
     Context context(*this, turn);
     service_->on_timer(correlation_id, context);
 }
@@ -74,12 +90,12 @@ void ServiceApplication::on_source(const SequencerSource& source, SourceEvent ev
     Context context(*this, turn);
     // A source that reopens has a new session, although its id is the same.
     if (sessions_.erase(source.id) != 0) {
-        of_sessions_.remove(source.id);
+        own_hash_.remove(source.id);
         service_->on_session_close({source.id}, SessionEnd::kTimeout, context);
     }
     if (event == SourceEvent::kOpened || event == SourceEvent::kAgain) {
         sessions_.insert(source.id);
-        of_sessions_.add(source.id);
+        own_hash_.add(source.id);
         service_->on_session_open({source.id}, context);
     }
 }
@@ -127,9 +143,9 @@ Status ServiceApplication::load_own(std::span<const std::byte> record) {
     const std::size_t timers = kHead + static_cast<std::size_t>(number(1));
     for (std::size_t i = kHead; i < numbers; ++i) {
         if (i >= timers) {
-            timers_.insert(number(i));
+            add_timer(number(i));
         } else if (sessions_.insert(number(i)).second) {
-            of_sessions_.add(number(i));
+            own_hash_.add(number(i));
         }
     }
     is_own_loaded_ = number(0) == 0;
@@ -145,8 +161,8 @@ std::uint64_t ServiceApplication::state_hash() const {
 }
 
 std::optional<std::uint64_t> ServiceApplication::running_hash() const {
-    // The replica adds the timers. The factor keeps a session apart from an equal entry of the service.
-    return running_ ? std::optional(running_() + 3 * of_sessions_.value()) : std::nullopt;
+    // The factor keeps a session or a timer apart from an equal entry of the service.
+    return running_ ? std::optional(running_() + 3 * own_hash_.value()) : std::nullopt;
 }
 
 }  // namespace fulmar

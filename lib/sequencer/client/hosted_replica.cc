@@ -356,9 +356,9 @@ void HostedReplica::on_answer(AttendAnswer answer) {
         queue();
     }
     const std::string& group = replica_.group();
-    has_eager_level_ = answer.level >= static_cast<std::uint32_t>(cluster::Level::kRepair);
-    replica_.allow_running_hashes(answer.level >= static_cast<std::uint32_t>(cluster::Level::kRepair));
-    if (shared_.options.is_eager && !has_eager_level_ && !was_answered &&
+    has_repair_level_ = answer.level >= static_cast<std::uint32_t>(cluster::Level::kRepair);
+    replica_.allow_running_hashes(has_repair_level_);
+    if (shared_.options.is_eager && !has_repair_level_ && !was_answered &&
         answer.standing != Standing::kRetired) {
         shared_.report({ErrorCode::kGeneric,
             "'" + group + "' is not eager yet, because the cluster is below level 4: raise it with " +

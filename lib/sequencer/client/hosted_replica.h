@@ -86,11 +86,11 @@ class HostedReplica {
 
     /// Whether it may apply entries that are not committed. A snapshot and a fault need a committed index.
     [[nodiscard]] bool may_read_ahead() const {
-        return state_ == State::kWriting && has_eager_level_ && replica_.may_write() &&
-               !replica_.hand_over() && snapshots_.wanted() == ReplicaSnapshots::Due::kNone;
+        return state_ == State::kWriting && has_repair_level_ && replica_.may_write() &&
+               !replica_.hand_over() && !snapshots_.needs_commit();
     }
     /// It is null unless the replica writes, and the cluster's level has eager replicas.
-    [[nodiscard]] ReplicaWriter* eager_writer() { return has_eager_level_ ? writer_.get() : nullptr; }
+    [[nodiscard]] ReplicaWriter* eager_writer() { return has_repair_level_ ? writer_.get() : nullptr; }
 
     [[nodiscard]] State state() const { return state_; }
     [[nodiscard]] const Replica& replica() const { return replica_; }
@@ -170,7 +170,7 @@ class HostedReplica {
     bool is_stopped_ = false;             ///< by the leader's last answer
     std::uint64_t live_attendances_ = 0;  ///< in a row
     bool has_reported_refusal_ = false;
-    bool has_eager_level_ = false;
+    bool has_repair_level_ = false;
     std::optional<Instant> last_words_until_;
 
     ReplicaSnapshots snapshots_{shared_, replica_, registration_, [this] { hurry(); }};

@@ -35,8 +35,10 @@ class ReplicaSnapshots {
     void describe(Attendance& to) const;
 
     [[nodiscard]] Due due() const;
-    /// Returns what would be due if the host's index were committed.
-    [[nodiscard]] Due wanted() const;
+    /// Whether a snapshot is to be taken, or waits until the order has its outputs. Both need the commit.
+    [[nodiscard]] bool needs_commit() const {
+        return wanted() != Due::kNone || (upload_ && replica_.outbox().first() < unconfirmed_);
+    }
     void on_begun(bool is_asked);
     void on_stored(const Place& place);
     /// Returns the index from which the replica would restart.
@@ -56,6 +58,9 @@ class ReplicaSnapshots {
     [[nodiscard]] bool stands_by_writer() const;
 
   private:
+    /// Returns what would be due if the host's index were committed.
+    [[nodiscard]] Due wanted() const;
+
     struct Asks {
         std::uint64_t open = 0;   ///< the one that waits or is being worked on, or 0
         std::uint64_t index = 0;  ///< its snapshot must not lie before this index

@@ -38,7 +38,7 @@ int ReplicaWriter::poll(Instant now, std::uint64_t applied, std::int64_t term, b
     // Output is also sent while the replica is catching up again. Otherwise replies would wait for the whole
     // backlog.
     const bool sends = replica_.may_write() && !replica_.is_yielding();
-    return work + (sends ? writer_.send(true, is_ahead ? term : 0) : 0);
+    return work + (sends ? writer_.send(true, {is_ahead ? term : 0, applied}) : 0);
 }
 
 bool ReplicaWriter::report_ahead(std::int32_t tail, std::uint64_t handled) {
@@ -118,7 +118,11 @@ void ReplicaWriter::report_failed_snapshot() {
 
 /// Sends each state hash once, and reports a divergence. Both wait until their index is committed.
 void ReplicaWriter::report_state(Instant now, std::uint64_t applied) {
-    if (const Replica::StateAt& state = replica_.compared_state();
+    if (unreported_.index == reported_hash_index_ && replica_.compared_state().index != reported_hash_index_)
+        [[unlikely]] {
+        unreported_ = replica_.compared_state();
+    }
+    if (const Replica::StateAt& state = unreported_;
         state.index != reported_hash_index_ && state.index <= applied) [[unlikely]] {
         const auto full = [&](auto& hash) {
             hash.template set<"atIndex">(state.index).template set<"hash">(state.hash);

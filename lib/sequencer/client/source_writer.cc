@@ -329,7 +329,7 @@ void SourceWriter::on_new_leader() {
     }
 }
 
-int SourceWriter::send(bool is_last_call, std::int64_t only_in_term) {
+int SourceWriter::send(bool is_last_call, Uncommitted read) {
     if (!is_open() || must_catch_up()) {
         return 0;
     }
@@ -348,9 +348,14 @@ int SourceWriter::send(bool is_last_call, std::int64_t only_in_term) {
             .set<"source">(opening_->id)
             .set<"count">(batch->count)
             .set<"epoch">(opening_->epoch);
-        if (only_in_term != 0) [[unlikely]] {
-            head = prefixed;
-            sbe::Encoder<EagerBatch>(head).set<"leadershipTerm">(only_in_term);
+        if (read.term != 0) [[unlikely]] {
+            // The longest messages leave no room for the prefix. Each is a batch of its own, and waits.
+            if (batch->count > 1 || batch->messages.size() + kEagerPrefix <= length_in_batch(max_length_)) {
+                head = prefixed;
+                sbe::Encoder<EagerBatch>(head).set<"leadershipTerm">(read.term);
+            } else if (batch->cause > read.after_index) {
+                break;
+            }
         }
         const std::array<std::span<const std::byte>, 2> pieces{head, batch->messages};
         OfferResult result = session_->offer_as_is(pieces);

@@ -54,6 +54,12 @@ class SourceWriter final : private cluster_client::Companion {
         std::int64_t term = 0;         ///< Only a gateway is told, and not by a leader of an older version.
     };
 
+    /// What an eager replica has read. No other term's leader may take its answers to that.
+    struct Uncommitted {
+        std::int64_t term;  ///< 0: nothing
+        std::uint64_t after_index;
+    };
+
     /// outbox: its owner releases the messages that it has seen in the log.
     SourceWriter(Client& client, Options options, Outbox& outbox)
         : client_(client), options_(std::move(options)), outbox_(outbox) {}
@@ -67,8 +73,7 @@ class SourceWriter final : private cluster_client::Companion {
         return is_open() ? session_->next_due(now) : now + base::kUnsteadyLook;
     }
     /// Sends all full batches. With is_last_call it also sends a partial one. Returns the number sent.
-    /// only_in_term: if it is not 0, no other term's leader takes them.
-    int send(bool is_last_call, std::int64_t only_in_term = 0);
+    int send(bool is_last_call, Uncommitted read = {});
     /// Forgets what it has sent, because the outbox's numbers have changed their meaning.
     void rewind(Instant now) {
         if (sender_) {

@@ -48,6 +48,9 @@ int TailReader::poll(Instant now, std::int64_t term, bool may_apply) {
             has_tail_ ? "this replica is beside the leader, and answers before the commit"
                       : "this replica is no longer beside the leader, and waits for the commit");
     }
+    if (std::exchange(may_apply_, may_apply) != may_apply && has_tail_) {
+        report_at_ = {};
+    }
     int applied = 0;
     const auto on_entry = [&](std::span<const std::byte> message, const Header&) {
         const auto head = sbe::Decoder<TailEntry>::decode(message);
@@ -109,7 +112,8 @@ bool TailReader::confirm(std::span<const std::byte> entry, std::int64_t position
 void TailReader::report(Instant now, ReplicaWriter& writer) {
     const std::int64_t term = writer.declared_term();
     const bool is_due = now >= report_at_ || term != reported_term_;
-    if (is_due && term >= 0 && subscription_ != nullptr && writer.report_ahead(id_, shared_.host.index())) {
+    const std::uint64_t handled = may_apply_ ? shared_.host.index() : 0;
+    if (is_due && term >= 0 && subscription_ != nullptr && writer.report_ahead(id_, handled)) {
         reported_term_ = term;
         report_at_ = now + kTailRequestInterval;
     }

@@ -37,6 +37,7 @@ class TailReader {
     client::Requested<Subscription> subscription_;
     Instant subscribe_at_{};
     bool has_tail_ = false;
+    bool may_apply_ = false;
     std::int64_t term_ = 0;           ///< of the entries that are not confirmed yet
     std::int64_t reported_term_ = 0;  ///< of the leader that it has last sent a request to
     Instant report_at_{};

@@ -187,12 +187,11 @@ void AdmissionControl::update_progress(Instant now) {
 void AdmissionControl::advance(SourceId application, std::uint64_t handled) {
     FULMAR_SIM_ASSERT(!progress_.empty(), "there are shares only while an application answers");
     if (has_gate(application)) {
-        gates_[application].handled =
-            std::max(gates_[application].handled, std::min(handled, applied_.index()));
+        gates_[application].handled = std::max(gates_[application].handled, handled);
     }
     const auto found = std::ranges::find(progress_, application, &ApplicationProgress::id);
     if (found != progress_.end()) {
-        found->handled = std::max(found->handled, std::min(handled, applied_.index()));
+        found->handled = std::max(found->handled, handled);
         handled_by_all_ = slowest_progress();
     }
 }

@@ -36,7 +36,7 @@ void EagerReplicas::on_request(const sbe::Decoder<ReadsAhead>& request, std::uin
     }
     const std::uint64_t handled = request.get<"handled">();
     replica->keeps_up = handled >= std::min(last_index, applied_.index() + 1);
-    if (replica->awaited != 0 && handled >= replica->awaited) {
+    if (replica->awaited != 0 && (handled == 0 || handled >= replica->awaited)) {
         replica->awaited = 0;
         if (std::ranges::none_of(tails_, &Replica::awaited)) {
             (void)log_.release();

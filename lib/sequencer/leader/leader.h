@@ -71,8 +71,8 @@ class Leader {
     /// Handles a BatchRequest. It waits while the cluster is suspended. A suspension stops nothing else, so
     /// writers can still open and replicas can still report.
     [[nodiscard]] ControlledAction on_batch(
-        std::span<const std::byte> message, bool is_suspended, Instant now);
-    /// The same for an EagerBatch.
+        std::span<const std::byte> message, bool is_suspended, Instant now, bool is_eager = false);
+    /// The same for an EagerBatch, whose term it checks.
     [[nodiscard]] ControlledAction on_eager_batch(
         std::span<const std::byte> message, bool is_suspended, Instant now);
     /// Handles any other message from a writer.
@@ -203,10 +203,10 @@ class Leader {
     /// Checks the batch's sender and numbers, and asks the admission control.
     /// source: the one that the batch names, or null.
     [[nodiscard]] ControlledAction check_batch(
-        const Request& batch, std::span<const std::byte> message, const SourceState* source);
+        const Request& batch, std::span<const std::byte> message, const SourceState* source, bool is_eager);
     /// Checks the batch's messages, and appends all but the first `known`, which the log already has.
     [[nodiscard]] ControlledAction append_batch(const Request& batch, std::span<const std::byte> message,
-        const SourceState& source, std::uint16_t known);
+        const SourceState& source, std::uint16_t known, bool is_eager);
     /// Drops a batch. The source's writers hear with the next poll which message the leader expects.
     [[nodiscard]] ControlledAction ask_to_resend(SourceId source);
     /// Ends a session whose batches have another header than this build's.
@@ -256,7 +256,6 @@ class Leader {
     const cluster::History* history_ = nullptr;
     const Claims* claims_ = nullptr;
     bool is_superseded_ = false;
-    bool is_batch_eager_ = false;             ///< only during on_eager_batch()
     bool owes_tick_ = false;                  ///< An entry without an index waits for its Tick.
     bool has_left_ = false;                   ///< A message has stayed in its stream since the last poll.
     std::uint64_t ticked_records_ = 0;        ///< So many records of commands have their Tick.

@@ -31,7 +31,8 @@ std::uint32_t skip_known(
 
 }  // namespace
 
-ControlledAction Leader::on_batch(std::span<const std::byte> message, bool is_suspended, Instant now) {
+ControlledAction Leader::on_batch(
+    std::span<const std::byte> message, bool is_suspended, Instant now, bool is_eager) {
     const auto batch = Request::decode(message);
     const SourceState* source = batch ? applied_.find(batch->get<"source">()) : nullptr;
     if (is_suspended || (source != nullptr && !admission_.is_within_share(*source, first_recipient(message),
@@ -41,7 +42,7 @@ ControlledAction Leader::on_batch(std::span<const std::byte> message, bool is_su
     if (!order_) {
         return refuse();
     }
-    return finish(batch ? check_batch(*batch, message, source) : refuse(), message, now);
+    return finish(batch ? check_batch(*batch, message, source, is_eager) : refuse(), message, now);
 }
 
 ControlledAction Leader::on_eager_batch(std::span<const std::byte> message, bool is_suspended, Instant now) {
@@ -54,14 +55,11 @@ ControlledAction Leader::on_eager_batch(std::span<const std::byte> message, bool
         return finish(
             ControlledAction::kContinue, batch, now);  // The replica resends when it knows this term.
     }
-    is_batch_eager_ = true;
-    const ControlledAction action = on_batch(batch, is_suspended, now);
-    is_batch_eager_ = false;
-    return action;
+    return on_batch(batch, is_suspended, now, true);
 }
 
 inline ControlledAction Leader::check_batch(
-    const Request& batch, std::span<const std::byte> message, const SourceState* source) {
+    const Request& batch, std::span<const std::byte> message, const SourceState* source, bool is_eager) {
     using Numbers = LeaderOrder::Verdict;
     using Admission = AdmissionControl::Verdict;
     const std::uint16_t count = batch.get<"count">();
@@ -94,11 +92,11 @@ inline ControlledAction Leader::check_batch(
                    ? refuse_in_log(batch, *source, admission_.refusal_reason(), to)
                    : ControlledAction::kAbort;
     }
-    return append_batch(batch, message, *source, FULMAR_PLANTED(kOverlapNotCut) ? 0 : judged.known);
+    return append_batch(batch, message, *source, FULMAR_PLANTED(kOverlapNotCut) ? 0 : judged.known, is_eager);
 }
 
 inline ControlledAction Leader::append_batch(const Request& batch, std::span<const std::byte> message,
-    const SourceState& source, std::uint16_t known) {
+    const SourceState& source, std::uint16_t known, bool is_eager) {
     const bool is_replica = source.kind != SourceKind::kGateway;
     const std::uint64_t sequence = batch.get<"sequence">();
     const std::uint16_t count = batch.get<"count">();
@@ -115,7 +113,7 @@ inline ControlledAction Leader::append_batch(const Request& batch, std::span<con
     const std::optional<std::uint16_t> last_offset = last_cause(messages, count);
     const std::uint64_t answered = batch.get<"cause">() + last_offset.value_or(0);
     if (is_replica && answered > applied_.index() && answered <= order_->index() &&
-        !(is_batch_eager_ && eager_.are_only_messages_open()) && !FULMAR_PLANTED(kHeldWrites)) {
+        !(is_eager && eager_.are_only_messages_open()) && !FULMAR_PLANTED(kHeldWrites)) {
         // The replica has read events that this member has not applied yet. One of them may hold the
         // application.
         return ControlledAction::kAbort;

@@ -18,7 +18,7 @@ inline constexpr std::int32_t kTailStreamId = 111;
 }
 
 /// A replica asks for a tail with this session id. It repeats that, and also answers each awaited entry so.
-/// handled: the last index whose outputs it has sent.
+/// handled: the last index whose outputs it has sent, or 0 while it may not read ahead.
 struct ReadsAhead : sbe::Message<SequencerSchema, "ReadsAhead", 60, SessionField, SourceField,
                         sbe::Field<"tail", 7, std::int32_t>, sbe::Field<"handled", 8, std::uint64_t>> {};
 

@@ -102,6 +102,30 @@ TEST_CASE("service_application: a service's running hash is the application's, w
     }
 }
 
+TEST_CASE("service_application: the running hash changes when the service only sets a timer") {
+    struct Alarms final : ClusterService {
+        void on_message(const ClusterMessage& message, ClusterServiceContext& context) override {
+            context.schedule_timer(message.position, context.time_ns() + kPatience_ns);
+        }
+        [[nodiscard]] bool take_snapshot(SnapshotWriter& writer, std::size_t /*bytes_wanted*/) override {
+            writer.write(bytes_of(state));
+            return true;
+        }
+        [[nodiscard]] Status load_snapshot(std::span<const std::byte> /*record*/) override { return Done{}; }
+        [[nodiscard]] std::uint64_t running_hash() const { return state; }
+
+        std::uint64_t state = 7;
+    };
+    SequencerBench bench(1);
+    bench.group("alarms",
+        [] {
+            return std::make_unique<ServiceApplication>(std::make_unique<Alarms>(), &Alarms::running_hash);
+        },
+        {});
+    const auto outcome = bench.run([](std::uint64_t) { return std::vector<std::byte>(3); }, 500);
+    CHECK_MESSAGE(outcome.is_equal, outcome.text);
+}
+
 TEST_CASE("service_application: a damaged record is refused") {
     for (const std::array<std::int64_t, 3>& record :
         {std::array<std::int64_t, 3>{0, 2, 7}, std::array<std::int64_t, 3>{0, -1, 7}}) {

@@ -227,6 +227,30 @@ TEST_CASE("gateway shares: a gateway that floods waits for an application, and o
     }
 }
 
+TEST_CASE("gateway shares: an eager answer counts although its cause is not applied yet") {
+    LeaderScene at;
+    const TestWriter flood = at.open("flood");
+    at.open("other");
+    const TestWriter engine = at.open("engine", SourceKind::kGroup, "a");
+    at.report(engine, at.applied.index());
+    at.write(engine, 1, {"answer"});
+    at.run(milliseconds(5));
+    ReplicaReports reports;
+    reports.take({engine.session, at.applied.index(), 0});
+    AdmissionControl admission(at.leader_options, at.applied, reports);
+    admission.poll(at.now());
+    const auto has_room = [&] {
+        const SourceState& source = *at.applied.find(flood.source);
+        return admission.is_within_share(source, kEverybody, at.leader.last_taken(source), at.now());
+    };
+    for (std::uint64_t next = 1; has_room(); ++next) {
+        REQUIRE(at.write(flood, next, {"x"}) == ControlledAction::kContinue);
+    }
+    admission.on_output(engine.source, at.leader.last_index());
+    at.run(milliseconds(5));
+    CHECK(has_room());
+}
+
 TEST_CASE("gateway shares: an application's refused batch is no sign of its progress") {
     LeaderScene at;
     const TestWriter flood = at.open("flood");
