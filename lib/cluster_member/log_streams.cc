@@ -84,7 +84,13 @@ int LogStreams::maintain(Instant now) {
 }
 
 void LogStreams::watch_disk() {
-    if (!is_order_open_ && order_.kind == raft::Order::Kind::kFollow && log_.is_busy()) {
+    if (is_order_open_ || order_.kind != raft::Order::Kind::kFollow) {
+        return;
+    }
+    // The image holds what is not committed yet, so a slow sync closes the window too.
+    const bool awaits_sync =
+        log_.options().durability != raft::Durability::kMemory && log_.durable() < log_.end();
+    if (awaits_sync || log_.is_busy()) {
         follower_.on_disk_busy();
     }
 }
